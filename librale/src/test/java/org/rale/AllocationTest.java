@@ -71,7 +71,7 @@ final class AllocationTest {
   }
 
   @Test
-  void parsingAPutOf256BytesAllocatesLittle() throws Exception {
+  void parsingPutOf256BytesAllocatesUnder500Bytes() throws Exception {
     byte[] line = line("PUT key123456 " + VALUE);
     assertThat(bytesEach(i -> parser.parse(line, 0, line.length)))
         .as("448 were measured")
@@ -79,7 +79,7 @@ final class AllocationTest {
   }
 
   @Test
-  void parsingAGetAllocatesLittle() throws Exception {
+  void parsingGetAllocatesAtMost170Bytes() throws Exception {
     byte[] line = line("GET key123456");
     assertThat(bytesEach(i -> parser.parse(line, 0, line.length)))
         .as("152 were measured")
@@ -87,7 +87,7 @@ final class AllocationTest {
   }
 
   @Test
-  void encodingAChangeOf256BytesAllocatesLittle() throws Exception {
+  void encodingPutOf256BytesAllocatesAtMost820Bytes() throws Exception {
     Bytes key = Bytes.utf8("key123456");
     Bytes value = Bytes.utf8(VALUE);
     StoreCommand put = new StoreCommand.Put(new Origin(1, 2, 3, 2, false, 0), key, value);
@@ -109,7 +109,7 @@ final class AllocationTest {
   }
 
   @Test
-  void overwritingAKeyAllocatesLittle() throws Exception {
+  void overwritingKeyWith256BytesAllocatesAtMost580Bytes() throws Exception {
     DStore store = new DStore();
     for (int i = 0; i < CHANGES; i++) {
       store.apply(i + 1, put(i % KEYS));
@@ -124,7 +124,7 @@ final class AllocationTest {
   }
 
   @Test
-  void renderingAValueOf256BytesAllocatesLittle() throws Exception {
+  void renderingGetReplyOf256BytesAllocatesAtMost335Bytes() throws Exception {
     DStore store = new DStore();
     store.apply(1, put(5));
     Item item = store.get(Bytes.utf8("key5"));

@@ -30,7 +30,7 @@ final class BoundsTest {
 
   @ParameterizedTest
   @MethodSource("negative")
-  void S_17_requestWithOutOfRangeNumberIsRejected(Request request) {
+  void S_17_requestWithNegativeLeaseIdOrRevisionIsRejected(Request request) {
     assertThat(Bounds.refuse(request, 1 << 20)).isNotNull();
   }
 }

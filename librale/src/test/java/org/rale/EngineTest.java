@@ -81,7 +81,7 @@ final class EngineTest {
   }
 
   @Test
-  void S_16_largeReadsAreSpreadOverTurnsWithoutWaitingForInput() throws Exception {
+  void S_16_largeReadsAreSpreadOverEventLoopIterationsWithoutWaitingForInput() throws Exception {
     try (FileStorage storage = FileStorage.open(directory)) {
       Engine engine = engine(storage);
       turnsUntilReplies(engine, 1, ADD_SELF);

@@ -165,7 +165,7 @@ final class FloodTest {
 
   /** A flood with a hung disk: bounded bytes, OVERLOADED, and heartbeats answered. */
   @Test
-  void S_16_aFloodWithAHungDiskIsBoundedAndHeartbeatsAreAnswered() throws Exception {
+  void S_16_floodedFollowerWithHungDiskBoundsPendingBytesAndAnswersHeartbeats() throws Exception {
     List<Thread> threads = flood();
     long round = 0;
     while (threads.stream().anyMatch(Thread::isAlive) || answered.get() < submitted.get()) {

@@ -32,20 +32,20 @@ class HeapBudgetTest {
   }
 
   @Test
-  void clientsGetAnEighthOfTheHeapUpTo256MiB() {
+  void clientBuffersGetAnEighthOfTheHeapUpTo256MiB() {
     assertThat(new HeapBudget(64 * MIB).clientBufferBytes()).isEqualTo(8 * MIB);
     assertThat(new HeapBudget(8_192 * MIB).clientBufferBytes()).isEqualTo(256 * MIB);
   }
 
   @Test
-  void tableGetsItsMinimumShareAtEachHeapSize() {
+  void tableBudgetExceedsFixedMinimumsForSmallAndLargeHeaps() {
     assertThat(new HeapBudget(64 * MIB).tableBytes()).isGreaterThan(8 * MIB + MIB / 4);
     assertThat(new HeapBudget(128 * MIB).tableBytes()).isGreaterThan(30 * MIB + MIB / 4);
     assertThat(new HeapBudget(4_096 * MIB).tableBytes()).isGreaterThan(1_400 * MIB);
   }
 
   @Test
-  void clientBuffersShrinkOnlyWhenDataFarExceedsItsLimit() {
+  void clientBuffersKeepFullSizeAtTwiceTableBudgetAndAreMinimalAtStartupLimit() {
     HeapBudget budget = new HeapBudget(64 * MIB);
     assertThat(budget.clientBytesBeside(2 * budget.tableBytes())).isEqualTo(8 * MIB);
     assertThat(budget.clientBytesBeside(budget.openingBytes()))

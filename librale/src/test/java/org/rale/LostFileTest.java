@@ -148,7 +148,7 @@ final class LostFileTest {
   }
 
   @Test
-  void S_21_dataIsSalvagedElsewhereIfDataDirectoryIsLost() throws Exception {
+  void S_21_dataIsSalvagedElsewhereIfDataDirectoryCannotBeRecreated() throws Exception {
     cause(Mishap.DIRECTORY_DELETED);
     Files.createFile(data);
 

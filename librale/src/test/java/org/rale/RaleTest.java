@@ -123,7 +123,7 @@ final class RaleTest {
   }
 
   @Test
-  void singleNodeClusterKeepsItsDataAfterCrash() throws Exception {
+  void singleNodeClusterKeepsItsDataAfterCloseAndRestart() throws Exception {
     Rale node = startAlone(1);
     assertThat(node.processCommand("PUT k hello world")).isEqualTo("OK: hello world");
     assertThat(node.processCommand("GET k")).isEqualTo("OK: hello world");
@@ -219,7 +219,7 @@ final class RaleTest {
   }
 
   @Test
-  void fastShutdownFailsPendingRequestsWithoutWaitingForThem() throws Exception {
+  void fastShutdownFailsPendingAddWithinFourElectionTimeouts() throws Exception {
     int electionTimeoutMaxMs = 3000;
     Rale node = start(1, electionTimeoutMaxMs);
     assertThat(node.processCommand("ADD 1 node1 127.0.0.1 7401 7501"))

@@ -40,7 +40,7 @@ final class RequestMeterTest {
   }
 
   @Test
-  void writesCountAsPendingUntilReplyThenAsCommittedOrFailed() {
+  void meterCountsPendingCommittedAndFailedWritesAndErrorsByCode() {
     List<Response> passedOn = new ArrayList<>();
     Consumer<Response> first = meter.begin(PUT, passedOn::add);
     Consumer<Response> second = meter.begin(PUT, passedOn::add);

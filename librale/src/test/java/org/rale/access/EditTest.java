@@ -96,7 +96,7 @@ final class EditTest {
   }
 
   @Test
-  void anAdministratorMayDoEverything() {
+  void adminRoleMayReadAndWriteAllKeys() {
     make(new AddUser("alice", ANY, "admin"));
     assertThat(may("alice", Kind.READ, KeyRange.ALL)).isTrue();
     assertThat(may("alice", Kind.WRITE, KeyRange.ALL)).isTrue();

@@ -48,7 +48,7 @@ class InvitationsTest {
   }
 
   @Test
-  void highestNodeIdIsKeptAfterTokensExpire() {
+  void invitationsExpireAtTheirDeadlineButHighestNodeIdIsKept() {
     assertThat(TWO.validAt(999).find(new Secret("a"))).isPresent();
     assertThat(TWO.validAt(1_000).find(new Secret("a"))).isEmpty();
     assertThat(TWO.validAt(2_000)).isEqualTo(new Invitations(7, List.of()));

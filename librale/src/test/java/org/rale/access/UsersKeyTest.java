@@ -34,7 +34,7 @@ final class UsersKeyTest {
   }
 
   @Test
-  void requestsThatNameTheUsersKeyAreRejected() {
+  void requestsThatNameTheReservedUsersKeyAreRejected() {
     List<Request> naming =
         List.of(
             new Request.Get(KEY, false),

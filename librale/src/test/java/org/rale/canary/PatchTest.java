@@ -46,7 +46,7 @@ final class PatchTest {
   }
 
   @Test
-  void aMissingOrAmbiguousHunkIsOutOfDate() {
+  void patchFailsAsOutOfDateIfHunkMatchesNowhereOrTwice() {
     assertThatThrownBy(() -> patch.applyTo("B.java", "c\n"))
         .hasMessageContaining("sample is out of date")
         .hasMessageContaining("nowhere in B.java");

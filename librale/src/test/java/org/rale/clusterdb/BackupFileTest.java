@@ -81,7 +81,7 @@ final class BackupFileTest {
   }
 
   @Test
-  void fileCreatedDuringBackupIsNotOverwritten() throws Exception {
+  void backupFailsWithoutOverwritingFileCreatedAtItsPathMeanwhile() throws Exception {
     Path path = temp.resolve("b");
     try (BackupFile backup = BackupFile.begin(path, false, CLUSTER, META, 4, 11)) {
       fill(backup);
@@ -93,7 +93,7 @@ final class BackupFileTest {
   }
 
   @Test
-  void interruptedBackupNeverGetsTheFinalFileName() throws Exception {
+  void unfinishedBackupIsDeletedAndStalePartialFileDoesNotBlockTheNext() throws Exception {
     Path path = temp.resolve("b");
     try (BackupFile backup = BackupFile.begin(path, false, CLUSTER, META, 4, 11)) {
       fill(backup);

@@ -182,7 +182,7 @@ final class ClusterDbFileTest {
   }
 
   @Test
-  void inspectionAppliesLogToTableOnRequest() throws Exception {
+  void inspectionAppliesLogOnRequestAndReportsUndecodableCommandAsDamage() throws Exception {
     Entry put = command(1, new StoreCommand.Put(Origin.NONE, Bytes.utf8("a"), Bytes.utf8("x")));
     Entry second = command(2, new StoreCommand.Put(Origin.NONE, Bytes.utf8("b"), Bytes.utf8("y")));
     Entry delete = command(3, new StoreCommand.Delete(Origin.NONE, Bytes.utf8("a")));
@@ -299,7 +299,7 @@ final class ClusterDbFileTest {
   }
 
   @Test
-  void partlyWrittenBatchIsListedAgainAfterRereadMarker() throws Exception {
+  void batchCompletedDuringListingIsListedAgainAfterRereadMarker() throws Exception {
     Growing growing = Growing.make();
     // The first of the entries is whole, and the second one is not.
     byte[] half =
@@ -343,7 +343,7 @@ final class ClusterDbFileTest {
   }
 
   @Test
-  void hintForDamagedHeaderNamesNoNodeId() {
+  void emptyFileIsReportedAsDamagedWithHintToRemoveTheNode() {
     assertThatThrownBy(() -> survey(new byte[0]))
         .isInstanceOfSatisfying(
             ClusterDbException.class,

@@ -66,7 +66,7 @@ final class ClusterDbTest {
   }
 
   @Test
-  void S_06_anIncarnationIsNeverZero() throws Exception {
+  void S_06_newFileRedrawsRandomIncarnationIdUntilItIsNonZero() throws Exception {
     int[] draws = {0};
     ClusterDb.Opened opened =
         ClusterDb.open(
@@ -188,13 +188,13 @@ final class ClusterDbTest {
   }
 
   @Test
-  void learnerCanJoinWithAnEmptyLog() throws Exception {
+  void joinWithEmptyLogSurvivesReopening() throws Exception {
     perform(new DiskTask.Join(1, Samples.CLUSTER, new Batch(null, List.of(), 0)));
     assertReopens();
   }
 
   @Test
-  void aSnapshotTakesThePlaceOfTheLogBeforeIt() throws Exception {
+  void compactionReplacesLogPrefixWithSnapshotAndSurvivesReopening() throws Exception {
     perform(Samples.join(), Samples.write(2, 50, 1), Samples.vote(2, 3));
     long before = db.bytes();
     perform(Samples.compact(40, 1, 20, 10));
@@ -217,7 +217,7 @@ final class ClusterDbTest {
   }
 
   @Test
-  void S_01_aTermNeverFallsAndAVoteIsNeverChanged() throws Exception {
+  void S_01_writeThatLowersTermOrChangesVoteWithinTermIsRejected() throws Exception {
     perform(Samples.vote(5, 2), Samples.vote(5, 2));
     assertThatThrownBy(() -> db.perform(Samples.vote(5, 3)))
         .isInstanceOf(IllegalStateException.class);
@@ -328,7 +328,7 @@ final class ClusterDbTest {
   }
 
   @Test
-  void partialBatchOnFullDiskDoesNotDamageTheFile() throws Exception {
+  void batchThatFailsOnFullCopyOnWriteDiskLeavesFileIntact() throws Exception {
     perform(Samples.write(1, 3, 1), Samples.large(4, 10, 1, 60_000));
     storage.copyOnWrite(true);
     for (int seed = 0; seed < 20; seed++) {

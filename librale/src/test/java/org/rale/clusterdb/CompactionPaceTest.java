@@ -60,7 +60,7 @@ final class CompactionPaceTest {
   }
 
   @Test
-  void tailCopyStepOutpacesTheWriter() {
+  void logCopyStepIsTwiceTheNewlyWrittenBytesPlusOneMegabyte() {
     CompactionPace pace = new CompactionPace(0);
     pace.batchWritten(30 * MB);
     assertThat(pace.tailStep(0)).isEqualTo(61 * MB);

@@ -107,7 +107,7 @@ final class CompactionTest {
   }
 
   @Test
-  void S_07_entriesThatWereCopiedAlreadyAreReplacedInTheNewFileToo() throws Exception {
+  void S_07_logConflictDuringCompactionReplacesEntriesAlreadyCopiedToNewFile() throws Exception {
     perform(Samples.large(21, 40, 1, 100_000), Samples.compact(20, 1, 5, 10));
     assertThat(stepWhileNewFileIsBelow(2_500_000)).isFalse();
     perform(Samples.write(23, 24, 2));
@@ -186,7 +186,7 @@ final class CompactionTest {
   }
 
   @Test
-  void onlyOneCompactionAtATime() throws Exception {
+  void secondCompactionIsRejectedWhileOneIsRunning() throws Exception {
     perform(Samples.compact(10, 1, 5, 10));
     assertThatThrownBy(() -> db.perform(Samples.compact(11, 1, 5, 10)))
         .isInstanceOf(IllegalStateException.class)

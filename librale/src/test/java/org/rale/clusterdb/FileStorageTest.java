@@ -64,7 +64,7 @@ final class FileStorageTest {
   }
 
   @Test
-  void S_04_directorySyncDoesNotReopenTheDirectory() throws Exception {
+  void S_04_directorySyncSucceedsAfterDirectoryIsRenamed() throws Exception {
     Path directory = temp.resolve("a");
     try (FileStorage storage = FileStorage.open(directory)) {
       Files.move(directory, temp.resolve("b"));
@@ -164,7 +164,7 @@ final class FileStorageTest {
   }
 
   @Test
-  void locksOutAnotherProcessUntilThatOneIsKilled() throws Exception {
+  void directoryLockedByAnotherProcessOpensOnlyAfterThatProcessIsKilled() throws Exception {
     Process holder = otherProcess("hold", temp);
     try {
       assertThat(holder.inputReader().readLine()).isEqualTo("open");
@@ -261,7 +261,7 @@ final class FileStorageTest {
   }
 
   @Test
-  void unwritableFileIsNotMistakenForANewNode() throws Exception {
+  void openingReadOnlyDataFileFailsWithPermissionDeniedUnlessRoot() throws Exception {
     try (FileStorage storage = FileStorage.open(temp)) {
       open(storage, List.of(Samples.join()));
     }
@@ -279,7 +279,7 @@ final class FileStorageTest {
   }
 
   @Test
-  void S_18_interruptedWriteMakesFileUnusableUntilReopened() throws Exception {
+  void S_18_threadInterruptFailsWriteAndMakesFileUnusableUntilReopened() throws Exception {
     try (FileStorage storage = FileStorage.open(temp)) {
       ClusterDb db = ClusterDb.open(storage, NODE, new Random(1)).db();
       db.perform(Samples.join());

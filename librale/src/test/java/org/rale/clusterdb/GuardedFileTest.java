@@ -101,7 +101,7 @@ final class GuardedFileTest {
   }
 
   @Test
-  void S_21_permanentlyUnreadableDescriptorIsTreatedAsFileLoss() throws Exception {
+  void S_21_descriptorClosedDuringCheckIsTreatedAsFileLoss() throws Exception {
     assertThat(checkWith(ChannelFile::close)).contains("made unreachable");
   }
 }

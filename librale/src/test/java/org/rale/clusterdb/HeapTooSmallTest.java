@@ -82,7 +82,7 @@ final class HeapTooSmallTest {
   }
 
   @Test
-  void S_16_aRepairNeedsMemoryForTheTableButNotForTheLog() throws Exception {
+  void S_16_offlineLoadNeedsHeapForTableButNotForCommittedLog() throws Exception {
     writeOneKey(6, 1);
 
     assertThat(load(7 * MIB).held().lastIndex()).isEqualTo(6);
@@ -90,14 +90,14 @@ final class HeapTooSmallTest {
   }
 
   @Test
-  void aTableThatJustFitsOpensAfterOverwrites() throws Exception {
+  void overwrittenValuesDoNotCountAgainstHeapLimitAtStartup() throws Exception {
     writeOneKey(3, 1);
 
     assertThat(open(3 * MIB).store().size()).isEqualTo(1);
   }
 
   @Test
-  void repairCountsUncommittedEntriesAgainstHeapOnlyOnce() throws Exception {
+  void offlineLoadAppliesUncommittedEntriesWithinSameHeapLimitAsStartup() throws Exception {
     writeFourKeys(0);
 
     assertThat(open(9 * MIB).entries()).hasSize(4);

@@ -49,7 +49,7 @@ class LogTailTest {
   }
 
   @Test
-  void S_05_inconsistentLogsAreRefused() throws Exception {
+  void S_05_rejectsCommittedTruncationIndexGapFallingTermAndCommitPastEnd() throws Exception {
     LogTail tail = tail(true);
     tail.commit(8);
     assertThatThrownBy(() -> tail.cutFrom(8))

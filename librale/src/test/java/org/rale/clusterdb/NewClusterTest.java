@@ -129,7 +129,7 @@ final class NewClusterTest {
 
   @ParameterizedTest
   @EnumSource(Survival.class)
-  void S_04_powerLossAtEveryOperationLeavesTheOldFileOrTheNewOne(Survival survival)
+  void S_04_powerLossAtAnyStepOfForcingNewClusterLeavesOldOrNewFile(Survival survival)
       throws Exception {
     Contents old = open(storage);
     int isNew = 0;
@@ -151,7 +151,7 @@ final class NewClusterTest {
   }
 
   @Test
-  void S_03_aFailureAtEveryOperationLeavesTheOldFileOrTheNewOne() throws Exception {
+  void S_03_ioErrorAtAnyStepOfForcingNewClusterLeavesOldOrNewFile() throws Exception {
     Contents old = open(storage);
     int failures = 0;
     boolean failed = true;
@@ -179,7 +179,7 @@ final class NewClusterTest {
   }
 
   @Test
-  void missingUnjoinedForeignOrDamagedFileIsRejected() throws Exception {
+  void forcingNewClusterRejectsMissingUnjoinedForeignOrDamagedFile() throws Exception {
     VirtualStorage empty = new VirtualStorage(new Random(1));
     assertRefused(Kind.REFUSED, () -> force(empty), "there is no file");
     ClusterDb.open(empty, NODE, new Random(2)).db().close();

@@ -174,7 +174,7 @@ final class PowerLossTest {
   }
 
   @Test
-  void S_05_theFileSurvivesTenPowerLossesDuringRecovery() throws Exception {
+  void S_05_fileWithTornBatchSurvivesRepeatedPowerLossDuringRecovery() throws Exception {
     int cuts = 0;
     int interrupted = 0;
     for (int seed = 0; seed < 150; seed++) {

@@ -118,7 +118,7 @@ final class RecoveryTest {
 
   /** Bad frame, nothing later behind it: every byte of the last batch flipped. */
   @Test
-  void S_05_aLastBatchWithAnyByteFlippedIsATornTail() throws Exception {
+  void S_05_lastBatchWithAnyByteFlippedIsDiscardedAsTornTail() throws Exception {
     Image image = imageOf(LOG);
     for (int at = image.lastBatch; at < image.end; at++) {
       Recovered recovered = open(image.with(at, 1 << at % 8));
@@ -157,7 +157,7 @@ final class RecoveryTest {
 
   /** Bad frame in the sealed part: no batch at all, though none is sealed. */
   @Test
-  void S_05_headerOnlyFileIsRejectedEvenWithNoSealedLength() throws Exception {
+  void S_05_headerOnlyFileIsRejectedEvenIfHeaderRequiresNoMinimumLength() throws Exception {
     byte[] image = Arrays.copyOf(imageOf().bytes, Layout.HEADER_BYTES);
     ByteBuffer.wrap(image).putLong(40, 0);
     CRC32C crc = new CRC32C();
@@ -169,7 +169,7 @@ final class RecoveryTest {
   }
 
   @Test
-  void S_05_corruptionInSealedPartIsRejectedEvenAtEndOfFile() throws Exception {
+  void S_05_freshlyCompactedFileIsRejectedIfCorruptedOrTruncatedAtAnyByte() throws Exception {
     Image image = imageOf(plus(Samples.compact(9, 1, 5, 100)));
     int end = image.end;
     for (int at = Layout.HEADER_BYTES; at < end; at++) {
@@ -231,7 +231,7 @@ final class RecoveryTest {
   }
 
   @Test
-  void S_16_scanAfterCorruptFrameReadsFileOnlyOnce() throws Exception {
+  void S_16_scanAfterCorruptFrameTakesBoundedNumberOfDiskOperations() throws Exception {
     Image image = imageOf(plus(Samples.large(17, 16, 2, 1 << 20)));
     VirtualStorage storage = new VirtualStorage(new Random(1));
     storage.put(Layout.FILE, image.with(image.lastBatch, 1));
@@ -255,7 +255,7 @@ final class RecoveryTest {
   }
 
   @Test
-  void S_05_anyMismatchedEndMarkIsATornTail() throws Exception {
+  void S_05_mismatchedEndMarkAfterLastBatchIsDiscardedAsTornTail() throws Exception {
     Image image = imageOf(LOG);
     byte[] script = FileScript.of(Arrays.copyOf(image.bytes, image.end));
     for (int count : new int[] {0, 5}) {

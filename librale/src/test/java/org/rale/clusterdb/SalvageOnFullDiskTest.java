@@ -50,7 +50,7 @@ final class SalvageOnFullDiskTest {
   }
 
   @Test
-  void S_21_interruptedSalvageLeavesDataLossMarker() throws Exception {
+  void S_21_salvageThatStopsWaitingForSpaceLeavesDataLossMarker() throws Exception {
     String outcome = save((lack, failure) -> false);
 
     assertThat(outcome).contains("has lost acknowledged writes");

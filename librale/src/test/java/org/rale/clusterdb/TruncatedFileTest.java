@@ -92,7 +92,7 @@ final class TruncatedFileTest {
   }
 
   @Test
-  void S_05_truncatedLogIsRejectedUnlessFirstReleaseCouldHaveLeftThatLength() throws Exception {
+  void S_05_logCutMidBatchIsRejectedUnlessCutLiesInSpaceThatBatchAdded() throws Exception {
     List<Written> log = writeLog();
     byte[] whole = storage.bytes(Layout.FILE);
     TreeSet<Integer> lengths = new TreeSet<>();
@@ -162,7 +162,7 @@ final class TruncatedFileTest {
   }
 
   @Test
-  void S_05_startupMakesUnsyncedFileLengthDurable() throws Exception {
+  void S_05_fileOpensAfterFailedSyncOfItsGrowthThenRestartThenPowerLoss() throws Exception {
     for (int seed = 0; seed < 50; seed++) {
       VirtualStorage disk = new VirtualStorage(new Random(seed));
       ClusterDb db = ClusterDb.open(disk, NODE, new Random(seed)).db();

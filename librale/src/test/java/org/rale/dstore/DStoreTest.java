@@ -37,7 +37,7 @@ final class DStoreTest {
   }
 
   @Test
-  void S_19_anIndexIsAppliedOnceAndInOrder() throws Exception {
+  void S_19_applyingRepeatedOrLowerLogIndexThrows() throws Exception {
     put(5);
     assertThatIllegalStateException().isThrownBy(() -> put(5));
     assertThatIllegalStateException().isThrownBy(() -> put(4));

@@ -45,7 +45,7 @@ final class HashLeafTest {
   }
 
   @Test
-  void findsPositionOfEachHashAtEachLevelAndSize() {
+  void hashPositionMatchesLinearSearchAtEachLevelAndLeafSize() {
     Random random = new Random(1);
     for (int size = 0; size <= 300; size++) {
       for (int level = 0; level <= LEVELS; level++) {
@@ -113,7 +113,7 @@ final class HashLeafTest {
 
   /** Leaves are never copied, so nothing else would give the memory of deleted rows back. */
   @Test
-  void growsAndShrinksWithItsRows() {
+  void capacityGrowsAndShrinksWithRowCount() {
     RowHeap rows = new RowHeap();
     HashLeaf leaf = new HashLeaf(0);
     for (int round = 0; round < 3; round++) {

@@ -43,7 +43,7 @@ final class HeapCostTest {
   }
 
   @Test
-  void theHistoryShrinksAsTheTableGrows() throws Exception {
+  void tableGrowthEvictsOldHistoryUnderSharedMemoryLimit() throws Exception {
     store.past().limitHistory(new HistoryLimits(MIB, 1_000, 50_000));
     for (int i = 0; i < 30; i++) {
       put("busy", 1_000, 0);

@@ -105,7 +105,7 @@ final class HistoryTest {
   }
 
   @Test
-  void theNewestRevisionIsKeptHoweverLongItIs() {
+  void newestRevisionIsKeptWholeEvenIfItExceedsSizeLimit() {
     History history = new History(ROOM);
     history.put(row("a", 1), null);
     for (int i = 0; i < 100; i++) {
@@ -187,7 +187,7 @@ final class HistoryTest {
   }
 
   @Test
-  void S_16_rangeDeleteInOverfullTableIsDroppedFromHistory() throws Exception {
+  void S_16_rangeDeleteIsDroppedFromHistoryWhenTableExceedsSharedMemoryLimit() throws Exception {
     DStore overfull = new DStore();
     overfull.past().limitHistory(new HistoryLimits(5_000, 5_000, 20_000));
     for (int i = 1; i <= 100; i++) {

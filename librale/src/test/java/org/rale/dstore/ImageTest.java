@@ -39,7 +39,7 @@ final class ImageTest {
   }
 
   @Test
-  void emptyStoreHasOnlyHeaderAndEndPieces() throws Exception {
+  void snapshotOfEmptyStoreHasTwoPiecesAndLoadsAsEmptyStore() throws Exception {
     List<Bytes> empty = Images.pieces(new DStore().freeze(), 100);
     assertThat(empty).hasSize(2);
     DStore loaded = Images.load(empty, SessionBounds.DEFAULT);
@@ -64,7 +64,7 @@ final class ImageTest {
   }
 
   @Test
-  void S_20_equalStateGivesEqualPiecesAndAnEqualHashWhateverTheHistory() throws Exception {
+  void S_20_equalStatesReachedByDifferentWritesHaveEqualSnapshotsAndHashes() throws Exception {
     int keys = 3_000;
     DStore straight = new DStore();
     DStore roundabout = new DStore();
@@ -124,7 +124,7 @@ final class ImageTest {
   }
 
   @Test
-  void piecesHaveTheRequestedSizeUnlessOneItemIsLarger() throws Exception {
+  void snapshotPiecesStayWithinRequestedSizeUnlessOneItemIsLarger() throws Exception {
     DStore large = new DStore();
     for (int i = 1; i <= 200; i++) {
       large.apply(i, put("key" + i, i % 50 == 0 ? 5_000 : 80));
@@ -223,7 +223,7 @@ final class ImageTest {
   }
 
   @Test
-  void S_17_inflatedCountsAreRejectedWithoutAllocating() {
+  void S_17_snapshotHeaderClaimingHugeKeyCountIsRejectedAsMalformed() {
     ByteWriter head = new ByteWriter().u8(1).u8(1).i32(0).i64(9).i64(0);
     Bytes many = head.i32(Integer.MAX_VALUE).i32(5).i64(0).toBytes();
     ByteWriter client = new ByteWriter().u8(1).u8(3).i32(1).i64(1).i64(1).i64(0).i64(1).i64(0);
@@ -232,7 +232,7 @@ final class ImageTest {
   }
 
   @Test
-  void aNewerFormatIsReportedAsSuch() {
+  void snapshotInNewerFormatIsRejectedWithAdviceToUpdate() {
     byte[] newer = pieces.get(0).toByteArray();
     newer[0] = 6;
     assertThatThrownBy(() -> ImageReader.incremental().add(Bytes.wrap(newer)))

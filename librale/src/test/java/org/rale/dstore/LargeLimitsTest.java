@@ -79,7 +79,7 @@ final class LargeLimitsTest {
 
   @ParameterizedTest
   @MethodSource("kinds")
-  void onlyCommandsExceedingOldSizeLimitsAreEncodedInFormat5(int kind) throws Exception {
+  void onlyCommandsExceedingOldSizeOrTtlLimitsAreEncodedInFormat5(int kind) throws Exception {
     for (int beyond = 0; beyond <= 1; beyond++) {
       StoreCommand command = commands(beyond).get(kind);
       byte[] encoded = StoreCodec.encode(command).toByteArray();
@@ -94,7 +94,7 @@ final class LargeLimitsTest {
 
   @ParameterizedTest
   @ValueSource(ints = {999, 1_000, 1_001, 2_000, 4_321})
-  void aLeaseWithManyKeysIsWrittenInPartsAndLoadedWhole(int keys) throws Exception {
+  void leaseWithManyKeysSurvivesSnapshotWhateverThePieceSize(int keys) throws Exception {
     long lease = grantInFormat5();
     fill(keys, Bytes.EMPTY, lease);
     apply(new StoreCommand.Put(Origin.NONE, KEY, Bytes.EMPTY, grantInFormat5()));
@@ -122,7 +122,7 @@ final class LargeLimitsTest {
   }
 
   @Test
-  void S_20_rangeDeleteLimitDependsOnTableFormat() throws Exception {
+  void S_20_hugeRangeDeleteIsAllowedOnlyInFormat5AndIfNoLaterStepReadsTheRange() throws Exception {
     fill(120_000, Bytes.EMPTY, 0);
     assertThat(apply(nested(DELETE_ALL))).isEqualTo(Outcome.Refused.TOO_LARGE);
     grantInFormat5();
@@ -164,7 +164,7 @@ final class LargeLimitsTest {
   }
 
   @Test
-  void S_16_wholeRangeAndKeysOnlyReadsMayExceedPageByteLimit() throws Exception {
+  void S_16_unpagedReadsShareLargerByteLimitAndKeysOnlyReadsIgnoreValueSize() throws Exception {
     fill(200, zeros(100_000), 0);
     ReadLimits limits = ReadLimits.beside(store.heapBytes());
     assertThat(read(1, Step.Extent.PAGE, limits)).containsExactly(167);
@@ -173,7 +173,7 @@ final class LargeLimitsTest {
   }
 
   @Test
-  void S_16_unpagedRangeReadsShareRowLimitDerivedFromHeapSize() throws Exception {
+  void S_16_unpagedRangeReadsShareRowLimitDerivedFromTableSize() throws Exception {
     fill(110_000, Bytes.EMPTY, 0);
     ReadLimits limits = ReadLimits.beside(150_000 * 1_024);
     assertThat(read(1, Step.Extent.PAGE, limits)).containsExactly(100_000);
@@ -181,7 +181,7 @@ final class LargeLimitsTest {
   }
 
   @Test
-  void S_16_rowsOmittedFromResultStillUseUpTheReadBudget() throws Exception {
+  void S_16_keysOnlyReadReturnsCountButNoRowsOnceEarlierReadsUseUpBudget() throws Exception {
     fill(60_000, zeros(300), 0);
     Step.Read whole = new Step.Read(ALL, StoreLimits.MAX_READ_ROWS, 0, Step.Extent.WHOLE);
     Step.Read keys = new Step.Read(ALL, 1, 0, Step.Extent.KEYS);

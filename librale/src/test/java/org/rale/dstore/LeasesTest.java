@@ -165,7 +165,7 @@ final class LeasesTest {
   }
 
   @Test
-  void S_19_leasesTheirTimesAndTheirKeysAreInTheStateHash() throws Exception {
+  void S_19_stateHashCoversLeasesTheirTtlsAndAttachedKeys() throws Exception {
     List<Long> hashes = new ArrayList<>();
     for (int kind = 0; kind < 4; kind++) {
       DStore other = new DStore();
@@ -179,7 +179,7 @@ final class LeasesTest {
   }
 
   @Test
-  void S_17_anImageWithALeaseChangedCutOrMisplacedAtAnyByteIsRefused() throws Exception {
+  void S_17_snapshotWithLeaseDataCorruptedOrTruncatedAtAnyByteIsRejected() throws Exception {
     grant(1);
     put(2, A, 1);
     put(3, B, 1);
@@ -196,7 +196,7 @@ final class LeasesTest {
   }
 
   @Test
-  void S_17_leasedKeysMustExistAndHaveOneLease() throws Exception {
+  void S_17_snapshotWithMissingOrDoublyLeasedKeyOrHugeKeyCountIsRejected() throws Exception {
     put(1, A, 0);
     grant(2);
     grant(3);

@@ -59,7 +59,7 @@ final class NestedTransactionsTest {
   }
 
   @Test
-  void S_16_aTransactionDeletesABoundedNumberOfKeys() throws Exception {
+  void S_16_transactionWhoseDeletesTogetherExceedKeyLimitIsRejected() throws Exception {
     fill(FormatLimits.FORMER.txnDeletes() + 1);
     Step half = new Step.Delete(KeyRange.startingWith(Bytes.utf8("k1")), /* previous= */ false);
     Step all = new Step.Delete(ALL, /* previous= */ false);
@@ -71,7 +71,7 @@ final class NestedTransactionsTest {
   }
 
   @Test
-  void S_16_theLongestResultFitsIntoAMessageBetweenNodes() throws Exception {
+  void S_16_veryLargeTransactionResultFitsIntoOnePeerMessage() throws Exception {
     fill(StoreLimits.MAX_READ_ROWS);
     Bytes value = Bytes.wrap(new byte[1 << 20]);
     for (int i = 0; i < 3; i++) {
@@ -86,7 +86,7 @@ final class NestedTransactionsTest {
   }
 
   @Test
-  void S_15_retryReturnsOriginalResultWhileHistoryStillHasIt() throws Exception {
+  void S_15_retryReturnsOriginalResultUnlessTooManyWritesFollowed() throws Exception {
     fill(10);
     Origin origin = new Origin(1, 1, 1, 0, /* retry= */ false, 0);
     Step.Branch steps =

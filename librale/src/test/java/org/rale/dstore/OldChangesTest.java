@@ -187,7 +187,7 @@ final class OldChangesTest {
   }
 
   @Test
-  void oldDeletionOfLargeValueIsReturnedWithoutPreviousValue() throws Exception {
+  void oldDeletionOfLargeValueIsReturnedOnlyIfPreviousValueIsNotRequested() throws Exception {
     long from = put("/service/leader", "x".repeat(5_000));
     long deleted = delete("/service/leader");
     churn();
@@ -198,7 +198,7 @@ final class OldChangesTest {
   }
 
   @Test
-  void S_12_oldHistoryOfFrequentlyChangedKeysIsUnavailable() throws Exception {
+  void S_12_oldHistoryOfHeavilyChangedKeyOrPrefixIsUnavailable() throws Exception {
     long from = put("/other", "first");
     churn();
     assertThat(follow(key("/other"), from, false)).isNull();
@@ -207,7 +207,7 @@ final class OldChangesTest {
   }
 
   @Test
-  void snapshotWithoutHistoryCanResumeWatchesOnlyOnExistingKeys() throws Exception {
+  void snapshotWithoutHistoryResumesWatchOnUnchangedKeyButNotPrefixOrAbsentKey() throws Exception {
     long from = put("/service/leader", "pg1");
     put("/other", "1");
     reload(false);

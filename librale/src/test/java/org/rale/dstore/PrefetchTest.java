@@ -77,7 +77,7 @@ final class PrefetchTest {
 
   /** A malformed command is rejected only when it is applied, so prefetching must tolerate it. */
   @Test
-  void garbageInPlaceOfCommandsDoesNoHarm() {
+  void prefetchingRandomBytesNeitherThrowsNorLocatesKeyOutOfBounds() {
     insert(Bytes.utf8("k"));
     Random random = new Random(1);
     for (int round = 0; round < 20_000; round++) {

@@ -20,7 +20,7 @@ import org.rale.bytes.Bytes;
 final class RowCursorTest {
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 63, 64, 65, 128, 129, 10_000})
-  void givesEachRowOnceInTheOrderOfTheKeys(int count) {
+  void returnsEachFrozenRowOnceInKeyOrderDespiteLaterChanges(int count) {
     Random random = new Random(count);
     KeyIndex keys = new KeyIndex();
     RowHeap rows = new RowHeap();

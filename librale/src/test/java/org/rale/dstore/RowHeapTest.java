@@ -88,7 +88,7 @@ final class RowHeapTest {
   }
 
   @Test
-  void aPageWithoutRowsTakesNoMemory() {
+  void emptiedPagesAreReleasedAndRefilledWithoutAffectingFrozenCopy() {
     RowHeap heap = new RowHeap();
     for (int i = 0; i < ROWS; i++) {
       heap.add(row(1));

@@ -73,7 +73,7 @@ final class SessionsTest {
   }
 
   @Test
-  void S_15_aLateSequenceInsideTheWindowIsApplied() throws Exception {
+  void S_15_outOfOrderWriteInsideDeduplicationWindowIsAppliedOnce() throws Exception {
     put(1, origin(1, 5));
     put(2, origin(1, 3));
     put(3, origin(1, 4).asRetry());
@@ -116,7 +116,7 @@ final class SessionsTest {
 
   /** A new change makes the client known again; its old ones are no safer for that. */
   @Test
-  void S_15_aForgottenClientThatComesBackDoesNotGetItsOldChangesAppliedAgain() throws Exception {
+  void S_15_retryOfOldWriteIsNotReappliedAfterEvictedClientReturns() throws Exception {
     put(3, origin(1, 1));
     put(4, origin(2, 1));
     put(5, origin(3, 1)); // forgets client 1
@@ -128,7 +128,7 @@ final class SessionsTest {
   }
 
   @Test
-  void S_16_outcomesOfAllClientsTogetherAreBounded() throws Exception {
+  void S_16_exceedingTotalLimitOfCachedOutcomesEvictsOldestClient() throws Exception {
     for (int i = 1; i <= 3; i++) {
       put(i, origin(1, i));
     }

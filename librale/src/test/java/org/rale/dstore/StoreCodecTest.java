@@ -183,7 +183,7 @@ final class StoreCodecTest {
   }
 
   @Test
-  void S_17_aCommandCutAnywhereOrWithAByteTooManyIsRefused() {
+  void S_17_commandOrOutcomeTruncatedOrWithTrailingByteIsRejected() {
     for (StoreCommand command : COMMANDS.subList(0, SHORT_COMMANDS)) {
       Bytes encoded = StoreCodec.encode(command);
       for (int length = 0; length < encoded.length(); length++) {
@@ -219,7 +219,7 @@ final class StoreCodecTest {
   }
 
   @Test
-  void S_17_garbageIsRefused() {
+  void S_17_randomBytesAreRejectedOrDecodeCanonically() {
     Random random = new Random(1);
     for (int i = 0; i < 100_000; i++) {
       byte[] garbage = new byte[random.nextInt(80)];
@@ -234,7 +234,7 @@ final class StoreCodecTest {
   }
 
   @Test
-  void aNewerFormatIsReportedAsSuch() {
+  void commandOrOutcomeInNewerFormatIsRejectedNamingBothVersions() {
     byte[] command = StoreCodec.encode(COMMANDS.get(0)).toByteArray();
     command[0] = 6;
     assertThatThrownBy(() -> StoreCodec.decode(Bytes.wrap(command)))

@@ -187,7 +187,7 @@ final class TransactionsTest {
   }
 
   @Test
-  void S_16_theLongestTransactionFitsIntoACommand() {
+  void S_16_largestValidTransactionEncodesWithinCommandSizeLimit() {
     List<Compare> compares = new ArrayList<>();
     List<TxnOp> then = new ArrayList<>();
     List<TxnOp> otherwise = new ArrayList<>();

@@ -36,14 +36,14 @@ final class LinearizabilityTest {
   }
 
   @Test
-  void readsSeeTheLastWrite() {
+  void checkerRejectsReadThatMissesLastCompletedWrite() {
     holds(get(null, 0, 5, 0), put("a", 10, 20, 1), get("a", 30, 40, 1));
     breaks(put("a", 10, 20, 1), put("b", 30, 40, 2), get("a", 50, 60, 1));
     breaks(put("a", 10, 20, 1), get(null, 30, 40, 0));
   }
 
   @Test
-  void concurrentOperationsMayTakeEitherOrderButOnlyOne() {
+  void checkerLetsReadsMissConcurrentWriteOnlyUntilOneHasSeenIt() {
     holds(put("a", 10, 50, 1), get(null, 20, 30, 0), get("a", 35, 40, 1));
     breaks(put("a", 10, 50, 1), get("a", 20, 30, 1), get(null, 35, 40, 0));
   }
@@ -62,14 +62,14 @@ final class LinearizabilityTest {
   }
 
   @Test
-  void aDeleteTellsWhetherTheKeyWasThere() {
+  void checkerRejectsDeleteThatMisreportsWhetherKeyExisted() {
     holds(put("a", 10, 20, 1), op(Op.Kind.DELETE, null, 30, 40, true, 2), get(null, 50, 60, 0));
     breaks(put("a", 10, 20, 1), op(Op.Kind.DELETE, null, 30, 40, false, 2));
     breaks(op(Op.Kind.DELETE, null, 30, 40, true, 2));
   }
 
   @Test
-  void aConditionalWriteComparesTheRevision() {
+  void checkerRejectsSuccessfulCasOnStaleRevision() {
     Op cas = new Op(1, Op.Kind.CAS, "k", "b", 1, 30);
     cas.to = 40;
     cas.yes = true;

@@ -42,7 +42,7 @@ final class RevisionsTest {
   }
 
   @Test
-  void changesThatOverlapMayHaveEitherOrder() {
+  void checkerAllowsConcurrentWritesToGetRevisionsInEitherOrder() {
     holds(put("a", 10, 35, 5), put("b", 30, 40, 4));
     holds(put("a", 10, 20, 1), put("c", 15, 45, 2), put("b", 30, 40, 3));
   }
@@ -63,7 +63,7 @@ final class RevisionsTest {
   }
 
   @Test
-  void noTwoChangesShareARevision() {
+  void checkerRejectsTwoWritesWithSameRevision() {
     breaks("one revision", put("a", 10, 20, 1), put("b", 15, 25, 1));
   }
 

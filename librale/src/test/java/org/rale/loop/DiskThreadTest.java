@@ -128,7 +128,7 @@ final class DiskThreadTest {
   }
 
   @Test
-  void S_21_fileLossIsReportedBeforeTheFileIsClosed() throws Exception {
+  void S_21_deletedDatabaseFileIsReportedOnShutdownBeforeItIsClosed() throws Exception {
     try (FileStorage storage = FileStorage.open(directory)) {
       List<Storage.StorageFile> opened = new ArrayList<>();
       InvocationHandler recorder =

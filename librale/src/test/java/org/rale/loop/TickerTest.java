@@ -72,7 +72,7 @@ final class TickerTest {
   }
 
   @Test
-  void S_13_idleSleepIsCappedSoPausesStayDetectable() {
+  void S_13_idleSleepIsCappedAtFiveTicks() {
     ticker.rest(Long.MAX_VALUE);
     assertThat(ticker.nanosToNext()).isEqualTo(5 * TICK);
   }

@@ -14,7 +14,7 @@ final class ArchiveBacklogTest {
   }
 
   @Test
-  void version1IsReadAndWritten() {
+  void version1RoundTripsAndNewerVersionIsIgnored() {
     String stored = "version=1 tl=3 begin=64 keep=32 lacks=16-48,80-";
     ArchiveBacklog backlog =
         new ArchiveBacklog(3, 64, 32, LsnRanges.ALL.minus(0, 16).minus(48, 80));

@@ -56,7 +56,7 @@ class FailoverRisksTest {
   }
 
   @Test
-  void release04StandbyWithoutInventoryCausesNoWarning() {
+  void standbyThatReportsNoSlotsOrSettingsCausesNoWarning() {
     Inventory primary = new Inventory(150_014, List.of("barman"), List.of(), PLAIN.settings());
     assertThat(problems(report("pg1", primary))).isEmpty();
   }

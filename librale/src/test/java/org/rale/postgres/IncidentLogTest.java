@@ -47,7 +47,7 @@ class IncidentLogTest {
   }
 
   @Test
-  void incidentEndedByOlderAgentIsNotReportedAsOngoing() {
+  void unclosedNoSyncStandbyIncidentIsOngoingOnlyWhileStandbyIsMissing() {
     String open = "incidents=version=1 count=0" + FIELDS;
     assertThat(IncidentLog.unfinished(States.healthy(open, "sync=pg1 -")).ongoing()).isTrue();
     assertThat(IncidentLog.unfinished(States.healthy(open))).isEqualTo(ALONE.lasting(Text.UNKNOWN));

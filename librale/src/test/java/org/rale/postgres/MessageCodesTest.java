@@ -123,7 +123,7 @@ class MessageCodesTest {
   }
 
   @Test
-  void unreadableDetailsAreIgnored() {
+  void unreadableJsonStatusDetailsFallBackToPlainMessage() {
     for (String json :
         List.of(
             "[]",
@@ -138,7 +138,7 @@ class MessageCodesTest {
   }
 
   @Test
-  void detailsAreIgnoredOnceAnOlderAgentHasRewrittenTheKey() {
+  void statusDetailsOlderThanTheNodeKeyAreIgnored() {
     ClusterState state = withDetails(DETAILS, 8, withDetails(DETAILS, 7, null));
 
     assertThat(state.member("pg1").agent().problemText()).isEqualTo("plain");

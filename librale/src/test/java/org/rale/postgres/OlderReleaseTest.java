@@ -21,7 +21,7 @@ class OlderReleaseTest {
   }
 
   @Test
-  void readsAHealthyCluster() throws IOException {
+  void keysWrittenByRelease03AreReadAsHealthyCluster() throws IOException {
     ClusterState state = kept();
 
     assertThat(Diagnosis.of(state).problems()).isEmpty();

@@ -48,7 +48,7 @@ final class OperationFormatsTest {
   }
 
   @Test
-  void scheduledBackupStaysDueUntilTheNextOne() {
+  void lastScheduledBackupTimeIsYesterdaysUntilTodaysIsReached() {
     BackupPolicy policy = BackupPolicy.parse(POLICY);
     assertThat(policy.lastScheduled(Instant.parse("2027-03-02T01:59:59Z")))
         .isEqualTo("2027-03-01T02:00:00Z");

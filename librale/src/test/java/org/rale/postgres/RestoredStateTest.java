@@ -22,7 +22,7 @@ class RestoredStateTest {
   }
 
   @Test
-  void restoredStateIsStaleUntilTimelineAndWalPositionAreRewritten() {
+  void stateCountsAsRestoredUntilTimelineAndAnyWalPositionAreRewritten() {
     assertThat(written("timeline:2", "position:2 9").isRestored()).isFalse();
     assertThat(written("timeline:2", "position:2 9", "restored:x").isRestored()).isTrue();
     assertThat(written("restored:x").isRestored()).isTrue();

@@ -16,7 +16,7 @@ class SharedConfigurationTest {
   }
 
   @Test
-  void version1StaysReadable() throws MalformedException {
+  void version1RoundTripsAndUnknownVersionIsRejected() throws MalformedException {
     String stored =
         """
         {"version":1,"number":3,"at":1700000000000,"author":"root on pg1",\
@@ -72,7 +72,7 @@ class SharedConfigurationTest {
   }
 
   @Test
-  void sizeIsBounded() {
+  void oversizedConfigurationIsRejected() {
     assertThat(with("a.b", "x".repeat(200_000)).fault()).isEmpty();
     assertThat(with("a.b", "x".repeat(SharedConfiguration.MAX_BYTES)).fault()).isPresent();
   }
@@ -85,7 +85,7 @@ class SharedConfigurationTest {
   }
 
   @Test
-  void theReportOfRelease04StaysReadable() {
+  void configurationReportWrittenByRelease04IsParsed() {
     String stored =
         """
         {"version":1,"current":0,"current_error":"","proposal":0,"proposal_error":"",\

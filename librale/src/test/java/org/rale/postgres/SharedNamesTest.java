@@ -9,7 +9,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class SharedNamesTest {
   @Test
-  void versionOneStaysReadable() {
+  void version1RoundTripsAndNewerVersionIsIgnored() {
     SharedNames names = new SharedNames(List.of("db.example.org", "10.0.0.100", "fd00::100"));
     String stored = "version=1 names=db.example.org,10.0.0.100,fd00::100";
     assertThat(names.encode()).isEqualTo(stored);

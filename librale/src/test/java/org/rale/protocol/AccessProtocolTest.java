@@ -33,7 +33,7 @@ final class AccessProtocolTest {
   }
 
   @Test
-  void eachCommandHasATextForm() {
+  void parsesAuthUserAndRoleCommandsInTextForm() {
     assertThat(request("auth bob pa55")).isEqualTo(new AccessRequest.Login("bob", PASSWORD));
     assertThat(request("USER ADD bob")).isEqualTo(new AccessRequest.AddUser("bob", null, null));
     assertThat(request("USER ADD bob pa55 app"))
@@ -118,7 +118,7 @@ final class AccessProtocolTest {
   }
 
   @Test
-  void errorsNeverRevealPasswords() {
+  void syntaxErrorsAndRequestToStringOmitPasswords() {
     assertThat(Lines.reply("AUTH bob my secret"))
         .startsWith("ERROR: too many arguments for AUTH")
         .doesNotContain("secret");

@@ -303,7 +303,7 @@ class JsonProtocolTest {
   }
 
   @Test
-  void readsTheTimeout() {
+  void parsesOptionalRequestTimeout() {
     Parsed parsed = (Parsed) parse("{\"command\":\"PING\",\"timeout_ms\":1500}");
     assertThat(parsed.timeoutMs()).isEqualTo(OptionalInt.of(1500));
     assertThat(((Parsed) parse("{\"command\":\"PING\"}")).timeoutMs()).isEmpty();
@@ -427,7 +427,7 @@ class JsonProtocolTest {
   }
 
   @Test
-  void hasTheSameLimitsAsText() {
+  void rejectsOverlongKeyOversizedValueAndUnknownCommand() {
     String key = "k".repeat(Limits.MAX_KEY_BYTES + 1);
     assertThat(code("{\"command\":\"GET\",\"key\":\"" + key + "\"}"))
         .isEqualTo(ErrorCode.KEY_TOO_LONG);

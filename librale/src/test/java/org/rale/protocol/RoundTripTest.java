@@ -147,7 +147,7 @@ class RoundTripTest {
   }
 
   @Test
-  void theLargestRequestFitsALine() {
+  void putOfNearMaximumSizeFitsLineLimitAndRoundTrips() {
     for (byte fill : new byte[] {0, 'a', '"', '\n', 0x7f, (byte) 0xff}) {
       // In base64, the longest value would fill the line by itself.
       byte[] value = new byte[Limits.MAX_VALUE_BYTES - (fill == 'a' ? 0 : 2_048)];

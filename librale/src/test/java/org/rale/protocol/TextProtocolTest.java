@@ -312,7 +312,7 @@ class TextProtocolTest {
         "HELLO 1|Unknown command 'HELLO'; HELP lists the commands",
         "[1]|Unknown command '[1]'; HELP lists the commands",
       })
-  void namesUnknownCommand(String line, String message) {
+  void unknownCommandErrorSuggestsSimilarCommandOrHelp(String line, String message) {
     assertThat(code(line)).isEqualTo(ErrorCode.UNKNOWN_COMMAND);
     assertThat(reply(line)).isEqualTo("ERROR: " + message);
   }
@@ -388,7 +388,7 @@ class TextProtocolTest {
   }
 
   @Test
-  void keepsControlCharactersOutOfMessages() {
+  void escapesControlCharactersInErrorMessages() {
     Failed failed = Failed.keyNotFound(bytes("a\n\tb\u2028\u001b"));
     assertThat(reply("GET k", failed))
         .isEqualTo("ERROR: key not found: a\\u000a\\u0009b\\u2028\\u001b");

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class Utf8Test {
 
   @Test
-  void agreesWithTheDecoderOfTheJdk() {
+  void validationAgreesWithJdkDecoderOnRandomBytes() {
     Random random = new Random(3);
     int[] edges = {0, 0x7f, 0x80, 0x8f, 0x90, 0x9f, 0xa0, 0xbf, 0xc1, 0xc2, 0xe0, 0xed, 0xf0, 0xf4};
     for (int i = 0; i < 200_000; i++) {
@@ -40,7 +40,7 @@ class Utf8Test {
   }
 
   @Test
-  void validationOfAByteIsIndependentOfItsPosition() {
+  void invalidByteIsFoundAtAnyPositionInAsciiText() {
     for (char around : " a~".toCharArray()) {
       for (int place = 1; place < 20; place++) {
         for (int value = 0; value < 256; value++) {

@@ -64,7 +64,7 @@ class AppendTest {
 
   /** Raft paper, figure 2, AppendEntries receiver 5. */
   @Test
-  void S_07_aFollowerCommitsWhatTheLeaderHasCommittedUpToTheLastNewEntry() {
+  void S_07_followerCapsLeaderCommitAtLastIndexMatchedByAppend() {
     Node node = node(1, 1, 2, 3).log(1, 1, 1).term(2).following(2);
     node.receive(2, append(2, 5, 1, 1, 3));
     assertThat(node.status().commitIndex()).isEqualTo(1);

@@ -27,7 +27,7 @@ class BallotTest {
   }
 
   @Test
-  void S_01_ownVoteCountsOnlyOnceRecorded() {
+  void S_01_candidatesOwnVoteIsNotCountedImplicitly() {
     ballot.answered(2, Denial.NONE);
     assertThat(ballot.isWon(THREE_AND_A_LEARNER)).isFalse();
     ballot.answered(1, Denial.NONE);

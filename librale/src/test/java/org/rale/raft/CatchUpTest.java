@@ -121,7 +121,7 @@ class CatchUpTest {
   }
 
   @Test
-  void aFollowerWhoseAnswersGotLostLearnsOfTheCommitWithinTwoHeartbeats() {
+  void followerWithLostResponsesLearnsCommitWithinTwoHeartbeatsOfHealing() {
     ManualCluster cluster = ManualCluster.led();
     cluster.lose(packet -> packet.from() == 3);
     cluster.write(1, 2);
@@ -132,7 +132,7 @@ class CatchUpTest {
   }
 
   @Test
-  void aHundredEntriesThatConflictAreReplaced() {
+  void newLeaderOverwritesFollowersHundredConflictingEntries() {
     long[] two = new long[100];
     long[] three = new long[100];
     Arrays.fill(two, 2);

@@ -242,7 +242,7 @@ class ClusterElectionTest {
   }
 
   @Test
-  void S_01_ownVoteSyncedAfterLosingElectionIsIgnored() {
+  void S_01_candidateThatSteppedDownStaysFollowerDespiteLateVotes() {
     Node node = node(1, 1, 2, 3).start();
     node.ticks(TIMEOUT);
     node.receive(2, new Message.PreVoteResponse(0, 1, Denial.NONE));

@@ -64,7 +64,7 @@ class ClusterMembershipTest {
 
   /** Raft dissertation, section 4.2.1. */
   @Test
-  void aLearnerThatIsMadeAVoterIsElectedWhenTheLeaderDies() {
+  void promotedLearnerCanWinElectionAfterLeaderDies() {
     ManualCluster cluster = new ManualCluster().founders(voters(1, 3).with(member(2, false)));
     cluster.elect(1);
     cluster.run(HEARTBEAT);

@@ -48,7 +48,7 @@ class ClusterSnapshotTest {
 
   /** Raft paper, section 7. */
   @Test
-  void writesDuringSnapshotTransferNeedNoSecondSnapshot() {
+  void fewWritesDuringSnapshotTransferNeedNoSecondSnapshot() {
     // Two entries stay in memory, and four times as many while somebody gets a snapshot.
     ManualCluster cluster = new ManualCluster().memory(130).founders(voters(1, 2, 3));
     cluster.cutOff(3);

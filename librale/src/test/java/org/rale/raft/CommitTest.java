@@ -59,7 +59,7 @@ class CommitTest {
   }
 
   @Test
-  void S_02_aLeaderCountsItselfOnlyWhenTheEntryIsDurableHere() {
+  void S_02_leaderCountsItselfTowardCommitOnlyAfterOwnSync() {
     Node leader = ReplicationTest.replicating();
     leader.propose("x");
     leader.receive(2, accepted(1, 3, 2, 2));

@@ -102,7 +102,7 @@ class DurabilityTest {
   }
 
   @Test
-  void S_02_committedEntriesAreAppliedOnlyWhenTheyAreDurableHere() {
+  void S_02_followerAppliesCommittedEntriesOnlyAfterOwnSync() {
     Node node = node(1, 1, 2, 3).term(1).following(2);
     Entry entry = entry(1, 1);
     assertThat(Node.only(node.receive(2, append(1, 1, 0, 0, 1, entry)), Effect.Apply.class))
@@ -123,7 +123,7 @@ class DurabilityTest {
   }
 
   @Test
-  void aCandidateWaitsForItsVoteToBeDurableHoweverSlowTheDiskIs() {
+  void candidateWaitsForSlowVoteSyncThenExtendsElectionTimeout() {
     Node node = node(1, 1, 2, 3).start();
     node.ticks(Node.TIMEOUT);
     node.receive(2, new Message.PreVoteResponse(0, 1, Denial.NONE));

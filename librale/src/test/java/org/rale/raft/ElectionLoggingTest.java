@@ -48,7 +48,7 @@ class ElectionLoggingTest {
   }
 
   @Test
-  void aFailedElectionIsLoggedOnce() {
+  void repeatedPreVoteFailureIsLoggedAgainOnlyIfReasonChanges() {
     Node node = silenced();
     read(node);
     node.receive(3, new Message.PreVoteResponse(4, 5, Denial.LEADER_HEARD));

@@ -23,7 +23,7 @@ class ElectionTest {
 
   /** Raft paper, figure 2, RequestVote receiver 2. */
   @Test
-  void aVoteAlreadyGivenInTheTermIsNotGivenAgain() {
+  void voterRepeatsVoteForSameCandidateButDeniesOthersInThatTerm() {
     Node node = node(1, 1, 2, 3).term(5).votedFor(3).start();
     assertThat(node.receive(2, new Message.VoteRequest(5, 9, 4, false, 0)))
         .containsExactly(send(2, new Message.VoteResponse(5, Denial.VOTED_OTHER, 0)));
@@ -69,7 +69,7 @@ class ElectionTest {
 
   /** Raft paper, figure 2, All servers 2. */
   @Test
-  void anyNonLeaderGrantsVoteInHigherTerm() {
+  void leaderlessNodeInAnyRoleGrantsVoteInHigherTerm() {
     Node.Disk disk = node(1, 1, 2, 3).term(1);
     Node asking = disk.start();
     asking.ticks(Node.TIMEOUT);
@@ -137,7 +137,7 @@ class ElectionTest {
 
   /** Raft paper, figure 2, Candidates 4. */
   @Test
-  void afterAnotherTimeoutANewElectionBegins() {
+  void candidateStartsNewPreVoteAfterElectionTimeout() {
     Node node = node(1, 1, 2, 3).candidate();
     List<Effect> effects = node.ticks(Node.TIMEOUT);
     assertThat(node.raft().role()).isEqualTo(Role.PRE_CANDIDATE);
@@ -185,7 +185,7 @@ class ElectionTest {
   }
 
   @Test
-  void S_11_answersToHeartbeatsDoNotKeepALeaderInPower() {
+  void S_11_leaderStepsDownIfHeartbeatsButNoAppendsAreAnswered() {
     Node leader = ReplicationTest.replicating();
     for (int tick = 0; tick <= Node.LEASE; tick++) {
       leader.receive(2, new Message.HeartbeatResponse(1, 0, -1));

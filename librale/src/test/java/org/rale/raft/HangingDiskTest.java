@@ -56,7 +56,7 @@ class HangingDiskTest {
   }
 
   @Test
-  void aFollowerCampaignsOnceItsDiskHasRecovered() {
+  void followerPreVotesWithEmptyLogPositionUntilItsDiskRecovers() {
     Node node = followerWithAnUnsyncedEntry();
     assertThat(Node.messages(node.ticks(Node.LEASE), Message.PreVoteRequest.class))
         .containsOnly(new Message.PreVoteRequest(1, 2, 0, 0));

@@ -36,7 +36,7 @@ class HeartbeatIntervalTest {
   }
 
   @Test
-  void withFixedTimeoutsTheIntervalIsFixed() {
+  void intervalIgnoresPacketLossWhenAdaptiveTimeoutsAreOff() {
     RaftSettings fixed = new RaftSettings(10, 1, 1, 15, 30, 5, 1, 1, 1, 0, 100, false);
     assertThat(HeartbeatInterval.heartbeatTicks(fixed, 300)).isEqualTo(5);
   }

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 /** What a leader keeps for a peer that is getting a snapshot. */
 class HeldEntriesTest {
   @Test
-  void aPeerWhoseSnapshotIsInstalledCatchesUpFromTheEntriesHeldForIt() {
+  void leaderSendsOnlyOneSnapshotWhenWritesDuringTransferFitRetention() {
     ScriptCluster cluster = new ScriptCluster();
     List<String> log = new ArrayList<>();
     for (String line :

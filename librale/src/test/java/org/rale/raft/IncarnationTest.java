@@ -73,7 +73,7 @@ final class IncarnationTest {
   }
 
   @Test
-  void S_06_voteForAnotherIncarnationDoesNotCount() {
+  void S_06_voteGrantedToSameNodeIdWithDifferentDiskDoesNotCount() {
     Raft raft = third(OLD_DISK);
     while (raft.role() != Role.PRE_CANDIDATE) {
       step(raft, new Input.Tick());

@@ -80,7 +80,7 @@ class LateMessagesTest {
   }
 
   @Test
-  void S_07_candidateAsksAgainAfterStaleTermDenial() {
+  void S_07_candidateStillWinsVoteOfNodeThatSentStaleTermDenial() {
     Node candidate = node(1, 1, 2, 3).candidate();
     candidate.receive(2, new Message.VoteResponse(1, Denial.OLD_TERM, 0));
     assertThat(Node.messages(candidate.ticks(2), Message.VoteRequest.class)).isNotEmpty();

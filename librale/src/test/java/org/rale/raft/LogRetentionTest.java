@@ -27,7 +27,7 @@ class LogRetentionTest {
   }
 
   @Test
-  void aLeaderKeepsEntriesOnlyWhileAPeerLacksThem() {
+  void leaderKeepsEntriesForLaggingPeerAndTrimsLogOnceItCatchesUp() {
     ManualCluster cluster = withSnapshotsOf(0);
     cluster.cutOff(3);
     cluster.write(1, 80);
@@ -42,7 +42,7 @@ class LogRetentionTest {
   }
 
   @Test
-  void aFollowerKeepsTheEntriesThatAreCheaperToSendThanASnapshot() {
+  void followerRetainsLogUpToSnapshotSizeWithinMinimumAndMaximum() {
     assertThat(keptByFollower(0)).isEqualTo(15);
     assertThat(keptByFollower(3400)).isEqualTo(50);
     assertThat(keptByFollower(1 << 20)).isEqualTo(95);

@@ -45,7 +45,7 @@ class MembershipTest {
   }
 
   @Test
-  void S_09_theMembershipTakesOneChangeAtATime() {
+  void S_09_secondMembershipChangeIsRejectedWhileFirstIsUncommitted() {
     Node leader = ReplicationTest.replicating();
     change(leader, voters(1, 2));
     assertThat(change(leader, voters(1, 2, 4)))
@@ -65,7 +65,7 @@ class MembershipTest {
   }
 
   @Test
-  void S_06_swappingVotersIncarnationInOneStepIsRejected() {
+  void S_06_replacingVoterWithSameIdOnNewDiskInOneStepIsRejected() {
     Node leader = ReplicationTest.replicating();
     Member fresh = new Member(3, "node3", "10.0.0.3", 7400, 7401, 999, true);
     assertThat(change(leader, voters(1, 2).with(fresh)))

@@ -66,7 +66,7 @@ class PreVoteTest {
   }
 
   @Test
-  void grantForDifferentTermDoesNotCount() {
+  void grantCountsOnlyIfItNamesTheProposedTerm() {
     Node node = node(1, 1, 2, 3).term(3).start();
     node.ticks(Node.TIMEOUT);
     node.receive(2, new Message.PreVoteResponse(2, 3, Denial.NONE));

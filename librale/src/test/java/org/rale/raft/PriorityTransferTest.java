@@ -157,7 +157,7 @@ class PriorityTransferTest {
   }
 
   @Test
-  void eachLeaderChangeDoublesRequiredStabilityPeriod() {
+  void repeatedLeaderChangesDoubleStabilityPeriodUpToCapUntilTheyAgeOut() {
     LeaderChanges changes = new LeaderChanges(Node.settings(1));
     long now = 1;
     changes.leads(1, now);
@@ -205,7 +205,7 @@ class PriorityTransferTest {
 
   /** Its entries are gone from the leader's memory, so it would get a snapshot if it came back. */
   @Test
-  void longAbsentMemberDoesNotBlockTransfer() {
+  void disconnectedMemberNeedingSnapshotDoesNotBlockTransferToAnother() {
     Node leader = leader(50, 10);
     leader.step(new Input.Unlinked(3));
     for (int i = 0; i < 20; i++) {

@@ -20,7 +20,7 @@ class RaftLogTest {
   }
 
   @Test
-  void termsAreKnownFromTheBaseToTheLastEntry() {
+  void termIsKnownOnlyFromSnapshotIndexToLastIndex() {
     RaftLog log = log(10, 3, 3, 4);
     assertThat(log.termAt(9)).isEqualTo(RaftLog.UNKNOWN_TERM);
     assertThat(log.termAt(10)).isEqualTo(3);
@@ -105,7 +105,7 @@ class RaftLogTest {
   }
 
   @Test
-  void aSliceHoldsAtLeastOneEntry() {
+  void sliceReturnsFirstAvailableEntryEvenIfItExceedsByteLimit() {
     RaftLog log = log(0, 0, 1, 1, 1);
     assertThat(log.slice(1, 1)).containsExactly(entry(1, 1));
     assertThat(log.slice(2, 1 << 20)).containsExactly(entry(2, 1), entry(3, 1));

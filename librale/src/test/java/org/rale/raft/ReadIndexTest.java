@@ -172,7 +172,7 @@ class ReadIndexTest {
   }
 
   @Test
-  void S_16_readsThatWaitForTheLeaderAreBounded() {
+  void S_16_followerRejectsReadsBeyondPendingLimit() {
     Node follower = node(1, 1, 2, 3).log(1).following(2);
     for (int token = 0; token < Reads.MAX_WAITING; token++) {
       assertThat(
@@ -184,7 +184,7 @@ class ReadIndexTest {
   }
 
   @Test
-  void S_12_aReadSeesAllWritesBeforeItWhicheverNodeIsAsked() {
+  void S_12_readIndexAtEveryNodeCoversAllEarlierWrites() {
     ManualCluster cluster = ManualCluster.led();
     for (int round = 1; round <= 2; round++) {
       for (int id : cluster.ids()) {
@@ -236,7 +236,7 @@ class ReadIndexTest {
   }
 
   @Test
-  void S_12_readRequestIdsDifferAfterRestart() {
+  void S_12_firstReadRequestIdDependsOnRandomSeed() {
     assertThat(firstId(1)).isNotEqualTo(firstId(2));
   }
 }

@@ -43,7 +43,7 @@ class ReplicationTest {
 
   /** Raft paper, figure 2, Leaders 3. */
   @Test
-  void entriesAreSentFromNextIndexWhenTheLogReachesIt() {
+  void proposedEntryIsSentToUpToDateFollowersImmediately() {
     Node leader = replicating();
     List<Effect> effects = leader.propose("x");
     List<Message.AppendRequest> requests = Node.messages(effects, Message.AppendRequest.class);
@@ -54,7 +54,7 @@ class ReplicationTest {
 
   /** Raft paper, figure 2, Leaders 3.1. */
   @Test
-  void anAcceptedAppendMovesNextIndexAndMatchIndex() {
+  void acceptedAppendAdvancesOnlyThatFollowersMatchIndex() {
     Node leader = replicating();
     leader.propose("x");
     leader.receive(2, accepted(1, 3, 2, 2));

@@ -12,7 +12,7 @@ class RestartTest {
 
   /** Raft paper, figure 2, persistent state. */
   @Test
-  void S_01_termAndVoteSurviveRestart() {
+  void S_01_restartedNodeKeepsStoredVoteWhenRivalAsksInSameTerm() {
     Node node = node(1, 1, 2, 3).term(4).votedFor(3).start();
     node.receive(2, new Message.VoteRequest(4, 9, 9, false, 0));
     assertThat(node.status().votedFor()).isEqualTo(3);

@@ -35,7 +35,7 @@ class SimultaneousPreVoteTest {
   }
 
   @Test
-  void lowerIdWinsRegardlessOfDeliveryOrder() {
+  void lowerIdWinsWhenItsPreVoteRequestIsDeliveredFirst() {
     bothAsk();
     run("deliver 1 2", "settle");
     assertThat(cluster.run("status").get(0)).startsWith("1: leader term 1");

@@ -38,7 +38,7 @@ class SlowMachinesTest {
   }
 
   @Test
-  void S_11_aLeaderStaysWhileAllDisksAreSlowAndStepsDownWhenTheyHang() {
+  void S_11_leaderStepsDownOnlyAfterTwentySecondsWhenAllDisksStall() {
     Node node = node(1, 1, 2, 3).leading();
     acknowledge(node, 2);
     node.propose("x");

@@ -40,7 +40,7 @@ class SnapshotTest {
 
   /** Raft paper, section 7. */
   @Test
-  void aLogThatHasTheSnapshotsLastEntryKeepsWhatFollowsIt() {
+  void snapshotMatchingLogAdvancesCommitIndexAndKeepsLaterEntries() {
     Node node = node(1, 1, 2, 3).log(1, 1, 1, 1, 2, 2).following(2);
     assertThat(node.step(new Input.SnapshotArrived(2, AT_5)))
         .contains(send(2, new Message.SnapshotResponse(2, 5, 0, true)));
@@ -147,7 +147,7 @@ class SnapshotTest {
   }
 
   @Test
-  void snapshotTransferResumesAfterReconnect() {
+  void brokenLinkDoesNotCancelSnapshotTransfer() {
     Node leader = node(1, 1, 2, 3).snapshot(5, 2).leading();
     leader.receive(2, refused(3, 1, 5, 1, 1, 1));
     assertThat(leader.step(new Input.LinkBroken(2), new Input.Unlinked(2)))

@@ -75,7 +75,7 @@ class TimerTest {
   }
 
   @Test
-  void timeoutIsAtLeastTwiceTheLongestHeartbeatGap() {
+  void longHeartbeatGapRaisesMinimumTimeoutToTwiceItsLength() {
     hear(50, 5);
     hear(1, 10);
     hear(50, 5);
@@ -83,7 +83,7 @@ class TimerTest {
   }
 
   @Test
-  void timeoutIsCappedButStaysRandomized() {
+  void timeoutAfterHugeHeartbeatGapIsCappedButStaysRandomized() {
     hear(50, 5);
     hear(1, 500);
     assertThat(range()).containsExactly(23, MAX);
@@ -164,7 +164,7 @@ class TimerTest {
   }
 
   @Test
-  void fixedTimeoutsStayFixed() {
+  void heartbeatsDoNotNarrowTimeoutRangeWhenAdaptiveTimeoutsAreOff() {
     Timer fixed = timer(MIN, MAX, false);
     for (now = 5; now < 1_000; now += 5) {
       fixed.heard(LEADER, 1, now);

@@ -75,7 +75,7 @@ final class AddVoterTest {
   }
 
   @Test
-  void addSucceedsAfterLeaderFirstRejectsNodesNewIncarnation() {
+  void addContinuesAfterLeaderFirstRejectsHandshakeFromNodesNewDisk() {
     ManualReplica node = addingThree();
 
     node.turn(refusal(node.replica().identity(), Handshake.Refusal.OTHER_INCARNATION));
@@ -88,7 +88,7 @@ final class AddVoterTest {
 
   /** A link can outlive its machine, and so name a disk that no longer exists. */
   @Test
-  void S_06_addRestartsWithNewIncarnationIfFirstConnectionWasStale() {
+  void S_06_addRestartsIfJoiningNodeReconnectsWithDifferentDisk() {
     ManualReplica node = addingThree();
     node.link(3);
     commit(node);
@@ -244,7 +244,7 @@ final class AddVoterTest {
   }
 
   @Test
-  void aLearnerThatLacksOneEntryWhenTimeRunsOutStaysAndBecomesAVoter() {
+  void learnerOneEntryBehindAtAddTimeoutIsKeptAndPromotedOnceCaughtUp() {
     ManualReplica node = addingFour(1_000);
     acknowledge(node, 4, last(node) - 1);
     pass(node, 100);

@@ -49,7 +49,7 @@ final class AdmissionTest {
   }
 
   @Test
-  void nodeBeingAddedIsAdmittedWithAnyIncarnation() {
+  void nodeBeingAddedIsAdmittedWhileItsIncarnationIsNotYetRecorded() {
     assertThat(judged(view(member(3, 0)), new Identity(0, 3, 33))).isEmpty();
   }
 
@@ -110,7 +110,7 @@ final class AdmissionTest {
   }
 
   @Test
-  void aHandshakeForAnotherNodeIsRefused() {
+  void handshakeAddressedToAnotherNodeIdIsRefused() {
     Handshake.Hello hello = new Handshake.Hello(new Identity(CLUSTER, 2, 22), 1, 3, 1);
     assertThat(Admission.judge(view(), hello).map(Handshake.Refused::refusal))
         .contains(Refusal.WRONG_NODE);

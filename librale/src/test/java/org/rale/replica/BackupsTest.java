@@ -166,7 +166,7 @@ final class BackupsTest {
 
   /** One that is fetched too slowly is dropped: it keeps a table alive. */
   @Test
-  void S_16_aBackupThatIsFetchedTooSlowlyIsDropped() {
+  void S_16_backupIsDroppedAfterOneHourEvenIfStillBeingFetched() {
     ManualReplica node = leader();
     BackupBegun slow = begin(node);
     int between = IDLE_TICKS / 2;
@@ -218,7 +218,7 @@ final class BackupsTest {
   }
 
   @Test
-  void aFollowerBacksUpItsOwnTable() {
+  void followerServesNonLocalBackupItselfAfterReadIndexWithoutForwarding() {
     ManualReplica node = ManualReplica.inCluster().following();
     long token = node.submit(new Request.Backup(false));
     List<Message.ReadIndexRequest> asked = node.messages(2, Message.ReadIndexRequest.class);
@@ -242,7 +242,7 @@ final class BackupsTest {
   }
 
   @Test
-  void anEmptyTableIsBackedUpToo() throws Exception {
+  void backupOfEmptyStoreLoadsAsEmptyStore() throws Exception {
     ManualReplica node = ManualReplica.inCluster();
     ImageReader loader = ImageReader.incremental();
     for (BackupPart part : fetch(node, begin(node))) {

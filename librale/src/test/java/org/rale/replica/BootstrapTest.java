@@ -131,7 +131,7 @@ final class BootstrapTest {
   }
 
   @Test
-  void S_06_wipedFounderImmediatelyReportsExistingCluster() {
+  void S_06_founderFailsWriteImmediatelyIfListedPeerIsAlreadyInACluster() {
     ManualReplica node = ManualReplica.founder();
     node.link(2);
     node.link(3, 0);

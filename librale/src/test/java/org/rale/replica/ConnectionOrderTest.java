@@ -148,7 +148,7 @@ final class ConnectionOrderTest {
   }
 
   @Test
-  void readBetweenPipelinedWritesFailsOnLeaderChange() {
+  void readBetweenPipelinedWritesFailsWhenLeaderIsDeposed() {
     ManualReplica node = leader();
     node.turn(put(1, "one"), get(2), put(3, "two"), get(4));
     node.sync();
@@ -207,7 +207,7 @@ final class ConnectionOrderTest {
   }
 
   @Test
-  void writeThatWaitedForLinkDoesNotBlockLaterRequests() {
+  void readStartsOncePrecedingWriteThatWaitedForLinkIsAnswered() {
     ManualReplica node = ManualReplica.inCluster().following();
     node.turn(get(1), put(2, "one"));
     node.turn(new ReplicaInput.LinkDown(2));
@@ -307,7 +307,7 @@ final class ConnectionOrderTest {
   }
 
   @Test
-  void forwardedChangesAreInTheLogInTheirOrder() {
+  void forwardedWritesKeepTheirOrderAcrossFailedLeadershipTransfer() {
     ManualReplica node = leader();
     node.turn(new ReplicaInput.Submit(1, new Request.Transfer(2), 1_000));
     node.turn(forward(7, "one"));
@@ -395,7 +395,7 @@ final class ConnectionOrderTest {
   }
 
   @Test
-  void readsAskedOfTheOldLeaderStartAgainAtTheNewOne() {
+  void readPendingAtFollowerCompletesAfterThatFollowerBecomesLeader() {
     ManualReplica node = ManualReplica.inCluster().following();
     node.turn(get(1));
     node.hear(2, new Message.TimeoutNow(2));
@@ -459,7 +459,7 @@ final class ConnectionOrderTest {
   }
 
   @Test
-  void confirmedReadAlsoConfirmsEarlierRetriedRead() {
+  void readDelayedByFailedLeadershipTransferSeesPriorWriteAndIsAnsweredInOrder() {
     ManualReplica node = leader();
     node.turn(new ReplicaInput.Submit(1, new Request.Transfer(2), 1_000));
     node.turn(put(2, "mine"), get(3));

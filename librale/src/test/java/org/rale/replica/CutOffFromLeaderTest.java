@@ -131,7 +131,7 @@ final class CutOffFromLeaderTest {
   }
 
   @Test
-  void nodeWithOnlyUdpContactToLeaderRedirectsToConnectedPeers() {
+  void nodeWithOnlyUdpContactToLeaderRedirectsToConnectedPeerThenLeader() {
     ManualReplica node = ManualReplica.inCluster().following();
     node.link(3);
     node.turn(new ReplicaInput.LinkDown(2));

@@ -79,7 +79,7 @@ final class FloodedLeaderTest {
   }
 
   @Test
-  void floodingConnectionsTakeTurns() {
+  void twoThrottledFloodingConnectionsGetEqualShares() {
     ManualReplica node = leaderBesideLittle();
     node.turn(flood(2, 48));
     node.turn(flood(3, 48));
@@ -119,7 +119,7 @@ final class FloodedLeaderTest {
   }
 
   @Test
-  void S_16_aFloodThatAnotherNodeForwardsIsLimited() {
+  void S_16_leaderThrottlesForwardedFloodPerConnectionWhileLightClientIsActive() {
     ManualReplica node = leaderBesideLittle();
     for (int i = 0; i < 80; i++) {
       node.turn(forward(i, 9));
@@ -166,7 +166,7 @@ final class FloodedLeaderTest {
   }
 
   @Test
-  void aFloodAtAFollowerIsLimited() {
+  void followerThrottlesFloodingClientWhileLightClientIsActive() {
     ManualReplica node = ManualReplica.inCluster().following();
     node.turn(put(1, 1, "little"));
     node.turn(

@@ -77,7 +77,7 @@ final class ForeignMessagesTest {
   }
 
   @Test
-  void rejectedHandshakeDoesNotCloseExistingLink() {
+  void linkedPeerStaysOnlineWhenAnotherHandshakeReachesWrongNode() {
     ManualReplica node = ManualReplica.inCluster().following();
     node.link(3);
 

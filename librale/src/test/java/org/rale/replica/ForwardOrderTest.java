@@ -157,7 +157,7 @@ final class ForwardOrderTest {
   }
 
   @Test
-  void S_15_silentlyLostWriteIsResentWithItsSuccessor() {
+  void S_15_bothWritesAreResentInOrderWhenLeaderRejectsSecondAsOutOfOrder() {
     ManualReplica node = ManualReplica.inCluster().following();
     node.turn(asked(1, "a"), asked(2, "b"));
     Forward first = node.forwards(2).get(0);

@@ -104,7 +104,7 @@ final class ForwardingTest {
   }
 
   @Test
-  void S_15_forgottenOutcomeIsReturnedWithoutRetry() {
+  void S_15_leadersUnknownOutcomeReplyIsReturnedToClientWithoutRetry() {
     ManualReplica node = ManualReplica.inCluster().following();
     long client = node.put("k", "v", Origin.NONE);
 
@@ -297,7 +297,7 @@ final class ForwardingTest {
   }
 
   @Test
-  void S_16_requestsUnderWayAreBoundedInNumber() {
+  void S_16_writeBeyondPendingRequestLimitIsRejectedAsOverloaded() {
     ManualReplica node = ManualReplica.inCluster();
     List<Long> clients =
         IntStream.range(0, 101).mapToObj(i -> node.submit(put("k" + i, Bytes.utf8("v")))).toList();

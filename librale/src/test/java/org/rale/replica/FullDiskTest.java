@@ -59,7 +59,7 @@ final class FullDiskTest {
   }
 
   @Test
-  void anAbandonedRewriteIsRetriedWithBackoff() {
+  void compactionThatRunsOutOfSpaceIsRetriedWithBackoff() {
     List<Long> ordered = new ArrayList<>();
     int writes = writeUntil(ordered, 20);
     assertThat(ordered).hasSize(1);
@@ -84,7 +84,7 @@ final class FullDiskTest {
   }
 
   @Test
-  void fileDescriptorShortageIsLoggedWithHint() {
+  void compactionOutOfFileDescriptorsIsLoggedWithHintAndRetried() {
     List<Long> ordered = new ArrayList<>();
     writeUntil(ordered, 20);
     node.turn(new ReplicaInput.NoRoom(ordered.get(0), Lack.FILES, "after 0 bytes"));
@@ -97,7 +97,7 @@ final class FullDiskTest {
   }
 
   @Test
-  void refusedClientsAreToldThatTheDiskIsFull() {
+  void writeToSingleNodeWithFullDiskFailsWithNoLeaderErrorNamingFullDisk() {
     ManualReplica alone = ManualReplica.inCluster(new Membership(List.of(ManualReplica.member(1))));
     alone.turn(new ReplicaInput.DiskFull(Lack.SPACE, "no room"));
     long token = alone.put("k", "v", Origin.NONE);

@@ -115,7 +115,7 @@ final class HeapLimitTest {
   }
 
   @Test
-  void pendingSmallKeysCountAtTheirFullHeapCost() {
+  void uncommittedSmallKeysCountAtFullHeapCostTowardStoreLimit() {
     node.leading();
     List<TxnOp> puts =
         IntStream.range(0, 100)
@@ -128,7 +128,7 @@ final class HeapLimitTest {
   }
 
   @Test
-  void theOperatorIsWarnedOnceBeforeTheLimit() {
+  void nearingMemoryLimitIsLoggedOnceAndShownInStatus() {
     node.leading();
     fill(7);
     assertThat(status())
@@ -243,7 +243,7 @@ final class HeapLimitTest {
   }
 
   @Test
-  void S_16_oldestBackupIsCancelledWhenFrozenCopiesExceedOneTable() {
+  void S_16_oldestBackupIsCancelledWhenBackupsRetainMoreThanOneCopyOfStore() {
     node.leading();
     fill(10);
     long first = backup();
@@ -308,7 +308,7 @@ final class HeapLimitTest {
   }
 
   @Test
-  void S_16_overwritesAreRefusedWhileARewriteFillsTheHeap() {
+  void S_16_overwritesAreRefusedWhileCompactionRetainsTooManyOldValues() {
     node =
         ManualReplica.withHeap(
                 ManualReplica.THREE, new HeapLimits(128 << 20, 20_295, 10_000, 25_000))
@@ -326,7 +326,7 @@ final class HeapLimitTest {
   }
 
   @Test
-  void oneBackupMayUseAllFreeMemoryAndDeletedValuesDoNotCount() {
+  void secondBackupIsAdmittedOnlyAfterLargestValueIsOverwrittenWithShortOne() {
     node =
         ManualReplica.withHeap(
                 ManualReplica.THREE, new HeapLimits(64 << 20, 16 << 20, 3 << 20, 16 << 20))

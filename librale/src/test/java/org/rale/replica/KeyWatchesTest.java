@@ -127,7 +127,7 @@ final class KeyWatchesTest {
   }
 
   @Test
-  void S_16_aWatchWaitsForAMinuteAtMostSinceItsClientMayBeGone() {
+  void S_16_watchWithLongerTimeoutReturnsNoEventsAfterOneMinute() {
     node.turn(new ReplicaInput.Submit(7, new Request.Watch(bytes("a"), 10), 3_600_000));
     node.ticks(KeyWatches.LONGEST_MS / 10 - 1);
     assertThat(node.answer(7)).isNull();
@@ -157,7 +157,7 @@ final class KeyWatchesTest {
   }
 
   @Test
-  void aRevisionThatTheClusterHasNotReachedIsRefused() {
+  void watchFromRevisionThatClusterHasNotReachedIsRefused() {
     long token = watch("a", 500);
     readIndex(10);
     assertThat(failure(token)).isEqualTo(ErrorCode.REVISION_TOO_OLD);
@@ -331,7 +331,7 @@ final class KeyWatchesTest {
   }
 
   @Test
-  void leaseExpiryDeletesAllKeysInOneEvent() {
+  void leaseExpiryReportsDeletionOfAllItsKeysAtOneRevision() {
     apply(
         new StoreCommand.LeaseGrant(Origin.NONE, 1_000),
         new StoreCommand.Put(Origin.NONE, bytes("a"), bytes("1"), 11),

@@ -113,7 +113,7 @@ final class LeaderWatchesTest {
   }
 
   @Test
-  void S_16_aWatchWaitsForAMinuteAtMostSinceItsClientMayBeGone() {
+  void S_16_watchWithLongerTimeoutReturnsUnchangedStateAfterOneMinute() {
     ManualReplica node = ManualReplica.inCluster();
     node.turn(new ReplicaInput.Submit(7, new Request.WatchLeader(-1, 1), 3_600_000));
     node.ticks(LONGEST_TICKS - 1);
@@ -165,7 +165,7 @@ final class LeaderWatchesTest {
   }
 
   @Test
-  void watchFailsOnNodeOutsideACluster() {
+  void watchLeaderFailsWithNotMemberOutsideACluster() {
     ManualReplica node = ManualReplica.inNoCluster();
     for (Request request : List.of(new Request.WatchLeader(), new Request.WatchLeader(-1, 0))) {
       assertThat(((Failed) node.answer(node.submit(request))).code())

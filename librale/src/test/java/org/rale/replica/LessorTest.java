@@ -301,7 +301,7 @@ final class LessorTest {
   }
 
   @Test
-  void S_15_aGrantThatIsSentAgainGivesTheSameLeaseAndKeepsItAlive() {
+  void S_15_retriedGrantRenewsSameLeaseButFailsOnceItHasExpired() {
     ManualReplica node = older().leading();
     Origin origin = new Origin(1, 2, 3, 2, false, 0);
     StoreCommand first = new StoreCommand.LeaseGrant(origin, TTL_MS);

@@ -42,7 +42,7 @@ final class MembershipGossipTest {
   }
 
   @Test
-  void S_06_gossipedMembershipAdmitsNewDiskAndRejectsOldOne() {
+  void S_06_gossipedMembershipAdmitsPeersNewIncarnationAndRejectsOldOne() {
     ManualReplica node = linked(2);
     assertThat(admits(node, OLD_DISK)).isTrue();
     assertThat(admits(node, NEW_DISK)).isFalse();
@@ -164,7 +164,7 @@ final class MembershipGossipTest {
   }
 
   @Test
-  void S_06_joiningNodeAdmitsCurrentDisksWhileReplayingOldMembership() {
+  void S_06_joiningNodeAdmitsCurrentIncarnationsWhileReplayingOldMembership() {
     ManualReplica node = ManualReplica.inNoCluster();
     Member leader = new Member(2, "node2", "10.0.0.2", 7400, 7401, 888, true);
     Identity renewed = new Identity(ManualReplica.CLUSTER, 2, 888);
@@ -186,7 +186,7 @@ final class MembershipGossipTest {
   }
 
   @Test
-  void S_06_unknownDiskIsAdmittedAfterPresentingNewerMembership() {
+  void S_06_unknownIncarnationIsAdmittedAfterPresentingNewerMembership() {
     ManualReplica node = ManualReplica.inCluster();
     node.turn(introduction(NEW_DISK, new Members(20, 2, NEWER)));
     assertThat(admits(node, NEW_DISK)).isTrue();

@@ -63,7 +63,7 @@ final class MembershipHintsTest {
   }
 
   @Test
-  void repeatingRemoveAsHintAdvisesRemovesReaddedMember() {
+  void removeOfStaleIncarnationHintsAtPlainRemoveWhichSucceeds() {
     ManualReplica node = ManualReplica.inCluster(withLearner(TWO, 3)).leading();
     assertThat(hint(node, commit(node, new Request.Remove(3, 1)))).contains("REMOVE 3 again");
     assertThat(node.answer(commit(node, new Request.Remove(3)))).isEqualTo(new Response.Removed(3));

@@ -78,7 +78,7 @@ final class PeerFormatsTest {
   }
 
   @Test
-  void format3IsNotUsedUntilAllMembersSupportIt() {
+  void nestedTransactionIsRefusedUntilAllMembersSupportItThenStaysAllowed() {
     ManualReplica node = ManualReplica.inCluster();
     node.turn(linked(3, OLD));
     node.leading();
@@ -109,7 +109,7 @@ final class PeerFormatsTest {
   }
 
   @Test
-  void aClusterWithALeaseMovesToFormat4WhenItsLastMemberIsUpdated() {
+  void leaderSharesLeaseRenewalsOnceLastMemberIsUpgradedToFormat4() {
     ManualReplica node = ManualReplica.inCluster().speaking(NEW).leading();
     commit(node, node.submit(new Request.Change(new StoreCommand.LeaseGrant(Origin.NONE, 5_000))));
     node.turn(linked(2, HandshakeCodec.FORMAT_4_SINCE), new ReplicaInput.Tick());
@@ -200,7 +200,7 @@ final class PeerFormatsTest {
   }
 
   @Test
-  void deleteSubmittedBeforeLastMemberUpgradedFailsWithExplanation() {
+  void largeDeleteSubmittedBeforeLastMemberUpgradedFailsWithExplanation() {
     ManualReplica node = ManualReplica.inCluster().leading();
     node.turn(linked(3, HandshakeCodec.FORMAT_5_SINCE - 1));
     fill(node, 100);
@@ -225,7 +225,7 @@ final class PeerFormatsTest {
   }
 
   @Test
-  void onlyAttachingKeyToLeaseTriggersFormatUpgradeForLeaseLimit() {
+  void putWithLeaseAppendsExtraFormatUpgradeEntryButPutsWithoutLeaseDoNot() {
     ManualReplica node = ManualReplica.inCluster().leading();
     last++;
     Request grant = new Request.Change(new StoreCommand.LeaseGrant(Origin.NONE, 60_000));
@@ -250,7 +250,7 @@ final class PeerFormatsTest {
   }
 
   @Test
-  void format3RequestIsNotForwardedToOlderLeader() {
+  void nestedTransactionIsNotForwardedToLeaderOfOlderRelease() {
     ManualReplica node = ManualReplica.inCluster();
     node.turn(linked(2, OLD));
     node.hear(2, new Message.Heartbeat(2, 10, 0, 1));

@@ -48,7 +48,7 @@ final class RemoveVoterTest {
   }
 
   @Test
-  void aLeaderRefusesARemovalWhenTheOthersStaySilent() {
+  void removalIsRefusedWhenNoQuorumOfRemainingVotersResponds() {
     while (node.answers.isEmpty()) {
       node.hear(2, node.accepted(11));
       node.turn(new ReplicaInput.Tick());

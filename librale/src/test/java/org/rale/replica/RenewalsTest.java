@@ -85,7 +85,7 @@ final class RenewalsTest {
   }
 
   @Test
-  void renewalAgeBeyondIntRangeIsReportedOnlyInFormat5() {
+  void reportedRenewalAgeIsCappedAtIntMaxUntilLogUsesFormat5() {
     long year = 365 * 86_400_000L;
     node.hear(
         2, new LeaseMessage.Summary(2, 1, GRANTED_AT, List.of(new Renewal(LEASE, 2, 1, year))));
@@ -142,7 +142,7 @@ final class RenewalsTest {
   }
 
   @Test
-  void reportOfNodeThatWasDownForWholeLastTermIsCounted() {
+  void newLeaderWithoutOwnRenewalRecordResumesTtlFromPeersReport() {
     elect();
     node.hear(3, new LeaseMessage.Report(3, 2, GRANTED_AT, 0, renewal(1, 7_000)));
     assertThat(leftMs()).isEqualTo(3_010);

@@ -79,7 +79,7 @@ final class RetriedRemovalTest {
   }
 
   @Test
-  void S_15_removalIsConfirmedOnlyAfterCommit() {
+  void S_15_newLeaderConfirmsRetriedRemoveAlreadyInItsLogOnlyAfterCommit() {
     ManualReplica node = ManualReplica.inCluster().following();
     Entry removal = new Entry(11, 2, new Payload.Members(ManualReplica.THREE.without(3)));
     node.hear(2, new Message.AppendRequest(2, 1, 10, 1, 10, List.of(removal)));
@@ -105,7 +105,7 @@ final class RetriedRemovalTest {
 
   /** The node lags, and does not know the newly added member yet. */
   @Test
-  void S_15_removalOfUnknownMemberIsNotRetried() {
+  void S_15_lostRemoveOfLocallyUnknownMemberReportsUnknownOutcomeWithoutRetry() {
     ManualReplica node = ManualReplica.inCluster().following();
     long client = node.submit(new Request.Remove(4));
     node.turn(from(2, new ForwardLost(node.forwards(2).get(0).id())));

@@ -25,14 +25,14 @@ final class RewriteAfterStartTest {
   }
 
   @Test
-  void rewriteWaitsUpToTenSecondsForLeader() {
+  void compactionDueAtStartWaitsUpToTenSecondsForLeader() {
     ManualReplica node = ManualReplica.withLog(LOG_BYTES);
     assertThat(tick(node, 9)).isEmpty();
     assertThat(tick(node, 2)).hasSize(1);
   }
 
   @Test
-  void theFileIsRewrittenAsSoonAsThereIsALeader() {
+  void compactionDueAtStartBeginsAsSoonAsLeaderIsKnown() {
     ManualReplica node = ManualReplica.withLog(LOG_BYTES);
     node.turn(new ReplicaInput.Tick());
     assertThat(node.syncAllButCompactions()).isEmpty();

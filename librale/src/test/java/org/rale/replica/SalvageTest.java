@@ -29,7 +29,7 @@ final class SalvageTest {
   }
 
   @Test
-  void S_21_theVoteAndUncommittedEntriesAreSaved() {
+  void S_21_stateSalvagedFromMemoryIncludesVoteAndUncommittedEntries() {
     ManualReplica node = ManualReplica.inCluster().leading();
     node.put("k", "v", Origin.NONE);
 
@@ -41,7 +41,7 @@ final class SalvageTest {
   }
 
   @Test
-  void S_21_entriesQueuedBehindLargeDeletionAreSaved() {
+  void S_21_salvagedSnapshotIncludesCommittedEntriesQueuedBehindLargeDeletion() {
     for (int i = 0; i < 2_000; i++) {
       put("k" + i);
     }

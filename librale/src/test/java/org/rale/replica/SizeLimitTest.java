@@ -58,7 +58,7 @@ final class SizeLimitTest {
   }
 
   @Test
-  void maxSizeHoldsAlsoWhileWritesAreUnderWay() {
+  void uncommittedWritesCountTowardMaxSize() {
     put("k1", 400);
     put("k2", 400);
     assertFull(put("k3", 400), "0 of 1000 bytes (max_size) are used, up to ", "under way");

@@ -119,7 +119,7 @@ final class SnapshotResumeTest {
   }
 
   @Test
-  void S_16_newLeaderRestartsTransfer() {
+  void S_16_newLeaderCompletesSnapshotTransferInterruptedByLeaderChange() {
     int leader = cluster.node(1).pieces() > 0 ? 1 : 2;
     int other = 3 - leader;
     cluster.node(leader).give(new ReplicaInput.Submit(1, new Request.Transfer(other), 1_000));

@@ -63,7 +63,7 @@ class ConfigTextTest {
   }
 
   @Test
-  void aBackslashJoinsTheNextLine() {
+  void trailingBackslashJoinsTheNextLine() {
     assertThat(value("1:a, \\\n      2:b")).isEqualTo("1:a, 2:b");
     assertThat(value("\\\n  v")).isEqualTo("v");
     assertThat(value("a\\  \nb")).isEqualTo("ab");
@@ -73,7 +73,7 @@ class ConfigTextTest {
   }
 
   @Test
-  void aCommentIsNeverContinued() {
+  void trailingBackslashInCommentDoesNotJoinTheNextLine() {
     assertThat(parse("# c \\\na = 1 # d \\\nb = 2"))
         .containsExactly(line("a", "1", 2), line("b", "2", 3));
   }
@@ -101,7 +101,7 @@ class ConfigTextTest {
   }
 
   @Test
-  void aMistypedLineDoesNotShowItsSecret() {
+  void syntaxErrorMessagesDoNotRevealSecrets() {
     assertThat(
             parse(
                 "shared_secret: aGlkZGVu=\n"

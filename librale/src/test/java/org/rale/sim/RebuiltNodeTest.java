@@ -119,7 +119,7 @@ final class RebuiltNodeTest {
   }
 
   @Test
-  void nodeRemovedWhileDownStopsReportingFormerPeersAsMembers() {
+  void nodeRemovedWhileDownStopsClaimingFormerPeerAsMemberSoonAfterRestart() {
     World world = running(3);
     world.machine(3).crash(false);
     world.machine(1).process().submit(new Request.Remove(3), 2_000, response -> {});
@@ -223,7 +223,7 @@ final class RebuiltNodeTest {
   }
 
   @Test
-  void founderIsRecognizedFromPreviouslyStoredClusterId() {
+  void fixedClusterIdIdentifiesItsFounderButNotAnotherNode() {
     long id = 0x1234567853ce32a1L;
     assertThat(Founding.isFounder(new Identity(id, 1, 101))).isTrue();
     assertThat(Founding.isFounder(new Identity(id, 2, 102))).isFalse();

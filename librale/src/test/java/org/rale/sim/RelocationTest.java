@@ -131,7 +131,7 @@ final class RelocationTest {
   }
 
   @Test
-  void S_23_nodeRejectedAsDuplicateMovesOnlyOnRequest() {
+  void S_23_newAddressOfNodeRejectedAsDuplicateIsRecordedOnlyByMoveCommand() {
     found(3);
     Machine copy = world.machine(2);
     copy.crash(false);
@@ -161,7 +161,7 @@ final class RelocationTest {
   }
 
   @Test
-  void noWarningWhenOlderReleaseStillReachesRecordedAddress() {
+  void noAddressWarningWhenPeerOfOlderReleaseStillReachesRecordedAddress() {
     found(3);
     world.network.relink(HandshakeCodec.LOCATIONS_SINCE - 1);
     restartAt(2, elsewhere(2));

@@ -28,7 +28,7 @@ class JoinTokenTest {
   }
 
   @Test
-  void carriesEveryKindOfAddress() {
+  void tokenWithIpv4Ipv6AndHostNameRoundTripsEvenInUpperCase() {
     JoinToken token = token("10.0.0.1", "fd00:0:0:0:0:0:0:2", "db_3.example.org", "fe80::1%eth0");
     assertThat(JoinToken.parse(token.text())).isEqualTo(token);
     assertThat(JoinToken.parse(token.text().toUpperCase(Locale.ROOT))).isEqualTo(token);

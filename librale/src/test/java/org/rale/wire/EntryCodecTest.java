@@ -139,7 +139,7 @@ final class EntryCodecTest {
   }
 
   @Test
-  void refusesMembersOutOfOrder() {
+  void membershipWithDuplicateMemberIdIsRejected() {
     ByteWriter out = new ByteWriter();
     EntryCodec.writeMembership(out, new Membership(List.of(FIRST)));
     byte[] one = out.toBytes().toByteArray();
@@ -169,7 +169,8 @@ final class EntryCodecTest {
   }
 
   @Test
-  void S_16_theLargestEntriesFitTheirBoundLargerOnesAreNotWritten() throws MalformedException {
+  void S_16_largestEntriesRoundTripWithinLimitAndOversizedCommandOrPortIsRejected()
+      throws MalformedException {
     Entry command = command(EntryCodec.MAX_COMMAND_BYTES);
     Membership full =
         new Membership(

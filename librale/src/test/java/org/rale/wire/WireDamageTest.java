@@ -59,7 +59,7 @@ class WireDamageTest {
   }
 
   @Test
-  void S_17_everyFlippedByteIsDetected() {
+  void S_17_everyFlippedByteInFrameOrDatagramIsDetected() {
     for (byte[] frame : frames()) {
       eachFlip(
           frame,
@@ -98,7 +98,7 @@ class WireDamageTest {
   }
 
   @Test
-  void S_17_garbageIsRefused() {
+  void S_17_randomBytesAreRejectedAsFrameHandshakeAndDatagram() {
     Random random = new Random(12);
     for (int i = 0; i < 20_000; i++) {
       byte[] garbage = new byte[random.nextInt(80)];
@@ -174,7 +174,7 @@ class WireDamageTest {
   }
 
   @Test
-  void S_17_rejectsEntriesWithInconsistentIndexesOrTerms() {
+  void S_17_appendRequestWithInconsistentEntryIndexesOrTermsIsRejected() {
     Entry third = new Entry(3, 2, new Payload.Empty());
     Entry fourth = new Entry(4, 2, new Payload.Empty());
     Entry fifth = new Entry(5, 2, new Payload.Empty());

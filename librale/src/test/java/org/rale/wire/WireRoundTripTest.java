@@ -51,7 +51,7 @@ class WireRoundTripTest {
   }
 
   @Test
-  void everyRequestRoundTrips() throws Exception {
+  void everyForwardableRequestRoundTrips() throws Exception {
     covers(Request.class, samples.requests());
     for (Request request : rounds(samples.requests())) {
       PeerMessage message = new PeerMessage.Forward(1, 1, 0, 2, request);
@@ -60,7 +60,7 @@ class WireRoundTripTest {
   }
 
   @Test
-  void everyResponseRoundTrips() throws Exception {
+  void everyForwardableResponseRoundTrips() throws Exception {
     covers(Response.class, samples.responses());
     for (Response response : rounds(samples.responses())) {
       PeerMessage message = new PeerMessage.ForwardReply(1, response);

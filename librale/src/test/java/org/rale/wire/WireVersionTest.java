@@ -262,7 +262,7 @@ class WireVersionTest {
   }
 
   @Test
-  void aDatagramOfAnotherVersionIsDropped() {
+  void datagramOfNewerVersionIsRejectedNamingBothVersions() {
     ByteWriter out = new ByteWriter();
     DatagramCodec.encode(
         new Datagram(IDENTITY, PROCESS, 7, 8, false, Stamps.NONE, new Message.TimeoutNow(5)), out);

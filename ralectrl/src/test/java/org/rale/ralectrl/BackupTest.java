@@ -174,7 +174,7 @@ class BackupTest {
   }
 
   @Test
-  void backupRestartsOnTheNextServer() throws Exception {
+  void backupRestartsOnTheNextServerIfOneIsUnreachableOverloadedOrDisconnects() throws Exception {
     try (FakeServer full = FakeServer.tcp(FakeServer.failing("OVERLOADED", "too many"));
         FakeServer dying = FakeServer.tcp(disconnectingAt(3), disconnectingAt(1));
         FakeServer server = FakeServer.tcp(servingBackup())) {

@@ -52,7 +52,7 @@ class BenchTest {
   }
 
   @Test
-  void getBenchmarkFirstWritesMissingKeysAndLeavesOthersAlone() throws IOException {
+  void getBenchmarkFirstWritesMissingOrWrongSizedKeysAndLeavesOthersAlone() throws IOException {
     keys.put("b/000000003", "12345678");
     keys.put("b/000000004", "of another size");
     try (FakeServer server = server()) {

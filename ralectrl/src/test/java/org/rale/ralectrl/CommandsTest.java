@@ -146,7 +146,7 @@ class CommandsTest {
   }
 
   @Test
-  void aKeyAndAValueMayHoldAnyText() throws IOException {
+  void putSendsKeyAndValueLiterallyWithoutExpansion() throws IOException {
     try (FakeServer server = FakeServer.tcp(FakeServer.replying(STORED))) {
       run(server, List.of("PUT", "a b\n@é", "@/etc/passwd ${HOME} \"'\u20ac")).printed("OK\n");
       assertThat(asked(server))
@@ -227,7 +227,7 @@ class CommandsTest {
   }
 
   @Test
-  void listWithAllMeasurementsFitsTheTerminalWidth() throws IOException {
+  void listShowsLinkMeasurementsAndItsPrettyTableFitsIn120Columns() throws IOException {
     String reply =
         "{\"status\":\"ok\",\"nodes\":["
             + "{\"id\":1,\"name\":\"node1\",\"ip\":\"192.168.100.101\",\"rale_port\":7400,"

@@ -76,7 +76,7 @@ class ExitCodesTest {
   }
 
   @Test
-  void aFullStandardOutputIsAFailure() throws IOException {
+  void writeErrorOnStandardOutputIsReportedAndExitsWith1() throws IOException {
     OutputStream full =
         new OutputStream() {
           @Override

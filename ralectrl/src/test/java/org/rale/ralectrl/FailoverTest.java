@@ -29,7 +29,7 @@ class FailoverTest {
   }
 
   @Test
-  void theNextServerIsAskedWhenOneClosesMidway() throws IOException {
+  void readGoesToTheNextServerIfOneClosesTheConnectionWithoutAnswering() throws IOException {
     try (FakeServer first = FakeServer.tcp(closingAfter(1));
         FakeServer second = FakeServer.tcp(replying(VALUE))) {
       ask(first.address() + "," + second.address(), "GET", "k").printed("v\n");
@@ -160,7 +160,7 @@ class FailoverTest {
   }
 
   @Test
-  void S_15_aRefusedRetryDoesNotSayThatTheFirstAttemptFailed() throws IOException {
+  void S_15_unansweredWriteWhoseRetryIsRefusedIsReportedAsUnknownOutcome() throws IOException {
     try (FakeServer first = FakeServer.tcp(closingAfter(2));
         FakeServer second = FakeServer.tcp(failing("STORE_FULL", "the store is full"))) {
       Program.Run run = ask(first.address() + "," + second.address(), "PUT", "k", "v");
@@ -189,7 +189,7 @@ class FailoverTest {
   }
 
   @Test
-  void aMembershipChangeIsNeverSentTwice() throws IOException {
+  void unansweredRemoveIsNotRetriedAndIsReportedAsUnknownOutcome() throws IOException {
     try (FakeServer first = FakeServer.tcp(closingAfter(1));
         FakeServer second = FakeServer.tcp(replying(REMOVED))) {
       ask(first.address() + "," + second.address(), "REMOVE", "2")

@@ -23,7 +23,7 @@ class KeyListingTest {
   }
 
   @Test
-  void allPagesAreAsOfTheRevisionOfTheFirst() throws IOException {
+  void laterPagesAreRequestedAtTheRevisionOfTheFirstPage() throws IOException {
     replying(FIRST, SECOND, THIRD);
     run("KEYS", "a").printed("a1\na2\na3\na4\n");
     assertThat(server.requests())
@@ -56,7 +56,7 @@ class KeyListingTest {
   }
 
   @Test
-  void valuesAreQuotedAndTheRangeEndsWithThePrefix() throws IOException {
+  void valuesAreQuotedAndTheRangeEndIsClampedToThePrefix() throws IOException {
     replying(SECOND, THIRD);
     run("KEYS", "a", "--values", "--start", "a3", "--end", "c", "--revision", "5")
         .printed("\"a3\" = \"v\"\n\"a4\" = \"w\\x0a\"\n");

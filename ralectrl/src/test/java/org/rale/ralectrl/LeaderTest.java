@@ -44,7 +44,7 @@ class LeaderTest {
   }
 
   @Test
-  void statusAndLeaderRequestsGoToTheSameNode() throws IOException {
+  void bothStatusAndLeaderAreResentToTheNextNodeIfTheFirstStopsBetweenThem() throws IOException {
     String stopping = FakeServer.STATUS + "\n";
     try (FakeServer first =
             FakeServer.tcp(

@@ -167,7 +167,7 @@ class LocalNodeTest {
   }
 
   @Test
-  void aNodeThatDoesNotRunCannotBeStopped() {
+  void stopExitsWith3IfTheNodeIsNotRunning() {
     stop()
         .failed(
             3,

@@ -204,7 +204,7 @@ class LockTest {
   }
 
   @Test
-  void failedReleaseOnlyWarns() throws IOException {
+  void failedReleaseWarnsAndKeepsTheCommandsExitCode() throws IOException {
     String refused = "{\"status\":\"error\",\"code\":\"INTERNAL\",\"message\":\"no\"}";
     try (FakeServer server =
         FakeServer.tcp(new OneLock(FREE, TAKEN, heldBy("%s")).revoking(refused))) {
@@ -299,7 +299,7 @@ class LockTest {
   }
 
   @Test
-  void withoutAServerNothingIsStarted() throws IOException {
+  void unreachableServerExitsWith125() throws IOException {
     Program.Run run =
         new Program()
             .with("PATH", System.getenv("PATH"))

@@ -109,7 +109,7 @@ class MembershipCommandsTest {
   }
 
   @Test
-  void aNameMustFitExactlyOneMemberAndANumberIsAnId() throws IOException {
+  void removeRejectsAmbiguousOrUnknownNameAndTreatsANumberAsAnId() throws IOException {
     try (FakeServer server = member("3", "default", "default")) {
       assertThat(run(server, "REMOVE", "default").err()).contains("2 members are named default");
       assertThat(run(server, "REMOVE", "x").err()).contains("no member is named \"x\"");
@@ -130,7 +130,7 @@ class MembershipCommandsTest {
   }
 
   @Test
-  void statusCheckFailsWithoutAQuorumRead() throws IOException {
+  void statusCheckFailsWithoutALeaderWhilePlainStatusSucceeds() throws IOException {
     try (FakeServer server =
         server(command -> command.equals("STATUS") ? FakeServer.STATUS : NO_LEADER)) {
       assertThat(run(server, "STATUS").exit()).isZero();
@@ -139,7 +139,7 @@ class MembershipCommandsTest {
   }
 
   @Test
-  void aCheckFailsForANodeThatIsNotHealthy() throws IOException {
+  void statusCheckFailsIfTheNodesDiskIsFull() throws IOException {
     String full = FakeServer.STATUS.replace("}", ",\"state\":\"disk_full\"}");
     try (FakeServer server = server(command -> command.equals("STATUS") ? full : NO_KEYS)) {
       run(server, "STATUS", "--check")

@@ -64,7 +64,7 @@ class SetupTest {
         "JOIN rale1abc|incomplete or mistyped",
         "JOIN @/nonexistent|/nonexistent"
       })
-  void badInputChangesNothing(String line, String message) {
+  void invalidInitOrJoinArgumentsExitWith2AndWriteNoFiles(String line, String message) {
     Program.Run run = run(line.split(" "));
     assertThat(run.err()).contains(message);
     assertThat(run.exit()).isEqualTo(2);

@@ -25,13 +25,13 @@ class TerminalTest {
   }
 
   @Test
-  void anEmptyListIsExplained() throws IOException {
+  void emptyNodeListIsExplainedOnlyOnATerminal() throws IOException {
     onlyTerminalSees(
         "in no cluster", "LIST", FakeServer.replying("{\"status\":\"ok\",\"nodes\":[]}"));
   }
 
   @Test
-  void addAtRemovedNodeSuggestsTheServerOption() throws IOException {
+  void addAtRemovedNodeSuggestsTheServerOptionOnlyOnATerminal() throws IOException {
     onlyTerminalSees(
         "--server HOST:PORT ADD 1 a h 1 2",
         "ADD 1 a h 1 2",

@@ -55,7 +55,7 @@ class TlsAndLoginTest {
   }
 
   @Test
-  void repliesOfAnyLengthPassThroughTls() throws Exception {
+  void getReceivesOneMegabyteValueOverTls() throws Exception {
     String value = "x".repeat(1 << 20);
     try (FakeServer server =
         tls(
@@ -70,7 +70,7 @@ class TlsAndLoginTest {
   }
 
   @Test
-  void aRequestOfAnyLengthPassesThroughTls() throws Exception {
+  void putSendsOneMegabyteValueOverTls() throws Exception {
     try (FakeServer server =
         tls(
             "server",
@@ -87,7 +87,8 @@ class TlsAndLoginTest {
 
   @ParameterizedTest
   @CsvSource({"client.pem,client-pkcs8.key", "client.pem,client-sec1.key", "client-rsa.pem,"})
-  void clientKeyMayBeInAnyOpensslFormat(String certificate, String key) throws Exception {
+  void clientCertificateWorksWithPkcs8Sec1OrBundledRsaKey(String certificate, String key)
+      throws Exception {
     FakeServer.Conduct naming =
         peer -> {
           peer.read();
@@ -174,7 +175,7 @@ class TlsAndLoginTest {
   }
 
   @Test
-  void theLoginComesBeforeTheRequestOnEachConnection() throws IOException {
+  void loginFromKeyFileOrEnvironmentIsSentBeforeTheRequest() throws IOException {
     Path file = secretFile("app:one two\n", "rw-------");
     try (FakeServer server = FakeServer.tcp(FakeServer.replying(PONG))) {
       new Program().run("PING", "-s", server.address(), "-k", "@" + file).printed("PONG\n");
@@ -292,7 +293,7 @@ class TlsAndLoginTest {
   }
 
   @Test
-  void aFileInAnotherFormatGetsTheCommandThatConvertsIt() throws IOException {
+  void pkcs12CertificateFileIsRefusedWithConversionHint() throws IOException {
     String file = FILES.resolve("server.p12").toString();
     Program.Run run =
         new Program().run("PING", "-s", FakeServer.closedAddress(), "--tls-cert-file", file);
@@ -301,7 +302,7 @@ class TlsAndLoginTest {
   }
 
   @Test
-  void aKeyThatOthersCanReadIsRefused() throws IOException {
+  void worldReadablePrivateKeyFileIsRefused() throws IOException {
     String file = copy("client-rsa.pem", "rw-r--r--");
     Program.Run run =
         new Program().run("PING", "-s", FakeServer.closedAddress(), "--tls-cert-file", file);

@@ -88,7 +88,7 @@ class TxnTest {
   }
 
   @Test
-  void readsTransactionFromFile() throws IOException {
+  void transactionFromFilePrintsElseResultsAndExitsWith9IfComparisonFails() throws IOException {
     Path file = Files.writeString(directory.resolve("txn.json"), DOCUMENT);
     try (FakeServer server = FakeServer.tcp(FakeServer.replying(OTHERWISE))) {
       Program.Run run = run(server, new byte[0], file.toString());
@@ -147,7 +147,7 @@ class TxnTest {
   }
 
   @Test
-  void forbiddenCommandIsRefusedBeforeSending() {
+  void casInsideATransactionIsRefusedBeforeSending() {
     new Program()
         .run("TXN", "{\"then\":[{\"command\":\"CAS\",\"key\":\"k\"}]}")
         .failed(

@@ -194,7 +194,7 @@ class UsageTest {
   }
 
   @Test
-  void anArgumentThatTheLocaleCannotReadIsNotStored() {
+  void argumentInvalidInTheLocaleEncodingIsReportedWithAHint() {
     assertThat(new Program().run("PUT", "k", "caf\uFFFD").err())
         .isEqualTo(
             "ralectrl: error: an argument is not valid text in the locale's"

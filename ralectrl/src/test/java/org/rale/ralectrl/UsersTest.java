@@ -38,7 +38,8 @@ class UsersTest {
             + " GRANT\",\"role\":\"r\",\"right\":\"readwrite\",\"prefix\":\"app/\"",
         "ROLE revoke r write|\"ROLE REVOKE\",\"role\":\"r\",\"right\":\"write\",\"prefix\":\"\""
       })
-  void eachChangeIsSentAndItsMessagePrinted(String command, String sent) throws IOException {
+  void userAndRoleCommandsSendTheirRequestAndPrintTheReplyMessage(String command, String sent)
+      throws IOException {
     try (FakeServer server = FakeServer.tcp(DONE)) {
       run(server, new Program(), command.split(" ")).printed("it was done\n");
       assertThat(server.requests().get(0)).startsWith("{\"command\":" + sent + ",\"timeout_ms\":");
@@ -77,7 +78,7 @@ class UsersTest {
   }
 
   @Test
-  void theStandardInputIsDecodedLikeAFile() throws IOException {
+  void passwordOnStandardInputMayBeUtf16ButNotLatin1() throws IOException {
     try (FakeServer server = FakeServer.tcp(DONE)) {
       Program wide = new Program().reading("grün\r\n".getBytes(StandardCharsets.UTF_16));
       run(server, wide, "USER", "add", "bob").printed("it was done\n");

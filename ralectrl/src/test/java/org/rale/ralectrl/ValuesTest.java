@@ -44,7 +44,7 @@ class ValuesTest {
   }
 
   @Test
-  void aLargerValueIsRefusedBeforeItIsSent() throws IOException {
+  void valueAboveTheMaximumSizeIsRefusedBeforeSending() throws IOException {
     try (FakeServer server = FakeServer.tcp(FakeServer.replying(STORED))) {
       new Program()
           .reading(new byte[(3 << 19) + 1])

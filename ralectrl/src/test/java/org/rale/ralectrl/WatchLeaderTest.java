@@ -192,7 +192,7 @@ class WatchLeaderTest {
   }
 
   @Test
-  void serverErrorDeterminesTheExitCode() throws IOException {
+  void serverErrorDeterminesTheExitCodeAndWhetherToRetry() throws IOException {
     try (FakeServer outside = FakeServer.tcp(failing("NOT_MEMBER", "node 1 is in no cluster"));
         FakeServer stopping = FakeServer.tcp(failing("SHUTTING_DOWN", "it is shutting down"));
         FakeServer old = FakeServer.tcp(failing("UNKNOWN_COMMAND", "Unknown command"))) {

@@ -98,7 +98,7 @@ class WatchTest {
   }
 
   @Test
-  void waitPrintsTheValueOrSaysThatTheKeyIsGone() throws IOException {
+  void waitRetriesUntilItGetsTheValueKeyNotFoundOrItsTimeout() throws IOException {
     String value =
         "{\"status\":\"ok\",\"key\":\"a\",\"value\":\"v\",\"revision\":9,"
             + "\"created_revision\":9,\"version\":1}";

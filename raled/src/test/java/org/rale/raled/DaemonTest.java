@@ -86,7 +86,7 @@ class DaemonTest {
   }
 
   @Test
-  void statusAndHealthGoToTheLog() throws IOException {
+  void sigusr1LogsStatusSigusr2LogsHealthAndSigpipeIsIgnored() throws IOException {
     signal("USR1");
     signal("USR2");
     signal("PIPE");

@@ -208,7 +208,7 @@ class LauncherIT {
   }
 
   @Test
-  void launchersPidReportsOnUsrSignalsReloadsOnHupAndExitsOnTerm() throws Exception {
+  void daemonLogsStatusOnUsrSignalsReloadsOnHupAndExitsOnTerm() throws Exception {
     Process process = startNode("");
     BufferedReader out = process.inputReader();
     BufferedReader err = process.errorReader();
@@ -275,7 +275,7 @@ class LauncherIT {
   }
 
   @Test
-  void aSecondDaemonIsRefused() throws Exception {
+  void secondDaemonWithTheSamePidFileIsRefused() throws Exception {
     Process process = startNode("");
     assertThat(process.inputReader().readLine()).isEqualTo(ready(1));
     Ended second =
@@ -359,7 +359,7 @@ class LauncherIT {
   }
 
   @Test
-  void aDaemonThatCannotStartGivesItsExitCode() throws Exception {
+  void launcherInDaemonModeReturnsTheExitCodeOfAFailedStart() throws Exception {
     Path clusterDb = Files.createDirectory(dir.resolve("data")).resolve("cluster.db");
     Files.write(clusterDb, new byte[4096]);
     Ended ended = run(command(installed, "-d", "-c", config(""), "-p", "" + pidFile));

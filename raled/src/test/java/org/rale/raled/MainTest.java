@@ -164,7 +164,7 @@ class MainTest {
   }
 
   @Test
-  void daemonNeedsTheLauncher() throws IOException {
+  void daemonOptionWithoutTheLauncherScriptIsAUsageError() throws IOException {
     assertThat(run("-d", "-c", config(""))).isEqualTo(ExitCode.USAGE);
     assertThat(err()).contains("start scripts/raled");
   }
@@ -197,7 +197,7 @@ class MainTest {
   }
 
   @Test
-  void homeVariableOverridesTheUserDatabase() {
+  void configSearchPrefersHomeVariableToTheAccountsHomeDirectory() {
     assertThat(ConfigSearch.of(Map.of("HOME", "/srv/rale"), "/home/u").places())
         .startsWith(Path.of("/srv/rale/.config/rale/raled.conf"));
     assertThat(ConfigSearch.of(Map.of("HOME", ""), "/home/u").places())
@@ -359,14 +359,14 @@ class MainTest {
   }
 
   @Test
-  void aLogThatCannotBeOpenedIsAFailure() throws IOException {
+  void startupFailsIfTheLogFileCannotBeOpened() throws IOException {
     Files.writeString(dir.resolve("log"), "");
     assertThat(run("-c", config(""), "-p", pidFile.toString())).isEqualTo(ExitCode.FAILED);
     assertThat(err()).startsWith("raled: could not open log file " + dir + "/log/raled1.log: ");
   }
 
   @Test
-  void validateChecksTheFileButNotTheMachine() throws IOException {
+  void validateOptionChecksTheConfigurationButNotTheDataDirectory() throws IOException {
     Files.createFile(dir.resolve("data"));
     assertThat(run("-c", config(""), "--validate")).isZero();
     assertThat(out()).startsWith("ok      configuration").hasLineCount(1);

@@ -106,7 +106,7 @@ final class FairSchedulerTest {
   }
 
   @Test
-  void everyConnectionMayBeginOneRequest() {
+  void everyThrottledConnectionKeepsAtLeastOneRequestInFlight() {
     Client light = new Client(1);
     light.receive(1);
     List<Client> floods = clients(50, 500);
@@ -117,7 +117,7 @@ final class FairSchedulerTest {
   }
 
   @Test
-  void lightConnectionsAreLimitedOnlyWhenNumerous() {
+  void manyShortPipelinesAreThrottledBesideLightClientButASingleOneIsNot() {
     List<Client> crowd = clients(100, 5);
     Client one = new Client(1);
     for (int turn = 0; turn < 100; turn++) {

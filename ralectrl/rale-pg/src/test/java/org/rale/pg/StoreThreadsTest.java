@@ -64,7 +64,7 @@ class StoreThreadsTest {
   }
 
   @Test
-  void leaseIsKeptWhenAWriteToTheStoreFails() {
+  void storeExchangeReturnsNewlyGrantedLeaseEvenIfItsWriteFails() {
     assertThat(exchange(0, "write", ErrorCode.STORE_FULL))
         .extracting("lease", "ttlMs", "written", "writeError")
         .containsExactly(4L, 10_000L, false, "write failed");

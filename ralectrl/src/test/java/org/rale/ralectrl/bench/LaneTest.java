@@ -165,7 +165,7 @@ class LaneTest {
   }
 
   @Test
-  void eachReplyMakesRoomForOneRequest() throws Exception {
+  void fullPipelineSendsOneNewRequestPerReply() throws Exception {
     Gets work = new Gets(20);
     Server server =
         server(
@@ -299,7 +299,7 @@ class LaneTest {
 
   /** A blocking client would still write when such a server waits for its replies to be read. */
   @Test
-  void largeValuesBothWaysDoNotBlock() throws Exception {
+  void pipelinedLargeRequestsAndRepliesDoNotDeadlock() throws Exception {
     int bytes = 256 << 10;
     Server server = server(LaneTest::echoing);
     Gets work =

@@ -88,7 +88,7 @@ class TallyTest {
   }
 
   @Test
-  void errorsAreCountedByKindWithTheFirstOfEach() {
+  void errorsAreCountedByKindKeepingTheFirstMessageAsSample() {
     ErrorKinds errors = new ErrorKinds();
     errors.add("rare", "rare 1", 1);
     errors.add("often", "often 1", 1);

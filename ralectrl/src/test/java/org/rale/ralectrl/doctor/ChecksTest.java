@@ -167,7 +167,7 @@ class ChecksTest {
   }
 
   @Test
-  void aFirewallBetweenTwoFollowersIsAProblem() {
+  void missingTcpConnectionBetweenTwoFollowersIsAProblem() {
     assertThat(complaints(examine(WELL, WELL + " peer_3_links=none", WELL + " peer_2_links=none")))
         .containsExactly("problem: n2 and n3 have no TCP connection");
   }
@@ -183,7 +183,7 @@ class ChecksTest {
   }
 
   @Test
-  void anEarlierReleaseIsNotBlamedForWhatItDoesNotReport() {
+  void olderNodeWithMissingStatusFieldsGetsOnlyAVersionWarning() {
     String earlier = EARLIER_RELEASE + " certificate_expires=2031-01-01T00:00:00Z";
     assertThat(complaints(examine(WELL, WELL + " peer_3_last_datagram_ms=never", earlier)))
         .singleElement()
@@ -217,7 +217,7 @@ class ChecksTest {
   }
 
   @Test
-  void postgresqlHasAProblemIfItHasLostItsPrimaryOrItsStandby() {
+  void missingPrimaryOrSyncStandbyIsAProblemAndMissingAsyncStandbyAWarning() {
     String lock = "primary=pg1 i 3";
     String primary = "node/pg1=state=primary";
     String standby = "node/pg2=state=replica streaming=1";

@@ -101,7 +101,7 @@ class LeaseScheduleTest {
   }
 
   @Test
-  void shorterSuspensionSendsSigtermFirst() {
+  void suspensionEndingBetweenTermAndKillDeadlinesSendsSigtermFirst() {
     expectWait(100, 3333);
     expect(8000, Action.TERM);
     expectWait(8001, 9000);
@@ -118,7 +118,7 @@ class LeaseScheduleTest {
 
   /** After that time, a missing lease at REVOKE does not show that the command lost the lock. */
   @Test
-  void leaseMayExpireSlightlyBeforeItsTtl() {
+  void leaseCountsAsPossiblyExpiredAfter95PercentOfTtlUnlessRenewed() {
     assertThat(schedule.mayHaveEnded(at(9499))).isFalse();
     assertThat(schedule.mayHaveEnded(at(9500))).isTrue();
     schedule.renewed(at(3334));
@@ -127,7 +127,7 @@ class LeaseScheduleTest {
 
   /** An answer that waited in the queue while the process was stopped does not revive a lease. */
   @Test
-  void staleRenewalDoesNotPreventTheKill() {
+  void renewalOlderThanTheTtlDoesNotPreventTheKill() {
     expect(3334, Action.RENEW);
     schedule.renewed(at(3334));
     expect(60_000, Action.KILL);
@@ -135,7 +135,7 @@ class LeaseScheduleTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1_000, 1_500, 10_000, 86_400_000})
-  void forEachTtlTheCommandIsDeadBeforeTheLeaseCanEnd(long ttlMs) {
+  void whenRenewalsFailKillIsDueBeforeLeaseExpiryDespiteClockDrift(long ttlMs) {
     LeaseSchedule each = new LeaseSchedule(Duration.ofMillis(ttlMs), GRANTED);
     // By a leader's clock that is 5 % faster than this one.
     long end = at(Math.round(ttlMs / 1.05));

@@ -49,7 +49,7 @@ class AddressEditTest {
   }
 
   @Test
-  void anHttpPortOnTheLoopbackIsNotOpenedToTheNetwork() {
+  void loopbackHttpIpIsKeptWhenNodeMovesToANetworkAddress() {
     assertThat(
             AddressEdit.apply("http_ip = 127.0.0.1\n", NODE.withAddresses("127.0.0.1", null), NODE))
         .isEqualTo("http_ip = 127.0.0.1\nnode_ip = 10.0.0.2\n");
@@ -57,7 +57,7 @@ class AddressEditTest {
 
   @ParameterizedTest
   @CsvSource({"--pid-file p", "--pid-file=p", "-p p", "-dp p", "-pp"})
-  void aRestartKeepsThePidFile(String option) {
+  void pidFileAndDaemonOptionsAreParsedFromTheNodesCommandLine(String option) {
     NodeProcess process = new NodeProcess(Path.of("."), List.of((option + " -c f").split(" ")));
     assertThat(process.option("--pid-file", 'p')).isEqualTo("p");
     assertThat(process.isDetached()).isEqualTo(option.startsWith("-d"));

@@ -47,7 +47,7 @@ class ArgumentReaderTest {
 
   @ParameterizedTest
   @MethodSource("commands")
-  void readsWhatFollowsACommandAsPicocliDoes(String name) throws Failure {
+  void fastParserMatchesPicocliOnRandomCommandArguments(String name) throws Failure {
     Syntax syntax = Objects.requireNonNull(Catalog.find(name)).syntax();
     List<Option> options = new ArrayList<>(syntax.options());
     options.addAll(PROGRAM.options());
@@ -67,7 +67,7 @@ class ArgumentReaderTest {
   }
 
   @Test
-  void readsWhatStandsBeforeTheCommandAsPicocliDoes() throws Failure {
+  void fastParserMatchesPicocliOnRandomGlobalOptions() throws Failure {
     Random random = new Random(1);
     int simple = 0;
     for (int i = 0; i < LINES; i++) {

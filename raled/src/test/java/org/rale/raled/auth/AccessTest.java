@@ -103,7 +103,7 @@ final class AccessTest {
   }
 
   @Test
-  void onlyAdministratorsWriteTheSharedConfiguration() throws Exception {
+  void onlyAdministratorsMayWritePgConfigKeys() throws Exception {
     done("ROLE GRANT app READWRITE pg");
     Client bob = node.client("bob", "b1");
     succeeds(node.client("alice", "a1"), "PUT pg-config/main/current x");
@@ -158,7 +158,7 @@ final class AccessTest {
   }
 
   @Test
-  void aUserWithoutTheRightToWriteGrantsNoLease() throws Exception {
+  void readOnlyUserMayNotGrantALease() throws Exception {
     done("ROLE ADD reader");
     done("ROLE GRANT reader READ");
     done("USER ADD carl c1 reader");
@@ -236,7 +236,7 @@ final class AccessTest {
   }
 
   @Test
-  void aWrongPasswordLogsNobodyIn() throws Exception {
+  void loginWithWrongPasswordOrUnknownUserIsRefusedAndCounted() throws Exception {
     Client client = node.client(Caller.NOBODY);
     isRefused(client, "AUTH bob b2", "there is no user bob with this password");
     isRefused(client, "AUTH eve b1", "there is no user eve with this password");
@@ -276,7 +276,7 @@ final class AccessTest {
   }
 
   @Test
-  void aRemovedUserMayDoNothingMore() throws Exception {
+  void removedUsersLoginStaysInvalidEvenIfTheUserIsAddedAgain() throws Exception {
     Client bob = node.client("bob", "b1");
     done("USER REMOVE bob");
     isRefused(bob, "GET jobs/1", "the login as bob has ended");
@@ -296,7 +296,7 @@ final class AccessTest {
   }
 
   @Test
-  void aUserOfACertificateNeedsNoPassword() throws Exception {
+  void userWithoutPasswordAuthenticatesByCertificateOnly() throws Exception {
     Client carl = node.client(Caller.User.ofCertificate("carl"));
     isRefused(carl, "GET jobs/1", "there is no user carl, whose certificate the client has shown");
     assertThat(owner.ask("USER ADD carl")).contains("it needs a certificate");
@@ -418,7 +418,7 @@ final class AccessTest {
   }
 
   @Test
-  void loginGracePeriodStartsOnlyWhenAPasswordIsInvalidated() throws Exception {
+  void loginGracePeriodStartsOnPasswordChangeButNotWithKeepOrUserAdd() throws Exception {
     long minuteLater = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
     done("USER PASSWORD bob b2 KEEP");
     done("USER ADD zoe z1");

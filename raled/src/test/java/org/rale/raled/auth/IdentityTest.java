@@ -21,7 +21,7 @@ class IdentityTest {
   @TempDir private Path directory;
 
   @Test
-  void passwordLoginOverridesTheCertificate() throws Exception {
+  void userLoginReplacesNodeIdentityEvenIfThePasswordIsWrong() throws Exception {
     try (GuardedNode node = new GuardedNode(directory, true)) {
       GuardedNode.Client owner = node.client(Caller.OWNER);
       owner.ask("USER ADD bob his-password");

@@ -12,7 +12,7 @@ class TokensTest {
   private static final Users USERS = Users.NONE.withNodeKey(Bytes.utf8("key"));
 
   @Test
-  void tokenSignedWithoutTheSecretIsRefusedAfterRotation() {
+  void tokenSignedWithoutSharedSecretIsRefusedOnceTheInitialSecretIsRetired() {
     SharedSecret first = new SharedSecret("0123456789abcdef");
     SharedSecret rotated = SharedSecret.rotated();
     Tokens member = new Tokens(() -> 0);

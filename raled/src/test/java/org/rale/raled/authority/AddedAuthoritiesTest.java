@@ -90,7 +90,7 @@ class AddedAuthoritiesTest {
   }
 
   @Test
-  void certificatesFromAddedAuthoritiesSurviveRenewalAndRotation() throws Exception {
+  void serverCertificateFromAnAddedCaIsUnchangedByRenewalAndRotation() throws Exception {
     tls.issue("pg-main-a-server", "company", "/CN=a").issue("app", "company", "/CN=app");
     X509Certificate server = tls.certificate("pg-main-a-server.crt");
     X509Certificate node = tls.certificate("node.crt");

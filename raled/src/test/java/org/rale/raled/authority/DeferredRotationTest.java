@@ -42,7 +42,7 @@ class DeferredRotationTest {
   }
 
   @Test
-  void rotatesOnceAnHourAfterTheLastRemoval() {
+  void singleRotationRunsOneHourAfterTheLastMemberRemoval() {
     removeMember();
     runUntil(50);
     removeMember();

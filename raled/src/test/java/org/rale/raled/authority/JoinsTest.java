@@ -171,7 +171,7 @@ class JoinsTest {
   }
 
   @Test
-  void aTokenExpiresButItsNodeIdStaysUsed() {
+  void expiredTokenIsRefusedAndItsNodeIdIsNotReused() {
     JoinToken used = token();
     JoinToken unused = token();
     join(joins, used, "a");
@@ -193,7 +193,7 @@ class JoinsTest {
   }
 
   @Test
-  void onlyAnAdministratorOfAProtectedClusterGetsAToken() throws Exception {
+  void tokenIsRefusedToAnonymousOrUnknownUsersAndWithoutRequireAuth() throws Exception {
     AccessRequest create = new AccessRequest.CreateToken(1_000);
     assertThat(refusal(ask(joins, Caller.NOBODY, create))).contains("needs a login");
     assertThat(refusal(ask(joins, Caller.User.ofCertificate("bob"), create)))

@@ -12,7 +12,7 @@ import org.rale.raled.security.TestCertificates;
 
 class KeyFilesTest {
   @Test
-  void aCertificateThatPostgresqlCannotReadIsNotReplacedInPlace(@TempDir Path home)
+  void postgresCertificateIsListedForReplacementOnlyIfOthersCanEnterItsDirectory(@TempDir Path home)
       throws Exception {
     assumeTrue(Files.getAttribute(home, "unix:uid").equals(0), "needs root");
     Path directory = home.resolve("tls");

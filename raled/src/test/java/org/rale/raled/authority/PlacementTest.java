@@ -84,7 +84,7 @@ class PlacementTest {
   }
 
   @Test
-  void refusesToRemoveTwoMembers() {
+  void joinIsRefusedIfItsNameAndAddressBelongToDifferentMembers() {
     assertThatThrownBy(() -> place("pg2!", 3, 7401, null))
         .hasMessageContaining("different members");
   }

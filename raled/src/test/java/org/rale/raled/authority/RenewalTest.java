@@ -44,7 +44,7 @@ class RenewalTest {
   }
 
   @Test
-  void renewsAfterTwoThirdsWithoutThePrivateKey() throws Exception {
+  void certificateIsRenewedAfterTwoThirdsOfItsLifetimeWithoutItsPrivateKey() throws Exception {
     assertThat(checkAfter(729)).containsExactly("automatic");
     assertThat(files.certificate("server.crt")).isEqualTo(old);
 

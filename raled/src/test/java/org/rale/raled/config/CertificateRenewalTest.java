@@ -59,7 +59,7 @@ class CertificateRenewalTest {
   }
 
   @Test
-  void aLinkToAnotherDirectoryIsFollowed() throws Exception {
+  void newCertificateIsLoadedWhenTheDirectorySymlinkIsRepointed() throws Exception {
     TestCertificates next = TestCertificates.make(directory.resolve("new"), "n1=127.0.0.1");
     Files.delete(directory.resolve("live"));
     Files.createSymbolicLink(directory.resolve("live"), directory.resolve("new"));

@@ -38,7 +38,7 @@ class ConfigKeysTest {
 
   @ParameterizedTest
   @MethodSource("all")
-  void theDefaultIsInTheRange(ConfigKey<?> key) {
+  void everyKeyHasAValidDefaultUnlessItIsDerived(ConfigKey<?> key) {
     assertThat(key.is(Trait.DERIVED) || key.defaultValue() != null).isTrue();
   }
 
@@ -136,7 +136,7 @@ class ConfigKeysTest {
   }
 
   @Test
-  void aSizeThatOverflowsIsOutOfRange() {
+  void maxSizeAcceptsOneTerabyteButRefusesLargerOrOverflowingValues() {
     assertThat(accepts("max_size", "999999999999999999TB")).isFalse();
     assertThat(accepts("max_size", "1PB")).isFalse();
     assertThat(accepts("max_size", "1TB")).isTrue();
@@ -215,7 +215,7 @@ class ConfigKeysTest {
   }
 
   @Test
-  void choicesAreReadInAnyCase() {
+  void enumSettingsAcceptOnlyTheirListedValuesIgnoringCase() {
     for (String log : List.of("raled", "dstore", "comm")) {
       assertThat(List.of("stderr", "STDOUT", "file", "syslog"))
           .allMatch(text -> accepts(log + "_log_destination", text));

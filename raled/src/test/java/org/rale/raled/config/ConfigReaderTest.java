@@ -111,7 +111,7 @@ class ConfigReaderTest {
   }
 
   @Test
-  void everyKeySetsItsField() {
+  void nodeClusterStorageAndLogSettingsReachTheirConfigFields() {
     NodeConfig config =
         config(
             """
@@ -261,7 +261,7 @@ class ConfigReaderTest {
   }
 
   @Test
-  void anEmptyVariableSetsNothing() {
+  void emptyEnvironmentVariableDoesNotOverrideTheFile() {
     assertThat(read("node_id = 4", Map.of("RALE_NODE_ID", "")).config().orElseThrow().nodeId())
         .isEqualTo(4);
   }
@@ -388,7 +388,7 @@ class ConfigReaderTest {
   }
 
   @Test
-  void theHttpPortMayListenOnAnotherAddress() {
+  void httpIpOverridesBindIpForHttpAndWarnsWithoutHttpPort() {
     NodeConfig all = config("node_ip = 10.0.0.1\nbind_ip = 0.0.0.0\nhttp_port = 2379");
     assertThat(all.httpIp()).isEqualTo("0.0.0.0");
     assertThat(all.ownHttpIp()).isEmpty();
@@ -457,7 +457,7 @@ class ConfigReaderTest {
   }
 
   @Test
-  void aSocketPathThatTheKernelCannotHoldIsRefused() {
+  void socketPathLongerThan107BytesIsRefused() {
     assertThat(problems("socket_path = /" + "s".repeat(106))).isEmpty();
     assertThat(problems("socket_path = /" + "s".repeat(107)))
         .contains("the path of communication_socket is too long")
@@ -490,7 +490,8 @@ class ConfigReaderTest {
   }
 
   @Test
-  void filesThatCannotBeReadAreNamed(@TempDir Path dir) throws IOException {
+  void missingUnreadableNonUtf8OrOversizedFileIsReportedWithTheReason(@TempDir Path dir)
+      throws IOException {
     Path missing = dir.resolve("missing.conf");
     assertThat(only(missing)).contains("missing.conf: error: no such file");
     assertThat(only(dir)).contains("could not read the file");
@@ -510,7 +511,7 @@ class ConfigReaderTest {
   }
 
   @Test
-  void S_17_anyTextGivesAConfigurationOrErrors() {
+  void S_17_randomTextYieldsAConfigurationOrErrorsAndNeverThrows() {
     String[] parts = {
       "node_id", "cluster_members", "path", "max_size", " = ", "=", "\n", "${", "}", ":", "1", "2",
       "node1", "[::1]", ",", "\\\n", "'", "\"", "#", "kB", "\0", "é", "heartbeat_interval", "9999"

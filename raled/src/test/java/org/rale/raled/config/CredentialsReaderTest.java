@@ -50,7 +50,7 @@ class CredentialsReaderTest {
         "ec -in n1.key -out new",
         "pkey -in n1.key -text -out new",
       })
-  void aKeyMayHaveAnyFormThatOpensslWrites(String command) throws IOException {
+  void ecKeyIsAcceptedAsPkcs8AsSec1OrWithATextDump(String command) throws IOException {
     certificates.openssl(command);
     replace("n1.key", "new");
     Files.setPosixFilePermissions(
@@ -100,7 +100,7 @@ class CredentialsReaderTest {
   }
 
   @Test
-  void aCertificateForAnotherAddressIsWorthAWarning() {
+  void warnsIfTheCertificateDoesNotNameNodeIp() {
     assertThat(problems(certificates.config("n2") + "node_ip = 10.0.0.2\nrequire_auth = on\n"))
         .doesNotContain("does not name");
     assertThat(problems(certificates.config("n2") + "node_ip = 10.0.0.3\nrequire_auth = on\n"))

@@ -31,12 +31,12 @@ class DocumentsTest {
   }
 
   @Test
-  void theSampleNamesEveryKey() throws IOException {
+  void sampleFileMatchesTheTextGeneratedFromTheDeclaredKeys() throws IOException {
     assertContent(SAMPLE, KeyDocuments.sample());
   }
 
   @Test
-  void manualListsEveryKey() throws IOException {
+  void manualMatchesGeneratedTablesAndListsEveryKeyThatHasAnEffect() throws IOException {
     String manual = Files.readString(MANUAL);
     int mark = manual.indexOf(KeyDocuments.MARK);
     assertThat(mark).isPositive();

@@ -95,7 +95,7 @@ class ForeignConfigTest {
   }
 
   @Test
-  void aHookDoesNotSeeRootsEnvironment() throws IOException {
+  void hookRunsWithOwnersUserNameAndWithoutRootsHomeOrPassword() throws IOException {
     ProcessBuilder hook =
         new ProcessBuilder("/bin/sh", "-c", confine("on_role_change = env").hooks().onRoleChange());
     hook.environment()

@@ -51,7 +51,7 @@ class IgnoredKeysTest {
   }
 
   @Test
-  void onlyAnUnusedVariableCausesAWarning() {
+  void legacyVariablesCauseWarningsUnlessTheFileExpandsOneOfThem() {
     Map<String, String> variables = Map.of("RALE_PORT", "9000", "RALE_CONFIG", "a.conf");
     assertThat(ConfigReader.parse("a.conf", "rale_port = ${RALE_PORT}", variables).problems())
         .isEmpty();

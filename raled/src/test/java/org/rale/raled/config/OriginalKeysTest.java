@@ -21,7 +21,7 @@ class OriginalKeysTest {
   }
 
   @Test
-  void withoutBindIpTheNodeStaysOnLoopback() {
+  void externalIpWithoutBindIpWarnsAndNodeStaysOnLoopback() {
     Loaded loaded = read("external_ip = 192.0.2.1");
     assertThat(loaded.config().orElseThrow().bindIp()).isEqualTo("127.0.0.1");
     assertThat(loaded.problems())
@@ -39,7 +39,7 @@ class OriginalKeysTest {
   }
 
   @Test
-  void anInvalidValueOnlyWarns() {
+  void invalidExternalIpOrBootstrapClusterIsIgnoredWithAWarning() {
     Loaded loaded = read("node_id = 1\nexternal_ip = 0.0.0.0\nbootstrap_cluster = maybe");
     assertThat(loaded.problems()).hasSize(2);
     assertThat(loaded.config().orElseThrow().raleConfig())
@@ -55,7 +55,7 @@ class OriginalKeysTest {
   }
 
   @Test
-  void bootstrapMakesTheNodeTheOnlyFounderUnlessItRejoins() {
+  void bootstrapClusterMakesNodeTheSoleInitialMemberUnlessFoundersAreCleared() {
     NodeConfig config =
         ConfigReader.parse("a", "", Map.of("RALE_BOOTSTRAP_CLUSTER", "on")).config().orElseThrow();
     assertThat(config.raleConfig().founders())

@@ -50,7 +50,7 @@ class ReloadTest {
   }
 
   @Test
-  void everyReloadableKeyIsApplied() {
+  void reloadableKeysEnterNewConfigWithoutNeedingRestart() {
     String changed =
         """
         dstore_keep_alive_interval = 6

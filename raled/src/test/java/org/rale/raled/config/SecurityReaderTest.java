@@ -48,7 +48,7 @@ class SecurityReaderTest {
   }
 
   @Test
-  void theFirstSecretOfTheFileIsUsedAndAllAreAccepted() throws IOException {
+  void secretFileIsReadInOrderIgnoringBomQuotesAndBlankLines() throws IOException {
     Loaded loaded = readSecrets("\uFEFF'" + SECRET + "'\r\n\r\n  another-secret-1  \r\n");
     assertThat(problems(loaded)).isEmpty();
     assertThat(loaded.config().orElseThrow().security().secrets())
@@ -65,14 +65,14 @@ class SecurityReaderTest {
         "shared_secret = hidden-hidden-hidden\nnode_id = x",
         "shared_secret = hidden-hidden-hidden\nshared_secret = hidden-hidden-hidden",
       })
-  void noMessageShowsASecret(String text) {
+  void configurationErrorsDoNotRevealTheSharedSecret(String text) {
     Loaded loaded = parse(text);
     assertThat(loaded.errors()).isNotEmpty();
     assertThat(problems(loaded)).doesNotContain("hidden");
   }
 
   @Test
-  void neitherAReloadNorTheConfigurationShowsASecret() {
+  void sharedSecretIsHiddenInConfigToStringAndReloadReport() {
     NodeConfig config = parse("shared_secret = " + SECRET).config().orElseThrow();
     assertThat(config.toString()).contains("(a secret)").doesNotContain(SECRET);
     Reload reload = Reload.between(parse("").config().orElseThrow(), config);
@@ -81,7 +81,7 @@ class SecurityReaderTest {
   }
 
   @Test
-  void aReloadReadsTheFileAgain() throws IOException {
+  void reloadPicksUpAndReportsAChangedSecretFile() throws IOException {
     NodeConfig old = readSecrets(SECRET).config().orElseThrow();
     NodeConfig next = readSecrets("another-secret-1\n" + SECRET).config().orElseThrow();
     Reload reload = Reload.between(old, next);

@@ -25,7 +25,7 @@ class VariableCompatibilityTest {
   }
 
   @Test
-  void conflictingOrInvalidVariableDoesNotPreventTheStart() {
+  void conflictingOrInvalidVariablesStillYieldAValidConfiguration() {
     Loaded loaded =
         ConfigReader.parse(
             "a.conf",

@@ -216,7 +216,7 @@ class AuthServiceTest {
   }
 
   @Test
-  void aPermissionReplacesOneThatWasGrantedAtAnotherNode() throws Exception {
+  void readGrantReplacesWritePermissionGrantedAtAnotherNode() throws Exception {
     permit(Permission.Type.READ);
     RequestHandler cluster = (request, timeoutMs, reply) -> reply.accept(node.carryOut(request));
     try (Access other = new Access(cluster, () -> 0, /* required= */ true, "")) {
@@ -282,7 +282,7 @@ class AuthServiceTest {
   }
 
   @Test
-  void aPermissionThatAnOlderMemberCannotReadIsRefused() {
+  void singleKeyPermissionIsRefusedWhileAMemberRunsAnOlderRelease() {
     node.divert(
         request ->
             request instanceof Request.Change change
@@ -295,7 +295,7 @@ class AuthServiceTest {
   }
 
   @Test
-  void anAdministratorMayAddTheRoleRootAndTakeSnapshots() {
+  void onlyAnAdministratorMayAddTheRootRoleOrTakeSnapshots() {
     AuthRoleAddRequest root = AuthRoleAddRequest.newBuilder().setName("root").build();
     SnapshotRequest snapshot = SnapshotRequest.getDefaultInstance();
     permit("app", "\0", "\0");
@@ -415,7 +415,7 @@ class AuthServiceTest {
   }
 
   @Test
-  void membersAreListedBeforeTheLogin() {
+  void memberListNeedsNoLogin() {
     assertThat(
             ClusterGrpc.newBlockingStub(node.channel)
                 .memberList(MemberListRequest.newBuilder().setLinearizable(true).build())
@@ -425,7 +425,7 @@ class AuthServiceTest {
 
   /** Patroni gives up its primary if this fails, but logs in when something else does. */
   @Test
-  void leaseKeepAliveBrieflyWorksWithoutLogin() throws Exception {
+  void leaseKeepAliveWorksWithoutLoginDuringGracePeriodButGrantDoesNot() throws Exception {
     long lease =
         LeaseGrpc.newBlockingStub(as("bob", "b1"))
             .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(30).build())

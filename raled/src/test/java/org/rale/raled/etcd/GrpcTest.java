@@ -108,7 +108,7 @@ class GrpcTest {
   }
 
   @Test
-  void unsupportedCallNamesTheAlternative() {
+  void memberAddIsUnimplementedAndPointsToRalectrlAdd() {
     assertThatThrownBy(
             () -> ClusterGrpc.newBlockingStub(channel).memberAdd(Refused.getDefaultInstance()))
         .hasMessageContaining("UNIMPLEMENTED")
@@ -305,7 +305,7 @@ class GrpcTest {
   }
 
   @Test
-  void aTransactionOfConditionsAloneIsLinearizable() throws Exception {
+  void transactionWithoutOperationsIsLinearizableEvenOnAConfirmedLeader() throws Exception {
     assertThat(serializableReadIsLocal() || serializableReadIsLocal() || serializableReadIsLocal())
         .isTrue();
     KVGrpc.newFutureStub(channel).txn(TxnRequest.getDefaultInstance());

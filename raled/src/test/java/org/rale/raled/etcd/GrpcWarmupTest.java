@@ -18,7 +18,7 @@ import org.rale.request.Request;
 
 final class GrpcWarmupTest {
   @Test
-  void warmupCallsUseAScratchTableAndNeverReachTheNode() {
+  void warmupMakesAllItsCallsWithoutSendingRequestsToTheNode() {
     List<Request> ofNode = new ArrayList<>();
     EventLoopGroup loops = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
     ClientUrls urls =

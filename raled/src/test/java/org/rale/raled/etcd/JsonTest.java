@@ -99,7 +99,7 @@ class JsonTest {
         "''|2",
         "{}|2"
       })
-  void aRequestMayHaveNumbersAsTextAndUnknownFieldsAndNoBody(String body, String ttl)
+  void leaseGrantAcceptsQuotedNumbersUnknownFieldsOrAnEmptyBody(String body, String ttl)
       throws IOException {
     assertThat(server.post("/v3/lease/grant", body))
         .isEqualTo("200 {" + header(17) + ",\"ID\":\"21\",\"TTL\":\"" + ttl + "\"}");
@@ -138,7 +138,7 @@ class JsonTest {
   }
 
   @Test
-  void keepingAliveWaitsWhileTheNodeIsOverloaded() throws IOException {
+  void keepAliveIsRetriedWhileTheNodeIsOverloaded() throws IOException {
     overloaded.set(2);
     assertThat(server.post("/v3/lease/keepalive", "{\"ID\":7}")).contains("\"TTL\":\"30\"");
   }
@@ -171,7 +171,7 @@ class JsonTest {
   }
 
   @Test
-  void onlyPatroniGetsTheGzipWorkaroundAndOnlyForUnavailable() throws IOException {
+  void errorReplyHasGzipEncodingOnlyForPatroniAndOnlyIfUnavailable() throws IOException {
     String patroni = "Patroni/3.0.2 Python/3.11.2 Linux";
     failure = Failed.of(ErrorCode.NO_LEADER, "none");
     assertThat(server.raw(keptAlive("/v3/lease/keepalive", patroni)))

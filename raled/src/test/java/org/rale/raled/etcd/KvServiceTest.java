@@ -204,7 +204,7 @@ class KvServiceTest {
   }
 
   @Test
-  void aTransactionThatCannotBeDoneChangesNothing() {
+  void transactionWithDuplicateKeyOrUnknownLeaseIsRefusedAndChangesNothing() {
     RequestOp one = RequestOp.newBuilder().setRequestPut(put("k", "v")).build();
     isRefused(
         () -> kv.txn(TxnRequest.newBuilder().addSuccess(one).addSuccess(one).build()),

@@ -55,7 +55,7 @@ class LaggingNodeTest extends LiveNodeFixture {
   }
 
   @Test
-  void aSerializableReadNeedsARecentLinearizableOne() {
+  void serializableReadOnLaggingNodeFailsWithATimeoutError() {
     RangeRequest read = RangeRequest.newBuilder().setKey(NAME).setSerializable(true).build();
     fallBehind();
 
@@ -114,7 +114,7 @@ class LaggingNodeTest extends LiveNodeFixture {
   }
 
   @Test
-  void nodeWithoutHistoryAdvancesToAWatchableRevision() throws Exception {
+  void watchThatFindsTheCurrentRevisionCompactedAdvancesTheRevision() throws Exception {
     RangeRequest read = RangeRequest.newBuilder().setKey(NAME).build();
     long floor = KVGrpc.newBlockingStub(node.channel).range(read).getHeader().getRevision();
     node.divert(

@@ -54,7 +54,7 @@ class LargeRequestsTest {
   }
 
   @Test
-  void theLongestValuesAreStoredAndReadInOneRange() {
+  void maximumSizeValuesAreReadInOneRangeAndALargerValueIsRefused() {
     for (int i = 0; i < 12; i++) {
       kv.put(put(i, LONGEST_VALUE).setPrevKv(i % 2 == 0).build());
     }
@@ -69,7 +69,7 @@ class LargeRequestsTest {
   }
 
   @Test
-  void aLeaseMayLastAsLongAsInEtcd() {
+  void leaseTtlIsAcceptedUpToEtcdsMaximumAndRefusedAboveIt() {
     assertThat(leases.leaseGrant(grant(9_000_000_000L)).getTTL()).isEqualTo(9_000_000_000L);
     assertThatThrownBy(() -> leases.leaseGrant(grant(9_000_000_001L)))
         .hasMessage("OUT_OF_RANGE: etcdserver: too large lease TTL");

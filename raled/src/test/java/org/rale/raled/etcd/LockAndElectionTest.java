@@ -94,7 +94,7 @@ class LockAndElectionTest extends LiveNodeFixture {
   }
 
   @Test
-  void clientsWithoutALeaseExcludeEachOther() throws Exception {
+  void campaignWithoutALeaseIsGivenOneAndBlocksTheNextUntilItResigns() throws Exception {
     CampaignResponse first = campaign(0, "a");
     assertThat(first.getLeader().getLease()).isPositive();
     ListenableFuture<CampaignResponse> second =

@@ -73,7 +73,7 @@ class MaintenanceTest extends LiveNodeFixture {
   }
 
   @Test
-  void S_05_aSnapshotThatIsCutOrChangedIsRefused() throws Exception {
+  void S_05_truncatedOrCorruptedSnapshotIsDetectedAsDamaged() throws Exception {
     put("k", "v");
     byte[] file = save(snapshot());
     for (int at = 4_096; at < file.length; at += 7) {
@@ -112,7 +112,7 @@ class MaintenanceTest extends LiveNodeFixture {
   }
 
   @Test
-  void anAlarmCannotBeRaised() throws Exception {
+  void activatingAnAlarmIsUnimplementedButDeactivatingSucceeds() throws Exception {
     assertThat(
             node.server.post(
                 "/v3/maintenance/alarm", "{\"action\":\"ACTIVATE\",\"alarm\":\"NOSPACE\"}"))

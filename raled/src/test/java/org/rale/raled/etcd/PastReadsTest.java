@@ -126,7 +126,7 @@ class PastReadsTest extends LiveNodeFixture {
   }
 
   @Test
-  void concurrentChangeOfConditionRunsTheOtherBranchsReads() throws Exception {
+  void concurrentChangeOfConditionRunsTheOtherBranchsHistoricalReads() throws Exception {
     long first = put("k", "first");
     long second = put("k", "second");
     raceWithFlag();

@@ -81,7 +81,7 @@ class RetriedCampaignTest {
   }
 
   @Test
-  void theLatePutOfAnAbandonedCallChangesNothing() throws Exception {
+  void latePutOfCanceledCampaignDoesNotOverwriteTheKeyOfItsRetry() throws Exception {
     CompletableFuture<Delayed> stalled = new CompletableFuture<>();
     node.divert(
         Request.Change.class::isInstance,

@@ -74,7 +74,7 @@ class RevisionsTest extends LiveNodeFixture {
   }
 
   @Test
-  void formatUpgradeKeepsTheRevision() throws Exception {
+  void firstLeaseGrantAfterATextProtocolPutKeepsTheRevision() throws Exception {
     node.command("PUT k v");
     long revision = revision();
     grant();

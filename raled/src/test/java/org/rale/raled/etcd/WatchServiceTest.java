@@ -283,7 +283,7 @@ class WatchServiceTest {
   }
 
   @Test
-  void largeRevisionIsFragmentedOnRequest() throws Exception {
+  void eventsOfALargeRevisionAreSplitIfTheWatchAllowsFragments() throws Exception {
     for (int i = 0; i < 5; i++) {
       node.command("PUT k" + i + " " + "v".repeat(1_000_000));
     }

@@ -203,7 +203,7 @@ class HooksTest {
   }
 
   @Test
-  void queuedHookGetsTheStateAtItsStart() throws IOException {
+  void queuedHookGetsTheLatestStateRatherThanTheOneThatTriggeredIt() throws IOException {
     begin("echo >up; while [ ! -e go ]; do sleep 0.02; done", "echo $RALE_VOTERS >>members", LONG);
     hooks.viewChanged(view(1, 5, 2));
     await(() -> !read("up").isEmpty());

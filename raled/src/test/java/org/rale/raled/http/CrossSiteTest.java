@@ -64,7 +64,7 @@ class CrossSiteTest {
         "alias.test | accept-language: * & sec-fetch-mode: cors | false",
         "alias.test | user-agent: Mozilla/5.0 (Windows NT) WindowsPowerShell/5.1 | false",
       })
-  void hostHeaderIsCheckedOnlyForBrowsers(String host, String headers, boolean refused) {
+  void unknownHostNameIsRefusedOnlyForBrowsers(String host, String headers, boolean refused) {
     HttpRequest request = new DefaultHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.GET, "/");
     request.headers().set("host", host);
     for (String header : headers.split(" & ")) {

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class CachedValueTest {
   @Test
-  void concurrentReadersShareOneValue() {
+  void pendingAndLaterReadersShareOneComputation() {
     Deque<Runnable> tasks = new ArrayDeque<>();
     int[] made = new int[1];
     CachedValue<Integer> recent = new CachedValue<>(() -> ++made[0], Long.MAX_VALUE, tasks::add);

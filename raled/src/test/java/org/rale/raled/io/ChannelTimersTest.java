@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class ChannelTimersTest {
   @Test
-  void aTimerEndsWithItsConnection() {
+  void closingAConnectionCancelsItsPendingTimer() {
     List<String> ran = new ArrayList<>();
     EmbeddedChannel connection = new EmbeddedChannel();
     connection.freezeTime();

@@ -81,7 +81,7 @@ class LoopSchedulerTest {
   }
 
   @Test
-  void S_13_busyNodeDoesNotStarveItsSockets() throws Exception {
+  void S_13_taskThatKeepsReschedulingItselfDoesNotStarveSocketReads() throws Exception {
     CompletableFuture<Integer> readAfter = new CompletableFuture<>();
     Channel port =
         new Bootstrap()

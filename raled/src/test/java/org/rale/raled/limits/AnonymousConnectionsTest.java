@@ -76,7 +76,7 @@ class AnonymousConnectionsTest {
   }
 
   @Test
-  void S_16_anonymousConnectionsAreLimitedToHalfOfTheMemoryPool() {
+  void S_16_connectionHasALowerMemoryLimitWhileItIsAnonymous() {
     Channel connection = connect(gate, 1, Verdict.SERVE);
     MemoryPool.Account account =
         new MemoryPool(4 << 20).open(() -> AnonymousConnections.include(connection));

@@ -25,7 +25,7 @@ class ConnectionFailureLogTest {
   }
 
   @Test
-  void membersFailuresAreLoggedEvenAtTheHostLimit() {
+  void memberFailureWarnsOncePerReasonEvenAtTheHostLimit() {
     for (int i = 0; i <= ConnectionFailureLog.MAX_HOSTS; i++) {
       log.level(host(i));
     }

@@ -27,7 +27,7 @@ class FairQueueTest {
   }
 
   @Test
-  void S_16_hostsAndTheirTasksAreBounded() {
+  void S_16_tasksBeyondThePerHostLimitOrTheHostLimitAreRejected() {
     for (int i = 0; i < 3; i++) {
       assertThat(offer("192.0.2.1", "a")).isTrue();
     }

@@ -69,7 +69,7 @@ final class FairShareTest {
   }
 
   @Test
-  void S_16_floodsConvergeToEqualPartsAndOnePartStaysFree() {
+  void S_16_floodingConnectionsConvergeToEqualSharesAndOneShareStaysFree() {
     for (int count : new int[] {1, 2, 4, 9}) {
       List<Client> all = clients(count);
       all.forEach(each -> each.send(Integer.MAX_VALUE));
@@ -156,7 +156,7 @@ final class FairShareTest {
   }
 
   @Test
-  void everyConnectionMayBeginOneRequest() {
+  void everyConnectionMayBeginOneRequestEvenWhenCapacityIsExhausted() {
     List<Client> all = clients(2 * FairShare.SIZE);
     all.forEach(each -> each.send(3));
     assertThat(all).allSatisfy(each -> assertThat(each.inFlight).isPositive());
@@ -166,7 +166,7 @@ final class FairShareTest {
   }
 
   @Test
-  void largeRequestsAndRangeReadsHaveHigherWeightAndWatchesHaveZero() {
+  void largePutsRangeReadsAndTransactionsWeighMoreAndLeaderWatchesNothing() {
     Bytes key = Bytes.utf8("a");
     Request put =
         new Request.Change(

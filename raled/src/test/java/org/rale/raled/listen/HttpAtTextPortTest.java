@@ -44,7 +44,7 @@ class HttpAtTextPortTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"PING\nPOST / HTTP/1.1\r", "AUTH bob HTTP/1.1\r", "AUTH /bob HTTP/1.1"})
-  void commandThatResemblesHttpIsStillServed(String first) throws Exception {
+  void connectionStaysOpenAfterAuthOrALaterLineThatResemblesHttp(String first) throws Exception {
     assertThat(exchange(first + "\nPING\n")).endsWith("OK: PONG\n");
   }
 }

@@ -134,7 +134,7 @@ final class NetworkTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void clientsAreServedOverTcp(boolean nio) throws Exception {
+  void tcpPortServesPingAndGetButRefusesStop(boolean nio) throws Exception {
     Client client = new Client(network(nio));
     client.say("PING\r\nGET a\nSTOP\n");
     assertThat(client.hear()).isEqualTo("OK: PONG");
@@ -287,7 +287,7 @@ final class NetworkTest {
   }
 
   @Test
-  void S_16_onlyStatusAndStopAreServedAtTheConnectionLimit() throws Exception {
+  void S_16_onlyStatusAndControlSocketStopAreServedAtTheConnectionLimit() throws Exception {
     Network network = network(false);
     for (int i = 0; i < MAX_CONNECTIONS; i++) {
       assertThat(local("PING\n")).isEqualTo("OK: PONG");
@@ -310,7 +310,7 @@ final class NetworkTest {
   }
 
   @Test
-  void aClientThatDoesNotReadHoldsNobodyUp() throws Exception {
+  void clientThatDoesNotReadItsRepliesDoesNotBlockAnotherClient() throws Exception {
     Network network = network(false);
     Client stuck = new Client(network);
     Thread writer =
@@ -355,7 +355,7 @@ final class NetworkTest {
   }
 
   @Test
-  void portInUseIsReportedAndOtherListenersAreReleased() throws Exception {
+  void portInUseIsReportedAndNoControlSocketIsLeftBehind() throws Exception {
     try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       int port = taken.getLocalPort();
       assertThatThrownBy(() -> Network.bind(config(0, port)))

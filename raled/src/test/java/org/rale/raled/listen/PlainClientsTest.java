@@ -60,7 +60,7 @@ final class PlainClientsTest {
   }
 
   @Test
-  void onlyTheLatestHostsAreKept() {
+  void onlyTheEightLatestHostsAreListed() {
     for (int host = 1; host <= 100; host++) {
       connect(host, false).close();
     }

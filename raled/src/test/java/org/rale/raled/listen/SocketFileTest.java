@@ -117,7 +117,7 @@ final class SocketFileTest {
   }
 
   @Test
-  void aFileThatAppearsMeanwhileIsNotReplaced() throws Exception {
+  void fileCreatedAtTheSocketPathDuringBindIsNotReplaced() throws Exception {
     SocketFile file = new SocketFile(path(), false);
     Path place = file.prepare();
     try (ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {

@@ -138,7 +138,7 @@ class LogsTest {
   }
 
   @Test
-  void withoutATerminalLogsGoToTheirFiles() throws IOException {
+  void detachedDaemonLogsToFilesInsteadOfStderr() throws IOException {
     Logs logs = logs(false, true);
     logs.apply(config("raled_log_destination = stderr"));
     context.getLogger("a").info("1");
@@ -267,7 +267,7 @@ class LogsTest {
   }
 
   @Test
-  void syslogGetsDatagramsAsTheCLibraryWritesThem() throws IOException {
+  void syslogNeedsItsSocketAndGetsDatagramsWithPriorityTagAndPid() throws IOException {
     Path path = dir.resolve("devlog");
     NodeConfig config = config("raled_log_destination = syslog");
     Logs logs = logs(false, false);

@@ -9,7 +9,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class MemberAddressTest {
   @Test
-  void serversAreGivenByNameOrByAddress() {
+  void parsesListOfHostNamesAndIpAddressesWithPorts() {
     assertThat(MemberAddress.parse("db1.example:7401, [::1]:1,10.0.0.1:65535"))
         .containsExactly(
             new MemberAddress("db1.example", 7401),

@@ -82,7 +82,7 @@ class MemberClientTest {
   }
 
   @Test
-  void aServerThatIsNotRaledIsAFailure() throws Exception {
+  void connectFailsWithTheReasonIfTheReplyIsMissingForeignOrTooLong() throws Exception {
     assertThat(failureAfter("")).isEqualTo("it closed the connection without an answer");
     assertThat(failureAfter("SSH-2.0\n")).startsWith("its reply is not in RALE's protocol");
     assertThat(failureAfter("x".repeat((1 << 20) + 1))).startsWith("its reply is longer than");

@@ -116,7 +116,7 @@ class ExpositionTest {
   }
 
   @Test
-  void theDocumentationHasEveryMetricOfTheNode() throws Exception {
+  void documentationListsExactlyTheExportedRaleMetrics() throws Exception {
     table.put("pg/main/last-backup", "1600000000");
     Set<String> own =
         series().stream()

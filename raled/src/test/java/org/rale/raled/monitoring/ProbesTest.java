@@ -73,7 +73,7 @@ class ProbesTest {
   }
 
   @Test
-  void aNodeThatIsNotReadySaysWhatIsMissing() {
+  void readyProbeReturns503WithTheProblemOrStateIfNotReady() {
     status(Field.of("state", "no_leader"), Field.of("problem", "no quorum: start node 2"));
     assertThat(ask("GET /ready")).isEqualTo("503 no quorum: start node 2");
     status(Field.of("state", "stopping"));
@@ -81,7 +81,7 @@ class ProbesTest {
   }
 
   @Test
-  void onlyTheLeaderSaysThatItLeads() {
+  void leaderProbeReturns200OnTheLeaderAnd503Otherwise() {
     assertThat(ask("GET /leader")).isEqualTo("200 node 1 leads in term 3");
     node.leader = 2;
     assertThat(ask("GET /leader")).isEqualTo("503 node 2 leads in term 3");
@@ -90,7 +90,7 @@ class ProbesTest {
   }
 
   @Test
-  void aLeaderThatNoMajorityConfirmsDoesNotSayThatItLeads() {
+  void leaderProbeReturns503IfNoMajorityConfirmsTheLeader() {
     node.answers = request -> Failed.of(ErrorCode.TIMEOUT, "no majority");
     assertThat(ask("GET /leader")).isEqualTo("503 no majority");
   }
@@ -118,7 +118,7 @@ class ProbesTest {
   }
 
   @Test
-  void theApiGivesTheRepliesOfTheJsonProtocol() {
+  void httpStatusAndHealthEndpointsReturnJsonProtocolReplies() {
     status(Field.of("node_id", 1));
     assertThat(ask("GET /api/v1/status")).isEqualTo("200 {\"status\":\"ok\",\"node_id\":1}");
     assertThat(ask("GET /api/v1/health")).isEqualTo("200 {\"status\":\"ok\",\"message\":\"PONG\"}");
@@ -168,7 +168,7 @@ class ProbesTest {
   }
 
   @Test
-  void startingNodeAnswersProbesWith503() {
+  void startingNodeAnswersProbesWith503AndClosesVersionAndMetricsRequests() {
     boolean[] over = new boolean[1];
     HttpPort starting =
         StartupRoutes.port(

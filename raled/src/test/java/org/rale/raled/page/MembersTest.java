@@ -89,7 +89,7 @@ class MembersTest {
   }
 
   @Test
-  void pageUrlOfOfflineNodeIsRemembered() {
+  void pageUrlOfOfflineNodeIsRememberedUnlessItListensOnLoopback() {
     cluster(report(1, 1), Map.of(2, report(1, 1, "http_port", "2379")));
     assertThat(cluster(report(1, 1), Map.of()).members().get(1).page())
         .isEqualTo("//10.0.0.2:2379/");

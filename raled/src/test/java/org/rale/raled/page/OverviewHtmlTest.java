@@ -65,7 +65,7 @@ class OverviewHtmlTest {
   }
 
   @Test
-  void manyClustersWithLongNamesAreBounded() {
+  void pageStaysUnderOneMegabyteWithManyClustersAndLongNames() {
     List<PostgresCluster> clusters =
         new ArrayList<>(Collections.nCopies(30, cluster("x".repeat(100_000), 3)));
     assertThat(render(clusters, "x").length()).isLessThan(1_000_000);

@@ -59,7 +59,7 @@ class RaleDiagnosisTest {
   }
 
   @Test
-  void aNodeThatIsAloneDoesNotSayThatTheOthersAreDown() {
+  void isolatedNodeReportsThatItsPeersAreDownOrItIsCutOff() {
     Finding finding = findings(-1, 9_000, "no_leader", "", "").get(0);
     assertThat(finding.level()).isEqualTo(Level.BROKEN);
     assertThat(finding.what()).isEqualTo("No leader: node1 reaches none of the other nodes");
@@ -72,7 +72,7 @@ class RaleDiagnosisTest {
   }
 
   @Test
-  void anElectionIsNoAlarmUnlessItLasts() {
+  void missingLeaderIsWarningAtFirstAndBrokenIfItLasts() {
     assertThat(findings(-1, 300, "no_leader", "no_leader", "").get(0).level())
         .isEqualTo(Level.WARNING);
     Finding lasts = findings(-1, 9_000, "no_leader", "no_leader", "").get(0);
@@ -92,7 +92,7 @@ class RaleDiagnosisTest {
   }
 
   @Test
-  void dataNearItsMemoryLimitIsAWarningAndAtTheLimitAFault() {
+  void highMemoryUseIsAWarningAndAlmostExhaustedMemoryIsBroken() {
     assertThat(withMemory(850_000).level()).isEqualTo(Level.WARNING);
     assertThat(withMemory(850_000).advice()).isEqualTo("Give node 2 more heap.");
     assertThat(withMemory(999_000).level()).isEqualTo(Level.BROKEN);
@@ -116,7 +116,7 @@ class RaleDiagnosisTest {
   }
 
   @Test
-  void aSecondClusterIsAFaultOnBothSides() {
+  void secondClusterIsReportedByItsFounderAndByTheOriginalCluster() {
     assertThat(findings(-1, 300, "contested"))
         .extracting(Finding::what)
         .containsExactly("node1 has founded a second cluster");

@@ -22,7 +22,7 @@ class StoreDiagnosisTest {
   }
 
   @Test
-  void incompleteClusterSearchIsReported() {
+  void incompleteSearchForPostgresClustersIsAWarningOrAHint() {
     assertThat(StoreDiagnosis.of(0, 0, Extent.PART))
         .extracting(Finding::level)
         .containsExactly(Level.WARNING);

@@ -19,7 +19,7 @@ final class BackoffTest {
   }
 
   @Test
-  void successResetsTheDelayAndRefusalMaximizesIt() {
+  void slowestGivesTheLongestDelayAndResetTheShortest() {
     backoff.slowest();
     assertThat(backoff.nextMs()).isBetween(500L, 1_000L);
     backoff.reset();

@@ -78,14 +78,14 @@ final class ClaimsTest {
   }
 
   @Test
-  void S_22_allowPlainDoesNotAuthenticateACaller() throws Exception {
+  void S_22_claimByPeerWithoutTheSecretIsUnprovenUnderAllowPlain() throws Exception {
     TestNode node = rebuilt(secured(SECRET, true));
     formerPeer(node, TWO, SecuritySettings.OFF);
     assertThat(node.await(Claimed.class).proven()).isFalse();
   }
 
   @Test
-  void S_22_aNodeThatOnlyRequiresLoginsCanAuthenticateNoCaller() throws Exception {
+  void S_22_membershipClaimIsUnprovenIfTheNodeOnlyRequiresLogins() throws Exception {
     TestNode node = rebuilt(new SecuritySettings(Optional.empty(), List.of(), true, false));
     formerPeer(node, TWO, SecuritySettings.OFF);
     assertThat(node.await(Claimed.class).proven()).isFalse();

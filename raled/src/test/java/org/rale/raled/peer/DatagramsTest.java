@@ -100,7 +100,7 @@ final class DatagramsTest {
   }
 
   @Test
-  void followersSendUdpProbesToEachOtherButStayOnTcp() {
+  void oneWayProbeBetweenFollowersIsRecordedButDoesNotEnableUdp() {
     udp(true);
     toOne.drop(true);
     Membership members =
@@ -119,14 +119,14 @@ final class DatagramsTest {
   }
 
   @Test
-  void whereUdpIsFilteredHeartbeatsPassOverTheLink() {
+  void heartbeatsUseTcpIfUdpIsFiltered() {
     one.heartbeat(2, 5);
     two.awaitMessage(message -> isHeartbeat(message, 5));
     assertThat(one.path(2).datagrams()).isFalse();
   }
 
   @Test
-  void whereUdpWorksHeartbeatsComeOnceAndNotOverTheLink() throws Exception {
+  void heartbeatIsNotDuplicatedOverTcpWhileUdpWorks() throws Exception {
     udp(true);
     long copies = Long.MAX_VALUE;
     // On a slow machine the path may time out between two steps, so retry.
@@ -206,7 +206,7 @@ final class DatagramsTest {
   }
 
   @Test
-  void whereOneDirectionIsFilteredBothUseTheLink() {
+  void nodeWhoseOutgoingUdpIsFilteredFallsBackToTcp() {
     udp(true);
     exchangeUntilUdpWorks();
     toOne.drop(true);
@@ -237,7 +237,7 @@ final class DatagramsTest {
   }
 
   @Test
-  void S_06_datagramsOfOtherClustersForOthersOrFromRefusedSendersAreDropped() throws Exception {
+  void S_06_datagramsWithWrongClusterRecipientIncarnationOrSenderAreDropped() throws Exception {
     Message heartbeat = new Message.Heartbeat(1, 0, 77, 1);
     toTwo.send(
         encode(

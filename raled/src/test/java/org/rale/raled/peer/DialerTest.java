@@ -112,7 +112,7 @@ final class DialerTest {
   }
 
   @Test
-  void aSlowNameServerDelaysNoLinkToAnAddressThatIsKnown() throws IOException {
+  void lookupTimeoutFallsBackToTheLastAddressAndALateAnswerIsUsedNext() throws IOException {
     InetAddress moved = InetAddress.getByName("192.0.2.2");
     dialer.wake();
     environment.lookupTimer.run();
@@ -203,7 +203,7 @@ final class DialerTest {
   }
 
   @Test
-  void aRefusalIsFollowedByTheLongestWait() {
+  void refusedHandshakeIsFollowedByTheLongestBackoff() {
     dialer.wake();
     dialer.attemptFailed(true);
     assertThat(environment.lastWait()).isBetween(500L, 1_000L);

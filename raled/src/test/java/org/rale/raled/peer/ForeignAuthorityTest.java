@@ -41,7 +41,7 @@ final class ForeignAuthorityTest {
   }
 
   @Test
-  void scansAndPeriodicChecksCauseNoWarning() {
+  void nonTlsCallsAndBriefOrInfrequentRejectionsCauseNoWarning() {
     assertThat(warnsOfCalls(ALONE, new NotSslRecordException(), 1_000)).isFalse();
     assertThat(warnsOfCalls(ALONE, REJECTED, 10)).isFalse();
     assertThat(warnsOfCalls(ALONE, REJECTED, 5_000)).isFalse();

@@ -217,7 +217,7 @@ final class LinkHandlerTest {
   }
 
   @Test
-  void messagesMayComeInAnyPieces() {
+  void messagesSplitAcrossReadsAreReassembled() {
     acceptAndOpen();
     ByteBuf all = Unpooled.buffer();
     Bytes data = Bytes.wrap(new byte[700_000]);
@@ -298,7 +298,7 @@ final class LinkHandlerTest {
   }
 
   @Test
-  void aLinkIsStalledUnlessBothDirectionsWork() {
+  void linkIsStalledIfItsProbeIsUnansweredEvenThoughThePeerStillSends() {
     acceptAndOpen();
     AtomicInteger stalls = new AtomicInteger();
     owner.handler.ifStalled(100, stalls::incrementAndGet);

@@ -166,7 +166,7 @@ final class LinksTest {
   }
 
   @Test
-  void anotherNodeAtTheAddressIsRefused() throws Exception {
+  void linkIsRefusedIfADifferentNodeAnswersAtTheMembersAddress() throws Exception {
     TestNode one = node(1);
     TestNode three = node(3);
     three.start(three.member());
@@ -498,7 +498,7 @@ final class LinksTest {
   }
 
   @Test
-  void S_17_garbageOnALinkClosesItAndHurtsNobodyElse() throws Exception {
+  void S_17_garbageOnALinkClosesOnlyThatLink() throws Exception {
     TestNode one = node(1).start();
     try (RawPeer good = RawPeer.linked(one, identity(2));
         RawPeer bad = RawPeer.linked(one, identity(3));
@@ -517,7 +517,7 @@ final class LinksTest {
   }
 
   @Test
-  void S_16_aPeerThatReadsNothingHoldsABoundedAmountAndNeverBlocksTheSender() throws Exception {
+  void S_16_queueToPeerThatDoesNotReadIsBoundedButStillAcceptsHeartbeats() throws Exception {
     TestNode one = node(1).start();
     try (RawPeer slow = RawPeer.linked(one, identity(2))) {
       assertThat(slow.socket.isConnected()).isTrue();

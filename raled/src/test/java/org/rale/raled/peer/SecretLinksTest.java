@@ -163,7 +163,7 @@ final class SecretLinksTest {
   }
 
   @Test
-  void allowPlainLinksPeerWithoutSecretAndSealsTheLinkLater() throws Exception {
+  void allowPlainLinksPeerWithoutSecretAndEncryptsOnceThePeerHasIt() throws Exception {
     start(security(true, SECRET), SecuritySettings.OFF);
     awaitLinks();
     awaitDatagrams();

@@ -90,7 +90,7 @@ class TlsLinksTest {
   }
 
   @Test
-  void aNodeDoesNotGetInByDiallingWithTheCertificateOfAnotherAddress() throws Exception {
+  void dialerWithCertificateForAnotherAddressIsRefused() throws Exception {
     certificates.replace("n1", "127.0.0.2", "20200101", "20990301");
     assertThat(refusal(certificates.unchecked("n1"), certificates.security("n2")))
         .isEqualTo(
@@ -125,7 +125,7 @@ class TlsLinksTest {
   }
 
   @Test
-  void plainLinksTurnIntoTlsWithoutAGap() throws Exception {
+  void rollingSwitchToTlsWithAllowPlainNeverReportsAPeerDown() throws Exception {
     SecurityContext one = new SecurityContext(SecuritySettings.OFF);
     SecurityContext two = new SecurityContext(SecuritySettings.OFF);
     try (TestNode first = new TestNode(directory, new Identity(CLUSTER, 1, 1), one);

@@ -229,7 +229,7 @@ class PostgresKeysTest {
   }
 
   @Test
-  void inPatronisSynchronousModeOnlyASynchronousStandbyCouldTakeOver() throws Exception {
+  void asynchronousStandbyIsNoFailoverCandidateInPatronisSynchronousMode() throws Exception {
     patroni("/service/lab/");
     put("/service/lab/sync", "{\"leader\":\"pg-2\",\"sync_standby\":null}");
     assertThat(table.cluster().candidates()).isZero();

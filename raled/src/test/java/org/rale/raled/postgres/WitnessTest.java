@@ -61,7 +61,7 @@ class WitnessTest {
   }
 
   @Test
-  void tellsOpenFromClosedPortsAndSendsNothing() throws Exception {
+  void probeReportsOpenAndClosedPostgresPortsWithoutSendingData() throws Exception {
     try (ServerSocketChannel open = listen(OTHER);
         SocketChannel closed = SocketChannel.open().bind(new InetSocketAddress(OTHER, 0))) {
       table
@@ -79,7 +79,7 @@ class WitnessTest {
 
   @ParameterizedTest
   @ValueSource(strings = {OWN, SAME_MACHINE, STRANGER})
-  void connectsOnlyToMembersOnOtherMachines(String host) throws Exception {
+  void probeSkipsServersOnItsOwnMachineOrOnNonMemberHosts(String host) throws Exception {
     try (ServerSocketChannel server = listen(host)) {
       server.configureBlocking(false);
       table.put("pg/main/server/a", "conn=" + host + ":" + server.socket().getLocalPort());

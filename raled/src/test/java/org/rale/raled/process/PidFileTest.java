@@ -118,7 +118,7 @@ class PidFileTest {
   }
 
   @Test
-  void linksAreNotFollowed() throws IOException {
+  void symbolicLinkIsRefusedAndItsTargetIsUntouched() throws IOException {
     Path victim = Files.writeString(dir.resolve("victim"), "1\n");
     Files.createSymbolicLink(path, victim);
     refused("is a symbolic link, which is not followed");

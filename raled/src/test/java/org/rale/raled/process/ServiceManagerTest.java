@@ -73,7 +73,7 @@ class ServiceManagerTest {
 
   @Test
   @Timeout(30)
-  void anAbstractAddressBeginsWithAnAtSign() {
+  void notifySocketStartingWithAtSignIsUsedAsAbstractAddress() {
     String name = "rale-test-" + ProcessHandle.current().pid();
     try (Receiver receiver = new Receiver("\0" + name)) {
       ServiceManager.of(Map.of("NOTIFY_SOCKET", "@" + name), PID).stopping();

@@ -30,7 +30,7 @@ class CertificatesScriptTest {
   }
 
   @Test
-  void certificatesAreValidForAClockThatIsBehind() throws Exception {
+  void caAndIssuedCertificatesAreBackdatedToTolerateClockSkew() throws Exception {
     TestCertificates files = TestCertificates.make(directory.resolve("c $a"), "n1=127.0.0.1");
     assertThat(files.certificate("ca.crt").getNotBefore())
         .isEqualTo(Instant.parse("2025-01-01T00:00:00Z"));

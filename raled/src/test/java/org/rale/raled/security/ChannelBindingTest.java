@@ -85,7 +85,7 @@ class ChannelBindingTest {
   }
 
   @Test
-  void sameKeyAtBothEndsGivesNoBinding() throws IOException {
+  void sameCertificateAtBothEndsGivesEmptyBinding() throws IOException {
     assertThat(connect(tls("n1"), tls("n1"), "TLSv1.3"))
         .isEqualTo(new Views(Bytes.EMPTY, Bytes.EMPTY));
   }

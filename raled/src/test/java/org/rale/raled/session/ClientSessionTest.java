@@ -74,7 +74,7 @@ class ClientSessionTest {
   }
 
   @Test
-  void S_16_waitingRequestsAreBoundedAndEndWithTheirConnection() {
+  void S_16_excessRequestsAreRefusedAndQueuedOnesFailWhenTheConnectionCloses() {
     submit(session, GET, 10_000);
     assertThat(failures()).hasSizeBetween(1, 9_000).containsOnly(ErrorCode.OVERLOADED);
     channel.close();
@@ -138,7 +138,7 @@ class ClientSessionTest {
   }
 
   @Test
-  void S_16_aLoweredLimitRefusesLongMessagesUntilItIsRaised() {
+  void S_16_loweredMemoryLimitRefusesLargeRequestsAndRepliesUntilRaised() {
     sessions.limitTo(512 << 10);
     assertThat(session.requestMemory().tryAdd(256 << 10)).isTrue();
     assertThat(session.requestMemory().tryAdd(256 << 10)).isFalse();

@@ -254,7 +254,7 @@ class FreshStartTest {
   }
 
   @Test
-  void aDirectoryInUseOrDamagedIsLeftAsItIs() throws Exception {
+  void forceNewClusterFailsIfDirectoryIsInUseOrDataFileIsDamaged() throws Exception {
     aNodeOfThree();
     try (FileStorage held = FileStorage.open(data)) {
       assertThat(held.exists("cluster.db")).isTrue();
@@ -270,7 +270,7 @@ class FreshStartTest {
   }
 
   @Test
-  void aNodeThatCannotListenFoundsNoCluster() throws Exception {
+  void restoreAndForceNewClusterFailWithoutChangesIfThePortIsInUse() throws Exception {
     String backup = backup().toString();
     try (ServerSocket taken = new ServerSocket(7401, 1, InetAddress.getByName(OwnAddress.TEXT))) {
       assertThat(run(null, "--restore", backup)).isEqualTo(ExitCode.FAILED);
@@ -319,7 +319,7 @@ class FreshStartTest {
   }
 
   @Test
-  void replaceKeepsEachOldFileAndExitWhenDoneStartsNoNode() throws Exception {
+  void restoreWithReplaceKeepsEachOldDataFileAndExitWhenDoneStartsNoNode() throws Exception {
     String backup = backup().toString();
     configure("cluster_members = 1:one:127.0.0.1:7400:7401, 2:two:127.0.0.1:7410:7411\n");
     aNodeOfThree();

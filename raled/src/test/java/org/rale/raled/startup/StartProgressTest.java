@@ -66,7 +66,7 @@ class StartProgressTest {
   }
 
   @Test
-  void otherRequestsAreRefusedWithTheReason() {
+  void refusalDuringStartupReportsProgressAndSuggestsRetrying() {
     progress.read(7 << 20, 20 << 20);
     Response.Failed refusal = progress.refusal();
     assertThat(refusal.message()).isEqualTo("node 3 is starting");

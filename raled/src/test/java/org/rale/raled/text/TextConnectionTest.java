@@ -28,7 +28,7 @@ final class TextConnectionTest {
   private final TestClient client = new TestClient(server);
 
   @Test
-  void requestLineGetsOneReplyLine() {
+  void pingGetsExactlyOnePongReply() {
     client.say("PING\n");
     assertThat(client.replies()).containsExactly("OK: PONG");
   }
@@ -71,7 +71,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  void aLineMayComeByteByByte() {
+  void lineArrivingOneCharacterAtATimeIsExecutedOnlyWhenComplete() {
     for (char c : "GET kö\r\n".toCharArray()) {
       assertThat(client.node.pending).isEmpty();
       client.say(String.valueOf(c));
@@ -142,7 +142,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  void S_12_laterPipelinedReadWaitsForAPendingRangeRead() {
+  void S_12_pipelinedLocalGetWaitsForAPendingKeysRequest() {
     client.say("KEYS a\nGET a LOCAL\n");
     assertThat(client.node.requests()).singleElement().isInstanceOf(Request.Keys.class);
   }
@@ -279,7 +279,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  void S_16_theBytesOfTheRequestsOfOneConnectionAreBounded() {
+  void S_16_readingPausesWhenPendingRequestsReachTheByteLimit() {
     String line = "PUT a " + "v".repeat(1_000_000) + "\n";
     for (int i = 0; i < 8; i++) {
       client.say(line);
@@ -289,7 +289,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  void S_16_aClientThatDoesNotReadHoldsABoundedAmountOfReplies() {
+  void S_16_outputBufferIsBoundedUntilAStalledClientReadsAgain() {
     client.stopsReading();
     client.say("GET a\n".repeat(50));
     List.copyOf(client.node.pending).forEach(each -> each.value("v".repeat(100_000)));
@@ -378,7 +378,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  void S_17_garbageIsAnsweredWithErrorsAndThrowsNothingPastTheHandler() {
+  void S_17_randomBytesThrowNoExceptionAndLeaveTheConnectionUsable() {
     Random random = new Random(7);
     for (int i = 0; i < 300; i++) {
       byte[] garbage = new byte[random.nextInt(2_000)];
@@ -393,7 +393,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  void S_16_longLinesOfAllClientsShareABoundAndShortOnesAreUnaffected() {
+  void S_16_longLineIsRefusedAtTheSharedMemoryLimitButShortLinesAreServed() {
     TestClient.Server small = new TestClient.Server(2 << 20);
     TestClient first = new TestClient(small);
     TestClient second = new TestClient(small);
@@ -455,7 +455,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  void S_16_aReplyNeverWaitsForMemoryThatLaterRepliesOfItsConnectionHold() {
+  void S_16_largeRepliesCompletedInReverseOrderDoNotDeadlockOnMemory() {
     TestClient reader = new TestClient(new TestClient.Server(2 << 20));
     reader.say("GET a LOCAL\n".repeat(3));
     for (int i = 2; i >= 0; i--) {
@@ -465,7 +465,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  void refusedClientGetsTheReasonWithoutSendingARequest() {
+  void clientOverMaxConnectionsIsToldWhyAndDisconnectedAtOnce() {
     TestClient refused =
         new TestClient(server, Caller.NOBODY, TextConnection.tooManyConnections(3, false));
     assertThat(refused.replies()).singleElement().asString().contains("max_connections");

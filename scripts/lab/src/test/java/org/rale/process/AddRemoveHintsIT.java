@@ -92,13 +92,13 @@ class AddRemoveHintsIT {
   }
 
   @Test
-  void hintAfterAccidentalFoundingJoinsTheIntendedCluster() throws Exception {
+  void nodeThatAddedItselfJoinsTheIntendedClusterByFollowingTheHint() throws Exception {
     restartGuest(advice(done(guest, add(guest)), "with the options (.* HOST:PORT)"));
     hasJoined(guest);
   }
 
   @Test
-  void hintOnRefusedAddOfAccidentalFounderJoinsTheCluster() throws Exception {
+  void addOfNodeWithItsOwnClusterIsRefusedWithAWorkingRejoinHint() throws Exception {
     done(guest, add(guest));
     assertThat(cluster.leader().ask(add(guest))).contains("--rejoin --replace --server HOST:PORT");
     String refusal = refused(cluster.follower(), add(guest));
@@ -130,7 +130,7 @@ class AddRemoveHintsIT {
   }
 
   @Test
-  void hintOnRemovingTheLastMemberDissolvesTheCluster() throws Exception {
+  void removingTheLastMemberIsRefusedWithAWorkingHintToDeleteItsData() throws Exception {
     String option = advice(refused(guest, "ADD " + guest.config()), "add (--new-cluster)");
     done(guest, "ADD " + option + " " + guest.config());
     assertThat(refused(guest, "REMOVE 4")).contains("stop the node and delete its data directory");
@@ -140,14 +140,14 @@ class AddRemoveHintsIT {
   }
 
   @Test
-  void hintOnRemoveAtANodeInNoClusterMakesItJoinWithTheRejoinOption() throws Exception {
+  void removeSentToANodeInNoClusterIsRefusedWithAWorkingRejoinHint() throws Exception {
     guest.set("cluster_members", guest.founder() + "," + cluster.node(1).founder());
     restartGuest(advice(refused(guest, "REMOVE 1"), "start it with raled (--rejoin)"));
     hasJoined(guest);
   }
 
   @Test
-  void anEmptiedMemberIsRemovedAndAddedAgain() throws Exception {
+  void addOfWipedMemberIsRefusedWithAWorkingHintToRemoveItFirst() throws Exception {
     Daemon leader = cluster.leader();
     done(leader, add(guest));
     guest.kill9();
@@ -172,7 +172,7 @@ class AddRemoveHintsIT {
   }
 
   @Test
-  void aWronglyNamedMemberIsRemovedAndAddedAgain() throws Exception {
+  void addUnderAWrongNameGivesAWorkingHintToRemoveAndAddAgain() throws Exception {
     Daemon leader = cluster.leader();
     assertThat(done(leader, add(guest).replace("node4", "typo"))).contains("REMOVE it and ADD it");
     done(leader, "REMOVE typo");
@@ -198,7 +198,7 @@ class AddRemoveHintsIT {
   }
 
   @Test
-  void aNodeWhoseHeapWasTooSmallIsAddedWithALargerOne() throws Exception {
+  void addOfNodeWithTooSmallAHeapIsRefusedAndSuggestsASufficientSize() throws Exception {
     Daemon leader = cluster.leader();
     List<String> keys = new ArrayList<>();
     while (keys.size() < 14) {

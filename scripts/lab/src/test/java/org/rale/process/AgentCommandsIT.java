@@ -74,7 +74,7 @@ class AgentCommandsIT {
   }
 
   @Test
-  void statusCheckAndPauseWorkOnAWitness() throws Exception {
+  void statusCheckPauseAndResumeNeedNoLocalPostgresButRestartAndReinitDo() throws Exception {
     assertThat(run("status").out()).startsWith("cluster " + cluster + ": primary pg1, token ");
     assertThat(run("check").exitCode()).isZero();
     assertThat(run("pause")).extracting("exitCode", "out").containsExactly(0, "");
@@ -94,7 +94,7 @@ class AgentCommandsIT {
   }
 
   @Test
-  void commandsOnAWitnessReportAWrongClusterSetting() throws Exception {
+  void pauseAndSwitchoverReportAWrongClusterNameSetting() throws Exception {
     settings = settings.replace(cluster, "main");
 
     assertThat(run("pause").err()).contains("main has no servers; for the cluster c");
@@ -119,7 +119,7 @@ class AgentCommandsIT {
   }
 
   @Test
-  void resumeFailsWithoutConfirmationButStaysRecorded() throws Exception {
+  void resumeFailsIfAnAgentDoesNotConfirmButStillClearsThePause() throws Exception {
     put("pause", "-");
     put("node/pg1", "state=primary maintenance=0");
     put("node/pg2", "state=replica maintenance=1");
@@ -142,7 +142,7 @@ class AgentCommandsIT {
   }
 
   @Test
-  void pauseNamesAgentsThatCannotConfirm() throws Exception {
+  void pauseSucceedsButNamesOutdatedOrStoppedAgentsThatCannotConfirm() throws Exception {
     put("server/pg2", "conn=db2:5432");
     put("node/pg2", "state=replica maintenance=0");
     RalePg command = start("", "pause");
@@ -224,7 +224,7 @@ class AgentCommandsIT {
   }
 
   @Test
-  void reloadAsksThePrimaryLastAndNamesAMissingServer() throws Exception {
+  void reloadAsksPrimaryLastAndSkipsStoppedAgentWhichForgetCanRemove() throws Exception {
     put("server/pg3", "conn=db3:5432");
     RalePg command = start("", "reload", "--all");
     for (String name : List.of("pg2", "pg1")) {
@@ -244,7 +244,7 @@ class AgentCommandsIT {
   }
 
   @Test
-  void forgetSucceedsWhileThePrimaryReportsItsPosition() throws Exception {
+  void forgetSucceedsDespiteConcurrentWalPositionUpdates() throws Exception {
     put("server/pg3", "conn=db3:5432");
     RalePg command = start("", "forget", "--node", "pg3");
     for (long lsn = 9000; command.process().isAlive(); lsn++) {
@@ -262,7 +262,7 @@ class AgentCommandsIT {
     "REFUSED, all fine, 1",
     "FAILED, all fine, 1"
   })
-  void exitCodeFollowsTheOutcomeAndNotTheMessage(
+  void reloadExitCodeFollowsTheAgentsOutcomeAndNotItsMessage(
       Answer.Outcome outcome, String message, int exitCode) throws Exception {
     RalePg command = start("", "reload", "--node", "pg2");
     await("request", "reload pg2");
@@ -291,7 +291,7 @@ class AgentCommandsIT {
   }
 
   @Test
-  void failoverChangesNothingWithoutConfirmation() throws Exception {
+  void failoverNeedsNoPrimaryARunningStandbyAndConfirmationOfWalLoss() throws Exception {
     assertThat(run("failover", "--to", "pg2", "--yes").err()).contains("Use rale-pg switchover");
     delete("primary");
     put("position", "2 9000");

@@ -96,7 +96,7 @@ class AgentInputIT {
   }
 
   @Test
-  void theAgentGetsOnlyWellFormedNumbersAndAddresses() throws Exception {
+  void malformedStoredNumbersReadAsZeroAndMalformedAddressesAsNull() throws Exception {
     put("forms", "timeline", "00000010");
     put("forms", "archived", SUBSCRIPT);
     put("forms", "position", "1 " + SUBSCRIPT);

@@ -104,7 +104,7 @@ class AnonymousClientsIT {
   }
 
   @Test
-  void anEtcdClientIsNotAnonymousAfterLoggingIn() throws Exception {
+  void loggedInEtcdClientKeepsItsConnectionWhenAnonymousClientsTakeAllSlots() throws Exception {
     String body = "{\"name\":\"bob\",\"password\":\"b1\"}";
     Client json = connect(node.httpPort);
     json.sendRaw(

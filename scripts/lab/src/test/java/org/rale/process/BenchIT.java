@@ -90,7 +90,7 @@ class BenchIT {
   }
 
   @Test
-  void nodeCrashLosesOnlyRequestsInFlight() throws Exception {
+  void benchmarkSwitchesServerAfterACrashAndLosesOnlyRequestsInFlight() throws Exception {
     Daemon leader = cluster.leader();
     Daemon dying = cluster.follower();
     String servers = address(dying) + "," + address(leader);

@@ -180,7 +180,7 @@ class ClassArchiveIT {
   }
 
   @Test
-  void usageErrorExitsWith2() throws Exception {
+  void archiveScriptExitsWith2OnAnUnknownOption() throws Exception {
     assertThat(run("archive", "", "--nonsense"))
         .matches(e -> e.exitCode() == 2 && e.output().startsWith("Usage: scripts/archive"));
   }

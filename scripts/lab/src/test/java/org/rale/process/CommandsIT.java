@@ -78,7 +78,7 @@ class CommandsIT {
   }
 
   @Test
-  void putAndGetAsJson() throws Exception {
+  void jsonPutAndGetReportRevisionsAndSupportBase64() throws Exception {
     String first = ask("{\"command\":\"PUT\",\"key\":\"json\",\"value\":\"a\\nb\",\"id\":7}");
     long created = JSON.readTree(first).get("revision").longValue();
     assertThat(first)
@@ -240,7 +240,7 @@ class CommandsIT {
   }
 
   @Test
-  void membershipCommandsThatChangeNothingSayWhy() throws Exception {
+  void redundantOrInvalidAddRemoveAndTransferReplyWithTheReason() throws Exception {
     assertThat(ask("ADD " + cluster.node(2).words())).isEqualTo("OK: node 2 is already a member");
     assertThat(ask("ADD 2 node2 127.0.0.1 1 2"))
         .startsWith("ERROR: node 2 is a member with another address: 127.0.0.1 ports ");
@@ -313,7 +313,7 @@ class CommandsIT {
   }
 
   @Test
-  void aChangeSentTwiceIsAppliedOnce() throws Exception {
+  void putRetriedWithTheSameClientIdAndSequenceIsAppliedOnce() throws Exception {
     String change =
         "{\"command\":\"PUT\",\"key\":\"once\",\"value\":\"x\",\"client_id\":\"%s\",\"sequence\":1%s}";
     String client = "00112233445566778899aabbccddeeff";

@@ -129,7 +129,7 @@ class CrashIT {
   }
 
   @Test
-  void sigtermHandsLeadershipOverSoTheNextWriteElsewhereSucceedsAtOnce() throws Exception {
+  void sigtermHandsOverLeadershipWithoutFailingWritesAtAFollower() throws Exception {
     Daemon old = cluster.leader();
     Daemon other = cluster.follower();
     long term = Long.parseLong(old.status().get("term"));

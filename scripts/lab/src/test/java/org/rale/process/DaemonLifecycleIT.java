@@ -133,7 +133,7 @@ class DaemonLifecycleIT {
   }
 
   @Test
-  void checkReportsWhatWouldStopAStartAndCreatesNoData() throws Exception {
+  void checkOptionPassesWithoutCreatingDataAndFailsIfAPortIsInUse() throws Exception {
     Process good = node.launch("--check").process();
     String report = new String(good.getInputStream().readAllBytes(), UTF_8);
     assertThat(node.exitCode()).isZero();

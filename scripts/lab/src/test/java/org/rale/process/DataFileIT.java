@@ -100,7 +100,7 @@ class DataFileIT {
   }
 
   @Test
-  void S_21_nodeWhoseFileIsEmptiedSavesACopyAndRestartsOnlyFromTheCopy() throws Exception {
+  void S_21_runningNodeWhoseFileIsEmptiedSavesACopyExitsAndRestartsOnlyFromIt() throws Exception {
     Files.write(node.clusterDb(), new byte[0]);
     assertThat(node.exitCode()).isEqualTo(3);
     assertThat(node.log()).contains("truncated or overwritten", "cluster.db.saved");

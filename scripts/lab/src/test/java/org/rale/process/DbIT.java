@@ -114,7 +114,7 @@ class DbIT {
   }
 
   @Test
-  void dumpTakesLittleMemoryAndCheckSaysWhenItHasTooLittle() throws Exception {
+  void fileLargerThanTheHeapIsDumpedButCheckFailsWithAMemoryHint() throws Exception {
     int entries = 150;
     Path large = home.resolve("large");
     try (FileStorage storage = FileStorage.open(large);

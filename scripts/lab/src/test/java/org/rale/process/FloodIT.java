@@ -113,7 +113,7 @@ class FloodIT {
   }
 
   @Test
-  void S_16_floodOfLargeValuesKeepsWritesLeaderAndMemoryStable() throws Exception {
+  void S_16_smallWritesSucceedWithSameTermAndBoundedMemoryDuringLargeValueFlood() throws Exception {
     try (Cluster cluster = Cluster.of(home)) {
       for (Daemon node : cluster.nodes) {
         // Heartbeats missed for lack of processor time must not fail this test.

@@ -88,7 +88,7 @@ class FullDiskIT {
   }
 
   @Test
-  void fullDiskFailsTheCheckButDoesNotPreventTheStart() throws Exception {
+  void fullDiskFailsTheCheckOptionButAnExistingNodeStillStarts() throws Exception {
     try (Daemon node = new Daemon(home, 1).shortTimeouts()) {
       node.start();
       node.ask("ADD " + node.words());

@@ -40,7 +40,7 @@ class HandWrittenIT {
   }
 
   @Test
-  void S_22_bootstrapClusterFoundsOneClusterAndNoSecond() throws Exception {
+  void S_22_bootstrapClusterSettingFoundsNoSecondClusterAfterTheFounderIsWiped() throws Exception {
     String joins = "cluster_size = 3\njoin_cluster = true\nstate_dir = ./state\n";
     try (Daemon first = node(1, "cluster_size = 1\nbootstrap_cluster = true\n").start();
         Daemon second = node(2, joins).start();

@@ -97,7 +97,7 @@ class HostileIT {
   }
 
   @Test
-  void S_16_slowConnectionsDoNotBlockOtherClients() throws Exception {
+  void S_16_connectionsStalledMidLineDoNotBlockOtherClients() throws Exception {
     List<Client> slow = new ArrayList<>();
     try {
       for (int i = 0; i < 300; i++) {

@@ -95,7 +95,7 @@ class HttpPortIT {
 
   @Test
   @Tag("release")
-  void aClientGetsAddressesWithTheSchemeThatItUses() throws Exception {
+  void memberListUrlsUseHttpOrHttpsToMatchTheRequest() throws Exception {
     Path ca = Certificates.ofThreeNodes(home.resolve("ca"));
     try (Daemon node = new Daemon(Files.createDirectory(home.resolve("node")), 1)) {
       node.http().tls(ca).set("allow_plain", "true").overSocket().start();
@@ -141,7 +141,7 @@ class HttpPortIT {
   }
 
   @Test
-  void aPageOfAnotherWebsiteCannotWriteThroughABrowser() throws Exception {
+  void putWithCrossSiteOriginHeaderIsRefusedWith403() throws Exception {
     try (Daemon node = new Daemon(home, 1).http().start()) {
       HttpResponse<String> answer =
           client.send(

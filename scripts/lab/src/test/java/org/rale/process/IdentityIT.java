@@ -39,7 +39,7 @@ class IdentityIT {
   }
 
   @Test
-  void operatorAuthenticatesAsTheNodeUnlessAPasswordIsGiven() throws Exception {
+  void nodeConfigButNotItsCertificateGrantsAccessAndApiKeyOverridesItOverTcp() throws Exception {
     Path ca = Certificates.ofThreeNodes(home.resolve("ca"));
     try (Daemon node =
         new Daemon(home, 1)

@@ -44,7 +44,7 @@ class IdleClientsIT {
   }
 
   @Test
-  void S_16_nodeKeepsWorkingAtConnectionLimit() throws Exception {
+  void S_16_writesSnapshotsAndControlSocketWorkWhileIdleClientsTakeAllSlots() throws Exception {
     try (Cluster cluster = Cluster.of(home, List.of(Host.LOOPBACK, Host.LOOPBACK))) {
       Daemon full = cluster.node(1).files(FILES);
       full.set("rewrite_min_size", "1MB").set("rewrite_max_size", "1MB").set("rewrite_share", "0");

@@ -54,7 +54,7 @@ class JetcdIT {
 
   @Test
   @Tag("release")
-  void jetcdFindsTheMembersAndItsLeaseOutlivesTheLeader() throws Exception {
+  void jetcdListsMembersAndKeepsALeaseAliveAcrossALeaderCrash() throws Exception {
     try (Cluster cluster = Cluster.of(home)) {
       for (Daemon node : cluster.nodes) {
         node.http().shortTimeouts();

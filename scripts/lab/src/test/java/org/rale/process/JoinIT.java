@@ -107,7 +107,7 @@ class JoinIT {
 
   @Test
   @Tag("release")
-  void aRemovedMachineLosesItsAccessAndOthersKeepTheirs() throws Exception {
+  void keyRotationLocksOutARemovedMachineButKeepsUsersAndUnusedTokensValid() throws Exception {
     List<String> tokens = done("a", "INIT", "--address=127.0.0.1", "--name=a").texts("tokens");
     done("b", "JOIN", tokens.get(0), "--name=b");
     done("a", "USER", "add", "alice", "--role=admin", "--no-password");

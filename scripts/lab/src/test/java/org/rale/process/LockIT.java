@@ -103,7 +103,7 @@ class LockIT {
   }
 
   @Test
-  void holdersNeverOverlapAndTheirTokensGrow() throws Exception {
+  void holdersNeverOverlapAndTheirFencingTokensIncrease() throws Exception {
     String script =
         "mkdir held || echo overlap >>overlaps; echo $RALE_LOCK_TOKEN >>tokens; sleep 0.1; rmdir"
             + " held";
@@ -134,7 +134,7 @@ class LockIT {
 
   /** The command ignores SIGTERM, and records when it last ran. */
   @Test
-  void theCommandIsDeadBeforeTheLeaseCanEnd() throws Exception {
+  void commandIsKilledBeforeTheLeaseExpiresIfTheServerStopsAnswering() throws Exception {
     Process holder =
         lock(
             "--ttl 8",
@@ -152,7 +152,7 @@ class LockIT {
 
   @Test
   @Tag("release")
-  void commandThatExitsOnSigtermIsNotKilled() throws Exception {
+  void lostLockSendsSigtermAndLetsTheCommandExitGracefully() throws Exception {
     Process holder =
         lock(
             "--ttl 8",
@@ -167,7 +167,7 @@ class LockIT {
 
   @Test
   @Tag("release")
-  void suspendedHolderKillsItsCommandOnResume() throws Exception {
+  void holderSuspendedPastItsLeaseKillsItsCommandOnResume() throws Exception {
     Process holder = lock("--ttl 6", "trap '' TERM; echo $$ >pid; while :; do sleep 0.1; done");
     awaitFile("pid");
     Signal.send("STOP", holder.pid());

@@ -34,7 +34,7 @@ class ManualIT {
   }
 
   @Test
-  void thePageOfRalectrlHasEachCommandAndOption() throws IOException {
+  void ralectrlManPageListsEveryCommandAndOption() throws IOException {
     CommandSpec program = Usage.definition();
     String page = page("man1/ralectrl.1");
     assertThat(page).contains(items(program));
@@ -67,7 +67,7 @@ class ManualIT {
   }
 
   @Test
-  void bashOffersEachCommandAndOption() throws Exception {
+  void bashCompletionOffersEveryRalectrlCommandAndOption() throws Exception {
     CommandSpec program = Usage.definition();
     assertThat(completed("ralectrl", "")).containsAll(program.subcommands().keySet());
     for (CommandLine each : program.subcommands().values()) {

@@ -56,7 +56,7 @@ class MembershipIT {
   }
 
   @Test
-  void newLeaderRefusesRemovalThatReliesOnTheDeadLeader() throws Exception {
+  void removalThatWouldLoseQuorumIsRefusedRightAfterTheLeaderCrashes() throws Exception {
     Daemon dead = cluster.leader();
     Daemon asked = cluster.follower();
     dead.kill9();

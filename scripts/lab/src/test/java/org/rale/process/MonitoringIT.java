@@ -179,7 +179,7 @@ class MonitoringIT {
 
   @Test
   @Tag("release")
-  void withoutALeaderTheNodeIsNotReadySaysWhatIsMissingAndGivesItsMetrics() throws Exception {
+  void nodeInNoClusterFailsReadinessProbeWithReasonButServesMetrics() throws Exception {
     Path classes = home.resolve("classes");
     try (Daemon node =
         new Daemon(home, 1).http().option("-Xlog:class+load:file=" + classes).start()) {

@@ -102,7 +102,7 @@ class MoveIT {
   }
 
   @Test
-  void aClusterConfiguredByHandMovesUnderWritesAndLosesNothing() throws Exception {
+  void manuallyConfiguredClusterChangesAddressesUnderLoadWithoutLosingWrites() throws Exception {
     foundByHand();
     Ledger ledger = new Ledger();
     List<Writer.Server> servers =
@@ -168,7 +168,7 @@ class MoveIT {
   }
 
   @Test
-  void aSecuredClusterWhoseMachinesAllMovedAtOnceIsReunited() throws Exception {
+  void tlsClusterWhoseAddressesAllChangedRecoversAfterSuggestedMoveCommand() throws Exception {
     machines.done("a", "INIT --address 127.0.1.1");
     machines.done("b", "JOIN " + machines.token("a") + " --address 127.0.1.2");
     machines.done("a", "PUT k v");

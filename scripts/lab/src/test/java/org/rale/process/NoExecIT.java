@@ -45,7 +45,7 @@ class NoExecIT {
   }
 
   @Test
-  void theNodeLoadsItsLibrariesFromItsDataDirectory() throws Exception {
+  void nativeLibrariesLoadFromDataDirectoryWhenTempDirectoryIsNoexec() throws Exception {
     String mount = "mkdir -p '%1$s' && mount -t tmpfs tmpfs '%1$s'".formatted(data);
     try (Daemon node = new Daemon(home, 1, hardened(mount))) {
       node.start();

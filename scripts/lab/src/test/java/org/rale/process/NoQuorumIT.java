@@ -17,7 +17,7 @@ class NoQuorumIT {
   }
 
   @Test
-  void aLoneNodeAnswersWhatNeedsNoQuorumRefusesTheRestAndSaysWhy() throws Exception {
+  void nodeWithoutQuorumServesLocalRequestsAndRefusesOthersWithReason() throws Exception {
     try (Cluster cluster = Cluster.of(home)) {
       for (Daemon node : cluster.nodes) {
         node.set("communication_timeout", "1");

@@ -50,7 +50,7 @@ class OtherNodesFileIT {
   }
 
   @Test
-  void noCommandReachesANodeWithAnotherId() throws Exception {
+  void ralectrlRefusesNodeWhoseIdDiffersFromConfigurationFile() throws Exception {
     assertThat(node.ask("USER ADD bob a-password")).startsWith("OK");
     Path other = copyWith("node_id", 2);
 

@@ -59,7 +59,7 @@ class PageIT {
   }
 
   @Test
-  void anOpenPageShowsByItselfThatTheLeaderIsLostAndWhoLeadsThen() throws Exception {
+  void statusPageShowsLeaderLossAndNewLeaderWithoutReloading() throws Exception {
     cluster.whole();
     Daemon lost = cluster.leader();
     Browser.Tab there = browser.open().go(page(cluster.follower()));
@@ -85,7 +85,7 @@ class PageIT {
   }
 
   @Test
-  void withoutJavaScriptThePageIsATableThatReloadsItself() throws Exception {
+  void statusPageWithoutJavaScriptListsNodesAndUsesMetaRefresh() throws Exception {
     Browser.Tab tab = browser.open().withoutScripts().go(page(cluster.whole().follower()));
     shows(tab, "All is well");
     assertThat(tab.text()).contains("node1", "node2", "node3", "reloads every");

@@ -47,7 +47,7 @@ class PgSetupIT {
 
   @Test
   @Tag("release")
-  void twoServersAtOnceBecomePrimaryAndStandby() throws Exception {
+  void concurrentSetupsCreatePrimaryAndStandbyThatStillReplicateAfterRelease() throws Exception {
     try (Daemon raled = new Daemon(home, 1)) {
       startSecured(raled);
 

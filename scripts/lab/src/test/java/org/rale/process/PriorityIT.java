@@ -17,7 +17,7 @@ class PriorityIT {
   @TempDir Path home;
 
   @Test
-  void leadershipMovesToTheHigherPriorityAndBackToItAfterItsDeath() throws Exception {
+  void highestPriorityNodeLeadsAgainAfterRestartButYieldsToManualTransfer() throws Exception {
     try (Cluster cluster = Cluster.of(home)) {
       Daemon preferred = cluster.node(3);
       preferred.set("node_priority", "100");

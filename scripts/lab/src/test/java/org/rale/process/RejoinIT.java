@@ -125,7 +125,7 @@ class RejoinIT {
 
   @Test
   @Tag("release")
-  void S_22_theFounderOfASecondClusterStopsUntilItRejoinsOrIsForced() throws Exception {
+  void S_22_founderOfSecondClusterRefusesReadsUntilRejoinOrForceNewCluster() throws Exception {
     try (Cluster cluster = Cluster.of(home)) {
       cluster.secure(home.resolve("ca"));
       cluster.form().whole().put("k", "first");

@@ -65,7 +65,7 @@ class RootIT {
   }
 
   @Test
-  void reinitAndBackupWriteAsTheOwner() throws Exception {
+  void reinitAndBackupRunByRootWriteAsDirectoryOwner() throws Exception {
     try (Daemon raled = new Daemon(home, 1)) {
       found(raled);
       String settings =
@@ -85,7 +85,7 @@ class RootIT {
   }
 
   @Test
-  void raledRestoresRootsBackupAndRunsAsTheOwner() throws Exception {
+  void raledStartedByRootRestoresBackupAndRunsAsDirectoryOwner() throws Exception {
     Path backup = home.resolve("backup");
     try (Daemon raled = new Daemon(home, 1)) {
       found(raled);
@@ -131,7 +131,7 @@ class RootIT {
   }
 
   @Test
-  void theServicesHooksDoNotRunAsTheOwnerOfTheData() throws Exception {
+  void rejoinAsRootRefusesHooksIfConfigurationAndDataHaveDifferentOwners() throws Exception {
     Path data = Files.setAttribute(Files.createDirectory(home.resolve("other")), "unix:uid", 65534);
     try (Daemon raled =
         new Daemon(home, 1).set("path", data.toString()).set("on_role_change", "true")) {
@@ -143,7 +143,7 @@ class RootIT {
 
   @Test
   @Timeout(value = 400, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-  void aFileThatVanishesWhileItIsReadIsRefused() throws Exception {
+  void configurationFileDeletedWhileRootReadsItIsRefused() throws Exception {
     try (Daemon raled = new Daemon(home, 1)) {
       Path fifo = raled.config();
       Files.delete(fifo);
@@ -173,7 +173,7 @@ class RootIT {
   }
 
   @Test
-  void certificatesAreWrittenAsTheOwner() throws Exception {
+  void certificatesToolRunByRootWritesAsDirectoryOwner() throws Exception {
     assertThat(
             new ProcessBuilder(Checkout.ROOT + "/scripts/certificates", "secret", link + "/secret")
                 .start()

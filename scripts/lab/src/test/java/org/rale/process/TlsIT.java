@@ -60,7 +60,7 @@ class TlsIT {
 
   @Test
   @Tag("release")
-  void aRunningClusterGoesFromPlainTextToTlsNodeByNode() throws Exception {
+  void rollingSwitchToTlsAndCertificateRenewalCauseNoElectionOrFailedWrite() throws Exception {
     try (Cluster cluster = Cluster.of(home)) {
       cluster.nodes.forEach(Daemon::overSocket);
       cluster.form().whole();

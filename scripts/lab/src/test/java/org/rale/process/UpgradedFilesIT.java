@@ -37,7 +37,7 @@ class UpgradedFilesIT {
   }
 
   @Test
-  void hooksMetricsAndAWaitingLockWorkWithoutTheInstalledFiles() throws Exception {
+  void hooksMetricsAndPendingLockWorkAfterJarsAndJavaRuntimeAreMovedAway() throws Exception {
     Path installed = install();
     Path roles = home.resolve("roles");
     Daemon node = new Daemon(home, 1).http();

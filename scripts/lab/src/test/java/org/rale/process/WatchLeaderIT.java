@@ -62,7 +62,7 @@ class WatchLeaderIT {
   }
 
   @Test
-  void theLeaderCanBeWatchedOverTheProtocol() throws Exception {
+  void watchLeaderReturnsCurrentLeaderOrBlocksIfClientAlreadyKnowsIt() throws Exception {
     try (Cluster cluster = Cluster.formed(home).whole()) {
       Daemon leader = cluster.leader();
       Daemon node = cluster.follower();

@@ -31,7 +31,7 @@ class SubprocessTest {
   }
 
   @Test
-  void failsRatherThanTruncateTheOutput() throws IOException {
+  void commandWithOversizedOutputIsReportedAsFailed() throws IOException {
     assertThat(shell("exec head -c 17M /dev/zero", "", LONG).succeeded()).isFalse();
   }
 

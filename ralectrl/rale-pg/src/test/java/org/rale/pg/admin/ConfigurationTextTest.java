@@ -35,7 +35,7 @@ class ConfigurationTextTest {
   }
 
   @Test
-  void anEmptyOrMalformedFileChangesNothing() {
+  void emptyOrMalformedFileIsRejected() {
     assertThatThrownBy(() -> parse("# nothing\n")).hasMessageContaining("neither settings nor");
     assertThatThrownBy(() -> parse("a = 1\nlocal all all peer\n")).hasMessageContaining("f:2:");
   }

@@ -21,7 +21,7 @@ class ArgumentsTest {
   }
 
   @Test
-  void optionsMayStandAnywhere() throws Exception {
+  void optionsAreAcceptedBeforeAndAfterTheCommand() throws Exception {
     assertThat(parse("--to pg2 switchover --force --output text --config a"))
         .isEqualTo(
             new Arguments(
@@ -83,7 +83,7 @@ class ArgumentsTest {
   }
 
   @Test
-  void anEmptyValueCountsAsAbsent() throws Exception {
+  void emptyNodeOptionDoesNotConflictWithAllOption() throws Exception {
     assertThat(Arguments.parse(List.of("restart", "--node", "", "--all"), "a").all()).isTrue();
   }
 

@@ -75,7 +75,7 @@ class StatusTest {
   }
 
   @Test
-  void quorumStandbysAreShownAndFailoverNeedsEnoughOfThem() {
+  void quorumStandbysAreShownAndNoneCanTakeOverIfOneOfTwoIsMissing() {
     String sync = "sync=pg1 any1(pg2,pg3) term=7";
     StatusOutput both = status(healthy(sync, "node/pg3=state=replica streaming=1 lead=off"));
     ClusterState one = healthy(sync);
@@ -126,7 +126,7 @@ class StatusTest {
   }
 
   @Test
-  void aMissingServerIsShownButIsNoRowOfTheTable() {
+  void missingServerIsReportedAsAWarningButNotListedInTheTable() {
     StatusOutput status = status(healthy("node/pg2", "sync=pg1 -", "server/pg2=conn=db2:5432"));
 
     assertThat(status.text())
@@ -157,7 +157,8 @@ class StatusTest {
           server/pg3=conn=db3:5432 | WARNING | pg3: missing
           pause=pg1 | WARNING | maintenance
           """)
-  void checkPutsTheWorstProblemInItsFirstLine(String change, String level, String problem) {
+  void checkOutputStartsWithSeverityAndProblemForEachClusterState(
+      String change, String level, String problem) {
     assertThat(check(healthy(change)).text()).startsWith(level + ": cluster main: " + problem);
   }
 
@@ -175,7 +176,7 @@ class StatusTest {
   }
 
   @Test
-  void historyHasALineForEachChange() {
+  void historyListsEachChangeOfPrimaryInTextAndJson() {
     List<PrimaryChange> changes =
         List.of(
             new PrimaryChange(
@@ -206,7 +207,7 @@ class StatusTest {
   }
 
   @Test
-  void failoverSaysWhatWouldBeLost() {
+  void forcedFailoverReportsHowMuchWalWouldBeLost() {
     ClusterState state =
         States.of(
             STANDBY,
@@ -230,7 +231,7 @@ class StatusTest {
   }
 
   @Test
-  void theLastReportOfALostPrimaryIsNotASecondPrimary() {
+  void formerPrimaryThatLostTheLockIsShownAsDeposedNotAsSecondPrimary() {
     StatusOutput status =
         status(healthy("primary=pg2 i 4", "node/pg2=state=primary tl=3 lsn=50331700"));
 
@@ -242,7 +243,7 @@ class StatusTest {
   }
 
   @Test
-  void anEmptyClusterSaysHowToBegin() {
+  void statusOfEmptyClusterSuggestsRunningSetup() {
     assertThat(status(States.of()).text()).contains("run rale-pg setup");
     assertThat(status(healthy()).text()).doesNotContain("setup");
   }
@@ -279,7 +280,7 @@ class StatusTest {
   }
 
   @Test
-  void estimatesAFailoverOnlyIfOneIsPossible() {
+  void failoverTimeEstimateIsShownOnlyIfReportedAndAStandbyCanTakeOver() {
     String report =
         "detail/node/pg2={\"version\":1,\"state\":\"\",\"warnings\":[],\"failover_seconds\":7}";
     assertThat(status(healthy(report)).text()).contains("a failover would now take about 7 s");

@@ -93,7 +93,7 @@ class ClientFilesTest {
   }
 
   @Test
-  void eachFormatHasItsOwnSpellingOfPortsAndIpv6() throws Exception {
+  void libpqJdbcHaproxyAndPgbouncerOutputUseTheirOwnPortAndIpv6Syntax() throws Exception {
     Servers servers = servers(Map.of("server/pg2", "conn=fd00::2:5433"));
     Connection connection = new Connection(servers, null, Path.of("/etc/ca.crt"));
     assertThat(connection.parameters())
@@ -142,7 +142,7 @@ class ClientFilesTest {
   }
 
   @Test
-  void haproxyNeedsHealthChecksOfEveryServer() throws Exception {
+  void haproxyConfigurationIsRefusedIfAServerHasNoHealthCheckPort() throws Exception {
     Servers servers = servers(Map.of("node/pg2", "conn=10.0.0.2:5432"));
     assertThatThrownBy(() -> Proxies.haproxy(servers, HAPROXY))
         .hasMessageContaining("pg2 has none");

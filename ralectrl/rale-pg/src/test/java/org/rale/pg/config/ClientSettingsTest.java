@@ -24,7 +24,8 @@ class ClientSettingsTest {
   }
 
   @Test
-  void localSocketComesFirstOnlyIfItLeadsToTheSameRaled() throws Exception {
+  void localSocketIsPreferredOnlyIfItBelongsToAConfiguredRaledAndItsDirectoryIsSafe()
+      throws Exception {
     Path directory = Files.createDirectories(home.resolve(".config/rale"));
     Path socket = directory.resolve("raled.sock");
     Files.writeString(

@@ -91,7 +91,7 @@ class SettingsTest {
   }
 
   @Test
-  void certificatesReachLibpqAndTheServer() throws Exception {
+  void certificateSettingsBecomeReplicationConninfoAndServerSslOptions() throws Exception {
     Path pem = Files.createFile(home.resolve("pem"));
     Settings plain = Settings.read(file("passfile = /p\n"));
     Settings settings =
@@ -140,7 +140,8 @@ class SettingsTest {
   }
 
   @Test
-  void slotLimitsHavePostgresUnits() throws Exception {
+  void slotSizeDefaultsToMegabytesAndSlotTimeoutToSecondsAndBadValuesAreRejected()
+      throws Exception {
     assertThat(Settings.read(file("")).slots())
         .isEqualTo(new SlotLimits(SlotLimits.AUTO, 1_800_000));
     assertThat(Settings.read(file("slot_size = 64\nslot_timeout = 90\n")).slots())
@@ -155,7 +156,7 @@ class SettingsTest {
   }
 
   @Test
-  void keysHaveAnyCaseTheLastWinsAndNothingIsExpanded() throws Exception {
+  void keysAreCaseInsensitiveLastDuplicateWinsAndVariablesAreNotExpanded() throws Exception {
     Settings settings =
         Settings.read(file("TTL = 20\nTtl = '30' # s\non_promote = up ${HOME} \\\n  $(id)#1\n"));
 
@@ -222,7 +223,8 @@ class SettingsTest {
           rale = http://db1:7401 | slash
           rale_ca_file = /nowhere | can't read /nowhere
           """)
-  void everyCommandRefusesAMalformedSetting(String line, String message) throws Exception {
+  void invalidSettingIsRejectedWithItsLineNumberByAgentAndClientReaders(String line, String message)
+      throws Exception {
     Path file = file(line);
 
     assertThatThrownBy(() -> Settings.read(file))
@@ -244,7 +246,7 @@ class SettingsTest {
   }
 
   @Test
-  void onlyTheAgentNeedsPostgres() throws Exception {
+  void missingPostgresBinariesFailAgentSettingsButNotClientSettings() throws Exception {
     Path file = file("bin_directory = /nowhere");
 
     assertThat(ClientSettings.read(file).node()).isEqualTo("pg1");
@@ -319,7 +321,7 @@ class SettingsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"10.0.0.1,[fd00::1]", "10.0.0.1 fd00::1", "10.0.0.1, fd00::1,"})
-  void listenAddressesAreRecordedAsWrittenSoThatAnUpgradeRestartsNothing(String text)
+  void listenAddressesAreNormalizedForPostgresButKeptVerbatimForRestartDetection(String text)
       throws Exception {
     Settings settings = Settings.read(file("listen_addresses = " + text));
 

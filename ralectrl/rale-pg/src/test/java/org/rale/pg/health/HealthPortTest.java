@@ -95,7 +95,7 @@ class HealthPortTest {
   }
 
   @Test
-  void slowClientsDelayNoCheckAndTheOldestIsDisplaced() throws Exception {
+  void slowClientsDoNotBlockHealthChecksAndOldestIsClosedAtConnectionLimit() throws Exception {
     listen(600_000);
     Socket oldest = send("");
     for (int count = 0; count < Listener.MAX_CONNECTIONS; count++) {
@@ -110,13 +110,13 @@ class HealthPortTest {
   }
 
   @Test
-  void aRequestIsBoundedInTime() throws Exception {
+  void silentConnectionIsClosedAfterTheRequestTimeout() throws Exception {
     listen(50);
     assertThat(reply(send(""))).isEmpty();
   }
 
   @Test
-  void aRequestIsBoundedInSize() throws Exception {
+  void oversizedRequestGetsStatus431() throws Exception {
     listen();
     assertThat(reply(send("x".repeat(Listener.MAX_REQUEST_BYTES)))).startsWith("HTTP/1.0 431");
   }
@@ -140,7 +140,7 @@ class HealthPortTest {
   }
 
   @Test
-  void aPortInUseIsAnErrorOnlyIfItWasSet() throws Exception {
+  void portInUseIsAnErrorIfSetExplicitlyAndAWarningIfItIsTheDefault() throws Exception {
     listen();
     try (ServerSocket taken = new ServerSocket(0, 1, LOOPBACK)) {
       Settings explicit = settings("http_port = " + taken.getLocalPort());

@@ -36,7 +36,7 @@ class DebianClusterTest {
   }
 
   @Test
-  void configurationDirectoryIsReplacedByANoticeFile() throws Exception {
+  void unregisteringReplacesUnusedConfigurationDirectoryWithANoticeFile() throws Exception {
     withdraw("#hba_file = '" + etc + "/pg_hba.conf'");
 
     assertThat(etc).content().contains(cluster.data().toString());

@@ -79,7 +79,8 @@ class ManagersTest {
           0 | a/*.ini ; b/*.ini | true
           0 | b/*.ini | False ; replaced by rale-pg
           """)
-  void readsWhatSupervisordIncludes(int found, String files, String autostart) throws IOException {
+  void detectsSupervisordProgramInAnIncludedFileUnlessAutostartIsOff(
+      int found, String files, String autostart) throws IOException {
     write("etc/supervisor/supervisord.conf", "[include]~files = " + files);
     write(
         "etc/supervisor/b/db.ini", "[program:db]~command=postgres~  -D /db~autostart=" + autostart);
@@ -104,7 +105,8 @@ class ManagersTest {
         "python3 patronictl -c /p.yml list",
         "rale-pg --config /own.conf run"
       })
-  void ignoresOtherProcesses(String command) throws IOException {
+  void pagerPatronictlAndOwnAgentAreNotDetectedAsClusterManagers(String command)
+      throws IOException {
     write("p.yml", "data_dir: /db");
     write("own.conf", "data_directory = /db");
     run(command);

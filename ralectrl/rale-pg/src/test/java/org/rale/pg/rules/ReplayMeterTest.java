@@ -17,7 +17,7 @@ class ReplayMeterTest {
   }
 
   @Test
-  void backlogIsDividedByTheRateOfUnhinderedReplay() {
+  void remainingTimeIsBacklogDividedByReplayRateIgnoringPausedIntervals() {
     meter.measure(0, 1000, 11_000, true);
     meter.measure(1000, 3000, 11_000, true);
     meter.measure(2000, 3000, 13_000, false);

@@ -59,7 +59,7 @@ final class TransitionsTest {
   }
 
   @Test
-  void transitionIsLoggedButChangeOfDataIsNot() {
+  void transitionIsLoggedButReenteringTheSameStateWithNewDataIsNot() {
     Outbox out = new Outbox(new PollSchedule());
     StateMachine<Shutdown.Phase> machine = new StateMachine<>(out, new Shutdown.Idle());
     machine.enter(new Shutdown.Fencing(1), "first");

@@ -147,7 +147,7 @@ class ConfigurationKeeperTest {
   }
 
   @Test
-  void aSettingThatWasRemovedBesideAFaultyLineStaysRemoved() throws Exception {
+  void revertingAnInvalidLineDoesNotRestoreSettingsDeletedInTheSameEdit() throws Exception {
     Path file = host.data().file("postgresql.auto.conf");
     Files.writeString(file, "shared_buffers = typo\n");
     keeper.ensureLoadable();
@@ -156,7 +156,7 @@ class ConfigurationKeeperTest {
   }
 
   @Test
-  void invalidEditIsNotRevertedForAReloadThatSucceedsAnyway() throws Exception {
+  void reloadRevertsOnlyLinesThatBreakItWhileStartupRevertsAllInvalidLines() throws Exception {
     append("postgresql.conf", "work_mem = typo\n");
     assertThat(keeper.ensureReloadable(() -> true)).isFalse();
     assertThat(reversions()).isEmpty();

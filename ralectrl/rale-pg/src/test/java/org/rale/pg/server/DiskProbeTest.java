@@ -13,7 +13,7 @@ class DiskProbeTest {
   @TempDir Path home;
 
   @Test
-  void eachProbeTakesANewBlockAndTheFileStaysSmall() {
+  void probeFileGrowsByOneBlockPerProbeAndIsEmptiedAtSixteenBlocks() {
     DiskProbe probe = new DiskProbe(home.resolve("data"));
     for (int count = 1; count < 20; count++) {
       assertThat(probe.run(false).error()).isEmpty();
@@ -50,7 +50,7 @@ class DiskProbeTest {
   }
 
   @Test
-  void aTablespaceCountsOnlyIfItHasPermanentRelations() throws Exception {
+  void unwritableTablespaceFailsTheProbeOnlyIfItHasPermanentRelations() throws Exception {
     Path data = home.resolve("data");
     Files.createDirectories(data.resolve("pg_wal"));
     Path space = Files.createTempDirectory(Path.of("/dev/shm"), "rale-space");

@@ -63,7 +63,7 @@ class GuardScriptTest {
   }
 
   @Test
-  void killsAtTheDeadlineAndRunsTheHook() throws Exception {
+  void killsPostmasterAtTheLockDeadlineAndRunsTheOnDemoteHook() throws Exception {
     long postmaster = startSleeping();
     long far = Uptime.now() + 600_000;
     write("deadline", far);
@@ -90,7 +90,7 @@ class GuardScriptTest {
   }
 
   @Test
-  void killsWhenNoAgentHasLivedForTheTtl() throws Exception {
+  void killsPostmasterIfTheAgentProcessIsGone() throws Exception {
     long postmaster = startSleeping();
     write("lock", Integer.MAX_VALUE);
 
@@ -98,7 +98,7 @@ class GuardScriptTest {
   }
 
   @Test
-  void survivesHangupAndAMalformedDeadlineButNotTerm() throws Exception {
+  void survivesSighupSigpipeAndMalformedDeadlineButKillsPostmasterOnSigterm() throws Exception {
     long postmaster = startSleeping();
     write("deadline", "1+1");
     Processes.signal("HUP", List.of(guard.pid()));
@@ -113,7 +113,7 @@ class GuardScriptTest {
   }
 
   @Test
-  void startsNothingAfterTheDeadline() throws Exception {
+  void doesNotStartPostmasterIfTheLockDeadlineHasPassed() throws Exception {
     write("deadline", Uptime.now() - 1);
     start("true");
 
@@ -122,7 +122,7 @@ class GuardScriptTest {
   }
 
   @Test
-  void startsNoPrimaryWithoutADeadline() throws Exception {
+  void doesNotStartAPrimaryWithoutALockDeadline() throws Exception {
     Files.delete(data.resolve("standby.signal"));
     start("true");
 
@@ -141,7 +141,7 @@ class GuardScriptTest {
   }
 
   @Test
-  void freezesAndThawsThePostmasterAndItsChildren() throws Exception {
+  void freezesPostmasterAndChildrenWhileTheShortLeaseIsExpired() throws Exception {
     write("deadline", 1);
     lease(far(), 1, "-");
     List<Long> family = startFamily();
@@ -160,7 +160,7 @@ class GuardScriptTest {
   }
 
   @Test
-  void killsFrozenProcessesWithoutLettingThemRun() throws Exception {
+  void killsFrozenProcessesWithoutResumingThemIfShortLeaseStaysExpiredForTheTtl() throws Exception {
     write("deadline", far());
     lease(far(), 1, "-");
     List<Long> family = startFamily();
@@ -175,7 +175,7 @@ class GuardScriptTest {
   }
 
   @Test
-  void waitsForTheShortLeaseBeforeItStarts() throws Exception {
+  void startsPostmasterOnlyOnceTheShortLeaseIsValid() throws Exception {
     write("deadline", far());
     lease(1, 1, "-");
     start("true");
@@ -189,7 +189,7 @@ class GuardScriptTest {
   }
 
   @Test
-  void waitsForTheShortLeaseOnlyUntilTheDeadline() throws Exception {
+  void exitsWithoutStartingPostmasterIfLockDeadlinePassesWithoutAShortLease() throws Exception {
     write("deadline", Uptime.now() + 300);
     lease(1, 1, "-");
     start("true");
@@ -224,7 +224,7 @@ class GuardScriptTest {
   }
 
   @Test
-  void grantIsTimedFromTheRequestNotTheReply() throws Exception {
+  void slowStandbyReplyDoesNotRenewTheShortLease() throws Exception {
     fakePsql();
     write("answer.a", 7);
     write("delay", 0.5);
@@ -351,7 +351,7 @@ class GuardScriptTest {
   }
 
   @Test
-  void startsNoPrimaryWithoutItsWatchdog() throws Exception {
+  void doesNotStartPostmasterIfTheConfiguredWatchdogDeviceIsMissing() throws Exception {
     environment.put("RALE_PG_WATCHDOG", root.resolve("missing").toString());
     write("deadline", far());
     start("true");

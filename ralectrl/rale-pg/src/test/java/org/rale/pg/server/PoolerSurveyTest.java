@@ -26,7 +26,7 @@ class PoolerSurveyTest {
   }
 
   @Test
-  void sharedPoolerIsPausedOnlyForThisCluster() {
+  void onlyThisClustersDatabasesAreChosenForPausingInASharedPooler() {
     List<Map<String, String>> databases =
         List.of(
             CONSOLE,
@@ -38,7 +38,7 @@ class PoolerSurveyTest {
   }
 
   @Test
-  void poolerOfThisClusterAloneIsPausedAsAWhole() {
+  void wholePoolerIsPausedIfAllOrNoneOfItsDatabasesPointAtThisCluster() {
     assertThat(toPause(List.of(CONSOLE, APP), "8")).isEmpty();
     assertThat(toPause(List.of(CONSOLE, PROXIED), "8")).isEmpty();
   }

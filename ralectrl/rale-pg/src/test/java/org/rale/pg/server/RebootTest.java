@@ -44,7 +44,7 @@ class RebootTest {
   }
 
   @Test
-  void aLoopbackAddressIdentifiesNoMachine() {
+  void instanceIdIsNotReusedIfTheMachineIsKnownOnlyByALoopbackAddress() {
     InstanceFile file = new InstanceFile(host, InstanceFile.machine("127.0.0.1"));
     file.write("ab12");
     assertThat(file.read()).isEmpty();

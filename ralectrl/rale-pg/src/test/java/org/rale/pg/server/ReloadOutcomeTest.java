@@ -16,7 +16,7 @@ class ReloadOutcomeTest {
   }
 
   @Test
-  void onlyAnInvalidValueIsAnErrorInASettingThatNeedsARestart() {
+  void unappliedSettingThatNeedsRestartIsAnErrorOnlyIfLogShowsAnInvalidValue() {
     List<SqlSession.Row> rows =
         List.of(notApplied("Shared_Buffers", true), notApplied("huge_pages", true));
     List<String> log =
@@ -33,7 +33,7 @@ class ReloadOutcomeTest {
   }
 
   @Test
-  void anyOtherSettingThatWasNotAppliedIsAnError() {
+  void unappliedSettingThatNeedsNoRestartIsAnError() {
     assertThat(ReloadOutcome.errors(List.of(notApplied("work_mem", false)), List.of()))
         .containsExactly("a.conf:7: work_mem: setting could not be applied");
   }

@@ -56,7 +56,7 @@ class RestoreScriptTest {
   }
 
   @Test
-  void prefersTheHistoryInPgWal() throws Exception {
+  void historyFileAlreadyInPgWalIsNotRestoredFromTheArchive() throws Exception {
     write("archive/0000000A.history", "foreign");
     write("pg_wal/0000000A.history", "ours");
 
@@ -73,7 +73,7 @@ class RestoreScriptTest {
   }
 
   @Test
-  void missingProgramDoesNotStopPostgres() throws Exception {
+  void missingRestoreProgramExitsWith1AndIsNotMarkedFatal() throws Exception {
     write("restore_command", "no-such-program %f %p");
     assertThat(restore(SEGMENT)).isEqualTo(1);
     assertThat(root.resolve("restore-fatal")).doesNotExist();

@@ -34,12 +34,12 @@ class SessionPriorityTest {
     "postgres: a: walwriter, false",
     "/usr/bin/postgres -D data, false"
   })
-  void sparesReplicationAndProcessesWithoutATitle(String title, boolean lowered) {
+  void onlyClientBackendsAndParallelWorkersAreChosenForRenicing(String title, boolean lowered) {
     assertThat(sessions(List.of(1L), title).contains(1L)).isEqualTo(lowered);
   }
 
   @Test
-  void sparesOnlyTheOldestLocalSessionsOfTheSuperuser() {
+  void onlyTheFourOldestLocalSuperuserSessionsAreExemptFromRenicing() {
     assertThat(sessions(List.of(1L, 2L, 3L, 4L, 5L), "postgres: a: admin postgres [local] idle"))
         .containsExactly(5L);
   }

@@ -48,7 +48,7 @@ class SlotPlanTest {
   }
 
   @Test
-  void namesAreDistinctAndValid() {
+  void differentNodeNamesGiveDistinctValidSlotNames() {
     List<String> nodes = new ArrayList<>(List.of("a" + "-".repeat(39), "a"));
     for (int index = 1; nodes.get(index).length() < 6; index++) {
       for (char next : "-_02".toCharArray()) {
@@ -72,7 +72,7 @@ class SlotPlanTest {
   }
 
   @Test
-  void unarchivedWalIsRetainedWithinTheFreeSpace() {
+  void archiveSlotRetainsUnarchivedWalWithinFreeSpaceAndSlotCountLimits() {
     String name = SlotPlan.ARCHIVE;
     Slot slot = new Slot(name, 100, false, false);
     // This server never had the first range.
@@ -105,7 +105,7 @@ class SlotPlanTest {
   }
 
   @Test
-  void isBoundedBySizeTimeAndFreeSpace() {
+  void slotOfAbsentServerIsDroppedAtSizeLimitTimeoutOrLowFreeSpace() {
     assertOnlyDropped(plan(PRIMARY, idle(3999), AWAY), "the limit is");
     assertOnlyDropped(plan(PRIMARY, idle(5000), new Peer("a", null, 60_000)), "slot_timeout");
     assertThat(plan(new Local(true, END, 4800, 0, 99, 10, 10), idle(4700), AWAY))
@@ -120,7 +120,7 @@ class SlotPlanTest {
   }
 
   @Test
-  void automaticLimitReservesTwiceMaxWalSize() {
+  void automaticLimitDropsSlotIfFreeSpaceIsBelowTwiceMaxWalSize() {
     assertThat(planAutomatically(3000, 1500)).isEmpty();
     assertThat(planAutomatically(2999, 1500))
         .hasExactlyElementsOfTypes(Drop.class, SlotPlan.Reclaim.class);
@@ -140,7 +140,7 @@ class SlotPlanTest {
   }
 
   @Test
-  void limitForPostgresDoesNotShrinkAsTheSlotFillsTheDisk() {
+  void maxSlotWalKeepSizeDoesNotShrinkAsTheSlotFillsTheDisk() {
     Local empty = new Local(true, END, 4800, 0, 10_000, 100, 10);
     Local fuller = new Local(true, END, 4800, 0, 6000, 100, 10);
     assertThat(SlotPlan.keepSize(empty, List.of(idle(0), idle(5000)), AUTO)).isEqualTo(8200);

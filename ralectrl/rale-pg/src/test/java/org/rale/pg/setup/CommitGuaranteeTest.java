@@ -26,7 +26,7 @@ class CommitGuaranteeTest {
           First 2(*) | STRICT | 1
           any 12 (*) | ON | 2
           """)
-  void onlyStrictModePreservesTheGuaranteeOfOneNamedSynchronousStandby(
+  void reportsLostGuaranteesUnlessModeIsStrictAndAtMostOneStandbyWasRequired(
       String names, Policy.Mode mode, int losses) {
     assertThat(CommitGuarantee.ofNames(names).weakenedBy(mode, List.of())).hasSize(losses);
   }
@@ -60,7 +60,7 @@ class CommitGuaranteeTest {
   }
 
   @Test
-  void readsSettingsFromTheCommandLineOfAStoppedServer() {
+  void parsesSettingsFromAPostmasterOptsCommandLine() {
     assertThat(
             EffectiveSettings.options(
                 "postgres \"-D\" \"/d\" \"-c\" \"Fsync=on\" \"--synchronous-standby-names=\"a"

@@ -110,7 +110,7 @@ class PatroniSettingsTest {
   }
 
   @Test
-  void onlySlotsThatPatroniOwnsAreDropped() throws Failure {
+  void permanentRaleAndPossiblyIgnoredSlotsAreNotTreatedAsPatroniMemberSlots() throws Failure {
     PatroniSettings settings = of(FILE, "{slots: {barman: {type: physical}}}");
     assertThat(
             Stream.of("db_1", "gone", "barman", "rale_db_1")
@@ -120,7 +120,7 @@ class PatroniSettingsTest {
   }
 
   @Test
-  void anErrorDoesNotQuoteTheFile() {
+  void yamlSyntaxErrorGivesTheLineNumberButNotTheLinesContent() {
     assertThatThrownBy(() -> of("password: secret: [", "{}"))
         .hasMessageContaining("file:1")
         .hasMessageNotContaining("secret");

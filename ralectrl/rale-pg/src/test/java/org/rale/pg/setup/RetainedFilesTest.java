@@ -64,7 +64,7 @@ class RetainedFilesTest implements SetupListener {
   }
 
   @Test
-  void whatCannotBeCopiedIsReported() throws Exception {
+  void archiveCommandPathInARaleDirectoryThatCannotBeCopiedGivesAWarning() throws Exception {
     write("data/postgresql.conf", "# ~/rale/old\narchive_command = 'cp %p ~/rale/wal/%f'\n");
     files().copy();
     assertThat(warnings).singleElement().asString().contains("rale/wal");

@@ -109,7 +109,7 @@ class SetupTest {
   }
 
   @Test
-  void choosesTheVersionOfTheDatabase() throws Exception {
+  void choosesRequestedOrNewestPostgresVersionAndRejectsMissingOrPre14Ones() throws Exception {
     List<Installation> all =
         Stream.of(13, 17, 15).map(version -> new Installation(home, version)).toList();
 
@@ -149,7 +149,7 @@ class SetupTest {
   }
 
   @Test
-  void adoptionMovesDebiansConfigurationOnce() throws Exception {
+  void adoptionMovesDebiansConfigurationIntoTheDataDirectoryIdempotently() throws Exception {
     Path etc = Files.createDirectories(home.resolve("etc/conf.d")).getParent();
     Path data = Files.createDirectory(home.toRealPath().resolve("data"));
     Files.writeString(

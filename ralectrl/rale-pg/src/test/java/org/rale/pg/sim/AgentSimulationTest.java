@@ -13,13 +13,13 @@ final class AgentSimulationTest {
   private static final int SEEDS = 850;
 
   @Test
-  void oneSeedOfEachThemePasses() {
+  void simulationPassesAndEndsInFailoverForOneSeedOfEachFaultTheme() {
     runEvery(50);
   }
 
   @Test
   @Tag("slow")
-  void tenSeedsOfEachThemePass() {
+  void simulationPassesAndEndsInFailoverForTenSeedsOfEachFaultTheme() {
     runEvery(5);
   }
 

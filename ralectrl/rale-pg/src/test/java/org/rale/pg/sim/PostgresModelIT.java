@@ -114,7 +114,7 @@ final class PostgresModelIT {
   }
 
   @Test
-  void aServerBeyondTheForkStreamsOnlyAfterARewind() throws Exception {
+  void divergedOldPrimaryFollowsTheNewPrimaryOnlyAfterPgRewind() throws Exception {
 
     standby.promote();
     standby.sql("insert into t values (2); checkpoint");

@@ -34,7 +34,7 @@ class ClusterStoreTest {
   }
 
   @Test
-  void aStateIsReusedOnlyIfTheSameConnectionConfirmsItsRevision() throws Exception {
+  void cachedClusterStateIsReusedOnlyIfRevisionAndConnectionAreUnchanged() throws Exception {
     try (FakeServer raled = FakeServer.tcp(this::serve);
         StoreChannel channel =
             new StoreChannel(

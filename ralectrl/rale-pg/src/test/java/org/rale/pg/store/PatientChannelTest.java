@@ -18,13 +18,13 @@ final class PatientChannelTest {
   private static final Response RESPONSE = new Response.LeaseKept(1, 1000);
 
   @Test
-  void requestIsRepeatedAfterAnElection() throws Failure {
+  void requestIsRetriedAfterANoLeaderError() throws Failure {
     assertThat(failingOnce(ErrorCode.NO_LEADER, Duration.ofMinutes(1)).ask(REQUEST))
         .isEqualTo(RESPONSE);
   }
 
   @Test
-  void changeWithUnknownOutcomeIsNotRepeated() {
+  void requestWithUnknownOutcomeIsNotRetried() {
     assertThatThrownBy(
             () -> failingOnce(ErrorCode.UNKNOWN_OUTCOME, Duration.ofMinutes(1)).ask(REQUEST))
         .isInstanceOf(Failure.class);

@@ -56,7 +56,7 @@ class StoreChannelTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"NO_LEADER", "TIMEOUT", "UNKNOWN_OUTCOME"})
-  void anElectionCostsNoNewConnection(String code) throws Exception {
+  void connectionIsReusedAfterNoLeaderTimeoutOrUnknownOutcomeReply(String code) throws Exception {
     FakeServer.Conduct electing =
         peer -> {
           peer.read();
@@ -73,7 +73,7 @@ class StoreChannelTest {
   }
 
   @Test
-  void aReadIsRepeatedAfterSilence() throws Exception {
+  void unansweredLeaseKeepAliveIsRetriedAtTheNextEndpoint() throws Exception {
     try (FakeServer first = FakeServer.tcp(silent());
         FakeServer second = FakeServer.tcp(replying(LEASE));
         StoreChannel channel = channel(first.address(), second.address())) {
@@ -120,7 +120,7 @@ class StoreChannelTest {
   }
 
   @Test
-  void aRefusalThatEveryEndpointWouldGiveIsFinal() throws Exception {
+  void storeFullErrorIsNotRetriedAtTheNextEndpoint() throws Exception {
     try (FakeServer first = FakeServer.tcp(failing("STORE_FULL", "the store is full"));
         FakeServer second = FakeServer.tcp(replying(LEASE));
         StoreChannel channel = channel(first.address(), second.address())) {
@@ -145,7 +145,7 @@ class StoreChannelTest {
   }
 
   @Test
-  void singleEndpointIsReportedOnlyIfRaledHasMoreMembers() throws Exception {
+  void havingOnlyOneEndpointIsReportedOnlyIfTheClusterHasSeveralMembers() throws Exception {
     String node =
         "{\"id\":1,\"name\":\"n\",\"ip\":\"h\",\"rale_port\":1,\"dstore_port\":2,\"role\":\"leader\",\"state\":\"online\"}";
     String list = "{\"status\":\"ok\",\"nodes\":[%s]}";

@@ -43,7 +43,7 @@ class WitnessesTest {
   }
 
   @Test
-  void oneWitnessThatReachesAServerOutweighsTheOthers() throws Exception {
+  void serverCountsAsReachableIfAnyWitnessReachesIt() throws Exception {
     try (FakeServer first = remote(seeing("'a'", "'c'", "'b'"));
         FakeServer second = remote(seeing("'b'", "'a'", "'c'"))) {
       assertThat(ask(first, second)).isEqualTo(new Witnessed(Set.of("a", "b"), Set.of("c"), 1));

@@ -77,7 +77,7 @@ class JsonReadingTest {
   }
 
   @Test
-  void noOperationOfATransactionIsDroppedSilently() {
+  void transactionWithAmbiguousNullOrNonArrayOperationsIsRefused() {
     assertRefused("{'success':[{'request_put':{},'request_range':{}}]}", TXN, "exclude each other");
     assertRefused("{'success':{'request_put':{}}}", TXN, "success must be an array");
     assertRefused("{'success':[null]}", TXN, "invalid value null");
@@ -85,7 +85,7 @@ class JsonReadingTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 12_287, 12_288, 12_289, 3 << 19})
-  void longValuesAreDecodedAcrossBlocks(int length) throws Exception {
+  void base64IsDecodedCorrectlyAtAndBeyondTheBlockSize(int length) throws Exception {
     byte[] key = new byte[length];
     new Random(length).nextBytes(key);
     String json = "\uFEFF{'key':'" + Base64.getUrlEncoder().encodeToString(key) + "'}";
@@ -94,7 +94,7 @@ class JsonReadingTest {
   }
 
   @Test
-  void depthAndSizeAreBounded() {
+  void excessiveStringLengthNestingDepthOrTokenCountIsRefused() {
     assertRefused(
         "{'name':'" + "n".repeat(65_537) + "'}",
         AuthenticateRequest.getDefaultInstance(),

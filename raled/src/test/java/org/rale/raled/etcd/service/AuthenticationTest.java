@@ -148,7 +148,7 @@ class AuthenticationTest {
 
   /** Patroni logs in again when another call is refused, but not after this one. */
   @Test
-  void onlyLeaseKeepAliveBrieflyToleratesAnInvalidToken() throws Exception {
+  void invalidTokenIsAnonymousForLeaseKeepAliveButRefusedForRange() throws Exception {
     bob();
     assertThat(outcome(LeaseGrpc.getLeaseKeepAliveMethod(), Caller.NOBODY, "a.b.c"))
         .isEqualTo(Caller.NOBODY);
@@ -157,7 +157,7 @@ class AuthenticationTest {
   }
 
   @Test
-  void tokenGetsUnavailableWhileUsersCannotBeLoaded() {
+  void callWithTokenFailsAsUnavailableWhileUsersCannotBeLoaded() {
     access.close();
     access = access(Failed.of(ErrorCode.NOT_MEMBER, "in no cluster"));
     assertThat(outcome(KVGrpc.getRangeMethod(), Caller.NOBODY, "a.b.c"))

@@ -54,7 +54,7 @@ final class DatagramLossTest {
   }
 
   @Test
-  void sequenceNumbersBelowTheFirstAreIgnored() {
+  void sequenceNumbersBelowTheFirstAreIgnoredUntilReset() {
     arrive(50, 100);
     arrive(1, 40);
     assertThat(losses.permille()).isZero();

@@ -55,7 +55,7 @@ final class JitterTest {
   }
 
   @Test
-  void longSilenceLeavesTheEstimateUnchanged() {
+  void extremelyDelayedDatagramLeavesTheEstimateUnchanged() {
     jitter.arrived(1, 1);
     jitter.arrived(2, 18);
     long before = jitter.micros();

@@ -19,7 +19,7 @@ final class UdpPathTest {
   }
 
   @Test
-  void aPathIsSilentAfterFiveHeartbeats() {
+  void pathIsDownAfterFiveHeartbeatIntervalsWithoutADatagram() {
     path.datagramReceived(true);
     pass(5 * HEARTBEAT_MS - 1);
     assertThat(path.works()).isTrue();

@@ -38,7 +38,7 @@ final class SealedDatagramsTest {
   }
 
   @Test
-  void noncesAreUniqueAndTamperingIsDetected() throws SealException {
+  void sequenceNumberIncrementsAndTamperedDatagramIsRejected() throws SealException {
     Pair pair = shakeHands();
     DatagramSealer sealer = pair.accepting().datagramsOut();
     DatagramOpener opener = pair.dialling().datagramsIn();

@@ -137,7 +137,7 @@ final class SealedHandlerTest {
   }
 
   @Test
-  void dataIsNotEncryptedTwiceInsideEndToEndTls() {
+  void encryptionIsSkippedIfTlsChannelBindingsMatch() {
     connectWithin(TLS, TLS);
     say(dialling, "too ");
     say(dialling, "early");
@@ -162,7 +162,7 @@ final class SealedHandlerTest {
   }
 
   @Test
-  void dataStaysEncryptedIfAProxyTerminatesTls() {
+  void dataIsEncryptedIfTlsChannelBindingsDifferOrAreMissing() {
     Bytes[][] views = {
       {TLS, OTHER_TLS}, {TLS, Bytes.EMPTY}, {Bytes.EMPTY, TLS}, {Bytes.EMPTY, Bytes.EMPTY}
     };
@@ -242,7 +242,7 @@ final class SealedHandlerTest {
   }
 
   @Test
-  void refusesAnotherSecretAndBothSidesCanSayWhy() {
+  void differentSecretsFailTheHandshakeWithAnExplanationOnBothSides() {
     connect(secrets(SECRET), secrets(NEXT));
     refused("its shared_secret is not this node's", "its shared_secret is not this node's");
   }
@@ -254,7 +254,7 @@ final class SealedHandlerTest {
   }
 
   @Test
-  void textReplyToTheGreetingSuggestsAnOlderVersion() {
+  void plainTextReplyFailsTheHandshakeWithHintAboutOlderVersion() {
     connect(secrets(SECRET), secrets(SECRET));
     ByteBuf greeting = dialling.readOutbound();
     assertThat(greeting.getByte(greeting.writerIndex() - 1)).isEqualTo((byte) '\n');
@@ -303,7 +303,7 @@ final class SealedHandlerTest {
   }
 
   @Test
-  void anyChangedByteEndsTheConnection() {
+  void corruptedByteInHandshakeOrDataFramePreventsDelivery() {
     for (int message = 0; message < 2; message++) {
       for (int place = 0; place < SealHandshake.ANSWER_BYTES; place++) {
         assertThat(survives(message, place)).as("byte %d of %d", place, message).isFalse();
@@ -376,7 +376,7 @@ final class SealedHandlerTest {
   }
 
   @Test
-  void dataSentOutOfTurnClosesTheConnection() {
+  void extraByteAfterTheHandshakeGreetingClosesTheConnection() {
     connect(secrets(SECRET), secrets(SECRET));
     ByteBuf greeting = dialling.readOutbound();
     accepting.writeInbound(Unpooled.wrappedBuffer(greeting, Unpooled.wrappedBuffer(new byte[1])));

@@ -152,7 +152,7 @@ class RejoinTest {
   }
 
   @Test
-  void damagedFileIsDeletedAfterTheMemberIsRemoved() throws Exception {
+  void memberWithDamagedFileIsRemovedWipedAndAddedAgain() throws Exception {
     long incarnation = makeMember();
     damage();
     Rejoin rejoin = rejoin();
@@ -178,7 +178,7 @@ class RejoinTest {
   }
 
   @Test
-  void anEmptiedDirectoryFindsTheMembersInTheConfiguration() throws Exception {
+  void wipedNodeFindsTheLeaderInItsConfigAndRemovesItsOldMembership() throws Exception {
     leader.member(3, 77, "unknown", false, false);
     MemberAddress server = leader.server();
     Founder first = new Founder(1, "n1", server.host(), 1, server.port());
@@ -268,7 +268,7 @@ class RejoinTest {
   }
 
   @Test
-  void aMemberThatIsOnlineIsNotDisplaced() throws Exception {
+  void onlineMemberWithTheSameIdIsNotRemoved() throws Exception {
     makeMember();
     leader.member(3, 77, "follower", true, false);
     assertThat(rejoin().prepare()).isFalse();
@@ -278,7 +278,7 @@ class RejoinTest {
   }
 
   @Test
-  void withoutALeaderOrAQuorumNothingIsTouched() throws Exception {
+  void damagedFileIsKeptIfNoLeaderAnswersOrTheRemovalFails() throws Exception {
     makeMember();
     damage();
     leader.noRead = Optional.of(Failed.of(ErrorCode.NO_LEADER, "no leader (1 of 3)"));
@@ -297,7 +297,7 @@ class RejoinTest {
   }
 
   @Test
-  void anotherClusterIsRefused() throws Exception {
+  void rejoinIsRefusedIfTheServerBelongsToAnotherCluster() throws Exception {
     makeMember();
     damage();
     leader.clusterId = 0xc2;
@@ -409,7 +409,7 @@ class RejoinTest {
   }
 
   @Test
-  void stopAbortsTheSearchForMembers() throws Exception {
+  void stoppedRejoinExitsCleanlyWithoutWaitingForUnreachableMembers() throws Exception {
     makeMember();
     damage();
     leader.close();
@@ -420,7 +420,7 @@ class RejoinTest {
   }
 
   @Test
-  void rejoinResumesAfterACrashAtAnyStep() throws Exception {
+  void rejoinResumesAfterACrashAtAnyDiskOperationOfItsPreparation() throws Exception {
     boolean crashed = true;
     int steps = 0;
     for (; crashed; steps++) {
@@ -472,7 +472,7 @@ class RejoinTest {
   }
 
   @Test
-  void malformedRejoinNoteIsRefused() throws Exception {
+  void malformedRejoinStateFileIsRefusedWithAHint() throws Exception {
     Files.writeString(note(), "hello\nworld\n");
     assertThatThrownBy(() -> rejoin().prepare())
         .isInstanceOf(StartException.class)
@@ -501,7 +501,7 @@ class RejoinTest {
   }
 
   @Test
-  void S_21_afterAFailedSaveEvenAnIntactFileIsDiscarded() throws Exception {
+  void S_21_intactFileIsDiscardedIfTheDataLossMarkerExists() throws Exception {
     long incarnation = makeMember();
     Path marker = Files.createFile(directory.resolve("cluster.db.lost"));
 

@@ -73,7 +73,7 @@ class RelayTest {
   }
 
   @Test
-  void aShareOfTheDatagramsIsLost() throws Exception {
+  void aboutHalfOfDatagramsArriveAtFiftyPercentLoss() throws Exception {
     relay.conditions(new NetworkConditions(0.5, 0, 0, 0, 0, 0));
     int sent = 200;
     for (int i = 0; i < sent; i++) {

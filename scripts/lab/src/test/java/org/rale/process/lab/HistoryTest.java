@@ -32,7 +32,7 @@ class HistoryTest {
   }
 
   @Test
-  void onlyLastCommitsOfReplacedPrimaryMayBeLostInModeOff() {
+  void onlyLastCommitsOfReplacedPrimaryCountAsPrecedingFailover() {
     history.add(new History.Commit(1, OLD, 0, 1));
     history.add(new History.Commit(2, OLD, 20, 21));
     history.add(new History.Commit(3, NEW, 30, 31));

@@ -35,7 +35,7 @@ class JudgesIT {
   }
 
   @Test
-  void secondWritableServerFailsTest() {
+  void harnessDetectsTwoWritableServersAfterManualPromotion() {
     try (PgCluster cluster = new PgCluster(ClusterSpec.fromProperties())) {
       cluster.start();
       Server standby = cluster.standby();
@@ -47,12 +47,13 @@ class JudgesIT {
   }
 
   @Test
-  void productWithoutFenceFailsTest(@TempDir Path scratch) throws IOException {
+  void harnessDetectsSplitBrainWhenFencingIsPatchedOut(@TempDir Path scratch) throws IOException {
     assertVerdictAfterCut(ProductCanary.NO_FENCE, scratch, "two writable servers");
   }
 
   @Test
-  void productWithoutSynchronousWaitFailsTest(@TempDir Path scratch) throws IOException {
+  void harnessDetectsLostCommitsWhenSynchronousWaitIsPatchedOut(@TempDir Path scratch)
+      throws IOException {
     assumeTrue(ClusterSpec.fromProperties().isSynchronous(), "mode off has no such wait");
     assertVerdictAfterCut(ProductCanary.NO_SYNCHRONOUS_WAIT, scratch, "lost commits");
   }

@@ -18,7 +18,7 @@ class ShapesIT {
   private static final int PAGES = 1024;
 
   @ClusterTest
-  void dirtyBuffersAreWrittenAndReadAtLimitedRate(PgCluster cluster) {
+  void injectedDiskRateLimitsSlowDownCheckpointAndReads(PgCluster cluster) {
     Server primary = cluster.primary();
     primary.sql("create extension pg_buffercache", "create extension pg_prewarm");
     primary.dirtyBuffers(8);
@@ -39,7 +39,7 @@ class ShapesIT {
   }
 
   @ClusterTest
-  void linkIsLimitedDelayedLossyAndCut(PgCluster cluster) {
+  void injectedBandwidthLimitDelayLossCutAndClosedPortTakeEffect(PgCluster cluster) {
     Link link = cluster.client().link();
     Server primary = cluster.primary();
     try (Session session = Session.remote(cluster.client(), cluster.jdbcUrl())) {

@@ -5,7 +5,7 @@
  * <h2>Running tests</h2>
  *
  * <pre>
- * scripts/lab/test KillIT#postgresEndsWithItsGuard
+ * scripts/lab/test KillIT#postgresExitsWhenItsGuardProcessIsKilled
  * scripts/lab/test --servers 3 --mode strict KillIT
  * scripts/lab/test --parallel 3
  * </pre>

@@ -85,7 +85,7 @@ final class SegmentArchiverTest {
   }
 
   @Test
-  void backupEndsAGapButKeepsThePendingSegments() throws IOException {
+  void givingUpOnAGapRemovesOnlyTheMissingSegmentsFromTheBacklog() throws IOException {
     stored = new ArchiveBacklog(2, at(2), 0, from(3));
     archiver.giveUp(SEGMENTS, step());
 
@@ -94,7 +94,7 @@ final class SegmentArchiverTest {
   }
 
   @Test
-  void unreadableStatusDoesNotCountAsArchived() throws IOException {
+  void computingTheBacklogFailsIfArchiveStatusDirectoryIsMissing() throws IOException {
     Files.move(wal.status(""), wal.file("elsewhere"));
 
     assertThatIOException().isThrownBy(() -> archiver.backlog(SEGMENTS, stored));
@@ -142,7 +142,7 @@ final class SegmentArchiverTest {
   }
 
   @Test
-  void segmentsArchivedBeyondTheForkDoNotCount() throws IOException {
+  void segmentsArchivedOnAnotherTimelineAfterTheForkAreStillInTheBacklog() throws IOException {
     stored = new ArchiveBacklog(2, at(2), 0, from(20));
     step();
     assertThat(stored.lacking()).isEqualTo(from(8));

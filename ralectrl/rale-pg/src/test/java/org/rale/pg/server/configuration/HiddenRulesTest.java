@@ -24,7 +24,7 @@ class HiddenRulesTest {
         "hostssl all all all md5; hostnossl all all all md5; host a b all reject",
         "host all all 0.0.0.0/0 md5; host all all ::/0 md5; host a b all reject"
       })
-  void aRuleThatNoConnectionReachesIsReported(String rules) {
+  void hbaRuleFullyShadowedByEarlierRulesIsReportedAsHavingNoEffect(String rules) {
     assertThat(warnings(rules)).singleElement().asString().contains("has no effect");
   }
 
@@ -36,7 +36,7 @@ class HiddenRulesTest {
         "host app +staff all md5; host all bob all reject",
         "host replication replicator all md5; host all,replication all 10.0.0.0/8 reject"
       })
-  void aRuleThatSomeConnectionsBypassIsReported(String rules) {
+  void restrictiveHbaRulePartlyShadowedByAnEarlierRuleIsReported(String rules) {
     assertThat(warnings(rules)).singleElement().asString().contains("is hidden from");
   }
 
@@ -52,7 +52,7 @@ class HiddenRulesTest {
         "host postgres replicator all md5; host all all 10.0.0.0/8 reject",
         "include more.conf; host a b 10.0.0.1; \"; host a b :x:/999 reject"
       })
-  void exceptionsAndUnrelatedRulesAreNotReported(String rules) {
+  void specificBeforeGeneralDisjointAndUnparsableHbaRulesAreNotReported(String rules) {
     assertThat(warnings(rules)).isEmpty();
   }
 

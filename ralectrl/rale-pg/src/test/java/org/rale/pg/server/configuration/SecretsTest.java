@@ -40,7 +40,7 @@ class SecretsTest {
         "archive_command = gpg --passphrase hunter2 -c %p",
         "restore_command = sshpass -p hunter2 scp backup:%f %p"
       })
-  void onlyTheSameDatabaseCanReadASecret(String line) {
+  void secretsAreEncryptedDeterministicallyAndDecryptOnlyWithTheSameKey(String line) {
     SharedConfiguration stored = CIPHER.encrypt(of(line));
     assertThat(stored.encode()).doesNotContain("hunter2");
     assertThat(stored)
@@ -66,7 +66,7 @@ class SecretsTest {
   }
 
   @Test
-  void format2StaysReadable() {
+  void storedFormat2CiphertextStillDecryptsAndInvalidCiphertextStaysEncrypted() {
     assertThat(
             CIPHER.decrypt(
                 of(
@@ -82,7 +82,7 @@ class SecretsTest {
   }
 
   @Test
-  void anErrorQuotesNoSecret() {
+  void secretsOfAnHbaRuleAreRedactedFromErrorMessages() {
     assertThat(
             Secrets.redact(
                 "bad list \"one\" in \"pg_hba.conf\"\nbad option: two\n",

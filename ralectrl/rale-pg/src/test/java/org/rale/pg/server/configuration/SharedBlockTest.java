@@ -27,7 +27,7 @@ class SharedBlockTest {
   }
 
   @Test
-  void linesAroundTheSettingsAreKept() {
+  void rewritingTheSharedBlockKeepsTheLinesBeforeAndAfterIt() {
     String first = SharedBlock.withSettings("before = 1", setting("1MB"));
     assertThat(SharedBlock.withSettings(first, setting("1MB"))).isEqualTo(first);
     assertThat(SharedBlock.withSettings(first + "after = 1\n", setting("2MB")))
@@ -36,7 +36,7 @@ class SharedBlockTest {
   }
 
   @Test
-  void anEditorsLineEndsDoNotHideTheBlock() {
+  void sharedBlockWithCrlfLineEndingsIsStillReplaced() {
     String saved = SharedBlock.withSettings("", setting("1MB")).replace("\n", "\r\n");
     assertThat(SharedBlock.withSettings(saved, setting("2MB")))
         .contains("2MB")
@@ -54,7 +54,7 @@ class SharedBlockTest {
   }
 
   @Test
-  void noSharedRuleLocksOutTheStandbys() {
+  void localReplicationRuleStaysAboveASharedRejectRule() {
     String file =
         SharedBlock.withRules(
             "local all all trust\n" + REPLICATION + "\n",
@@ -100,7 +100,7 @@ class SharedBlockTest {
         "include barred.conf",
         "host \"caf\u00e9 #1\",replication all samenet reject"
       })
-  void anImportMovesNoRuleAboveOneThatRestrictsIt(String first) {
+  void importKeepsReplicationRuleBelowAnEarlierRuleThatMayRestrictIt(String first) {
     String file = first + "\n" + REPLICATION + "\nhost all all all md5\n";
     String once =
         new String(imported(file).getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
@@ -109,7 +109,7 @@ class SharedBlockTest {
   }
 
   @Test
-  void unrestrictedReplicationRuleStaysLocalOnImport() {
+  void importMovesUnrestrictedReplicationRuleAboveTheSharedRules() {
     assertThat(SharedBlock.rules(imported("host all all all reject\n" + REPLICATION)))
         .containsExactly(REPLICATION, "host all all all reject");
   }

@@ -46,7 +46,7 @@ class AutoConfTest {
   }
 
   @Test
-  void quotesValues() throws IOException {
+  void quotesAndBackslashesAreEscapedOnWriteAndUnescapedOnRead() throws IOException {
     AutoConf conf = new AutoConf(data);
     assertThat(conf.get("restore_command")).isNull();
 

@@ -40,7 +40,7 @@ class ControlFileTest {
   }
 
   @Test
-  void rejectsAWrongChecksumAndMissingFields() {
+  void rejectsPgControldataOutputWithChecksumWarningOrMissingFields() {
     String warned = "WARNING: Calculated CRC checksum does not match value stored in file.\n";
 
     assertThat(ControlFile.parse((warned + OUTPUT).lines().toList())).isNull();
@@ -48,7 +48,7 @@ class ControlFileTest {
   }
 
   @Test
-  void readsTheHeaderOfAnyVersion() {
+  void parsesBinaryPgControlHeaderAndRejectsAnAllZeroOne() {
     ByteBuffer bytes = ByteBuffer.allocate(ControlFile.SIZE).order(ByteOrder.nativeOrder());
     assertThat(ControlFile.parseHeader(bytes.array())).isNull();
 

@@ -48,7 +48,7 @@ class WalDirectoryTest {
   }
 
   @Test
-  void currentTimelineNeedsASegmentAndARealHistoryFile() throws IOException {
+  void currentTimelineIsTheHighestWithASegmentAndANonPlaceholderHistoryFile() throws IOException {
     history(2, SECOND);
     history(3, TimelineHistory.KEPT_FREE);
     history(4, FOURTH);
@@ -80,7 +80,7 @@ class WalDirectoryTest {
   }
 
   @Test
-  void onlySegmentsCountAsUnarchived() throws IOException {
+  void readySegmentCountExcludesDonePartialAndBackupFiles() throws IOException {
     String segment = WalDirectory.segmentAt(1, SEGMENT, SEGMENT);
     for (String suffix : List.of(".ready", ".done", ".partial.ready", ".00000028.backup.ready")) {
       Files.createFile(wal.status(segment + suffix));

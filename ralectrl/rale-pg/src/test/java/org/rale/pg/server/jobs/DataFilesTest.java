@@ -66,7 +66,7 @@ class DataFilesTest {
   }
 
   @Test
-  void reinitRequestOfRelease04BecomesDurable() throws Exception {
+  void reinitRequestOfRelease04SurvivesLossOfStateDirectoryOnceItWasPolled() throws Exception {
     write(host.state("reinit"), "");
     ReinitRequest request = new ReinitRequest(host.settings());
     assertThat(request.poll()).isTrue();
@@ -76,7 +76,7 @@ class DataFilesTest {
   }
 
   @Test
-  void failedReinitLeavesNoRequest() {
+  void reinitRequestThatFailsToBeWrittenIsNotLeftPending() {
     ReinitRequest request = new ReinitRequest(host.settings());
 
     assertThatThrownBy(request::submit).isInstanceOf(IOException.class);
@@ -84,7 +84,7 @@ class DataFilesTest {
   }
 
   @Test
-  void cloneKeepsTheConfigurationOnlyOfTheSameDatabase() throws Exception {
+  void cloneKeepsLocalConfigurationOnlyIfTheSystemIdentifierMatches() throws Exception {
     write(data.resolve("global/pg_control"), "system-1" + "\0".repeat(512));
     write(data.resolve("postgresql.conf"), "local");
     String system = DataDirectory.system(data);
@@ -105,7 +105,7 @@ class DataFilesTest {
   }
 
   @Test
-  void twoTablespacesNeverShareALocation() throws Exception {
+  void tablespaceLocationHoldingAnotherTablespacesCloneIsRefused() throws Exception {
     Locations locations = new Locations(host);
     Path first = locations.choose("1", home.resolve("space"));
     write(home.resolve("space.clone").resolve(TABLE), "in use");
@@ -127,7 +127,7 @@ class DataFilesTest {
   }
 
   @Test
-  void aCopyWithAnEmptyOrDanglingLinkIsIncomplete() throws Exception {
+  void emptyOrDanglingTablespaceLinkIsReportedAsAMissingPart() throws Exception {
     tablespace(data, home.resolve("space"));
     assertThat(new DataLayout(data).missingPart()).isEmpty();
 
@@ -199,7 +199,7 @@ class DataFilesTest {
   }
 
   @Test
-  void userFilesDoNotReplaceATablespaceThatARewindHasBrought() throws Exception {
+  void restoringUserFilesDoesNotOverwriteATablespaceCreatedInTheMeantime() throws Exception {
     write(data.resolve("space/" + TABLE), "stale");
     new UserFiles(data).setAside(0);
     Path link = tablespace(data, data.resolve("space"));

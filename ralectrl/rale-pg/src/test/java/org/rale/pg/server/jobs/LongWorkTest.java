@@ -43,12 +43,12 @@ class LongWorkTest {
   }
 
   @Test
-  void programThatAdvancesHasNoTimeLimit() throws Exception {
+  void programThatKeepsMakingProgressMayRunLongerThanTheStallTimeout() throws Exception {
     assertThat(run("for step in $(seq 25); do sleep 0.1; done").succeeded()).isTrue();
   }
 
   @Test
-  void programThatWaitsForAHungChildIsKilledWithIt() throws Exception {
+  void programWaitingForAHungChildFailsWithNoProgressEvenIfItIgnoresSigterm() throws Exception {
     Runner.Output output = run("trap '' TERM; sleep 100; true");
     assertThat(output.succeeded()).isFalse();
     assertThat(output.error()).contains("no progress");

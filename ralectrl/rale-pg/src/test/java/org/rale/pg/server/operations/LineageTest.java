@@ -29,7 +29,7 @@ final class LineageTest {
   }
 
   @Test
-  void changeOfTimelineIsNoGap() {
+  void timelineSwitchIsNotReportedAsAGapInArchivedWal() {
     Lineage lineage = lineage(name(2, 3), name(2, 4), name(3, 5), name(2, 9));
     assertThat(lineage.gapAfter(beforeFork)).isEmpty();
     assertThat(lineage.reach(beforeFork)).contains(name(3, 5));

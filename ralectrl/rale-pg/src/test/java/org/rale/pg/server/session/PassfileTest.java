@@ -10,7 +10,7 @@ class PassfileTest {
       List.of(List.of("localhost", "/run"), List.of("5432"), List.of("postgres"), List.of("admin"));
 
   @Test
-  void theFirstMatchingLineCounts() {
+  void firstMatchingLineGivesTheUnescapedPassword() {
     String text =
         """
         #*:*:*:*:comment

@@ -22,7 +22,7 @@ class AgentMemoryIT {
   }
 
   @ClusterTest
-  void reinitSurvivesAReboot(PgCluster cluster) {
+  void reinitRequestedWhilePausedSurvivesRebootAndRunsAfterResume(PgCluster cluster) {
     Server standby = cluster.standby();
     standby.ralePg("pause").require();
     standby.ralePg("reinit").require();

@@ -47,7 +47,7 @@ class AgentRestartIT {
 
   @ClusterTest
   @WithCluster(agentSettings = "http_port = 8008")
-  void sessionsThroughHaproxySurviveAgentsThatStartSlowly(PgCluster cluster) {
+  void sessionsThroughHaproxySurviveSlowAgentRestarts(PgCluster cluster) {
     new Examples(cluster).startHaproxy();
     Baseline before = cluster.baseline();
     try (Session writer = throughHaproxy(cluster, 5000);
@@ -81,7 +81,7 @@ class AgentRestartIT {
   }
 
   @ClusterTest
-  void primaryStaysWhileCatalogIsLockedAndIsReplacedOnceLost(PgCluster cluster) {
+  void agentRestartsWhileCatalogLockBlocksLoginsNeitherCauseNorPreventFailover(PgCluster cluster) {
     Server primary = cluster.primary();
     Baseline before = cluster.baseline();
     try (Session session = primary.connect("postgres")) {

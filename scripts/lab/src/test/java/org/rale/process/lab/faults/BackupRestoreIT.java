@@ -45,7 +45,7 @@ class BackupRestoreIT {
   }
 
   @ClusterTest
-  void restoreToBeforeAFailoverCanBeCorrectedToAfterIt(PgCluster cluster) {
+  void restoreToTimeBeforeFailoverCanBeFollowedByRestoreToTimeAfterIt(PgCluster cluster) {
     Server former = enableBackups(cluster, "02:00");
     Moment early = Moment.now(cluster);
     former.writeWalSegments(1);
@@ -146,7 +146,7 @@ class BackupRestoreIT {
   }
 
   @ClusterTest
-  void recoveryNeverWritesIntoTheRunningServersTablespace(PgCluster cluster) {
+  void restoreFailsForTablespaceNewerThanBackupAndSucceedsAfterNextBackup(PgCluster cluster) {
     Server primary = enableBackups(cluster, "never");
     String location = Server.VOLUME + "/space";
     cluster.servers().forEach(server -> server.shell("mkdir " + location));

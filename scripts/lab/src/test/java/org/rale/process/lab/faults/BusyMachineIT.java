@@ -28,7 +28,7 @@ class BusyMachineIT {
 
   @ClusterTest
   @WithCluster(limitSeconds = 600, agentSettings = "http_port = 8008")
-  void restartsOfAgentsAndOfPostgresCauseNoFailover(PgCluster cluster) {
+  void restartsOfAgentsAndPostgresUnderCpuLoadCauseNoFailover(PgCluster cluster) {
     Server primary = cluster.primary();
     String started = primary.startTime();
     startBusyLoops(cluster);

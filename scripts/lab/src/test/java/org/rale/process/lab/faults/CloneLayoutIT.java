@@ -39,7 +39,7 @@ class CloneLayoutIT {
   }
 
   @ClusterTest
-  void mountPointIsReportedBeforeAnythingIsCopied(PgCluster cluster) {
+  void cloneFailsBeforeCopyingIfDataDirectoryIsAMountPoint(PgCluster cluster) {
     Baseline before = cluster.baseline();
     Server standby = cluster.standby();
     standby.stopAgent();

@@ -35,7 +35,7 @@ class FailingPrimaryIT {
   }
 
   @ClusterTest
-  void primaryWithoutRoomForWalRejoinsWhenThereIsRoom(PgCluster cluster) {
+  void primaryWithFullDiskIsReplacedAndRejoinsAsStandbyOnceSpaceIsFreed(PgCluster cluster) {
     Server former = cluster.primary();
     Processes postgres = former.postgres();
     Fault full = former.disk().fill();

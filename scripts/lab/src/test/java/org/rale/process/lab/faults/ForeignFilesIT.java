@@ -16,7 +16,7 @@ class ForeignFilesIT {
   private static final Duration SEVERAL_POLLS = Duration.ofSeconds(3);
 
   @ClusterTest
-  void otherDatabaseIsRefusedAndLeftAlone(PgCluster cluster) {
+  void dataDirectoryWithDifferentSystemIdentifierIsReportedAndLeftAlone(PgCluster cluster) {
     Server standby = cluster.standby();
     whileStopped(standby, "mv data mine; initdb -N -k -A peer -D data; touch data/precious");
     standby.awaitProblem(ProblemCode.SYSTEM_ID_MISMATCH);

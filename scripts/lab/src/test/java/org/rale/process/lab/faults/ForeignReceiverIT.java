@@ -16,7 +16,7 @@ import org.rale.process.lab.StandardFault;
 /** Other programs receive WAL, and must not be taken for standbys. */
 class ForeignReceiverIT {
   @ClusterTest
-  void pgReceivewalIsNeitherWaitedForNorSwitchedOverTo(PgCluster cluster) {
+  void pgReceivewalStaysAsynchronousAndDoesNotPreventSwitchover(PgCluster cluster) {
     Server primary = cluster.primary();
     receiveWal(primary, "pg_receivewal");
     receiveWal(primary, "two * words");
@@ -34,7 +34,7 @@ class ForeignReceiverIT {
   }
 
   @ClusterTest
-  void copyOfStandbyDoesNotCountEvenUnderItsName(PgCluster cluster) {
+  void unmanagedCopyOfStandbyIsAsynchronousAndIsDisconnectedIfItUsesItsName(PgCluster cluster) {
     Server primary = cluster.primary();
     Server standby = cluster.standby();
     assertThat(standby.read(Server.DATA + "/postmaster.opts"))

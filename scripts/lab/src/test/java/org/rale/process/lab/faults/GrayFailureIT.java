@@ -41,7 +41,7 @@ class GrayFailureIT {
   }
 
   @ClusterTest
-  void failoverSurvivesCrashOfStandby(PgCluster cluster) {
+  void failoverCompletesWhenStandbyCrashesJustAfterPrimaryIsLost(PgCluster cluster) {
     assertReplacesPrimary(cluster, StandardFault.LOST_THEN_KILLED);
   }
 

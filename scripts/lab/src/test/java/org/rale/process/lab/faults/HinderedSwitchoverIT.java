@@ -39,7 +39,8 @@ class HinderedSwitchoverIT {
         "restore_command = 'test ! -e " + HANG + " || sleep 1000; exit 1'",
         "max_standby_streaming_delay = -1"
       })
-  void switchoverSucceedsDespiteBlockedReplayAndHangingArchiverAndReceiver(PgCluster cluster) {
+  void switchoverSucceedsDespiteBlockedReplayAndHungRestoreCommandAndPgReceivewal(
+      PgCluster cluster) {
     Server primary = cluster.primary();
     Server target = cluster.standby();
     primary.sql("create table held ()");
@@ -60,7 +61,7 @@ class HinderedSwitchoverIT {
   }
 
   @ClusterTest
-  void switchoverSkipsTimelinesOfPromotionsThatNoServerSaw(PgCluster cluster) {
+  void switchoverSkipsTimelineIdsAlreadyReservedInStore(PgCluster cluster) {
     long reserved = Long.parseLong(cluster.store().get("timeline")) + 3;
     cluster.store().put("timeline", Long.toString(reserved));
     Server primary = StandardFault.SWITCHOVER.survive(cluster, Duration.ZERO);

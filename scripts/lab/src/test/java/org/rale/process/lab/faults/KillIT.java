@@ -27,7 +27,7 @@ class KillIT {
   }
 
   @ClusterTest
-  void postgresEndsWithItsGuard(PgCluster cluster) {
+  void postgresExitsWhenItsGuardProcessIsKilled(PgCluster cluster) {
     Processes postgres = cluster.primary().postgres();
     StandardFault.KILL_GUARD.survive(cluster, Duration.ZERO);
     assertThat(postgres.isAlive()).isFalse();
@@ -40,7 +40,7 @@ class KillIT {
   }
 
   @ClusterTest
-  void primaryOutlivesItsRaled(PgCluster cluster) {
+  void primaryKeepsItsRoleWhenLocalRaledIsKilled(PgCluster cluster) {
     Baseline before = cluster.baseline();
     StandardFault.KILL_RALED.survive(cluster, BEYOND_TTL);
     before.assertSamePrimary();
@@ -52,7 +52,7 @@ class KillIT {
   }
 
   @ClusterTest
-  void primaryOutlivesItsSynchronousStandby(PgCluster cluster) {
+  void primaryKeepsItsRoleWhenStandbyIsKilled(PgCluster cluster) {
     Baseline before = cluster.baseline();
     StandardFault.KILL_STANDBY.survive(cluster, BRIEFLY);
     before.assertSamePrimary();

@@ -38,7 +38,7 @@ class LeaseFailoverIT {
 
   @ClusterTest
   @WithCluster(failover = "lease", mode = "on", servers = 3)
-  void otherStandbyBecomesSynchronousAndTakesOver(PgCluster cluster) {
+  void secondStandbyReplacesKilledSynchronousStandbyAndIsPromotedOnFailover(PgCluster cluster) {
     Server primary = cluster.primary();
     Server other = cluster.standbys().get(1);
     StandardFault.KILL_STANDBY.inject(cluster);

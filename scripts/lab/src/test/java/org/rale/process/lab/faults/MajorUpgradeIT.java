@@ -124,7 +124,7 @@ class MajorUpgradeIT {
       failover = "fast",
       limitSeconds = 900,
       agentSettings = "pgbouncers = 10.0.0.200:6432")
-  void failureAfterLinkingReturnsToTheOldVersion(PgCluster cluster) {
+  void pgUpgradeFailureAfterLinkingRollsBackToOldVersion(PgCluster cluster) {
     Machine client = PoolersIT.startPoolers(cluster);
     Server primary = cluster.primary();
     int version = primary.majorVersion();

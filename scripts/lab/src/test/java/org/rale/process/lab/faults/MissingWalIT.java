@@ -72,7 +72,7 @@ class MissingWalIT {
   }
 
   @ClusterTest
-  void standbyThatWasResetToSnapshotIsNotPromoted(PgCluster cluster) {
+  void synchronousStandbyRestoredFromOldSnapshotIsNotPromoted(PgCluster cluster) {
     Server standby = cluster.standby();
     Fault pause = standby.agent().and(standby.postgres()).suspend();
     standby.run("cp", "-a", Server.DATA, "snapshot").require();

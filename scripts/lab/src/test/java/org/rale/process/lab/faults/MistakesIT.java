@@ -32,7 +32,7 @@ class MistakesIT {
   }
 
   @ClusterTest
-  void settingsLeftByRestoreDoNotPromoteStandby(PgCluster cluster) {
+  void leftoverRecoveryTargetSettingsDoNotPromoteStandby(PgCluster cluster) {
     Server standby = cluster.standby();
     standby.stopAgent();
     standby.configure("recovery_target_time = '2020-01-01'", "recovery_target_action = promote");

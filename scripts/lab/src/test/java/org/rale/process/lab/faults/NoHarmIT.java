@@ -24,9 +24,11 @@ import org.rale.process.lab.WithCluster;
  * <ul>
  *   <li>freeze: {@link ShortLeaseIT#writesContinueWithoutStore}
  *   <li>kill: {@link ConnectionLimitIT#primaryWithoutFreeConnectionIsNotTakenForHung}, {@link
- *       AgentRestartIT#primaryStaysWhileCatalogIsLockedAndIsReplacedOnceLost}
- *   <li>restart: {@link SessionHealthIT#problemsWithoutSafeRepairAreOnlyReported}
- *   <li>drop a standby: {@link PauseToleranceIT#pausesChangeNothingButLostPrimaryIsReplaced}
+ *       AgentRestartIT#agentRestartsWhileCatalogLockBlocksLoginsNeitherCauseNorPreventFailover}
+ *   <li>restart: {@link
+ *       SessionHealthIT#blockedCommitFailingLoginsAndConnectionLimitAreReportedWithoutFailover}
+ *   <li>drop a standby: {@link
+ *       PauseToleranceIT#stallsWithinPauseToleranceCauseNoFailoverButCutOffPrimaryIsReplaced}
  *   <li>drop a slot: {@link WalRetentionIT#standbyCatchesUpAfterBulkLoadOverSlowLink}
  *   <li>clone: {@link MistakesIT#standbyThatCannotLogInIsNeitherStoppedNorCloned}
  * </ul>
@@ -36,7 +38,7 @@ class NoHarmIT {
   private static final Duration OBSERVATION = Duration.ofSeconds(6);
 
   @ClusterTest
-  void fullTablespaceDeposesNoPrimary(PgCluster cluster) {
+  void fullTablespaceIsReportedButCausesNoFailover(PgCluster cluster) {
     Server primary = cluster.primary();
     for (Server server : cluster.servers()) {
       server.shellAsRoot(
@@ -64,7 +66,7 @@ class NoHarmIT {
 
   @ClusterTest
   @WithCluster(settings = "max_connections = 300")
-  void idleSessionsKeepTheirPriority(PgCluster cluster) {
+  void manyIdleSessionsDoNotGetPostgresProcessesReniced(PgCluster cluster) {
     Server primary = cluster.primary();
     int count = Math.min(250, 40 * Runtime.getRuntime().availableProcessors());
     List<Session> idle = Stream.generate(() -> primary.connect("postgres")).limit(count).toList();
@@ -76,7 +78,7 @@ class NoHarmIT {
   }
 
   @ClusterTest
-  void standbyWithSlowAgentKeepsItsReceiver(PgCluster cluster) {
+  void walReceiverOfStandbyWithSuspendedAgentIsNotDisconnected(PgCluster cluster) {
     Server primary = cluster.primary();
     Server standby = cluster.standby();
     String query =
@@ -144,7 +146,7 @@ class NoHarmIT {
   }
 
   @ClusterTest
-  void faultyEditIsNotRevertedWhileItBlocksNothing(PgCluster cluster) {
+  void invalidConfigurationOnRunningStandbyIsReportedButNotReverted(PgCluster cluster) {
     Server standby = cluster.standby();
     String file = Server.DATA + "/postgresql.conf";
     String settings = standby.read(file);

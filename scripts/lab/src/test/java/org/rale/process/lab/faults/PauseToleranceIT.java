@@ -20,7 +20,7 @@ class PauseToleranceIT {
 
   @ClusterTest
   @WithCluster(servers = 2, mode = "on", failover = "fast")
-  void pausesChangeNothingButLostPrimaryIsReplaced(PgCluster cluster) {
+  void stallsWithinPauseToleranceCauseNoFailoverButCutOffPrimaryIsReplaced(PgCluster cluster) {
     Server primary = cluster.primary();
     Server standby = cluster.standby();
     cluster.servers().forEach(server -> server.reconfigureAgent("pause_tolerance = 5s"));

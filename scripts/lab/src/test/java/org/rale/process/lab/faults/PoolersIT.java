@@ -21,7 +21,7 @@ import org.rale.process.lab.WithCluster;
 @WithCluster(failover = "fast", agentSettings = "pgbouncers = 10.0.0.200:6432")
 class PoolersIT {
   @ClusterTest
-  void switchoversRestartsAndStopCauseNoClientError(PgCluster cluster) {
+  void switchoversRestartsAndAgentStopCauseNoClientErrorBehindPgBouncer(PgCluster cluster) {
     Machine client = startPoolers(cluster);
     client.run("pgbench", "-iq", Examples.PGBOUNCER).require();
     Job pgbench = client.start("pgbench", "-nN", "-c8", "-R40", "-T3600", Examples.PGBOUNCER);
@@ -83,7 +83,7 @@ class PoolersIT {
   }
 
   @ClusterTest
-  void everyProcessOnASharedPortIsPausedAndOtherDatabasesAreLeftAlone(PgCluster cluster) {
+  void restartPausesOnlyOwnDatabaseInEveryPgBouncerProcessSharingAPort(PgCluster cluster) {
     admitAgents(cluster);
     Machine client = cluster.client();
     Server primary = cluster.primary();

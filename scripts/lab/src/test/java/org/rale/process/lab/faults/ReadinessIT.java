@@ -104,7 +104,7 @@ class ReadinessIT {
   }
 
   @ClusterTest
-  void catalogThatRewindAndCloneCouldNotReadIsReported(PgCluster cluster) {
+  void replicationRoleWithoutSelectOnPgTablespaceIsReported(PgCluster cluster) {
     Server primary = cluster.primary();
     primary.sql("revoke select on pg_tablespace from public");
     primary.ralePg("reload").require();
@@ -166,7 +166,7 @@ class ReadinessIT {
 
   /** Neither the database's name nor its default role may keep the rehearsal out. */
   @ClusterTest
-  void missingLibraryIsReported(PgCluster cluster) {
+  void missingLibraryOfCFunctionIsReportedOnStandby(PgCluster cluster) {
     Server primary = cluster.primary();
     Server standby = cluster.standby();
     primary.shell(

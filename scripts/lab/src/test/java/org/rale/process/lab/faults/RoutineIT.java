@@ -32,7 +32,7 @@ class RoutineIT {
   }
 
   @ClusterTest
-  void primaryRestartsLastAndKeepsItsRoleAndUnloggedTables(PgCluster cluster) {
+  void restartAllRestartsPrimaryLastAndKeepsItsRoleAndUnloggedTables(PgCluster cluster) {
     Baseline before = cluster.baseline();
     Server primary = cluster.primary();
     String began =
@@ -89,7 +89,7 @@ class RoutineIT {
   }
 
   @ClusterTest
-  void settingsFileIsReadInAnyEditorsFormatAndMistakesAreNamed(PgCluster cluster) {
+  void settingsFileAcceptsCrLfUtf16AndBomAndMistakesAreReported(PgCluster cluster) {
     Server primary = cluster.primary();
     String original = primary.read(Server.AGENT_CONF);
     // The last value counts, so the cluster is found only if the last line is understood.

@@ -33,7 +33,7 @@ class SessionHealthIT {
   }
 
   @ClusterTest
-  void problemsWithoutSafeRepairAreOnlyReported(PgCluster cluster) {
+  void blockedCommitFailingLoginsAndConnectionLimitAreReportedWithoutFailover(PgCluster cluster) {
     Baseline before = cluster.baseline();
     holdUpCommit(cluster.primary(), cluster.standby());
     breakLogins(cluster.primary());

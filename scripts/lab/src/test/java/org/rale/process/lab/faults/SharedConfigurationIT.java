@@ -40,7 +40,7 @@ class SharedConfigurationIT {
   }
 
   @ClusterTest
-  void settingThatIsOverriddenIsNotApplied(PgCluster cluster) {
+  void configSetReportsOverridesByAlterSystemRoleOrDatabase(PgCluster cluster) {
     Server primary = cluster.primary();
     Server standby = cluster.standby();
     standby.sql("alter system set work_mem = '6MB'");
@@ -55,7 +55,7 @@ class SharedConfigurationIT {
   }
 
   @ClusterTest
-  void limitIsRaisedByRestartAndLoweredBySwitchover(PgCluster cluster) {
+  void maxLocksPerTransactionIsRaisedByRestartAndLoweredWithSwitchover(PgCluster cluster) {
     Server primary = cluster.primary();
     String name = "max_locks_per_transaction";
     assertThat(config(primary, "set " + name + "=80 --yes").require())
@@ -71,7 +71,7 @@ class SharedConfigurationIT {
   }
 
   @ClusterTest
-  void absentServerGetsEditAndRollbackUndoesIt(PgCluster cluster) {
+  void stoppedStandbyGetsConfigEditOnReturnAndRollbackUndoesItEverywhere(PgCluster cluster) {
     Server primary = cluster.primary();
     Server absent = cluster.standby();
     String guestRules = "select count(*) from pg_hba_file_rules where user_name = '{guest}'";

@@ -55,7 +55,7 @@ class SlotsIT {
 
   @ClusterTest
   @WithCluster(settings = "wal_keep_size = 32MB", agentSettings = "slot_size = 0")
-  void formerPrimaryIsClonedIfItsWalIsGone(PgCluster cluster) {
+  void formerPrimaryIsClonedIfNewPrimaryHasRemovedTheWalItNeeds(PgCluster cluster) {
     Server former = cluster.primary();
     cluster.standbys().forEach(standby -> standby.awaitSql(countSlots(former), "0"));
     Fault crash = former.killAgentAndPostgres();

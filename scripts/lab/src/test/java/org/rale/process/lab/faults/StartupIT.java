@@ -64,7 +64,8 @@ class StartupIT {
 
   /** The agents begin with an empty store, as if they had been configured by hand. */
   @ClusterTest
-  void existingDatabaseIsClonedAndItsRecoveryTargetIgnored(PgCluster cluster) {
+  void withEmptyStoreExistingDatabaseBecomesPrimaryDespiteRecoveryTargetAndIsCloned(
+      PgCluster cluster) {
     assertThat(cluster.primary().sql("show server_encoding")).isEqualTo("UTF8");
     assertThat(cluster.primary().sql(MAY_REWIND)).isEqualTo("t");
     Server owner = cluster.standby();

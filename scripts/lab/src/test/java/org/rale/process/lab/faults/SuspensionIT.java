@@ -37,7 +37,7 @@ class SuspensionIT {
   }
 
   @ClusterTest
-  void primaryOutlivesRaledThatHangs(PgCluster cluster) {
+  void primaryKeepsItsRoleWhileLocalRaledHangs(PgCluster cluster) {
     Baseline before = cluster.baseline();
     StandardFault.SUSPEND_RALED.survive(cluster, BEYOND_TTL);
     before.assertSamePrimary();

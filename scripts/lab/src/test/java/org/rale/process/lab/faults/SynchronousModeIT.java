@@ -15,7 +15,7 @@ import org.rale.process.lab.WithCluster;
 class SynchronousModeIT {
   @ClusterTest
   @WithCluster(servers = 2, mode = "strict")
-  void modeStrictAcknowledgesNothingWithoutStandby(PgCluster cluster) {
+  void strictSynchronousModeBlocksCommitUntilAStandbyReturns(PgCluster cluster) {
     Server first = cluster.primary();
     StandardFault.KILL_STANDBY.inject(cluster);
     assertCommitWaitsUntilRecovery(cluster, first);

@@ -25,7 +25,7 @@ class UpgradeIT {
       olderMachines = "all",
       agentSettings = {"http_port = 8008", "ttl = " + TTL_SECONDS},
       limitSeconds = 600)
-  void eachReleaseTakesOverFromTheOtherDuringRollingUpgrade(PgCluster cluster) {
+  void switchoverToNewReleaseAndFailoverToOldOneWorkDuringRollingUpgrade(PgCluster cluster) {
     Server first = cluster.standby();
     upgrade(cluster, first);
     awaitHealthyStatus(cluster).ralePg("switchover", "--to", first.name()).require();

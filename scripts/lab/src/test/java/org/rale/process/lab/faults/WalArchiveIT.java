@@ -33,7 +33,7 @@ class WalArchiveIT {
   private static final String DOWN = Server.VOLUME + "/down";
 
   @ClusterTest
-  void standbyRetainsAndArchivesWhatTheLostPrimaryHadNot(PgCluster cluster) {
+  void promotedStandbyArchivesSegmentsThatLostPrimaryLeftUnarchived(PgCluster cluster) {
     Server former = cluster.primary();
     List<String> pending = fallBehind(cluster);
     // The first one was archived just before the crash, so the archive will refuse it.
@@ -94,7 +94,7 @@ class WalArchiveIT {
   }
 
   @ClusterTest
-  void deletingTheBacklogEndsTheWarning(PgCluster cluster) {
+  void deletingArchiveBacklogKeyClearsArchiveGapProblem(PgCluster cluster) {
     Server former = cluster.primary();
     lose(cluster.standby(), fallBehind(cluster).subList(0, 1));
     former.killAgentAndPostgres();

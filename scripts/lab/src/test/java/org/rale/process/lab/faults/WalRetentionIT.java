@@ -56,7 +56,7 @@ class WalRetentionIT {
 
   @ClusterTest
   @WithCluster(settings = "wal_keep_size = 0", agentSettings = "slot_size = 0")
-  void primaryThatCrashesLongAfterItsCheckpointIsRewound(PgCluster cluster) {
+  void formerPrimaryIsRewoundAlthoughSuccessorRemovedWalOfLastCommonCheckpoint(PgCluster cluster) {
     Server former = cluster.primary();
     removeFromPrimary(cluster, failOverLongAfterCheckpoint(cluster));
     assertRewound(former);
