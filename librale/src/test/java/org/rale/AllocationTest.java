@@ -130,12 +130,11 @@ final class AllocationTest {
     Item item = store.get(Bytes.utf8("key5"));
     assertThat(item).isNotNull();
     byte[] line = line("GET key5");
-    if (parser.parse(line, 0, line.length) instanceof ParsedLine.Parsed parsed) {
-      Response value =
-          new Response.Value(item.value(), item.revision(), item.createdRevision(), item.version());
-      assertThat(bytesEach(i -> ReplyRenderer.render(parsed.form(), value)))
-          .as("304 were measured")
-          .isBetween(256L, 335L);
-    }
+    var parsed = (ParsedLine.Parsed) parser.parse(line, 0, line.length);
+    Response value =
+        new Response.Value(item.value(), item.revision(), item.createdRevision(), item.version());
+    assertThat(bytesEach(i -> ReplyRenderer.render(parsed.form(), value)))
+        .as("304 were measured")
+        .isBetween(256L, 335L);
   }
 }

@@ -25,17 +25,22 @@ final class ImageTest {
 
   @BeforeAll
   static void fill() throws Exception {
-    store = new DStore(BOUNDS);
+    store = filledStore();
+    pieces = Images.pieces(store.freeze(), PIECE_BYTES);
+    assertThat(pieces).hasSizeGreaterThan(8);
+    assertThat(store.sessions().forgottenThrough()).isPositive();
+  }
+
+  private static DStore filledStore() throws Exception {
+    DStore filled = new DStore(BOUNDS);
     RandomCommands commands = new RandomCommands(new Random(3), 60, 8);
     NaiveStore model = new NaiveStore(BOUNDS);
     for (long index = 1; index <= 500; index++) {
       StoreCommand command = commands.next(index, model);
       model.apply(index, command);
-      store.apply(index, StoreCodec.encode(command));
+      filled.apply(index, StoreCodec.encode(command));
     }
-    pieces = Images.pieces(store.freeze(), PIECE_BYTES);
-    assertThat(pieces).hasSizeGreaterThan(8);
-    assertThat(store.sessions().forgottenThrough()).isPositive();
+    return filled;
   }
 
   @Test
@@ -50,17 +55,17 @@ final class ImageTest {
   }
 
   @Test
-  void aLoadedStoreBehavesLikeTheOriginal() throws Exception {
+  void storeLoadedFromSnapshotAppliesLaterCommandsLikeTheOriginal() throws Exception {
     DStore loaded = Images.load(pieces, BOUNDS);
-    DStore other = Images.load(Images.pieces(store.freeze(), 1 << 20), BOUNDS);
+    DStore original = filledStore();
     RandomCommands commands = new RandomCommands(new Random(4), 60, 8);
     NaiveStore model = new NaiveStore(BOUNDS);
     for (long index = 501; index <= 1_500; index++) {
       Bytes command = StoreCodec.encode(commands.next(index, model));
-      assertThat(loaded.apply(index, command)).isEqualTo(other.apply(index, command));
-      assertThat(loaded.stateHash()).isEqualTo(other.stateHash());
+      assertThat(loaded.apply(index, command)).isEqualTo(original.apply(index, command));
+      assertThat(loaded.stateHash()).isEqualTo(original.stateHash());
     }
-    assertThat(Images.pieces(loaded.freeze(), 99)).isEqualTo(Images.pieces(other.freeze(), 99));
+    assertThat(Images.pieces(loaded.freeze(), 99)).isEqualTo(Images.pieces(original.freeze(), 99));
   }
 
   @Test

@@ -251,11 +251,14 @@ class ReplicationTest {
   @Test
   void oversizedEntryIsSentAlone() {
     Node leader = replicating();
+    // The first entry fills the window, so the other two wait together.
     leader.propose("x".repeat(2000));
-    leader.receive(3, refused(1, 4, 1, 1, 1, 1));
-    List<Message.AppendRequest> requests =
-        Node.messages(leader.propose("small"), Message.AppendRequest.class);
-    assertThat(requests).allSatisfy(request -> assertThat(request.entries()).hasSize(1));
+    leader.propose("y".repeat(2000));
+    leader.propose("small");
+    List<Effect> effects = leader.receive(2, accepted(1, 3, 2, 2));
+    assertThat(Node.messages(effects, Message.AppendRequest.class).get(0).entries())
+        .extracting(Entry::index)
+        .containsExactly(3L);
   }
 
   /** Node 1 leads term 1, and both others hold its opening entry. */

@@ -89,6 +89,6 @@ final class ForeignMessagesTest {
 
     node.turn(new ReplicaInput.Submit(1, new Request.ListNodes(), 1000));
     Response.Nodes list = (Response.Nodes) node.answers.get(0).response();
-    assertThat(list.nodes()).filteredOn(each -> each.id() == 3).allMatch(NodeInfo::online);
+    assertThat(list.nodes()).filteredOn(NodeInfo::online).extracting(NodeInfo::id).contains(3);
   }
 }

@@ -26,7 +26,7 @@ import org.rale.request.Response;
 @DisplayName("S-17 damage and garbage")
 class WireDamageTest {
   private static final int FRAME_RAFT = 4;
-  private static final int FRAME_FORWARD = 5;
+  private static final int FRAME_FORWARD = 13;
   private static final int FRAME_FORWARD_REPLY = 6;
 
   private final WireSamples samples = new WireSamples(11);
@@ -163,9 +163,9 @@ class WireDamageTest {
         // snapshot piece: a membership of so many
         sealed(FRAME_RAFT, out -> out.u8(9).i64(1).u8(1).i64(1).i64(1).u8(1).i32(count)),
         // GET with a key of so many bytes
-        sealed(FRAME_FORWARD, out -> out.i64(1).i32(1).u8(5).i32(count)),
+        sealed(FRAME_FORWARD, out -> out.i64(1).i64(1).i64(0).i32(1).u8(5).i32(count)),
         // a change of so many bytes
-        sealed(FRAME_FORWARD, out -> out.i64(1).i32(1).u8(4).i32(count)),
+        sealed(FRAME_FORWARD, out -> out.i64(1).i64(1).i64(0).i32(1).u8(4).i32(count)),
         // a value, a list of keys, of nodes, of fields
         sealed(FRAME_FORWARD_REPLY, out -> out.i64(1).u8(3).i32(count)),
         sealed(FRAME_FORWARD_REPLY, out -> out.i64(1).u8(6).u8(0).i32(count)),

@@ -188,7 +188,7 @@ class WireVersionTest {
   @Test
   void newerNodeThatSupportsOurVersionIsAccepted() throws Exception {
     byte[] bytes = handshake(new Handshake.Hello(IDENTITY, PROCESS, 7, 9));
-    bytes[VERSION_AT] = 9;
+    bytes[VERSION_AT] = HandshakeCodec.VERSION + 1;
     assertThat(HandshakeCodec.decode(bytes, 0, bytes.length))
         .isEqualTo(new Handshake.Hello(IDENTITY, PROCESS, 7, 9));
   }

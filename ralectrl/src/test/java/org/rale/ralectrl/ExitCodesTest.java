@@ -61,7 +61,9 @@ class ExitCodesTest {
             .getDeclaredMethod("eachFailureHasItsExitCode", ErrorCode.class, int.class)
             .getAnnotation(CsvSource.class)
             .value();
-    assertThat(rows).hasSize(ErrorCode.values().length);
+    assertThat(rows)
+        .extracting(row -> ErrorCode.valueOf(row.substring(0, row.indexOf(','))))
+        .containsExactlyInAnyOrder(ErrorCode.values());
   }
 
   @Test

@@ -8,12 +8,15 @@ import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.rale.ralectrl.client.ServerAddress;
+import org.rale.ralectrl.config.DefaultNode;
 
 /** The ways to select the server, and their precedence. */
 class ServerSelectionTest {
@@ -151,11 +154,13 @@ class ServerSelectionTest {
   @Test
   void invalidDefaultConfigurationFallsBackToTheDefaultAddress() throws IOException {
     Path file = configure("nonsense\n");
-    // A real node may be listening there, so check the address only if the command fails.
-    Program.Run run = atHome().run("PING", "-t", "0.5");
-    if (run.exit() != 0) {
-      assertThat(run.err()).contains("127.0.0.1:7401: ", file + ":1: this line is not a setting");
-    }
+    assumeThat(Path.of("/etc/rale/raled.conf")).doesNotExist();
+    DefaultNode node = DefaultNode.find(Map.of("HOME", directory.toString()));
+    assertThat(node.address()).isEqualTo(new ServerAddress.Tcp("127.0.0.1", 7401));
+    assertThat(node.notes())
+        .singleElement()
+        .asString()
+        .contains(file + ":1: this line is not a setting");
   }
 
   /** Writes the configuration that belongs to the user of {@link #atHome}. */
@@ -170,12 +175,9 @@ class ServerSelectionTest {
   }
 
   @Test
-  void defaultsToLoopbackPort7401() {
-    // A real node may be listening there, so check the address only if the command fails.
-    Program.Run run = new Program().with("RALE_SERVER", " ").run("PING", "-t", "0.5");
-    if (run.exit() != 0) {
-      assertThat(run.err()).contains("127.0.0.1:7401");
-    }
+  void blankServerVariableIsIgnored() throws IOException {
+    configure("socket_path = %s\n".formatted(socket));
+    atHome().with("RALE_SERVER", " ").run("PING").printed("PONG\n");
   }
 
   @Test

@@ -141,14 +141,25 @@ class TlsAndLoginTest {
   }
 
   @Test
-  void loginIsNotSentToServerThatLacksTls() throws IOException {
-    try (FakeServer server = FakeServer.tcp(peer -> peer.write("ERROR: what is this?\n"))) {
+  void loginIsNotSentToServerThatLacksTls() throws Exception {
+    CountDownLatch closed = new CountDownLatch(1);
+    FakeServer.Conduct plain =
+        peer -> {
+          try {
+            peer.write("ERROR: what is this?\n");
+            FakeServer.silent().serve(peer);
+          } finally {
+            closed.countDown();
+          }
+        };
+    try (FakeServer server = FakeServer.tcp(plain)) {
       Program.Run run =
           new Program()
               .with("RALE_API_KEY", "app:secret")
               .run("PING", "-s", server.address(), "--tls-ca-file", CA, "-t", "3");
       assertThat(run.err()).contains("the server does not use TLS on this port", "TLS settings");
-      assertThat(server.requests()).isEmpty();
+      closed.await();
+      assertThat(server.requests()).noneMatch(line -> line.contains("secret"));
     }
   }
 

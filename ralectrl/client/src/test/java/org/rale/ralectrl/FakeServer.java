@@ -15,6 +15,8 @@ import java.nio.channels.AsynchronousCloseException;
 import java.nio.channels.Channels;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
+import java.nio.charset.CharsetDecoder;
+import java.nio.charset.CodingErrorAction;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
@@ -50,7 +52,10 @@ public final class FakeServer implements AutoCloseable {
     private @Nullable SSLSession session;
 
     private Peer(SocketChannel channel) {
-      reader = new BufferedReader(Channels.newReader(channel, StandardCharsets.UTF_8));
+      // A client may begin a TLS handshake, which is not UTF-8.
+      CharsetDecoder lenient =
+          StandardCharsets.UTF_8.newDecoder().onMalformedInput(CodingErrorAction.REPLACE);
+      reader = new BufferedReader(Channels.newReader(channel, lenient, -1));
       output = Channels.newOutputStream(channel);
     }
 

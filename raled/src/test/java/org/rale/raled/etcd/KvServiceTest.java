@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
+import java.util.EnumSet;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -189,8 +190,7 @@ class KvServiceTest {
 
   @Test
   void valueComparisonOnMissingKeyAlwaysFails() {
-    for (CompareResult result :
-        List.of(CompareResult.EQUAL, CompareResult.NOT_EQUAL, CompareResult.LESS)) {
+    for (CompareResult result : EnumSet.complementOf(EnumSet.of(CompareResult.UNRECOGNIZED))) {
       Compare value =
           Compare.newBuilder()
               .setKey(text("k"))
