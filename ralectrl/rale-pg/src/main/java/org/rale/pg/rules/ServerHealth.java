@@ -27,6 +27,7 @@ final class ServerHealth {
     long answeredAt;
     long advancedAt;
     long notPrimaryAt;
+    long notRefusingAt;
     long replayed;
     int crashes;
 
@@ -36,6 +37,7 @@ final class ServerHealth {
       answeredAt = now;
       advancedAt = now;
       notPrimaryAt = now;
+      notRefusingAt = now;
     }
   }
 
@@ -111,6 +113,12 @@ final class ServerHealth {
     if (!(server instanceof Server.Primary)) {
       run.notPrimaryAt = seen.now();
     }
+    // An overloaded primary answers now and then.
+    boolean answersBriefly =
+        server instanceof Server.Primary && primaryMs(seen) < SyncStandby.RECONNECT_MS;
+    if (!seen.isUnavailable(Server.Cause.REFUSING) && !answersBriefly) {
+      run.notRefusingAt = seen.now();
+    }
     activity = vitals.activity();
     run.replayed = replayed;
     if (answered && seen.since(Math.max(startedAt, failedAt)) >= STABLE_MS) {
@@ -122,6 +130,7 @@ final class ServerHealth {
     failures++;
     failedAt = seen.now();
     run.notPrimaryAt = seen.now();
+    run.notRefusingAt = seen.now();
   }
 
   /** Returns whether the last start is long enough ago for another. */
@@ -191,6 +200,11 @@ final class ServerHealth {
   long primaryMs(Observation seen) {
     // The server may have crashed since the last report.
     return seen.reportedAt() - run.notPrimaryAt;
+  }
+
+  /** Returns for how long the server has mostly refused the agent, without a crash. */
+  long refusingMs(Observation seen) {
+    return seen.reportedAt() - run.notRefusingAt;
   }
 
   long silentSeconds(Observation seen) {

@@ -127,7 +127,7 @@ final class SyncStandby {
     }
     if (enforced
         && (wanted.isEmpty() || !(fast || wanted.equals(recorded)))
-        && isReconnecting(seen, recorded)) {
+        && isReconnecting(seen, recorded, health.primaryMs(seen))) {
       out.pollSoon();
       return false;
     }
@@ -183,6 +183,11 @@ final class SyncStandby {
       streaming += member.streaming() && recorded.contains(member.name()) ? 1 : 0;
     }
     if (seen.policy().mode() != Policy.Mode.ON || streaming >= Math.max(1, recorded.required())) {
+      return;
+    }
+    // A crash breaks the agent's session too, and the standbys need time to reconnect.
+    if (isReconnecting(seen, recorded, health.refusingMs(seen))) {
+      out.pollSoon();
       return;
     }
     if (sync.revision() != weakenedAt || !sync.value().equals(Quorum.NONE.encode(seen.node(), 0))) {
@@ -246,13 +251,15 @@ final class SyncStandby {
     return !quorum.isEmpty() && grantors < quorum.required();
   }
 
-  /** A primary that went on alone after each crash could never be replaced. */
-  private boolean isReconnecting(Observation seen, Quorum recorded) {
+  /**
+   * A primary that went on alone after each crash could never be replaced.
+   *
+   * @param upMs for how long the primary is known to have been running
+   */
+  private static boolean isReconnecting(Observation seen, Quorum recorded, long upMs) {
     for (String standby : recorded.standbys()) {
       Member member = seen.cluster().member(standby);
-      if (health.primaryMs(seen) < RECONNECT_MS
-          && member != null
-          && member.state() == Member.State.REPLICA) {
+      if (upMs < RECONNECT_MS && member != null && member.state() == Member.State.REPLICA) {
         return true;
       }
     }
