@@ -45,7 +45,7 @@ class FailoverRisksTest {
   }
 
   @Test
-  void settingMismatchBetweenServersIsReportedWithBothValues() {
+  void agentSettingThatDiffersBetweenServersIsReportedOnlyIfFailoverNeedsIt() {
     assertThat(
             problems(
                 report("pg1", settings(Map.of("pgbouncers", "pool:6432", "slot_size", "1GB"))),

@@ -323,7 +323,7 @@ class TextProtocolTest {
   }
 
   @Test
-  void supportsKeepAliveAndHelp() {
+  void keepAliveRepliesOkAndHelpListsTheCommands() {
     assertThat(reply("keep_alive")).isEqualTo("OK");
     assertThat(reply("HELP")).startsWith("OK: GET key [LOCAL] [AT revision], PUT key value, CAS");
   }

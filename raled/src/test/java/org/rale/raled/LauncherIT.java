@@ -233,7 +233,7 @@ class LauncherIT {
 
   /** jcmd and jstack send SIGQUIT if they find no attach socket, and SIGQUIT would kill raled. */
   @Test
-  void aThreadDumpDoesNotStopTheDaemon() throws Exception {
+  void threadDumpWithJcmdDoesNotStopTheDaemon() throws Exception {
     Process process = startNode("");
     assertThat(process.inputReader().readLine()).isEqualTo(ready(1));
     ProcessBuilder jcmd =

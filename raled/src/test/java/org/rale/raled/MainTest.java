@@ -291,7 +291,7 @@ class MainTest {
   }
 
   @Test
-  void rejoinContactsNoMemberIfTheNodeCannotListen() throws IOException {
+  void rejoinContactsNoMemberIfTheControlSocketCannotBeCreated() throws IOException {
     String file = config("");
     Files.createDirectory(dir.resolve("s"));
     try (ServerSocketChannel member = ServerSocketChannel.open()) {
