@@ -113,10 +113,11 @@ final class ServerHealth {
     if (!(server instanceof Server.Primary)) {
       run.notPrimaryAt = seen.now();
     }
-    // An overloaded primary answers now and then.
-    boolean answersBriefly =
-        server instanceof Server.Primary && primaryMs(seen) < SyncStandby.RECONNECT_MS;
-    if (!seen.isUnavailable(Server.Cause.REFUSING) && !answersBriefly) {
+    // An overloaded primary also times out, and answers now and then.
+    boolean mayBeOverloaded =
+        seen.isUnavailable(Server.Cause.SILENT)
+            || (server instanceof Server.Primary && primaryMs(seen) < SyncStandby.RECONNECT_MS);
+    if (!seen.isUnavailable(Server.Cause.REFUSING) && !mayBeOverloaded) {
       run.notRefusingAt = seen.now();
     }
     activity = vitals.activity();
