@@ -36,7 +36,8 @@ contents() {
   done
   for jar in "$root"/usr/lib/rale/lib/*.jar; do
     jar=${jar##*/}
-    [[ $jar == librale* ]] || grep -q ":${jar%%-[0-9]*}:" "$root/usr/share/doc/rale/copyright" || fail "no license of $jar is listed"
+    [[ $jar != librale-* && $jar != rale-* ]] || continue
+    grep -q ":${jar%%-[0-9]*}:" "$root/usr/share/doc/rale/copyright" || fail "no license of $jar is listed"
   done
   for program in raled rale-pg; do
     grep -q '^org/rale/' "$root/usr/lib/rale/$program.classes" || fail "the package lacks the class list of $program"
