@@ -11,7 +11,10 @@ import org.junit.jupiter.api.Test;
 
 /** BENCH against a server that keeps its keys in a map. */
 class BenchTest {
-  private static final String[] SHORT = {"--warm-up", "0", "--seconds", "0.05", "--keys", "20"};
+  /**
+   * BENCH fails if no operation completes, and a busy machine can stall for a tenth of a second.
+   */
+  private static final String[] SHORT = {"--warm-up", "0", "--seconds", "0.5", "--keys", "20"};
 
   private final Map<String, String> keys = new TreeMap<>(Map.of("b/x", "somebody's", "b", "too"));
 

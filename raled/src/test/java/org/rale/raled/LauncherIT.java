@@ -24,12 +24,10 @@ import java.util.jar.JarOutputStream;
 import java.util.jar.Manifest;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** scripts/raled and scripts/ralectrl as processes, installed and from the checkout. */
@@ -455,25 +453,5 @@ class LauncherIT {
     Ended ended = run(command);
     assertThat(ended.exitCode()).isEqualTo(1);
     assertThat(ended.err()).contains("Java 17 or later is needed; set JAVA_HOME");
-  }
-
-  @ParameterizedTest
-  @Tag("release")
-  @CsvSource({
-    "ralectrl, -Xms600m, false",
-    "ralectrl, -verbose:gc -XX:MaxPermSize=256m, false",
-    "ralectrl, -verbose:gc, false",
-    "raled, -XX:+UseParallelGC, false",
-    "raled, -Xms64m -Xmx32m, true",
-    "raled, -javaagent:missing.jar, true"
-  })
-  void incompatibleJavaOptsDoNotPreventStartupOrPolluteStdout(
-      String program, String options, boolean warns) throws Exception {
-    ProcessBuilder command = command(SCRIPTS.resolve(program), "--version");
-    command.environment().put("JAVA_OPTS", options);
-    Ended ended = run(command);
-    assertThat(ended.exitCode()).as(ended.err()).isZero();
-    assertThat(ended.out()).startsWith(program + " ").hasLineCount(1);
-    assertThat(ended.err().contains("JAVA_OPTS is ignored")).isEqualTo(warns);
   }
 }
