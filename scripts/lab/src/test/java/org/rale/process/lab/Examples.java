@@ -76,7 +76,13 @@ public final class Examples {
     return "service=main user=app password=app";
   }
 
-  public String jdbcUrl() {
-    return text("jdbc.properties").split("(?m)^jdbcUrl=")[1].lines().findFirst().orElseThrow();
+  /** The example's kernel settings would also help libpq, so it gets a machine of its own. */
+  public Load.Application startJdbc() {
+    ClientFile file = new ClientFile(text("jdbc.properties"));
+    Machine machine = cluster.secondClient();
+    file.install(machine, "jdbc.properties");
+    file.runCommands(machine, command -> true);
+    String url = file.text().split("(?m)^jdbcUrl=")[1].lines().findFirst().orElseThrow();
+    return cluster.load().startApplication(machine, url);
   }
 }

@@ -151,7 +151,11 @@ public final class Load {
 
   /** Starts an application on the clients' machine, for example with {@link PgCluster#jdbcUrl}. */
   public Application startApplication(String url) {
-    Application application = new Application(cluster.client(), url);
+    return startApplication(cluster.client(), url);
+  }
+
+  Application startApplication(Machine from, String url) {
+    Application application = new Application(from, url);
     applications.add(application);
     return application;
   }

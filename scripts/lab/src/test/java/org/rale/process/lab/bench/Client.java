@@ -45,7 +45,7 @@ record Client(String name, Supplier<List<History.Commit>> source) {
               name,
               switch (name) {
                 case "direct" -> cluster.load()::commits;
-                case "jdbc" -> cluster.load().startApplication(examples.jdbcUrl())::commits;
+                case "jdbc" -> examples.startJdbc()::commits;
                 case "libpq" -> startPsql(cluster, examples.installService());
                 case "haproxy" -> startPsql(cluster, Examples.HAPROXY);
                 case "pgbouncer" -> startPsql(cluster, Examples.PGBOUNCER);
