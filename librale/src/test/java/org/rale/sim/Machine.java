@@ -69,6 +69,9 @@ final class Machine {
   /** Whether it stays down until its disk is replaced. */
   private boolean gone;
 
+  /** Whether it stays down for the rest of the run. */
+  private boolean decommissioned;
+
   /** Whether its disk has ever lost durable data. */
   private boolean lostDisk;
 
@@ -303,7 +306,7 @@ final class Machine {
   }
 
   void start() {
-    if (process != null || damaged || gone) {
+    if (process != null || damaged || gone || decommissioned) {
       return;
     }
     lives++;
@@ -432,6 +435,15 @@ final class Machine {
   void die() {
     crash(true);
     gone = true;
+  }
+
+  /**
+   * Switches the machine off for good. A restart that is already scheduled has no effect, and the
+   * operator does not replace it.
+   */
+  void decommission() {
+    crash(true);
+    decommissioned = true;
   }
 
   /** Installs an empty disk, and keeps the old one. The machine must be down. */

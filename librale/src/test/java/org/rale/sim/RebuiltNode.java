@@ -70,7 +70,7 @@ final class RebuiltNode {
     if (kind == Case.REMOVED) {
       remove(machine.id);
     }
-    machine.crash(true);
+    machine.decommission();
     StandaloneNode node =
         new StandaloneNode(
             world,
