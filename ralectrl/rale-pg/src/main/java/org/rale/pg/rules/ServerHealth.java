@@ -27,7 +27,7 @@ final class ServerHealth {
     long answeredAt;
     long advancedAt;
     long notPrimaryAt;
-    long notRefusingAt;
+    long recoveringAt;
     long replayed;
     int crashes;
 
@@ -37,7 +37,7 @@ final class ServerHealth {
       answeredAt = now;
       advancedAt = now;
       notPrimaryAt = now;
-      notRefusingAt = now;
+      recoveringAt = now;
     }
   }
 
@@ -113,12 +113,8 @@ final class ServerHealth {
     if (!(server instanceof Server.Primary)) {
       run.notPrimaryAt = seen.now();
     }
-    // An overloaded primary also times out, and answers now and then.
-    boolean mayBeOverloaded =
-        seen.isUnavailable(Server.Cause.SILENT)
-            || (server instanceof Server.Primary && primaryMs(seen) < SyncStandby.RECONNECT_MS);
-    if (!seen.isUnavailable(Server.Cause.REFUSING) && !mayBeOverloaded) {
-      run.notRefusingAt = seen.now();
+    if (seen.isUnavailable(Server.Cause.STARTING)) {
+      run.recoveringAt = seen.now();
     }
     activity = vitals.activity();
     run.replayed = replayed;
@@ -131,7 +127,7 @@ final class ServerHealth {
     failures++;
     failedAt = seen.now();
     run.notPrimaryAt = seen.now();
-    run.notRefusingAt = seen.now();
+    run.recoveringAt = seen.now();
   }
 
   /** Returns whether the last start is long enough ago for another. */
@@ -203,9 +199,9 @@ final class ServerHealth {
     return seen.reportedAt() - run.notPrimaryAt;
   }
 
-  /** Returns for how long the server has mostly refused the agent, without a crash. */
-  long refusingMs(Observation seen) {
-    return seen.reportedAt() - run.notRefusingAt;
+  /** Returns for how long the server has run since it last started, or recovered from a crash. */
+  long uptimeMs(Observation seen) {
+    return seen.reportedAt() - run.recoveringAt;
   }
 
   long silentSeconds(Observation seen) {

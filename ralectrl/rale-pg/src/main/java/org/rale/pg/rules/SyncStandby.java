@@ -2,6 +2,7 @@ package org.rale.pg.rules;
 
 import static org.rale.pg.rules.Observation.LONG_AGO;
 
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 import org.rale.postgres.Entry;
 import org.rale.postgres.Key;
@@ -32,6 +33,12 @@ final class SyncStandby {
 
   /** How long commits wait for the synchronous standby after a restart of the primary. */
   static final long RECONNECT_MS = 2000;
+
+  /**
+   * The same for a primary without a session. It cannot announce that it is ready, so the standby's
+   * agent does not wake the WAL receiver, which retries every 5 s.
+   */
+  private static final long UNANNOUNCED_RECONNECT_MS = 5000 + RECONNECT_MS;
 
   /** The quorum that is to be named, during one run of PostgreSQL. */
   record Goal(Quorum quorum, int start) {}
@@ -81,6 +88,9 @@ final class SyncStandby {
   /** Whether the same was done because the mode is off. */
   private boolean releasedForModeOff;
 
+  /** Since when a primary without a session has had too few standbys that stream. */
+  private OptionalLong standbysMissingSince = OptionalLong.empty();
+
   private long barrierFailedAt = LONG_AGO;
   private boolean needsReply;
 
@@ -107,6 +117,9 @@ final class SyncStandby {
     Entry sync = seen.cluster().get(Key.SYNC);
     boolean own = seen.cluster().syncPrimary().equals(seen.node());
     Quorum recorded = own ? seen.cluster().quorum() : Quorum.NONE;
+    if (isStreaming(seen, recorded)) {
+      standbysMissingSince = OptionalLong.empty();
+    }
     boolean enforced =
         enforces(primary.syncNames(), recorded)
             && enforces(primary.syncNamesInFile(), recorded)
@@ -127,7 +140,8 @@ final class SyncStandby {
     }
     if (enforced
         && (wanted.isEmpty() || !(fast || wanted.equals(recorded)))
-        && isReconnecting(seen, recorded, health.primaryMs(seen))) {
+        && health.primaryMs(seen) < RECONNECT_MS
+        && mayReconnect(seen, recorded)) {
       out.pollSoon();
       return false;
     }
@@ -178,15 +192,16 @@ final class SyncStandby {
     Entry sync = seen.cluster().get(Key.SYNC);
     Quorum recorded =
         seen.cluster().syncPrimary().equals(seen.node()) ? seen.cluster().quorum() : Quorum.NONE;
-    int streaming = 0;
-    for (Member member : seen.cluster().members()) {
-      streaming += member.streaming() && recorded.contains(member.name()) ? 1 : 0;
-    }
-    if (seen.policy().mode() != Policy.Mode.ON || streaming >= Math.max(1, recorded.required())) {
+    if (seen.policy().mode() != Policy.Mode.ON || isStreaming(seen, recorded)) {
+      standbysMissingSince = OptionalLong.empty();
       return;
     }
-    // A crash breaks the agent's session too, and the standbys need time to reconnect.
-    if (isReconnecting(seen, recorded, health.refusingMs(seen))) {
+    // A crash ends the agent's session and the streams at once, and is recognized only later.
+    long missingSince = standbysMissingSince.orElse(seen.now());
+    standbysMissingSince = OptionalLong.of(missingSince);
+    if ((seen.reportedAt() - missingSince < RECONNECT_MS
+            || health.uptimeMs(seen) < UNANNOUNCED_RECONNECT_MS)
+        && mayReconnect(seen, recorded)) {
       out.pollSoon();
       return;
     }
@@ -251,15 +266,23 @@ final class SyncStandby {
     return !quorum.isEmpty() && grantors < quorum.required();
   }
 
+  /** Returns whether enough standbys of the quorum stream, according to their agents. */
+  private static boolean isStreaming(Observation seen, Quorum recorded) {
+    int streaming = 0;
+    for (Member member : seen.cluster().members()) {
+      streaming += member.streaming() && recorded.contains(member.name()) ? 1 : 0;
+    }
+    return streaming >= Math.max(1, recorded.required());
+  }
+
   /**
-   * A primary that went on alone after each crash could never be replaced.
-   *
-   * @param upMs for how long the primary is known to have been running
+   * Returns whether a standby of the quorum is running, and so is worth waiting for. A primary that
+   * went on alone after each crash could never be replaced.
    */
-  private static boolean isReconnecting(Observation seen, Quorum recorded, long upMs) {
+  private static boolean mayReconnect(Observation seen, Quorum recorded) {
     for (String standby : recorded.standbys()) {
       Member member = seen.cluster().member(standby);
-      if (upMs < RECONNECT_MS && member != null && member.state() == Member.State.REPLICA) {
+      if (member != null && member.state() == Member.State.REPLICA) {
         return true;
       }
     }
