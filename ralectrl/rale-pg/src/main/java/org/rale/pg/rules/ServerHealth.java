@@ -199,7 +199,7 @@ final class ServerHealth {
     return seen.reportedAt() - run.notPrimaryAt;
   }
 
-  /** Returns for how long the server has run since it last started, or recovered from a crash. */
+  /** Returns for how long this agent has seen the server run without starting up or crashing. */
   long uptimeMs(Observation seen) {
     return seen.reportedAt() - run.recoveringAt;
   }
