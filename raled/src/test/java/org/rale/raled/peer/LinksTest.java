@@ -374,7 +374,9 @@ final class LinksTest {
     TestNode one = node(1);
     try (ServerSocket mute = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       one.start(one.member(), new Member(2, "n2", "127.0.0.1", 1, mute.getLocalPort(), 5, true));
-      assertThat(one.await(Failed.class).reason()).contains("no handshake within 10000 ms");
+      // The handshake and the keep-alive have the same timeout, so either may expire first.
+      assertThat(one.await(Failed.class).reason())
+          .containsAnyOf("no handshake within 10000 ms", "nothing was heard for");
     }
   }
 
