@@ -8,7 +8,7 @@ permissions:
 jobs:
   push:
     runs-on: [self-hosted, linux]
-    timeout-minutes: 45
+    timeout-minutes: 55
     steps:
       - uses: actions/checkout@v4
         with:

@@ -39,7 +39,7 @@ public final class Ports implements AutoCloseable {
   }
 
   /** Reuses the ports of stopped servers only after all others. */
-  synchronized int next() {
+  public synchronized int next() {
     int first = mark.getLocalPort();
     for (int tries = 1; tries < BLOCK; tries++) {
       last = last + 1 < first + BLOCK ? last + 1 : first + 1;

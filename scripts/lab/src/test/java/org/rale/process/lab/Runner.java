@@ -34,6 +34,17 @@ public final class Runner implements TestExecutionListener {
     } catch (RuntimeException e) {
       refuse(e.getMessage());
     }
+    run(
+        Runner.class.getPackageName(),
+        "laboratory & (" + System.getProperty("rale.lab.tags", "any()") + ")",
+        ClusterExtension.PARALLEL,
+        names);
+  }
+
+  /**
+   * Runs the named tests, or all, among those of a package that match a tag expression, and exits.
+   */
+  static void run(String packageName, String tags, int atOnce, String[] names) {
     Set<String> unknown = new TreeSet<>(List.of(names));
     PostDiscoveryFilter byName =
         test -> {
@@ -47,20 +58,17 @@ public final class Runner implements TestExecutionListener {
               names.length == 0 || !Collections.disjoint(own, List.of(names)));
         };
     String parallel = "junit.jupiter.execution.parallel.";
-    String threads = Integer.toString(ClusterExtension.PARALLEL);
+    String threads = Integer.toString(atOnce);
     var launcher = LauncherFactory.create();
     var plan =
         launcher.discover(
             LauncherDiscoveryRequestBuilder.request()
-                .selectors(DiscoverySelectors.selectPackage(Runner.class.getPackageName()))
-                .filters(
-                    TagFilter.includeTags(
-                        "laboratory & (" + System.getProperty("rale.lab.tags", "any()") + ")"),
-                    byName)
+                .selectors(DiscoverySelectors.selectPackage(packageName))
+                .filters(TagFilter.includeTags(tags), byName)
                 .configurationParameters(
                     Map.of(
                         parallel + "enabled",
-                        Boolean.toString(ClusterExtension.PARALLEL > 1),
+                        Boolean.toString(atOnce > 1),
                         parallel + "mode.default",
                         "concurrent",
                         parallel + "mode.classes.default",

@@ -1,0 +1,79 @@
+package org.rale.pg.server.archive;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.rale.pg.server.JobTests;
+import org.rale.pg.server.Layout;
+import org.rale.pg.server.TestCluster;
+import org.rale.pg.server.TestServer;
+import org.rale.pg.server.jobs.UnarchivedWal;
+import org.rale.postgres.Key;
+import org.rale.postgres.ProblemCode;
+
+/** The first primary has no archive_command, so all its WAL is left to its successor. */
+@JobTests
+final class ArchiveJobIT {
+  private TestServer former;
+  private Path archive;
+
+  @BeforeEach
+  void startPrimary(TestCluster cluster) throws Exception {
+    archive = cluster.shared("archive");
+    former = cluster.primary(Layout.PLAIN, "archive_mode = on");
+    former.await("it has recorded its backlog", () -> cluster.state().has(Key.ARCHIVE_BACKLOG));
+  }
+
+  @Test
+  void successorArchivesInheritedWalAndAHistoryForEachNumber(TestCluster cluster) throws Exception {
+    TestServer successor = cluster.standbyOf(former);
+    String segment = former.switchWal();
+    successor.catchUp(former);
+
+    failOverTo(successor, 3);
+
+    for (String name : List.of(segment, "00000002.history", "00000003.history")) {
+      successor.await(name + " is archived", () -> Files.exists(archive.resolve(name)));
+    }
+    assertThat(archive.resolve(segment))
+        .hasSameBinaryContentAs(former.data().file("pg_wal/" + segment));
+  }
+
+  @ParameterizedTest(name = "rewind={0}")
+  @ValueSource(booleans = {true, false})
+  void walThatOnlyTheFormerPrimaryHasSurvivesItsRepairAndClosesTheGap(
+      boolean rewinds, TestCluster cluster) throws Exception {
+    String segment = former.switchWal();
+    byte[] content = Files.readAllBytes(former.data().file("pg_wal/" + segment));
+    TestServer successor = cluster.standbyOf(former);
+    failOverTo(successor, 2);
+    successor.await(
+        "it reports the gap", () -> successor.warnings().contains(ProblemCode.ARCHIVE_GAP));
+
+    former.complete(
+        rewinds ? former.rewindTo(successor) : former.cloneOf(successor, /* keep= */ false));
+    new UnarchivedWal(former.host(), former.poll().data(), cluster.state()).removeArchived();
+    former.follow(successor);
+
+    successor.awaitBackground(
+        "the gap is closed",
+        () ->
+            Files.exists(archive.resolve(segment))
+                && !successor.warnings().contains(ProblemCode.ARCHIVE_GAP));
+    assertThat(archive.resolve(segment)).hasBinaryContent(content);
+  }
+
+  private void failOverTo(TestServer successor, long timeline) throws Exception {
+    former.kill();
+    successor.configure(
+        "archive_command = 'cp %%p %1$s/part && mv %1$s/part %1$s/%%f'".formatted(archive));
+    successor.sql("select pg_reload_conf()");
+    successor.promote(timeline);
+  }
+}
