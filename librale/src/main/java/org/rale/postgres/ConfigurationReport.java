@@ -2,6 +2,8 @@ package org.rale.postgres;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
 import org.rale.bytes.MalformedException;
@@ -16,6 +18,8 @@ import org.rale.protocol.JsonObject;
  * @param proposal its result for the latest proposal
  * @param pendingRestart the settings that waited for a restart just after it applied the version
  * @param overrides the shared settings that have another value on this server
+ * @param localValues what takes precedence over those, for all sessions. Agents before release 0.6
+ *     report none
  * @param localRules the number of access rules that are neither shared nor for replication
  * @param hiddenRules warnings of the last rules in its pg_hba.conf that earlier ones hide
  * @param format the latest format of the shared configuration that it reads
@@ -25,6 +29,7 @@ public record ConfigurationReport(
     Result proposal,
     List<String> pendingRestart,
     List<String> overrides,
+    List<LocalValue> localValues,
     long localRules,
     List<String> hiddenRules,
     long format) {
@@ -45,9 +50,40 @@ public record ConfigurationReport(
     }
   }
 
+  /** Where a server has another value than the shared one from. */
+  public enum Source {
+    FILES,
+    ALTER_SYSTEM,
+    ALTER_ROLE_ALL,
+    AGENT
+  }
+
+  /**
+   * @param value empty if it is unknown, or could be a secret
+   */
+  public record LocalValue(String name, String value, Source source) {
+    public LocalValue {
+      name = Text.printable(name, 80);
+      value = value.length() <= 80 && Text.consistsOf(value, "_.,:/+-") ? value : "";
+    }
+
+    private String encode() {
+      return "name=%s value=%s source=%s".formatted(name, value, Text.word(source));
+    }
+
+    private static LocalValue parse(String text) {
+      Map<String, String> fields = Text.fields(text);
+      return new LocalValue(
+          fields.getOrDefault("name", ""),
+          fields.getOrDefault("value", ""),
+          Text.constant(fields.getOrDefault("source", ""), Source.FILES));
+    }
+  }
+
   public ConfigurationReport {
     pendingRestart = names(pendingRestart);
     overrides = names(overrides);
+    localValues = localValues.stream().limit(MAX_NAMES).toList();
     hiddenRules =
         hiddenRules.stream()
             .skip(Math.max(0, hiddenRules.size() - MAX_HIDDEN_RULES))
@@ -74,6 +110,7 @@ public record ConfigurationReport(
         .field("proposal_error", proposal.error)
         .strings("pending_restart", pendingRestart)
         .strings("overrides", overrides)
+        .strings("local_values", localValues.stream().map(LocalValue::encode).toList())
         .field("local_rules", localRules)
         .strings("hidden_rules", hiddenRules)
         .field("format", format)
@@ -91,12 +128,27 @@ public record ConfigurationReport(
               new Result(json.number("proposal"), json.text("proposal_error")),
               json.texts("pending_restart"),
               json.texts("overrides"),
+              json.has("local_values")
+                  ? json.texts("local_values").stream().map(LocalValue::parse).toList()
+                  : List.of(),
               json.number("local_rules"),
               json.has("hidden_rules") ? json.texts("hidden_rules") : List.of(),
               json.has("format") ? json.number("format") : 1);
     } catch (MalformedException e) {
       return null;
     }
+  }
+
+  /** Returns what overrides this shared setting for all sessions, if anything does. */
+  public Optional<LocalValue> localValue(String name) {
+    return localValues.stream()
+        .filter(each -> each.name.equals(name))
+        .findFirst()
+        .or(
+            () ->
+                overrides.contains(name)
+                    ? Optional.of(new LocalValue(name, "", Source.FILES))
+                    : Optional.empty());
   }
 
   /** Describes what overrides the shared configuration; empty if nothing does. */

@@ -9,6 +9,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.rale.bytes.MalformedException;
+import org.rale.postgres.ConfigurationReport.LocalValue;
+import org.rale.postgres.ConfigurationReport.Source;
 
 class SharedConfigurationTest {
   private static SharedConfiguration with(String name, String value) {
@@ -93,6 +95,33 @@ class SharedConfigurationTest {
         """;
     ConfigurationReport.Result none = ConfigurationReport.Result.NONE;
     assertThat(ConfigurationReport.parse(stored))
-        .isEqualTo(new ConfigurationReport(none, none, List.of(), List.of(), 2, List.of(), 1));
+        .isEqualTo(
+            new ConfigurationReport(none, none, List.of(), List.of(), List.of(), 2, List.of(), 1));
+  }
+
+  @Test
+  void overrideInReportOfRelease05CountsAsServersOwn() {
+    String stored =
+        """
+        {"version":1,"current":7,"current_error":"","proposal":0,"proposal_error":"",\
+        "pending_restart":[],"overrides":["work_mem"],"local_rules":0,"hidden_rules":[],"format":2}\
+        """;
+    ConfigurationReport report = ConfigurationReport.parse(stored);
+    assertThat(report.localValue("work_mem"))
+        .contains(new LocalValue("work_mem", "", Source.FILES));
+    assertThat(report.localValue("jit")).isEmpty();
+  }
+
+  @Test
+  void reportCarriesLocalValuesButNoCommands() {
+    ConfigurationReport.Result none = ConfigurationReport.Result.NONE;
+    List<LocalValue> values =
+        List.of(
+            new LocalValue("work_mem", "6MB", Source.ALTER_ROLE_ALL),
+            new LocalValue("archive_command", "upload -p hunter2", Source.ALTER_SYSTEM));
+    ConfigurationReport report =
+        new ConfigurationReport(none, none, List.of(), List.of(), values, 0, List.of(), 2);
+    assertThat(report.encode()).contains("6MB").doesNotContain("hunter2");
+    assertThat(ConfigurationReport.parse(report.encode())).isEqualTo(report);
   }
 }

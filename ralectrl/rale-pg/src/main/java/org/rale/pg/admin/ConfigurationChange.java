@@ -130,7 +130,6 @@ public final class ConfigurationChange {
         && SharedBlock.restrictsReplication(wanted, replicationUser)) {
       requireUpgraded("would move a rule for replication above one that restricts it");
     }
-    requireReplay(base.version(), wanted);
     try (RequestLease lease = new RequestLease(admin)) {
       if (!store.propose(base, next, lease.id())) {
         throw Failure.failed(
@@ -153,30 +152,6 @@ public final class ConfigurationChange {
         throw Failure.failed(
             "the change was not made, because its proposal has expired", "Try again.");
       }
-    }
-  }
-
-  /** A trial has no standby, so it can't show that commits would wait for one. */
-  private void requireReplay(SharedConfiguration base, SharedConfiguration wanted) throws Failure {
-    Predicate<SharedConfiguration> waitsForReplay =
-        version -> "remote_apply".equalsIgnoreCase(version.settings().get("synchronous_commit"));
-    if (!waitsForReplay.test(wanted) || waitsForReplay.test(base)) {
-      return;
-    }
-    ClusterState state = admin.state();
-    List<Member> awaited =
-        state.members().stream().filter(each -> state.quorum().contains(each.name())).toList();
-    List<String> held =
-        awaited.stream()
-            .filter(each -> each.delayed() || each.pause() != Member.Pause.NONE)
-            .map(Member::name)
-            .toList();
-    if (!held.isEmpty() && awaited.size() - held.size() < state.quorum().required()) {
-      throw Failure.failed(
-          "with synchronous_commit = remote_apply, every commit would wait for "
-              + String.join(", ", held)
-              + ", where replay is delayed or paused",
-          "Let replay continue there first.");
     }
   }
 

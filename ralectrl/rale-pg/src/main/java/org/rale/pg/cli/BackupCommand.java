@@ -179,7 +179,8 @@ record BackupCommand(
             arguments,
             new Terminal(terminal.in(), terminal.err(), terminal.err()),
             settings,
-            listener)
+            listener,
+            ConfigCompletion.Overrides.FAIL)
         .run(admin);
   }
 

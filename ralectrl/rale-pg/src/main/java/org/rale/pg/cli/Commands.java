@@ -81,7 +81,9 @@ public final class Commands implements ClusterAdmin.Listener {
       case "reload" ->
           new ServerRequests(admin, terminal.out()::println)
               .ask(ServerRequest.Verb.RELOAD, selectedServers(admin));
-      case "config" -> new ConfigCommand(arguments, terminal, settings, this).run(admin);
+      case "config" ->
+          new ConfigCommand(arguments, terminal, settings, this, ConfigCompletion.Overrides.WARN)
+              .run(admin);
       case "client-config" -> new ClientConfigCommand(arguments, terminal, settings).run(admin);
       case "shared-names" -> new SharedNamesCommand(arguments, terminal, settings, this).run(admin);
       case "pause" -> Maintenance.PAUSE.run(admin, Maintenance.PATIENCE);

@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.rale.pg.admin.ChangeReview;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.admin.ConfigurationChange;
 import org.rale.pg.admin.ConfigurationText;
@@ -24,6 +25,7 @@ import org.rale.pg.server.configuration.SecretCipher;
 import org.rale.pg.server.configuration.Secrets;
 import org.rale.pg.setup.LocalCipher;
 import org.rale.pg.store.ConfigurationStore;
+import org.rale.postgres.ClusterState;
 import org.rale.postgres.ConfigurationReport;
 import org.rale.postgres.SharedConfiguration;
 import org.rale.postgres.Text;
@@ -45,6 +47,7 @@ final class ConfigCommand {
   private final Terminal terminal;
   private final ClientSettings settings;
   private final ClusterAdmin.Listener listener;
+  private final ConfigCompletion.Overrides overrides;
   private final String action;
   private final List<String> operands;
   private final ConfigOutput output;
@@ -61,11 +64,13 @@ final class ConfigCommand {
       Arguments arguments,
       Terminal terminal,
       ClientSettings settings,
-      ClusterAdmin.Listener listener) {
+      ClusterAdmin.Listener listener,
+      ConfigCompletion.Overrides overrides) {
     this.arguments = arguments;
     this.terminal = terminal;
     this.settings = settings;
     this.listener = listener;
+    this.overrides = overrides;
     List<String> words = arguments.operands();
     this.action = words.isEmpty() ? "show" : words.get(0).toLowerCase(Locale.ROOT);
     this.operands = words.isEmpty() ? words : words.subList(1, words.size());
@@ -176,6 +181,10 @@ final class ConfigCommand {
     }
     boolean dryRun = arguments.has(CommandTable.DRY_RUN);
     if (!difference.isEmpty()) {
+      ClusterState state = admin.state();
+      new ChangeReview(state, admin.serverSettings(state).getOrDefault(state.holder(), Map.of()))
+          .check(changed(present, next))
+          .forEach(output::warn);
       if (!arguments.yes() && !dryRun) {
         terminal.confirm("Apply this to all servers?");
       }
@@ -188,12 +197,14 @@ final class ConfigCommand {
     encryptStored(change);
     warnIfExposed(admin.configuration().current().version());
     Set<String> given = given(present, next);
-    Map<String, ConfigurationReport> reports = change.awaitApplied(given);
+    // The reports on a new version are up to date.
+    Map<String, ConfigurationReport> reports =
+        change.awaitApplied(difference.isEmpty() ? given : Set.of());
     if (concernsRules) {
       reports.forEach((server, report) -> output.warn(server, report.hiddenRules()));
     }
     ineffective =
-        new ConfigCompletion(admin, arguments, output, given)
+        new ConfigCompletion(admin, arguments, output, given, overrides)
             .run(difference.isEmpty() ? base.version() : next, difference, reports);
   }
 
@@ -204,9 +215,14 @@ final class ConfigCommand {
           .map(word -> word.split("=", 2)[0].strip().toLowerCase(Locale.ROOT))
           .collect(Collectors.toSet());
     }
+    return changed(present, next).keySet();
+  }
+
+  private static Map<String, String> changed(
+      SharedConfiguration present, SharedConfiguration next) {
     Map<String, String> changed = new TreeMap<>(next.settings());
     changed.entrySet().removeAll(present.settings().entrySet());
-    return changed.keySet();
+    return changed;
   }
 
   private SharedConfiguration decrypted(SharedConfiguration stored) {

@@ -1,5 +1,6 @@
 package org.rale.pg.cli;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -9,6 +10,8 @@ import org.rale.pg.admin.AgentRequests;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.ConfigurationReport;
+import org.rale.postgres.ConfigurationReport.LocalValue;
+import org.rale.postgres.ConfigurationReport.Source;
 import org.rale.postgres.Member;
 import org.rale.postgres.SharedConfiguration;
 import org.rale.ralectrl.output.Failure;
@@ -20,7 +23,18 @@ import org.rale.ralectrl.output.Failure;
  * @param settings the names of the settings that the command has given a value
  */
 record ConfigCompletion(
-    ClusterAdmin admin, Arguments arguments, ConfigOutput output, Set<String> settings) {
+    ClusterAdmin admin,
+    Arguments arguments,
+    ConfigOutput output,
+    Set<String> settings,
+    Overrides overrides) {
+
+  /** What follows if the administrator has given a server its own value for one of the settings. */
+  enum Overrides {
+    WARN,
+    /** The caller depends on the shared value, as backups do on archive_command. */
+    FAIL
+  }
 
   /** Returns why the command must fail, although its result has been printed. */
   Optional<Failure> run(
@@ -44,13 +58,57 @@ record ConfigCompletion(
     if (!pending.isEmpty() && arguments.has(CommandTable.RESTART)) {
       pending = restart(state);
       pending.forEach(
-          (server, names) -> note(ineffective, server, names, "unchanged by the restart"));
+          (server, names) ->
+              note(
+                  ineffective,
+                  server,
+                  withoutOverridden(names, reports),
+                  "unchanged by the restart"));
     }
     reports.forEach(
-        (server, report) -> note(ineffective, server, report.overrides(), "overridden"));
+        (server, report) ->
+            note(ineffective, server, reviewOverrides(server, report), "overridden"));
     Optional<Failure> failure = failure(ineffective);
     output.applied(version, difference, reports, ineffective.keySet(), pending, state, failure);
     return failure;
+  }
+
+  /** A standby has to keep a limit such as max_connections that the primary's own files raise. */
+  private static List<String> withoutOverridden(
+      List<String> names, Map<String, ConfigurationReport> reports) {
+    return names.stream()
+        .filter(
+            name -> reports.values().stream().noneMatch(each -> each.overrides().contains(name)))
+        .toList();
+  }
+
+  /** Warns of each setting that the server overrides, and returns those that it must not. */
+  private List<String> reviewOverrides(String server, ConfigurationReport report) {
+    List<String> refused = new ArrayList<>();
+    for (LocalValue local :
+        settings.stream().sorted().flatMap(name -> report.localValue(name).stream()).toList()) {
+      output.warn(describe(server, local));
+      if (overrides == Overrides.FAIL || local.source() == Source.AGENT) {
+        refused.add(local.name());
+      }
+    }
+    return refused;
+  }
+
+  private static String describe(String server, LocalValue local) {
+    String source =
+        switch (local.source()) {
+          case FILES -> "its own configuration";
+          case ALTER_SYSTEM -> "ALTER SYSTEM";
+          case ALTER_ROLE_ALL -> "ALTER ROLE ALL";
+          case AGENT -> "rale-pg's command line";
+        };
+    return "%s is overridden on %s, where %s from %s is in force"
+        .formatted(
+            local.name(),
+            server,
+            local.value().isEmpty() ? "the value" : "'" + local.value() + "'",
+            source);
   }
 
   /** Returns the settings that still wait for a restart, by server. */
@@ -83,9 +141,9 @@ record ConfigCompletion(
             Failure.failed(
                     "the change is stored, but is not in force on "
                         + String.join(", ", ineffective.keySet()),
-                    "Remove what takes precedence there, such as ALTER SYSTEM, ALTER ROLE ALL or a"
-                        + " line below the shared block, and run rale-pg reload. If it is intended,"
-                        + " use --force.")
+                    "Remove what takes precedence there, in rale-pg.conf or in the server's own"
+                        + " configuration, and run rale-pg reload."
+                        + (overrides == Overrides.WARN ? " If it is intended, use --force." : ""))
                 .with(List.of(String.join("; ", ineffective.values()))));
   }
 }

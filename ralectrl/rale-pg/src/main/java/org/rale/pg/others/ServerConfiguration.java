@@ -83,4 +83,9 @@ public record ServerConfiguration(Set<Path> files, Map<String, String> settings)
   public Path path(String name, Path data, String byDefault) {
     return ForeignFiles.resolve(data, value(name).isEmpty() ? byDefault : value(name)).normalize();
   }
+
+  /** Returns whether PostgreSQL reads this value of a Boolean setting as true. */
+  public static boolean isOn(String value) {
+    return value.matches("(?i)on|1|t|tr|tru|true|y|ye|yes");
+  }
 }

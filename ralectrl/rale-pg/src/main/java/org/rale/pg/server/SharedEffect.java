@@ -2,7 +2,10 @@ package org.rale.pg.server;
 
 import java.sql.SQLException;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
 import java.util.stream.Collectors;
 import org.rale.pg.server.session.SqlSession;
 
@@ -12,9 +15,14 @@ import org.rale.pg.server.session.SqlSession;
  * @param rejected the settings whose value a reload does not apply, and a restart would not either
  * @param overrides the settings that ALTER ROLE ALL overrides. On a primary, it also has those that
  *     are overridden for one database or role, which is named after the setting
+ * @param forAllRoles the values of ALTER ROLE ALL, by name
  */
-record SharedEffect(List<String> pendingRestart, List<String> rejected, List<String> overrides) {
-  static final SharedEffect UNKNOWN = new SharedEffect(List.of(), List.of(), List.of());
+record SharedEffect(
+    List<String> pendingRestart,
+    List<String> rejected,
+    List<String> overrides,
+    Map<String, String> forAllRoles) {
+  static final SharedEffect UNKNOWN = new SharedEffect(List.of(), List.of(), List.of(), Map.of());
 
   /** An extension may reject a value that a start only warns of. */
   private static final String REJECTED =
@@ -36,6 +44,9 @@ record SharedEffect(List<String> pendingRestart, List<String> rejected, List<Str
         order by name, scope = '', scope
       """;
 
+  private static final String FOR_ALL_ROLES =
+      "select unnest(setconfig) from pg_db_role_setting where setdatabase = 0 and setrole = 0";
+
   /**
    * @param names those of the shared settings
    */
@@ -47,7 +58,18 @@ record SharedEffect(List<String> pendingRestart, List<String> rejected, List<Str
     return new SharedEffect(
         Configuration.read(session).pendingRestart(),
         column(session, REJECTED.formatted(array)),
-        column(session, OVERRIDES.formatted(array)));
+        column(session, OVERRIDES.formatted(array)),
+        byName(column(session, FOR_ALL_ROLES)));
+  }
+
+  /** Splits settings of the form {@code name=value}. */
+  static Map<String, String> byName(List<String> assignments) {
+    Map<String, String> values = new HashMap<>();
+    for (String assignment : assignments) {
+      String[] parts = assignment.split("=", 2);
+      values.put(parts[0].toLowerCase(Locale.ROOT), parts[1]);
+    }
+    return values;
   }
 
   private static List<String> column(SqlSession session, String query) throws SQLException {

@@ -5,7 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
-import java.util.HashMap;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -17,7 +17,9 @@ import org.rale.pg.server.configuration.AccessRule;
 import org.rale.pg.server.configuration.ConfigurationKeeper;
 import org.rale.pg.server.configuration.HiddenRules;
 import org.rale.pg.server.configuration.SecretCipher;
+import org.rale.pg.server.configuration.Secrets;
 import org.rale.pg.server.configuration.SharedBlock;
+import org.rale.pg.server.host.AutoConf;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.OperationException;
@@ -25,6 +27,8 @@ import org.rale.pg.server.host.Processes;
 import org.rale.pg.server.host.Runner;
 import org.rale.pg.server.session.SqlSession;
 import org.rale.postgres.ConfigurationReport;
+import org.rale.postgres.ConfigurationReport.LocalValue;
+import org.rale.postgres.ConfigurationReport.Source;
 import org.rale.postgres.SharedConfiguration;
 
 /**
@@ -137,11 +141,14 @@ public final class SharedFiles {
       SharedConfiguration shared,
       ConfigurationReport.Result current,
       ConfigurationReport.Result proposal) {
-    List<String> overrides = List.of();
+    Set<String> overrides = new TreeSet<>();
+    List<LocalValue> localValues = List.of();
     int localRules = 0;
     try {
       if (current.revision() != 0 && current.error().isEmpty()) {
-        overrides = overrides(decrypt(shared));
+        localValues = localValues(decrypt(shared));
+        localValues.forEach(local -> overrides.add(local.name()));
+        overrides.addAll(effect.overrides());
         String rules =
             shared.rules().isEmpty()
                 ? ""
@@ -160,31 +167,41 @@ public final class SharedFiles {
         current,
         proposal,
         effect.pendingRestart(),
-        overrides,
+        List.copyOf(overrides),
+        localValues,
         localRules,
         hiddenRules,
         SharedConfiguration.VERSION);
   }
 
-  private List<String> overrides(SharedConfiguration shared) throws IOException {
+  /** The sources are tried in the order of their precedence in PostgreSQL. */
+  private List<LocalValue> localValues(SharedConfiguration shared) throws IOException {
     ServerConfiguration files = keeper.settings();
-    Map<String, String> commandLine = new HashMap<>();
-    for (String option : host.settings().serverOptions()) {
-      String[] parts = option.split("=", 2);
-      commandLine.put(parts[0], parts[1]);
-    }
-    Set<String> names = new TreeSet<>(effect.overrides());
+    AutoConf altered = host.data().autoConf();
+    Map<String, String> commandLine = SharedEffect.byName(host.settings().serverOptions());
+    List<LocalValue> found = new ArrayList<>();
     shared
         .settings()
         .forEach(
-            (name, value) -> {
-              // The agent withdraws a value of its own as soon as it has seen the user's.
-              if (!commandLine.getOrDefault(name, files.unescaped(name)).equals(value)
-                  && !host.data().autoConf().isManaged(name)) {
-                names.add(name);
+            (name, wanted) -> {
+              String value = effect.forAllRoles().get(name);
+              Source source = Source.ALTER_ROLE_ALL;
+              if (value == null) {
+                value = commandLine.get(name);
+                source = Source.AGENT;
+              }
+              if (value == null) {
+                // The agent withdraws a value of its own as soon as it has seen the user's.
+                value = altered.isManaged(name) ? wanted : files.unescaped(name);
+                source = altered.get(name) == null ? Source.FILES : Source.ALTER_SYSTEM;
+              }
+              boolean same =
+                  value.equals(wanted) || (value.equals("on") && ServerConfiguration.isOn(wanted));
+              if (!same || source == Source.ALTER_ROLE_ALL) {
+                found.add(new LocalValue(name, Secrets.isSecret(name, value) ? "" : value, source));
               }
             });
-    return List.copyOf(names);
+    return found;
   }
 
   /** Returns whether a job such as a clone or pg_upgrade has the data directory. */

@@ -43,10 +43,9 @@ final class Trial {
       "select current_setting('wal_level') <> 'minimal'"
           + " and current_setting('max_wal_senders') <> '0'";
 
-  /** The standbys, their clones, the short lease and the stand-in all need WAL senders. */
-  private static final String HAS_SENDERS = "select current_setting('max_wal_senders')::int >= 5";
-
-  private static final String WRITE = "create table public.trial (); drop table public.trial";
+  /** A cluster is read-only by default only if somebody wants that. */
+  private static final String WRITE =
+      "begin read write; create table public.trial (); drop table public.trial; commit";
 
   private static final Pattern ROUTINE =
       Pattern.compile(
@@ -102,7 +101,7 @@ final class Trial {
    */
   Optional<Failure> run(Goal goal) throws IOException, OperationException {
     Path logs = configuration.path("log_directory", host.data().path(), "log");
-    if (configuration.value("logging_collector").matches("(?i)on|[ty1].*")
+    if (ServerConfiguration.isOn(configuration.value("logging_collector"))
         && !Files.isWritable(Files.exists(logs) ? logs : Disk.parent(logs))) {
       // The scratch cluster can't show this, because it must not write there.
       return Optional.of(
@@ -173,8 +172,6 @@ final class Trial {
       return Optional.of("wal_level or max_wal_senders admits no standby");
     } else if (goal != Goal.WRITES) {
       return Optional.empty();
-    } else if (psql(HAS_SENDERS).lines().contains("f")) {
-      return Optional.of("the standbys and rale-pg need max_wal_senders = 5 or more");
     }
     Runner.Output write = psql(WRITE);
     return write.succeeded() ? Optional.empty() : Optional.of(write.error());

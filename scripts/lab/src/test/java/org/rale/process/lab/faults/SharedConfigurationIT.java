@@ -30,9 +30,8 @@ class SharedConfigurationIT {
         .contains("could not log in");
     assertThat(error(primary, "apply - <<<$'[pg_hba.conf]\\nlocal all all scram-sha-256'", 1))
         .contains("could not log in");
-    assertThat(error(primary, "set default_transaction_read_only=on", 1))
-        .contains("writes would stop", "read-only");
-    assertThat(error(primary, "set max_wal_senders=1", 1)).contains("max_wal_senders = 5");
+    assertThat(error(primary, "set max_wal_senders=1", 1))
+        .contains("max_wal_senders = " + cluster.servers().size());
     assertThat(error(primary, "set max_replication_slots=0", 1)).contains("replication slots");
     assertThat(error(primary, "set port=1", 2)).contains("can't be shared");
     config(primary, "set work_mem=9MB --dry-run").require();
@@ -43,15 +42,49 @@ class SharedConfigurationIT {
   void configSetReportsOverridesByAlterSystemRoleOrDatabase(PgCluster cluster) {
     Server primary = cluster.primary();
     Server standby = cluster.standby();
+    // Only the lines below an existing block override it.
+    config(primary, "set work_mem=5MB --yes").require();
     standby.sql("alter system set work_mem = '6MB'");
-    assertThat(config(primary, "set work_mem=8MB --yes").requireExit(1))
-        .contains("is applied on " + primary, "overridden on " + standby + ": work_mem");
-    config(primary, "set work_mem=8MB --yes --force").require();
+    standby.configure("temp_buffers = 9MB", "app.secret = hunter2");
+    assertThat(
+            config(primary, "set work_mem=8MB temp_buffers=7MB app.secret=other --yes").require())
+        .contains(
+            "work_mem is overridden on " + standby + ", where '6MB' from ALTER SYSTEM is in force",
+            "'9MB' from its own configuration",
+            "app.secret is overridden");
+    assertThat(cluster.store().get(ConfigurationReport.path(standby.name())))
+        .doesNotContain("hunter2");
+    assertThat(primary.sql("show work_mem")).isEqualTo("8MB");
+    assertThat(standby.sql("show work_mem")).isEqualTo("6MB");
 
     primary.sql("alter role all set jit = on", "alter database template1 set geqo = on");
     assertThat(config(primary, "set geqo=off --yes").require())
         .contains("geqo (for database template1)");
-    assertThat(error(primary, "set jit=off ssl=off", 1)).contains(": jit, ssl");
+    assertThat(config(primary, "set jit=off ssl=true --yes").require())
+        .contains("'on' from ALTER ROLE ALL")
+        .doesNotContain("ssl is overridden");
+    assertThat(error(primary, "set jit=off ssl=off", 1)).contains(primary + ": ssl");
+    config(primary, "set ssl=off --yes --force").require();
+  }
+
+  @ClusterTest
+  @WithCluster(servers = 2)
+  void readOnlyClusterWithFewSendersRestartsAndSwitchesOver(PgCluster cluster) {
+    Server primary = cluster.primary();
+    String readOnly = "default_transaction_read_only";
+    cluster.expectDisruption("the cluster is read-only");
+    assertThat(
+            config(
+                    primary,
+                    "set " + readOnly + "=on max_wal_senders=2 --yes --restart --switchover")
+                .require())
+        .contains("the cluster is read-only", "warning: with max_wal_senders = 2");
+    assertEverywhere(cluster, readOnly, "on");
+    assertEverywhere(cluster, "max_wal_senders", "2");
+    primary.ralePg("reload", "--all").require();
+
+    config(primary, "reset " + readOnly + " --yes").require();
+    assertThat(cluster.awaitWrites()).isNotSameAs(primary);
   }
 
   @ClusterTest
