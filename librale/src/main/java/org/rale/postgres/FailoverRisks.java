@@ -12,6 +12,7 @@ final class FailoverRisks {
       List.of(
           "synchronous_mode",
           "failover",
+          "stand_in",
           "ttl",
           "pause_tolerance",
           "maximum_lag",

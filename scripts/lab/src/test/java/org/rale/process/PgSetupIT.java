@@ -123,7 +123,7 @@ class PgSetupIT {
       assertThat(home.resolve("a.conf")).doesNotExist();
 
       assertThat(succeeded(setUp(raled, "a", "--yes", "--allow-weaker-durability")))
-          .contains("work_mem changes from '9216' to '4096'")
+          .contains("work_mem changes from '9216' to '4096'", "rale-pg:alone", "stand_in = off")
           .doesNotContain("shared_buffers", "could not compare");
       assertThat(sql("a", "show synchronous_standby_names")).isNotEmpty();
       succeeded(setUp(raled, "b"));

@@ -52,8 +52,9 @@ public record ClusterSettings(Map<String, String> values) {
     values.put(
         Setting.PGBOUNCER_DATABASES.name(), list(file.get(Setting.PGBOUNCER_DATABASES).stream()));
     values.put(Setting.SUPERUSER.name(), file.get(Setting.SUPERUSER));
-    values.put(
-        Setting.SHARED_CONFIGURATION.name(), file.get(Setting.SHARED_CONFIGURATION) ? "on" : "off");
+    for (Setting<Boolean> setting : List.of(Setting.SHARED_CONFIGURATION, Setting.STAND_IN)) {
+      values.put(setting.name(), file.get(setting) ? "on" : "off");
+    }
     values.put(
         Setting.PGBOUNCERS.name(),
         list(file.get(Setting.PGBOUNCERS).stream().map(Address::display)));

@@ -200,6 +200,7 @@ public record Settings(
         file.get(Setting.MAXIMUM_LAG),
         file.get(Setting.MAY_LEAD),
         fast,
+        file.get(Setting.STAND_IN),
         new Traits(
             Objects.requireNonNullElse(file.optional(Setting.ZONE), "").toLowerCase(Locale.ROOT),
             file.get(Setting.PRIORITY),

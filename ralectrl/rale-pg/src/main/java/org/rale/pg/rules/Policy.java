@@ -9,6 +9,7 @@ import org.rale.postgres.Traits;
  * @param address where the other servers reach this one
  * @param maximumLag in bytes
  * @param fast whether failover is fast; never in mode off
+ * @param standIn whether a primary that is alone may use the {@link StandIn}
  * @param poolers a hash of the setting pgbouncers; empty if that lists none
  */
 public record Policy(
@@ -23,6 +24,7 @@ public record Policy(
     long maximumLag,
     boolean mayLead,
     boolean fast,
+    boolean standIn,
     Traits traits,
     String poolers) {
 
@@ -40,6 +42,11 @@ public record Policy(
 
   public long pauseToleranceMs() {
     return traits.pauseToleranceMs();
+  }
+
+  /** Returns whether the stand-in appears when the last standby is lost. */
+  public boolean usesStandIn() {
+    return standIn && mode == Mode.ON;
   }
 
   /** Returns how long the guard may be silent. */

@@ -8,8 +8,8 @@ import static org.rale.pg.rules.Observation.LONG_AGO;
  * one back, would wait for the checkpointer. Its name in the setting promises as little as an empty
  * one.
  *
- * <p>The setting is emptied after all if the stand-in does not work, or the cluster has no other
- * server.
+ * <p>The setting is emptied after all if the stand-in is turned off or does not work, or the
+ * cluster has no other server.
  */
 final class StandIn {
   private static final long PATIENCE_MS = 1000;
@@ -40,7 +40,8 @@ final class StandIn {
   String names(Observation seen, Server.Primary primary) {
     boolean hasOthers =
         seen.cluster().servers().stream().anyMatch(server -> !server.name().equals(seen.node()));
-    return hasOthers && !primary.syncNamesEmpty() && attempts <= MAX_ATTEMPTS ? Command.ALONE : "";
+    boolean usable = seen.policy().standIn() && attempts <= MAX_ATTEMPTS;
+    return usable && hasOthers && !primary.syncNamesEmpty() ? Command.ALONE : "";
   }
 
   /** Keeps the stand-in working. The key sync must promise nothing. */

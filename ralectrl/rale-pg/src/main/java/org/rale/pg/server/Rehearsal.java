@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
-import org.rale.pg.rules.Policy;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.OperationException;
@@ -115,7 +114,7 @@ final class Rehearsal {
     boolean complete = tryDatabases(locked, found) && tryPeers(peers, found);
     checkFiles(postmaster, found);
     new ArchiveRehearsal(host).run().ifPresent(found::add);
-    if (complete && !peers.isEmpty() && host.settings().policy().mode() == Policy.Mode.ON) {
+    if (complete && !peers.isEmpty() && host.settings().policy().usesStandIn()) {
       tryStandIn(found);
     }
     found.stream()

@@ -10,6 +10,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.config.Settings;
 import org.rale.pg.others.ServerConfiguration;
+import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Policy;
 import org.rale.postgres.ClusterState;
 import org.rale.ralectrl.output.Failure;
@@ -143,6 +144,18 @@ record AdoptionReview(
         .filter(change -> !CommitGuarantee.weakens(change))
         .forEach(change -> notes.add(change.toString()));
     return notes;
+  }
+
+  /** Gives the {@link #notes}, and says what the database's existing monitoring will miss. */
+  void warn(DraftSettings draft, SetupListener listener) throws Failure {
+    notes(draft).forEach(listener::warn);
+    if (draft.settings().policy().standIn()) {
+      listener.warn(
+          "in mode on, pg_stat_replication of a primary without standbys shows the stand-in "
+              + Command.STAND_IN
+              + ", which keeps no data: exclude it from alarms that count standbys, or set stand_in"
+              + " = off on every server");
+    }
   }
 
   /** Asks the server that now runs under the agent, and reports any further change. */

@@ -218,7 +218,7 @@ public final class Setup {
           review = review.withLenient(replacement.serversBesides(draft.get("node")));
         }
         review.requireConsent(options);
-        review.notes(draft).forEach(listener::warn);
+        review.warn(draft, listener);
       }
       boolean strict = draft.settings().policy().mode() == Policy.Mode.STRICT;
       boolean certificates =

@@ -57,6 +57,7 @@ class SettingsTest {
                 1 << 20,
                 true,
                 false,
+                true,
                 new Traits("", 1, 0, 300),
                 ""));
     assertThat(settings.fixed())

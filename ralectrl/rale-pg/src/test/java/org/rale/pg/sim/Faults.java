@@ -234,6 +234,7 @@ final class Faults {
       }
       case RESTART -> world.operator.request("restart", machine);
       case MODE_CHANGED -> world.operator.changeMode(dice.pick(List.of(Policy.Mode.values())));
+      case STAND_IN_SWITCHED -> world.operator.switchStandIn(machine);
       case MAY_LEAD_CHANGED ->
           world.operator.configure(
               machine, machine.configured.mode(), !machine.configured.mayLead());

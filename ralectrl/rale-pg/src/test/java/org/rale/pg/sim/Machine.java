@@ -42,6 +42,8 @@ final class Machine {
   /** Whether rale-pg.conf asks for fast failover unless the mode is off. */
   boolean wantsFast;
 
+  boolean wantsStandIn = true;
+
   /** The settings that the last agent had in force. */
   Policy policy;
 

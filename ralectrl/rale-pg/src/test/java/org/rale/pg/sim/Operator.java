@@ -49,6 +49,12 @@ final class Operator {
     configure(machine, machine.configured.mode(), machine.configured.mayLead());
   }
 
+  void switchStandIn(Machine machine) {
+    machine.wantsStandIn = !machine.wantsStandIn;
+    world.trace(machine, "may use the stand-in:", machine.wantsStandIn);
+    configure(machine, machine.configured.mode(), machine.configured.mayLead());
+  }
+
   void configureTolerance(Machine machine, long toleranceMs) {
     world.trace(machine, "tolerates pauses of", toleranceMs);
     configure(machine, machine.configured.mode(), machine.configured.mayLead(), toleranceMs);
@@ -60,7 +66,8 @@ final class Operator {
 
   private void configure(Machine machine, Policy.Mode mode, boolean mayLead, long toleranceMs) {
     machine.configured =
-        world.plan.policy(machine.name, mode, mayLead, machine.wantsFast, toleranceMs);
+        world.plan.policy(
+            machine.name, mode, mayLead, machine.wantsFast, machine.wantsStandIn, toleranceMs);
     world.commits.configured(mode);
     world.trace(
         machine,

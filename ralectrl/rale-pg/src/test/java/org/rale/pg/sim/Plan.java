@@ -94,6 +94,9 @@ record Plan(
               Fault.STAND_IN_KILLED,
               Fault.STAND_IN_HANGS,
               Fault.NETWORK_CUT));
+      if (seed % 15 == 6) {
+        faults.addAll(Collections.nCopies(1 + faults.size() / 4, Fault.STAND_IN_SWITCHED));
+      }
     } else if (seed % 5 == 2) {
       faults.addAll(List.of(Fault.DIRTY_BUFFERS, Fault.SWITCHOVER));
     }
@@ -184,11 +187,16 @@ record Plan(
   }
 
   Policy policy(String node, Policy.Mode ownMode, boolean mayLead, boolean ownFast) {
-    return policy(node, ownMode, mayLead, ownFast, Policy.SHORTEST_TOLERANCE_MS);
+    return policy(node, ownMode, mayLead, ownFast, true, Policy.SHORTEST_TOLERANCE_MS);
   }
 
   Policy policy(
-      String node, Policy.Mode ownMode, boolean mayLead, boolean ownFast, long toleranceMs) {
+      String node,
+      Policy.Mode ownMode,
+      boolean mayLead,
+      boolean ownFast,
+      boolean standIn,
+      long toleranceMs) {
     return new Policy(
         node,
         new Address(node, 5432),
@@ -201,6 +209,7 @@ record Plan(
         maximumLag,
         mayLead,
         ownFast && ownMode != Policy.Mode.OFF,
+        standIn,
         traits(node, toleranceMs),
         poolers ? "list" : "");
   }

@@ -85,6 +85,9 @@ final class Simulation {
     Policy.Mode mode = world.machines.get(0).configured.mode();
     for (Machine machine : world.machines) {
       machine.heal();
+      if (!machine.wantsStandIn) {
+        world.operator.switchStandIn(machine);
+      }
       if (machine.configured.pauseToleranceMs() != Policy.SHORTEST_TOLERANCE_MS) {
         world.operator.configureTolerance(machine, Policy.SHORTEST_TOLERANCE_MS);
       }

@@ -46,6 +46,29 @@ class WorkingDatabaseIT {
     assertThat(cluster.awaitWrites()).isSameAs(standby);
   }
 
+  @ClusterTest
+  @WithCluster(servers = 2, mode = "on")
+  void primaryThatIsAloneShowsNoReceiverOnceStandInIsOff(PgCluster cluster) {
+    Server primary = cluster.primary();
+    Server standby = cluster.standby();
+    Fault stop = standby.stopAgent();
+    cluster.awaitAlone();
+    awaitStandInProcess(primary);
+
+    cluster.servers().forEach(server -> server.configureAgent("stand_in = off"));
+    primary.ralePg("reload").require();
+    primary.awaitSql("select count(*) from pg_stat_replication", "0");
+    primary.sql("create table alone ()");
+
+    stop.heal();
+    assertThat(cluster.awaitHealthy()).isSameAs(primary);
+    primary.powerOff();
+    cluster.awaitNewPrimary(primary);
+    assertThat(cluster.awaitWrites()).isSameAs(standby);
+    assertThat(standby.sql(STAND_INS)).isEqualTo("0");
+    assertThat(standby.sql("show synchronous_standby_names")).isEmpty();
+  }
+
   private static Processes awaitStandInProcess(Server primary) {
     Until.holds(
         "a process has relieved the agent's thread",
