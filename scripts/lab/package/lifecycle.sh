@@ -99,7 +99,7 @@ upgrade_to_debians_version() {
 }
 
 restore_from_the_repository() {
-  local machine segment
+  local machine segment backups
   freeze_rows
   segment=$(sql "$(primary)" "select pg_walfile_name(pg_logical_emit_message(true, 'trial', ''))")
   sql "$(primary)" 'select pg_switch_wal()' >/dev/null
@@ -109,6 +109,8 @@ restore_from_the_repository() {
   form_cluster
   follow "$page" 'Start PostgreSQL'
   copy pg1 /var/lib/rale/tls/ca.crt client /ca.crt
+  backups=("$work"/machines/backups/backup/main/*F)
   runbook 'Restore PostgreSQL onto bare machines'
+  ls -d "${backups[@]}" || fail 'the runbook has deleted a backup'
   require_frozen_rows
 }

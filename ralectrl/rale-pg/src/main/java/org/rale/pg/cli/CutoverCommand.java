@@ -153,7 +153,8 @@ record CutoverCommand(Dialog dialog, ClusterAdmin admin, String cluster) {
     if (!own) {
       dialog.warn(
           "backups are not enabled here: run rale-pg backup enable, with a new --stanza if the"
-              + " original cluster still runs");
+              + " original cluster still runs; without --keep, it may delete all but two full"
+              + " backups");
     }
   }
 
