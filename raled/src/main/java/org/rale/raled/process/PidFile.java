@@ -8,6 +8,8 @@ import java.nio.channels.Channels;
 import java.nio.channels.SeekableByteChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -16,13 +18,15 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 import org.rale.raled.io.FileErrors;
 
 /**
@@ -40,6 +44,9 @@ public final class PidFile {
 
   private static final int MAX_BYTES = 64;
   private static final Pattern PID = Pattern.compile("[1-9][0-9]{0,9}\\s*");
+
+  /** {@code --pid-file} in any spelling, among arguments that are separated by zero bytes. */
+  private static final Pattern OPTION = Pattern.compile("\0(?:--pid-file|-[dfv]*p)[=\0]?([^\0]+)");
 
   /** After a full disk or a power loss, the file may be empty or contain only zero bytes. */
   private static final Pattern UNWRITTEN = Pattern.compile("\\x00*");
@@ -123,7 +130,7 @@ public final class PidFile {
     if (other.isEmpty()) {
       throw unusable(path, "does not contain a process id, so it is not raled's");
     }
-    if (other.get() != ownPid && isRaled(other.get())) {
+    if (other.get() != ownPid && isOwner(other.get(), path)) {
       throw new StartException(
           ExitCode.FAILED,
           "raled is already running with process id %s, according to PID file %s"
@@ -180,23 +187,58 @@ public final class PidFile {
   }
 
   /**
-   * Whether the process is running and is raled, not an editor of its configuration or another
-   * program that has its name among the arguments. If its command line can't be read, it counts as
-   * raled.
+   * Whether the process is a running raled that may have written this file. After a boot, the ID
+   * may be anyone's: a thread's, another node's, or that of a program that has raled among its
+   * arguments. A process whose command line can't be read counts as the owner.
    */
-  private static boolean isRaled(long pid) throws IOException {
+  private static boolean isOwner(long pid, Path path) throws IOException {
     Optional<ProcessHandle> process = ProcessHandle.of(pid).filter(ProcessHandle::isAlive);
     if (process.isEmpty() || isEnding(process.get())) {
       return false;
     }
+    Path entry = Path.of("/proc", Long.toString(pid));
     try {
-      Path file = Path.of("/proc", Long.toString(pid), "cmdline");
-      return Stream.of(Files.readString(file, StandardCharsets.ISO_8859_1).split("\0"))
-          .anyMatch(word -> word.equals("org.rale.raled.Main") || word.endsWith("raled.jar"));
+      List<String> words =
+          List.of(
+              new String(Files.readAllBytes(entry.resolve("cmdline")), StandardCharsets.UTF_8)
+                  .split("\0"));
+      return words.stream()
+              .anyMatch(word -> word.equals("org.rale.raled.Main") || word.endsWith("raled.jar"))
+          // Linux shows each thread in /proc as if it were its process.
+          && Files.readAllLines(entry.resolve("status"), StandardCharsets.ISO_8859_1)
+              .contains("Tgid:\t" + pid)
+          // A wrapper, such as a container's init, has this raled's arguments.
+          && !process.equals(ProcessHandle.current().parent())
+          && !hasOtherFile(pid, words, path);
     } catch (NoSuchFileException e) {
       return false;
     } catch (AccessDeniedException e) {
       return true;
+    }
+  }
+
+  /** Whether the raled with this command line has written its ID to another file than this one. */
+  private static boolean hasOtherFile(long pid, List<String> words, Path path) {
+    Matcher option = OPTION.matcher(String.join("\0", words));
+    if (option.find()) {
+      return isOtherFile(Path.of("/proc/" + pid + "/cwd").resolve(option.group(1)), pid, path);
+    }
+    try (DirectoryStream<Path> defaults =
+        Files.newDirectoryStream(Path.of("/tmp"), "raled_*.pid")) {
+      return StreamSupport.stream(defaults.spliterator(), false)
+          .anyMatch(file -> isOtherFile(file, pid, path));
+    } catch (IOException | DirectoryIteratorException e) {
+      return false;
+    }
+  }
+
+  private static boolean isOtherFile(Path file, long pid, Path path) {
+    try {
+      return Files.isRegularFile(file, NOFOLLOW_LINKS)
+          && !Files.isSameFile(file, path)
+          && pid(read(file)).equals(Optional.of(pid));
+    } catch (IOException e) {
+      return false;
     }
   }
 

@@ -158,4 +158,51 @@ class PidFileTest {
     path = dir.resolve("no/raled.pid");
     assertThatThrownBy(() -> PidFile.create(path, PID)).isInstanceOf(IOException.class);
   }
+
+  @Test
+  void fileIsReplacedIfAnotherNodeReusedThePid() throws Exception {
+    Process other =
+        new ProcessBuilder(
+                "sh", "-c", "read line", "org.rale.raled.Main", "--pid-file", "other.pid")
+            .directory(dir.toFile())
+            .start();
+    try {
+      Path its = Files.writeString(dir.resolve("other.pid"), other.pid() + "\n");
+      Files.copy(its, path);
+      PidFile.create(path, PID);
+      assertThat(path).hasContent(PID + "\n");
+      assertThatThrownBy(() -> PidFile.create(its, PID)).hasMessageContaining("already running");
+    } finally {
+      other.destroy();
+    }
+  }
+
+  /** A process with threads, which runs until its input ends. */
+  public static final class Idle {
+    private Idle() {}
+
+    public static void main(String[] arguments) throws IOException {
+      System.out.println(Path.of("/proc/thread-self").toRealPath().getFileName());
+      System.in.readAllBytes();
+    }
+  }
+
+  @Test
+  void fileIsReplacedIfAThreadOfRaledReusedThePid() throws Exception {
+    Process raled =
+        new ProcessBuilder(
+                System.getProperty("java.home") + "/bin/java",
+                "-cp",
+                System.getProperty("java.class.path"),
+                Idle.class.getName(),
+                "org.rale.raled.Main")
+            .start();
+    try {
+      Files.writeString(path, raled.inputReader().readLine() + "\n");
+      PidFile.create(path, PID);
+      assertThat(path).hasContent(PID + "\n");
+    } finally {
+      raled.destroy();
+    }
+  }
 }

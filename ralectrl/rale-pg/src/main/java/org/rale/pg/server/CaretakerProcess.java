@@ -44,7 +44,7 @@ public final class CaretakerProcess {
   /** Returns the process ID of the caretaker of this state directory; 0 if there is none. */
   public static long find(Settings settings) {
     long pid = Disk.readNumber(settings.stateDirectory().resolve(FILE));
-    return Processes.commandLine(pid).endsWith(" " + VERB) ? pid : 0;
+    return Processes.isProcess(pid) && Processes.commandLine(pid).endsWith(" " + VERB) ? pid : 0;
   }
 
   /**

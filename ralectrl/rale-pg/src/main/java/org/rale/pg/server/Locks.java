@@ -137,6 +137,7 @@ final class Locks {
   /** An agent of release 0.2 holds flock locks on descriptors 8 and 9, which fcntl can't see. */
   private static boolean isHeldByShellAgent(long owner, Path file) {
     return owner != SELF
+        && Processes.isProcess(owner)
         && Stream.of(8, 9)
             .anyMatch(
                 fd -> Disk.real(Path.of("/proc/" + owner + "/fd/" + fd)).equals(Disk.real(file)));

@@ -12,6 +12,7 @@ import org.rale.pg.others.DebianCluster;
 import org.rale.pg.others.Managers;
 import org.rale.pg.others.ServerConfiguration;
 import org.rale.pg.server.host.Disk;
+import org.rale.pg.server.host.Processes;
 import org.rale.postgres.Text;
 import org.rale.ralectrl.os.Subprocess;
 import org.rale.ralectrl.output.Failure;
@@ -119,7 +120,12 @@ record Database(
   }
 
   boolean isRunning() throws Failure {
-    return postgres.run(programs.program("pg_ctl"), "status", "-D", data.toString()).succeeded();
+    // pg_ctl takes any process or thread of this user for the server, and would signal it.
+    long pid =
+        Text.number(postgres.readIfPresent(data.resolve("postmaster.pid")).split("\n", 2)[0]);
+    boolean stale = Processes.isInspectable(pid) && !Processes.isPostgres(pid, data);
+    return !stale
+        && postgres.run(programs.program("pg_ctl"), "status", "-D", data.toString()).succeeded();
   }
 
   /** Returns whether it runs, or will after the next boot. */

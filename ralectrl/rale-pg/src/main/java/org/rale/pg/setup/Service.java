@@ -70,7 +70,10 @@ final class Service {
   /** Returns the process ID of the agent of these data; 0 if none is running. */
   private static long agentOf(Path data, Account postgres) throws Failure {
     long pid = Text.number(postgres.readIfPresent(lockFile(data)).strip());
-    return isAgent(pid) ? pid : 0;
+    // After a boot, the ID may be that of another cluster's agent.
+    return Processes.isProcess(pid) && isAgent(pid) && !Processes.lacks(pid, lockFile(data))
+        ? pid
+        : 0;
   }
 
   private static boolean isAgent(long pid) {

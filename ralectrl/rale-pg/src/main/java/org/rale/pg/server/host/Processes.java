@@ -54,6 +54,32 @@ public final class Processes {
         Text.number(fields[19]));
   }
 
+  /**
+   * Returns whether the ID is that of a process. One from a stale file may be a thread's, which has
+   * the command line and the descriptors of its process.
+   */
+  public static boolean isProcess(long pid) {
+    return pid > 0 && counter(read(pid, "status"), "Tgid") == pid;
+  }
+
+  /** Returns whether this user can see the working directory and descriptors of a process. */
+  public static boolean isInspectable(long pid) {
+    return Files.exists(Path.of("/proc/" + pid + "/cwd"));
+  }
+
+  /** Returns whether the process is known not to have this file open. */
+  public static boolean lacks(long pid, Path file) {
+    Path real = Disk.real(file);
+    try {
+      return isInspectable(pid)
+          && Disk.list(Path.of("/proc/" + pid + "/fd")).stream()
+              .map(Disk::real)
+              .noneMatch(real::equals);
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
   /** Returns the nice value, from -20 to 19; 0 if the process does not exist. */
   public static int niceness(long pid) {
     String[] fields = statFields(pid);
