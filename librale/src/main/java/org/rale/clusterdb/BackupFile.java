@@ -82,11 +82,6 @@ public final class BackupFile implements Closeable {
     rewrite.syncSometimes();
   }
 
-  /** Returns the checksum of all pieces so far. */
-  public int checksum() {
-    return received.value();
-  }
-
   /**
    * Makes the backup durable, reads it again, and gives it its name.
    *

@@ -2,6 +2,7 @@ package org.rale.clusterdb;
 
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +45,16 @@ public final class ClusterDbFile implements Closeable {
     return open(FileStorage.openToRead(path), path.toString());
   }
 
+  /**
+   * Like {@link #open(Path)}.
+   *
+   * @param opened the file, if it is open already; it is closed with the result, or on failure
+   */
+  public static ClusterDbFile open(Path path, @Nullable FileChannel opened)
+      throws IOException, ClusterDbException {
+    return opened == null ? open(path) : open(new ChannelFile(path, opened), path.toString());
+  }
+
   static ClusterDbFile open(Storage.StorageFile file, String name)
       throws IOException, ClusterDbException {
     try {
@@ -56,6 +67,11 @@ public final class ClusterDbFile implements Closeable {
       file.close();
       throw e;
     }
+  }
+
+  /** Returns the random number that tells this file, and its copies, from every other. */
+  public long salt() {
+    return header.salt();
   }
 
   public int formatVersion() {

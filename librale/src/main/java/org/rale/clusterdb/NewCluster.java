@@ -1,7 +1,6 @@
 package org.rale.clusterdb;
 
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -105,35 +104,32 @@ public final class NewCluster {
    */
   public static Source ofBackup(Storage storage, Path path) throws IOException, ClusterDbException {
     requireNoFile(storage);
-    return ofBackup(path, null, Opening.WHOLE);
+    try (ClusterDbFile file = ClusterDbFile.open(path)) {
+      return ofBackup(path, file, Opening.WHOLE);
+    }
   }
 
   /**
    * Reads and checks all of a backup.
    *
-   * @param opened the file, if it is open already; it is closed
+   * @param path names the file in messages
    * @throws ClusterDbException if it is a damaged backup or something else, or if its data does not
    *     fit into the memory that {@code opening} allows
    */
-  public static Source ofBackup(Path path, @Nullable FileChannel opened, Opening opening)
+  public static Source ofBackup(Path path, ClusterDbFile file, Opening opening)
       throws IOException, ClusterDbException {
-    try (ClusterDbFile file =
-        opened == null
-            ? ClusterDbFile.open(path)
-            : ClusterDbFile.open(new ChannelFile(path, opened), path.toString())) {
-      if (!file.isBackup()) {
-        throw ClusterDbException.refused(
-            path.toString(),
-            "file \""
-                + path
-                + "\" is not a backup, but the cluster.db of node "
-                + file.identity().nodeId(),
-            "A backup holds only committed data; the file of a node may not.",
-            "Use a file that ralectrl BACKUP wrote. If this file is all that is left, put"
-                + " it into its node's data directory and use --force-new-cluster.");
-      }
-      return read(file, opening);
+    if (!file.isBackup()) {
+      throw ClusterDbException.refused(
+          path.toString(),
+          "file \""
+              + path
+              + "\" is not a backup, but the cluster.db of node "
+              + file.identity().nodeId(),
+          "A backup holds only committed data; the file of a node may not.",
+          "Use a file that ralectrl BACKUP wrote. If this file is all that is left, put"
+              + " it into its node's data directory and use --force-new-cluster.");
     }
+    return read(file, opening);
   }
 
   /**

@@ -2,12 +2,16 @@ package org.rale.ralectrl;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -313,6 +317,59 @@ class BackupTest {
   void requiresExactlyOneFileArgument() throws IOException {
     for (String[] words : new String[][] {{"BACKUP"}, {"BACKUP", "a", "b"}}) {
       assertThat(new Program().run(words).exit()).isEqualTo(2);
+    }
+  }
+
+  @Test
+  void dashStreamsOnlyTheBackupAndDbReadsItBack() throws Exception {
+    try (FakeServer server = FakeServer.tcp(servingBackup())) {
+      for (String format : List.of("text", "json")) {
+        Program.Run run =
+            new Program()
+                .run(
+                    "BACKUP",
+                    "-s",
+                    FakeServer.closedAddress() + "," + server.address(),
+                    "-o",
+                    format,
+                    "-");
+        assertThat(run.exit()).as(run.err()).isZero();
+        assertThat(run.err()).contains("0000000000000abc", Integer.toString(run.bytes().length()));
+        Program reader =
+            new Program().with("TMPDIR", directory.toString()).reading(run.bytes().toByteArray());
+        assertThat(reader.run("DB", "check", "-").out()).startsWith("verdict         sound\n");
+        assertThat(reader.run("DB", "keys", "-").out().lines()).hasSize(KEYS + 1);
+        assertThat(reader.run("DB", "dump", "-").exit()).isZero();
+        assertThat(directory).isEmptyDirectory();
+      }
+    }
+  }
+
+  @Test
+  void streamThatBreaksOffIsNotContinuedByAnotherServerAndIsNoValidBackup() throws Exception {
+    try (FakeServer dying = FakeServer.tcp(disconnectingAt(4), disconnectingAt(1));
+        FakeServer next = FakeServer.tcp(servingBackup())) {
+      Program.Run run =
+          new Program().run("BACKUP", "-s", dying.address() + "," + next.address(), "-");
+      assertThat(run.exit()).isEqualTo(3);
+      assertThat(next.requests()).isEmpty();
+      assertThat(new Program().reading(run.bytes().toByteArray()).run("DB", "check", "-").exit())
+          .isEqualTo(7);
+    }
+    assertThat(new Program().run("DB", "check", "-").exit()).as("no input").isNotZero();
+  }
+
+  @Test
+  void streamFailsIfStandardOutputCannotBeWritten() throws Exception {
+    OutputStream closed = OutputStream.nullOutputStream();
+    closed.close();
+    ByteArrayOutputStream err = new ByteArrayOutputStream();
+    try (FakeServer server = FakeServer.tcp(servingBackup())) {
+      Ralectrl program = new Ralectrl(Map.of(), InputStream.nullInputStream(), closed, err, false);
+      assertThat(program.run("BACKUP", "-s", server.address(), "-")).isEqualTo(1);
+      assertThat(err.toString(StandardCharsets.UTF_8))
+          .contains("output failed")
+          .doesNotContain("40 keys");
     }
   }
 }

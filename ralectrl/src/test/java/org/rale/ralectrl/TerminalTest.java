@@ -3,6 +3,7 @@ package org.rale.ralectrl;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Extra explanations that are printed only on a terminal. */
@@ -62,6 +63,22 @@ class TerminalTest {
       assertThat(run(new Program().onTerminal(), "STATUS --pretty", status).out()).hasLineCount(5);
     } finally {
       System.clearProperty("rale.terminal.output");
+    }
+  }
+
+  @Test
+  void backupIsNeitherWrittenToNorReadFromATerminal() throws Exception {
+    System.setProperty("rale.terminal.output", "true");
+    System.setProperty("rale.terminal.input", "true");
+    try {
+      for (String name : List.of("-", "/dev/stdout")) {
+        assertThat(new Program().run("BACKUP", "-s", FakeServer.closedAddress(), name).err())
+            .contains("is not written to a terminal");
+      }
+      assertThat(new Program().run("DB", "check", "-").err()).contains("is a terminal");
+    } finally {
+      System.clearProperty("rale.terminal.output");
+      System.clearProperty("rale.terminal.input");
     }
   }
 }

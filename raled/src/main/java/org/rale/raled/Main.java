@@ -18,6 +18,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rale.Build;
 import org.rale.InstalledFiles;
+import org.rale.clusterdb.StandardInput;
 import org.rale.owner.Owner;
 import org.rale.owner.Root;
 import org.rale.raled.config.AuthoredConfig;
@@ -34,6 +35,7 @@ import org.rale.raled.process.StartException;
 import org.rale.raled.process.UncaughtErrors;
 import org.rale.raled.startup.ConfigSearch;
 import org.rale.raled.startup.FreshStart;
+import org.rale.raled.startup.OneTimeOption;
 import org.rale.raled.startup.Preflight;
 import org.rale.raled.startup.rejoin.Rejoin;
 import org.rale.settings.Problem;
@@ -112,6 +114,10 @@ public record Main(
     if (conflict != null) {
       return usage(conflict);
     }
+    if (terminal != null && StandardInput.NAME.equals(options.restore)) {
+      return usage(
+          "--restore - reads standard input, which is a terminal: redirect it, or name a file");
+    }
     List<MemberAddress> servers;
     try {
       servers = options.server == null ? List.of() : MemberAddress.parse(options.server);
@@ -189,11 +195,7 @@ public record Main(
     FileChannel backup;
     ForeignConfig foreign;
     try {
-      // Often only root may read a backup.
-      backup =
-          Root.isCurrentUser() && options.restore != null && Files.isRegularFile(options.restore)
-              ? Root.open(options.restore)
-              : null;
+      backup = options.restore == null ? null : openEarly(options.restore);
       foreign = dropRoot(options, read.author(), config);
       if (foreign != null) {
         List<Problem> warnings = new ArrayList<>();
@@ -212,11 +214,14 @@ public record Main(
       // machine is not ready.
       return Preflight.check(config, pidFile, out) ? ExitCode.OK : ExitCode.FAILED;
     }
+    FreshStart fresh = new FreshStart(config, !options.exitWhenDone, terminal, err);
     try {
       if (options.restore != null) {
-        new FreshStart(config, terminal, err).restore(options.restore, backup, options.replace);
+        fresh.restore(options.restore, backup, options.replace);
       } else if (options.forceNewCluster) {
-        new FreshStart(config, terminal, err).force(options.confirm);
+        fresh.force(options.confirm);
+      } else if (!options.rejoin) {
+        OneTimeOption.forget(config.dataDirectory());
       }
     } catch (StartException e) {
       err.println("raled: " + e.getMessage());
@@ -226,6 +231,14 @@ public record Main(
       return ExitCode.OK;
     }
     return serve(options, servers, file.get(), loaded, foreign, pidFile);
+  }
+
+  /** Opens standard input, or a backup that perhaps only root may read; otherwise returns null. */
+  private @Nullable FileChannel openEarly(Path backup) throws IOException {
+    if (backup.equals(StandardInput.NAME)) {
+      return StandardInput.copy(System.in, environment);
+    }
+    return Root.isCurrentUser() && Files.isRegularFile(backup) ? Root.open(backup) : null;
   }
 
   /**
@@ -297,7 +310,7 @@ public record Main(
               : null;
       Node node = nodeFactory.apply(config);
       if (rejoin != null && options.replace) {
-        rejoin.allowOtherCluster();
+        allowOtherClusterOnce(rejoin, options, config.dataDirectory());
       }
       if (rejoin != null && options.exitWhenDone) {
         var unused = rejoin.done().thenRun(() -> node.requestStop(true));
@@ -312,6 +325,9 @@ public record Main(
         return ExitCode.FAILED;
       }
       return code;
+    } catch (IOException e) {
+      err.println("raled: " + e.getMessage());
+      return ExitCode.FAILED;
     } catch (RuntimeException | Error e) {
       // UncaughtErrors would find the logs closed.
       LoggerFactory.getLogger(Main.class).error("raled is exiting after an unexpected failure", e);
@@ -319,6 +335,33 @@ public record Main(
       return ExitCode.FAILED;
     } finally {
       logs.close();
+    }
+  }
+
+  /**
+   * Left in a start command, {@code --replace} would keep the node from starting before the others,
+   * and would give up its data for whichever cluster answers at {@code --server}.
+   */
+  private void allowOtherClusterOnce(Rejoin rejoin, Options options, Path data) throws IOException {
+    OneTimeOption start = new OneTimeOption("--rejoin --replace --server " + options.server, "");
+    if (options.exitWhenDone) {
+      rejoin.allowOtherCluster();
+    } else if (start.isRecordedIn(data)) {
+      err.println("raled: " + start.warning());
+    } else {
+      rejoin.allowOtherCluster();
+      var unused = rejoin.done().thenRun(() -> record(start, data));
+    }
+  }
+
+  private static void record(OneTimeOption start, Path data) {
+    try {
+      start.write(data);
+    } catch (IOException e) {
+      LoggerFactory.getLogger(Main.class)
+          .warn(
+              "could not record the rejoin, so remove --replace before the next start: {}",
+              e.toString());
     }
   }
 }

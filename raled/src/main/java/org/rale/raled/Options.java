@@ -18,6 +18,8 @@ import picocli.CommandLine.Option;
       "",
       "Run as root, --rejoin, --restore and --force-new-cluster switch to the user",
       "that owns the data directory. The old file is kept as cluster.db.old-TIME.",
+      "Left in a start command, they do not replace the data again. To repeat one on",
+      "purpose, add --exit-when-done.",
       "",
       "Signals: TERM and INT stop it gracefully, QUIT or a second signal at once;",
       "HUP reloads the configuration; USR1 logs the status, USR2 the health.",
@@ -84,7 +86,7 @@ final class Options {
       paramLabel = "BACKUP",
       description = {
         "Create a single-node cluster from a file written by ralectrl BACKUP, then start. The data"
-            + " directory must have no cluster.db, unless --replace is given."
+            + " directory must have no cluster.db, unless --replace is given. - is standard input."
       })
   @Nullable Path restore;
 

@@ -5,12 +5,17 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import org.rale.protocol.JsonLine;
+import org.rale.ralectrl.backup.Destination;
 import org.rale.ralectrl.backup.Download;
+import org.rale.ralectrl.backup.FileDestination;
+import org.rale.ralectrl.backup.StreamDestination;
 import org.rale.ralectrl.client.ServerAddress;
 import org.rale.ralectrl.client.SingleServerClient;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.output.Output;
 import org.rale.ralectrl.syntax.Option;
 import org.rale.ralectrl.syntax.ParsedArguments;
 import org.rale.ralectrl.syntax.Syntax;
@@ -24,6 +29,10 @@ final class BackupCommand implements Subcommand {
       Option.flag("Copy the node's local state, which may be stale; needs no quorum.", "--local");
   private static final Option FORCE = Option.flag("Overwrite an existing file.", "--force");
 
+  /** Renaming a finished file to the name of a device would replace the device. */
+  private static final Set<String> STANDARD_OUTPUT =
+      Set.of("-", "/dev/stdout", "/dev/fd/1", "/proc/self/fd/1");
+
   @Override
   public Syntax syntax() {
     return new Syntax(
@@ -35,7 +44,7 @@ final class BackupCommand implements Subcommand {
                 + " node keeps running. Any node can serve a backup. The file is named FILE.partial"
                 + " until it is complete, verified and synced to disk.",
             "\"raled --restore FILE\" starts a new cluster from the backup; DB check inspects it."),
-        new Syntax.Positions("FILE", "The backup file to write."),
+        new Syntax.Positions("FILE", "The backup file to write; - for standard output."),
         List.of(LOCAL, FORCE));
   }
 
@@ -46,9 +55,7 @@ final class BackupCommand implements Subcommand {
           "BACKUP", "expected 1 FILE, got " + arguments.positions().size());
     }
     Path file = ValueParser.path("FILE", arguments.positions().get(0));
-    Download download =
-        new Download(file, arguments.has(FORCE), context.output(), context.terminal());
-    download.requireFree();
+    Destination destination = destination(file, arguments.has(FORCE), context.output());
     List<ServerAddress> servers = context.servers();
     Duration each = context.timeout(CommandContext.REQUEST_TIMEOUT);
     for (int index = 0; ; index++) {
@@ -56,15 +63,33 @@ final class BackupCommand implements Subcommand {
           new SingleServerClient(servers.get(index), context.access(), each)) {
         BackupBegun backup =
             server.ask(new Request.Backup(arguments.has(LOCAL))).as(BackupBegun.class);
-        report(context, file, download.fetch(server, backup));
+        Output output = context.output();
+        long size = destination.write(new Download(server, backup, output, context.terminal()));
+        report(
+            destination instanceof StreamDestination ? output.toStandardError() : output,
+            file,
+            backup,
+            size);
         return;
       } catch (Failure e) {
-        if (index == servers.size() - 1 || !shouldTryNextServer(e)) {
+        if (index == servers.size() - 1 || !shouldTryNextServer(e) || !destination.canStartOver()) {
           throw e;
         }
         context.output().warning("%s: %s".formatted(servers.get(index), e.text()));
       }
     }
+  }
+
+  private static Destination destination(Path file, boolean replace, Output output) throws Failure {
+    if (!STANDARD_OUTPUT.contains(file.toString())) {
+      return new FileDestination(file, replace);
+    }
+    if (Boolean.getBoolean(CommandContext.TERMINAL_OUTPUT)) {
+      throw Failure.usage(
+          "a backup is not written to a terminal",
+          "Redirect standard output, or specify a file. With ssh or docker exec, omit -t.");
+    }
+    return new StreamDestination(output);
   }
 
   private static boolean shouldTryNextServer(Failure e) {
@@ -73,27 +98,24 @@ final class BackupCommand implements Subcommand {
         || e.code() == ErrorCode.NOT_MEMBER;
   }
 
-  private static void report(CommandContext context, Path file, Download.Done done)
+  private static void report(Output output, Path file, BackupBegun backup, long size)
       throws IOException {
-    BackupBegun backup = done.backup();
     String cluster = String.format(Locale.ROOT, "%016x", backup.clusterId());
-    if (context.output().isJson()) {
+    if (output.isJson()) {
       JsonLine line =
           new JsonLine(256)
               .open('{')
               .field("status", "ok")
               .field("file", file.toString())
-              .field("size", done.fileBytes())
+              .field("size", size)
               .field("cluster_id", cluster)
               .field("index", backup.index())
               .field("keys", backup.keys());
-      context.output().line(line.end());
+      output.line(line.end());
     } else {
-      context
-          .output()
-          .line(
-              "%s: %d keys of cluster %s as of index %d, %d bytes"
-                  .formatted(file, backup.keys(), cluster, backup.index(), done.fileBytes()));
+      output.line(
+          "%s: %d keys of cluster %s as of index %d, %d bytes"
+              .formatted(file, backup.keys(), cluster, backup.index(), size));
     }
   }
 }

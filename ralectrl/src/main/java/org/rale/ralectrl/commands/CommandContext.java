@@ -40,6 +40,9 @@ public record CommandContext(
     InputStream input,
     Output output,
     boolean terminal) {
+  /** The system property that scripts/ralectrl sets if standard output is a terminal. */
+  static final String TERMINAL_OUTPUT = "rale.terminal.output";
+
   /** The default timeout of a single request. */
   static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
 

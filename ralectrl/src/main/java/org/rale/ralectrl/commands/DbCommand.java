@@ -1,8 +1,11 @@
 package org.rale.ralectrl.commands;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import org.rale.clusterdb.StandardInput;
+import org.rale.ralectrl.config.Passwords;
 import org.rale.ralectrl.db.Inspector;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.syntax.Option;
@@ -33,7 +36,7 @@ final class DbCommand implements Subcommand {
             "dump:  prints one record per line, up to the end or the first damage.",
             "keys:  prints the keys of the snapshot with the log applied. The file does not"
                 + " record which log entries are committed."),
-        new Syntax.Positions("FILE", "The file, usually cluster.db in a node's data directory."),
+        new Syntax.Positions("FILE", "A node's cluster.db or a backup; - for standard input."),
         List.of(VALUES, SNAPSHOT));
   }
 
@@ -61,9 +64,15 @@ final class DbCommand implements Subcommand {
     if (snapshot && !keys) {
       throw CommandValues.usageError("DB", "--snapshot applies only to keys");
     }
+    Path file = ValueParser.path("FILE", arguments.positions().get(1));
+    boolean streamed = file.equals(StandardInput.NAME);
+    if (streamed && Boolean.getBoolean(Passwords.TERMINAL_INPUT)) {
+      throw Failure.usage("standard input is a terminal", "Redirect it, or specify a file.");
+    }
     Inspector inspector =
-        new Inspector(
-            ValueParser.path("FILE", arguments.positions().get(1)), context.output(), values);
+        streamed
+            ? Inspector.ofInput(context.input(), context.environment(), context.output(), values)
+            : new Inspector(file, context.output(), values);
     switch (what) {
       case "check" -> inspector.check();
       case "dump" -> inspector.dump();

@@ -17,9 +17,6 @@ final class StatusCommand implements Subcommand {
       Option.flag("Wait until the cluster works, for up to --timeout seconds (60).", "--wait");
   private static final Option PRETTY = Option.flag("Print one field per line.", "--pretty");
 
-  /** Set by scripts/ralectrl if standard output is a terminal. */
-  private static final String TERMINAL_OUTPUT = "rale.terminal.output";
-
   @Override
   public Syntax syntax() {
     return new Syntax(
@@ -40,7 +37,7 @@ final class StatusCommand implements Subcommand {
   @Override
   public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
     boolean pretty = arguments.has(PRETTY);
-    boolean terminal = context.terminal() && Boolean.getBoolean(TERMINAL_OUTPUT);
+    boolean terminal = context.terminal() && Boolean.getBoolean(CommandContext.TERMINAL_OUTPUT);
     CommandContext.Text<Response.StatusReport> text =
         reply -> {
           // Scripts have a terminal too, under ssh -t or docker exec -t.

@@ -1,12 +1,17 @@
 package org.rale.ralectrl.db;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
 import org.rale.clusterdb.ClusterDbException;
 import org.rale.clusterdb.ClusterDbFile;
+import org.rale.clusterdb.StandardInput;
 import org.rale.clusterdb.Survey;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
@@ -16,6 +21,7 @@ import org.rale.request.ErrorCode;
 /** Prints the contents of one cluster.db, which it neither changes nor locks. */
 public final class Inspector {
   private final Path path;
+  private final @Nullable FileChannel opened;
   private final Output output;
   private final boolean values;
 
@@ -23,9 +29,25 @@ public final class Inspector {
    * @param values whether to print the values of keys too
    */
   public Inspector(Path path, Output output, boolean values) {
+    this(path, null, output, values);
+  }
+
+  private Inspector(Path path, @Nullable FileChannel opened, Output output, boolean values) {
+    this.opened = opened;
     this.path = path;
     this.output = output;
     this.values = values;
+  }
+
+  /** Reads standard input to its end, and returns an inspector of its contents. */
+  public static Inspector ofInput(
+      InputStream in, Map<String, String> environment, Output output, boolean values)
+      throws Failure {
+    try {
+      return new Inspector(StandardInput.NAME, StandardInput.copy(in, environment), output, values);
+    } catch (IOException e) {
+      throw FileFailures.unreadable(StandardInput.NAME, e);
+    }
   }
 
   /**
@@ -94,7 +116,7 @@ public final class Inspector {
 
   private ClusterDbFile open() throws Failure {
     try {
-      return ClusterDbFile.open(path);
+      return ClusterDbFile.open(path, opened);
     } catch (ClusterDbException e) {
       throw FileFailures.of(e);
     } catch (IOException e) {

@@ -8,13 +8,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.rale.HeapBudget;
 import org.rale.clusterdb.ClusterDbException;
+import org.rale.clusterdb.ClusterDbFile;
 import org.rale.clusterdb.FileStorage;
 import org.rale.clusterdb.LostFile;
 import org.rale.clusterdb.NewCluster;
+import org.rale.clusterdb.StandardInput;
 import org.rale.raft.Member;
 import org.rale.raled.config.NodeConfig;
 import org.rale.raled.members.MemberAddress;
@@ -28,19 +31,19 @@ import org.rale.wire.Identity;
  * Carries out {@code --restore} and {@code --force-new-cluster}: before the node starts, it writes
  * a {@code cluster.db} with a new cluster that has only this node.
  *
- * <p>Without {@code --replace}, each option works only once, so it does no harm if it stays in a
- * systemd unit. Later, {@code --restore} finds an existing file, and the confirmation of {@code
- * --force-new-cluster} names a cluster that no longer exists.
+ * <p>Neither does harm if it stays in a start command: see {@link OneTimeOption}.
  *
+ * @param serves whether the node starts afterwards
  * @param terminal for questions to the operator, or null if there is no terminal
  */
-public record FreshStart(NodeConfig config, @Nullable BufferedReader terminal, PrintStream err) {
+public record FreshStart(
+    NodeConfig config, boolean serves, @Nullable BufferedReader terminal, PrintStream err) {
 
   /**
    * Founds a cluster from a backup. The data directory is touched only when all of the backup has
    * been read and checked.
    *
-   * @param opened the backup, if root has opened it for this user
+   * @param opened the backup, if it is open already
    * @param replace whether an existing {@code cluster.db} is set aside
    */
   public void restore(Path backup, @Nullable FileChannel opened, boolean replace)
@@ -54,18 +57,59 @@ public record FreshStart(NodeConfig config, @Nullable BufferedReader terminal, P
               + " cluster_members from the configuration, restore, and then ADD the other nodes"
               + " with empty data directories.");
     }
+    String option =
+        "--restore "
+            + (backup.equals(StandardInput.NAME) ? backup : backup.toAbsolutePath().normalize());
     try {
-      NewCluster.Source source =
-          NewCluster.ofBackup(backup, opened, HeapBudget.ofProcess().opening());
-      try (FileStorage storage = FileStorage.openForRepair(config.dataDirectory())) {
-        if (!replace) {
-          NewCluster.requireNoFile(storage);
+      Optional<OneTimeOption> last =
+          serves && replace ? OneTimeOption.read(config.dataDirectory()) : Optional.empty();
+      boolean sameName = last.filter(start -> start.option().equals(option)).isPresent();
+      ClusterDbFile file;
+      try {
+        file = ClusterDbFile.open(backup, opened);
+      } catch (ClusterDbException | IOException e) {
+        if (!sameName) {
+          throw e;
         }
-        Preflight.requireOwnData(config);
-        writeNewCluster(storage, source, "backup " + backup);
+        print(last.orElseThrow().warning());
+        return;
+      }
+      try (file) {
+        OneTimeOption start = new OneTimeOption(option, NewCluster.hex(file.salt()));
+        // A daily BACKUP may have overwritten the file that was restored.
+        if (last.filter(it -> it.backup().equals(start.backup())).isPresent()
+            || (sameName && mayBeOfThisCluster(file))) {
+          print(start.warning());
+        } else {
+          restoreFrom(backup, file, replace, start);
+        }
       }
     } catch (ClusterDbException | IOException e) {
       throw failure(e);
+    }
+  }
+
+  private boolean mayBeOfThisCluster(ClusterDbFile backup) {
+    try (ClusterDbFile own = ClusterDbFile.open(config.dataDirectory().resolve("cluster.db"))) {
+      return own.identity().clusterId() == backup.identity().clusterId();
+    } catch (ClusterDbException | IOException e) {
+      return true;
+    }
+  }
+
+  private void restoreFrom(Path backup, ClusterDbFile file, boolean replace, OneTimeOption start)
+      throws IOException, ClusterDbException, StartException {
+    NewCluster.Source source = NewCluster.ofBackup(backup, file, HeapBudget.ofProcess().opening());
+    try (FileStorage storage = FileStorage.openForRepair(config.dataDirectory())) {
+      if (!replace) {
+        NewCluster.requireNoFile(storage);
+      }
+      Preflight.requireOwnData(config);
+      writeNewCluster(storage, source, "backup " + backup);
+      // Without --replace, a repetition is refused, and adding that option is deliberate.
+      if (serves && replace) {
+        start.write(config.dataDirectory());
+      }
     }
   }
 
@@ -78,6 +122,10 @@ public record FreshStart(NodeConfig config, @Nullable BufferedReader terminal, P
   public void force(@Nullable String confirm) throws StartException {
     Preflight.requireFreePorts(config);
     try (FileStorage storage = FileStorage.open(config.dataDirectory())) {
+      if (serves && confirm != null && forced(confirm).isRecordedIn(config.dataDirectory())) {
+        print(forced(confirm).warning());
+        return;
+      }
       NewCluster.Source source =
           NewCluster.ofLostMajority(storage, config.nodeId(), HeapBudget.ofProcess().opening());
       String file = config.dataDirectory().resolve("cluster.db").toString();
@@ -92,9 +140,17 @@ public record FreshStart(NodeConfig config, @Nullable BufferedReader terminal, P
                 .formatted(confirm, file, old));
       }
       writeNewCluster(storage, source, "cluster " + old);
+      if (serves && confirm != null) {
+        forced(confirm).write(config.dataDirectory());
+      }
     } catch (ClusterDbException | IOException e) {
       throw failure(e);
     }
+  }
+
+  private static OneTimeOption forced(String confirm) {
+    return new OneTimeOption(
+        "--force-new-cluster --confirm " + confirm.toLowerCase(Locale.ROOT), "");
   }
 
   private static StartException failure(Exception cause) {

@@ -141,6 +141,10 @@ class FreshStartTest {
   }
 
   private Path backup(String... moreKeys) throws Exception {
+    return backupOf(OLD, 5, moreKeys);
+  }
+
+  private Path backupOf(long cluster, long salt, String... moreKeys) throws Exception {
     DStore table = new DStore();
     for (String key : moreKeys) {
       table.apply(
@@ -151,7 +155,7 @@ class FreshStartTest {
         9, StoreCodec.encode(new StoreCommand.Put(Origin.NONE, Bytes.utf8("k"), Bytes.utf8("v"))));
     Path path = dir.resolve("backup");
     SnapshotMeta meta = new SnapshotMeta(9, 3, new Membership(List.of(member(2, true))));
-    try (BackupFile file = BackupFile.begin(path, false, OLD, meta, 4, 5)) {
+    try (BackupFile file = BackupFile.begin(path, true, cluster, meta, 4, salt)) {
       table.freeze().pieces(100).forEachRemaining(piece -> write(file, piece));
       file.finish();
     }
@@ -229,10 +233,15 @@ class FreshStartTest {
   }
 
   @Test
-  void repeatedForceNewClusterIsRefused() throws Exception {
+  void forceNewClusterLeftInTheStartCommandIsIgnoredAndAnyOtherRepetitionRefused()
+      throws Exception {
     aNodeOfThree();
     assertThat(run(null, "--force-new-cluster", "--confirm", OLD_ID)).isZero();
     byte[] once = bytes();
+    assertThat(run(null, "--force-new-cluster", "--confirm", OLD_ID)).isZero();
+    assertThat(started()).isTrue();
+    assertThat(err()).contains("is not repeated");
+    assertThat(run(null)).isZero();
     assertThat(run(null, "--force-new-cluster", "--confirm", OLD_ID)).isEqualTo(ExitCode.USAGE);
     assertThat(err())
         .contains("node 1 is the only voting member of its cluster")
@@ -395,5 +404,77 @@ class FreshStartTest {
     FileStorage.open(data).close();
     assertThat(newCluster().lastIndex()).isEqualTo(9);
     assertThat(data).isDirectoryContaining("glob:**/cluster.db.saved.old-*");
+  }
+
+  /** Starts the node with --restore --replace, and returns whether that has replaced its data. */
+  private boolean replaces(Path backup) throws Exception {
+    byte[] before = bytes();
+    assertThat(run(null, "--restore", backup.toString(), "--replace")).as(err()).isZero();
+    assertThat(started()).isTrue();
+    boolean kept = Arrays.equals(before, bytes());
+    assertThat(err().contains("is not repeated")).isEqualTo(kept);
+    return !kept;
+  }
+
+  @Test
+  void restoreLeftInTheStartCommandKeepsTheDataEvenIfTheBackupIsCopiedRenewedOrDeleted()
+      throws Exception {
+    aNodeOfThree();
+    Path backup = backup();
+    assertThat(replaces(backup)).isTrue();
+    assertThat(replaces(backup)).isFalse();
+    assertThat(replaces(Files.copy(backup, dir.resolve("copy")))).isFalse();
+    try (ClusterDbFile own = ClusterDbFile.open(data.resolve("cluster.db"))) {
+      assertThat(replaces(backupOf(own.identity().clusterId(), 6))).isFalse();
+    }
+    Files.delete(backup);
+    assertThat(replaces(backup)).isFalse();
+  }
+
+  @Test
+  void restoreIsRepeatedWithExitWhenDoneAfterAPlainStartOrForAnotherBackup() throws Exception {
+    aNodeOfThree();
+    Path backup = backup();
+    assertThat(replaces(backup)).isTrue();
+    assertThat(run(null, "--restore", backup.toString(), "--replace", "--exit-when-done")).isZero();
+    assertThat(keptFiles()).hasSize(2);
+    assertThat(replaces(backup)).isFalse();
+    assertThat(run(null)).isZero();
+    assertThat(replaces(backup)).isTrue();
+    assertThat(replaces(backupOf(OLD, 6))).isTrue();
+    Files.delete(data.resolve("cluster.db"));
+    assertThat(run(null, "--restore", backup.toString(), "--replace")).isZero();
+    assertThat(newCluster().lastIndex()).isEqualTo(9);
+  }
+
+  @Test
+  void plainStartBesideTheRunningNodeDoesNotRearmTheRestore() throws Exception {
+    aNodeOfThree();
+    assertThat(replaces(backup())).isTrue();
+    try (FileStorage running = FileStorage.open(data)) {
+      run(null);
+      assertThat(running.exists(OneTimeOption.FILE)).isTrue();
+    }
+  }
+
+  @Test
+  void restoreThatEndsBeforeItIsRecordedStartsNoNodeAndCanBeRepeated() throws Exception {
+    FileStorage.open(data).close();
+    Path obstacle = Files.createDirectory(data.resolve(OneTimeOption.FILE));
+    assertThat(run(null, "--restore", backup().toString(), "--replace")).isEqualTo(ExitCode.FAILED);
+    assertThat(started()).isFalse();
+    Files.delete(obstacle);
+    assertThat(replaces(backup())).isTrue();
+  }
+
+  @Test
+  void recordOfVersion1IsHonoredAndAnUnknownOneKeepsTheData() throws Exception {
+    aNodeOfThree();
+    Path record = data.resolve("cluster.start");
+    Files.writeString(record, "version=1\n0000000000000005\n--restore /gone\n");
+    assertThat(replaces(backup())).isFalse();
+    Files.writeString(record, "version=2\n");
+    assertThat(run(null, "--restore", backup().toString(), "--replace")).isEqualTo(ExitCode.FAILED);
+    assertThat(keptFiles()).isEmpty();
   }
 }

@@ -299,12 +299,55 @@ class BackupIT {
       Until.holds("it has the data", () -> old.ask("GET k LOCAL").equals("OK: w"));
 
       left.kill9();
-      left.launch("--force-new-cluster", "--confirm", id);
-      assertThat(left.exitCode()).isEqualTo(2);
-      assertThat(left.log())
-          .contains("--confirm names cluster " + id, "start without --force-new-cluster");
-      left.start();
+      left.launch("--force-new-cluster", "--confirm", id).awaitReady();
+      assertThat(left.log()).contains("is not repeated");
       Until.holds("both are there", () -> left.says("voters_online", "2"));
+    }
+  }
+
+  @Test
+  @Tag("release")
+  void backupIsRestoredFromAPipeAndOptionsLeftInStartCommandsKeepLaterWrites() throws Exception {
+    try (Daemon old = new Daemon(home, 1).start();
+        Daemon restored = new Daemon(home, 2)) {
+      Until.holds("a cluster", () -> old.ask("ADD " + old.words()).startsWith("OK"));
+      assertThat(old.ask("PUT k saved")).isEqualTo("OK: saved");
+      restored.start().kill9();
+      String script =
+          """
+          ./ralectrl --timeout 60 --config "$1" BACKUP - |
+            ./raled --daemon --config "$2" --pid-file "$2.pid" --restore - --replace &&
+            ./ralectrl STOP --config "$2"
+          """;
+      Path said = home.resolve("said");
+      ProcessBuilder pipe =
+          new ProcessBuilder(
+                  "sh", "-c", script, "sh", old.config().toString(), restored.config().toString())
+              .directory(Checkout.ROOT.resolve("scripts").toFile())
+              .redirectErrorStream(true)
+              .redirectOutput(said.toFile());
+      SmallJvm.environment(pipe);
+      assertThat(pipe.start().waitFor()).as(Files.readString(said)).isZero();
+      restored.start();
+      Until.holds("the data", () -> restored.ask("GET k").equals("OK: saved"));
+
+      String backup = home.resolve("backup").toString();
+      assertThat(Cli.run("--config", old.config().toString(), "BACKUP", backup).exitCode())
+          .isZero();
+      String[] restore = {"--restore", backup, "--replace"};
+      String[] rejoin = {"--rejoin", "--replace", "--server", "127.0.0.1:" + restored.dstorePort};
+      old.kill9();
+      restored.kill9();
+      restored.launch(restore).awaitReady();
+      old.launch(rejoin).awaitReady();
+      Until.holds("the rejoin", () -> Files.exists(old.data().resolve("cluster.start")));
+      Until.holds("a write", () -> old.ask("PUT k later").equals("OK: later"));
+
+      old.kill9();
+      restored.kill9();
+      old.launch(rejoin).awaitReady();
+      restored.launch(restore).awaitReady();
+      Until.holds("the later write", () -> restored.ask("GET k").equals("OK: later"));
     }
   }
 }

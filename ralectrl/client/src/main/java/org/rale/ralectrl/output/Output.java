@@ -30,6 +30,11 @@ public final class Output {
     this.format = format;
   }
 
+  /** Returns an output for the result of a command whose standard output carries data. */
+  public Output toStandardError() {
+    return new Output(err, err, format);
+  }
+
   public boolean isJson() {
     return format == Format.JSON;
   }

@@ -1,0 +1,17 @@
+package org.rale.ralectrl.backup;
+
+import java.io.IOException;
+import org.rale.ralectrl.output.Failure;
+
+/** Where a backup is written. */
+public sealed interface Destination permits FileDestination, StreamDestination {
+  /**
+   * Writes the whole backup, and returns its size in bytes.
+   *
+   * @throws IOException if the program's own output fails
+   */
+  long write(Download download) throws Failure, IOException;
+
+  /** Whether another server's backup can take the place of one that has failed. */
+  boolean canStartOver();
+}
