@@ -35,7 +35,7 @@ final class NodeChecks {
             node.name() + " has lost acknowledged data, and the leader ignores it",
             "Stop raled there, and start it once with --rejoin.");
       } else if (!node.answers()) {
-        silent(check, node, seen.filter(NodeInfo::online).isPresent());
+        silent(check, cluster, node, seen.filter(NodeInfo::online).isPresent());
       } else if (!node.text("state").equals("ok")) {
         reportUnhealthy(check, node);
       } else if (seen.filter(each -> each.lag() > NodeInfo.FAR_BEHIND).isPresent()) {
@@ -53,7 +53,8 @@ final class NodeChecks {
         "%s: running, and %s is the leader".formatted(ExaminedNode.names(cluster.nodes()), leader));
   }
 
-  private static void silent(Check check, ExaminedNode node, boolean heardByOthers) {
+  private static void silent(
+      Check check, Cluster cluster, ExaminedNode node, boolean heardByOthers) {
     if (heardByOthers) {
       check.warning(
           "%s is in contact with the cluster, but was not checked: %s"
@@ -63,10 +64,8 @@ final class NodeChecks {
     } else {
       check.problem(
           "%s does not answer: %s".formatted(node.name(), node.failure()),
-          "On that machine, see \"systemctl status raled\" and the firewall. If the machine is"
-              + " lost, run ralectrl TOKEN here, and on its replacement: ralectrl JOIN TOKEN"
-              + " --replace "
-              + node.name());
+          "On that machine, see \"systemctl status raled\" and the firewall. "
+              + new MembershipAdvice(cluster).replace(node));
     }
   }
 
@@ -85,7 +84,7 @@ final class NodeChecks {
   static List<Finding> voters(Cluster cluster) {
     Check check = new Check("voters");
     long voters = cluster.observer().map(node -> node.number("voters")).orElse(0L);
-    String add = "Add a node: ralectrl TOKEN prints the command for it.";
+    String add = new MembershipAdvice(cluster).add();
     if (voters < 3) {
       check.warning(
           "a cluster of %d survives no failure".formatted(voters), "It needs three voters. " + add);

@@ -246,4 +246,31 @@ class ChecksTest {
     assertThat(ClockCheck.aheadMs("500", 100, 900)).isZero();
     assertThat(ClockCheck.aheadMs("1000", 100, 900)).isEqualTo(100);
   }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "has_secret=false|ralectrl ADD",
+        "require_auth=false|ralectrl ADD",
+        "certificate_renewal=manual|ralectrl ADD",
+        "certificate_renewal=manual cluster_keys=current|(tls_ca_key_file) back",
+        "leader_id=-1|The majority is lost"
+      })
+  void tokenIsNotAdvisedWhereItWouldBeRefused(String fields, String advice) {
+    offline.add(3);
+    String all = WELL + " voters=4 " + fields;
+    assertThat(new DoctorReport(examine(all, all, "")).text())
+        .contains(advice)
+        .doesNotContain("TOKEN");
+  }
+
+  @Test
+  void tokenIsAdvisedOnANodeWithTheKeyUnlessAMemberIsTooOld() {
+    offline.add(3);
+    assertThat(new DoctorReport(examine(WELL, WELL, "")).text()).contains("TOKEN here");
+    assertThat(new DoctorReport(examine(WELL + " certificate_renewal=manual", WELL, "")).text())
+        .contains("TOKEN on n2");
+    assertThat(new DoctorReport(examine(WELL, EARLIER_RELEASE, "")).text()).doesNotContain("TOKEN");
+  }
 }

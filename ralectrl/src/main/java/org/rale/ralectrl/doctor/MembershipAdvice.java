@@ -1,0 +1,62 @@
+package org.rale.ralectrl.doctor;
+
+import java.util.List;
+import org.rale.ralectrl.client.Enrollment;
+
+/** Says how to add or replace a node, in a way that this cluster accepts. */
+record MembershipAdvice(Cluster cluster) {
+  private static final String KEY =
+      "put the authority's key (tls_ca_key_file) back on a node, and follow \"%s\" in"
+          + " OPERATIONS.md.";
+
+  String add() {
+    if (cluster.leaderId() < 0) {
+      return "Add a node once there is a leader.";
+    }
+    return "Add a node: "
+        + switch (enrollment()) {
+          case BY_TOKEN -> "ralectrl TOKEN" + where("") + " prints the command for it.";
+          case KEY_NEEDED -> KEY.formatted("Add a node");
+          case BY_HAND -> "configure and start raled on another machine, and run ralectrl ADD.";
+        };
+  }
+
+  String replace(ExaminedNode lost) {
+    if (cluster.leaderId() < 0) {
+      return "If too few machines can return, see \"The majority is lost\" in OPERATIONS.md.";
+    }
+    return "If the machine is lost, "
+        + switch (enrollment()) {
+          case BY_TOKEN ->
+              "run ralectrl TOKEN"
+                  + where(" here")
+                  + ", and on its replacement: ralectrl JOIN TOKEN --replace "
+                  + lost.name();
+          case KEY_NEEDED -> KEY.formatted("Replace a dead node");
+          case BY_HAND ->
+              "run ralectrl REMOVE "
+                  + lost.id()
+                  + ", configure and start raled on its replacement, and run ralectrl ADD.";
+        };
+  }
+
+  private Enrollment enrollment() {
+    // One member without TLS, or with a release from before tokens, makes all others refuse.
+    if (!cluster.serving(node -> node.text("certificate_renewal").isEmpty()).isEmpty()) {
+      return Enrollment.BY_HAND;
+    }
+    if (!nodes(Enrollment.BY_TOKEN).isEmpty()) {
+      return Enrollment.BY_TOKEN;
+    }
+    return nodes(Enrollment.KEY_NEEDED).isEmpty() ? Enrollment.BY_HAND : Enrollment.KEY_NEEDED;
+  }
+
+  private String where(String anywhere) {
+    List<ExaminedNode> issuers = nodes(Enrollment.BY_TOKEN);
+    return issuers.size() == cluster.serving().size() ? anywhere : " on " + issuers.get(0).name();
+  }
+
+  private List<ExaminedNode> nodes(Enrollment enrollment) {
+    return cluster.serving(node -> Enrollment.of(node.status()) == enrollment);
+  }
+}
