@@ -90,6 +90,9 @@ public final class CommandTable {
               Option.flag(
                   "Stop a local database that has data, and use its port. Its files are kept.",
                   "--ignore-local"),
+              Option.flag(
+                  "Set up the first server even if another cluster of raled claims this machine.",
+                  "--ignore-other-cluster"),
               FROM_PATRONI,
               DRY_RUN,
               Option.flag(

@@ -17,6 +17,7 @@ import org.rale.pg.store.ConfigurationStore;
 import org.rale.postgres.Text;
 import org.rale.ralectrl.client.AccessClient;
 import org.rale.ralectrl.client.ConnectionSecurity;
+import org.rale.ralectrl.client.Enrollment;
 import org.rale.ralectrl.client.SingleServerClient;
 import org.rale.ralectrl.config.NodeConfiguration;
 import org.rale.ralectrl.output.Failure;
@@ -37,6 +38,7 @@ final class LocalRaled implements ClusterStore.Channel, AutoCloseable {
 
   final NodeInfo self;
   final List<NodeInfo> members;
+  final Enrollment enrollment;
   private final NodeConfiguration configuration;
   private final SingleServerClient client;
   private final Path workingDirectory;
@@ -45,12 +47,9 @@ final class LocalRaled implements ClusterStore.Channel, AutoCloseable {
   LocalRaled(NodeConfiguration configuration) throws Failure {
     this.configuration = configuration;
     client = new SingleServerClient(configuration.socket(), ConnectionSecurity.OPEN, TIMEOUT);
-    Map<String, String> status = new HashMap<>();
+    Map<String, String> status;
     try {
-      for (Response.Field field :
-          client.ask(new Request.Status()).as(Response.StatusReport.class).fields()) {
-        status.put(field.name(), field.value());
-      }
+      status = status();
       members = client.ask(new Request.ListNodes()).as(Response.Nodes.class).nodes();
     } catch (Failure e) {
       throw Failure.failed(
@@ -58,6 +57,7 @@ final class LocalRaled implements ClusterStore.Channel, AutoCloseable {
               "Run this as root, after ralectrl INIT or ralectrl JOIN; see systemctl status raled.")
           .with(e.details());
     }
+    enrollment = Enrollment.of(status);
     requiresLogin = "true".equals(status.get("require_auth"));
     long id = Text.number(status.getOrDefault("node_id", ""));
     self =
@@ -71,6 +71,16 @@ final class LocalRaled implements ClusterStore.Channel, AutoCloseable {
                         "Run ralectrl INIT, JOIN or ADD first."));
     workingDirectory =
         Disk.real(Path.of("/proc/" + Text.number(status.getOrDefault("pid", "")) + "/cwd"));
+  }
+
+  /** Returns the fields of STATUS as they are now. */
+  Map<String, String> status() throws Failure {
+    Map<String, String> status = new HashMap<>();
+    for (Response.Field field :
+        client.ask(new Request.Status()).as(Response.StatusReport.class).fields()) {
+      status.put(field.name(), field.value());
+    }
+    return status;
   }
 
   /** The set-up sends only requests that may be repeated. */

@@ -21,6 +21,7 @@ import org.rale.pg.store.ConfigurationStore;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
 import org.rale.postgres.SetupClaim;
+import org.rale.ralectrl.client.Enrollment;
 import org.rale.ralectrl.config.NodeConfiguration;
 import org.rale.ralectrl.output.Failure;
 
@@ -87,6 +88,7 @@ public final class Setup {
       throws Failure, InterruptedException {
     try (LocalRaled raled = connect(path(options, "--raled-config"))) {
       Setup setup = new Setup(config, options, listener, scripts, raled);
+      setup.requireSingleCluster();
       return setup.patroni == null ? setup.carryOut(setup.plan()) : setup.takeOver(setup.patroni);
     }
   }
@@ -94,9 +96,10 @@ public final class Setup {
   /** Checks what {@link #run} would do with --from-patroni, and changes nothing. */
   public static TakeoverPlan planTakeover(
       Path config, Map<String, String> options, SetupListener listener, Path scripts)
-      throws Failure {
+      throws Failure, InterruptedException {
     try (LocalRaled raled = connect(path(options, "--raled-config"))) {
       Setup setup = new Setup(config, options, listener, scripts, raled);
+      setup.requireSingleCluster();
       DraftSettings draft = setup.draft();
       return Objects.requireNonNull(setup.patroni).plan(draft, setup.store(draft).read(), options);
     }
@@ -142,6 +145,12 @@ public final class Setup {
 
   private ClusterStore store(DraftSettings draft) {
     return new ClusterStore(raled, draft.get("cluster"));
+  }
+
+  private void requireSingleCluster() throws Failure, InterruptedException {
+    boolean hasDatabase = store(draft()).read().has(Key.SYSTEM);
+    SecondClusterCheck.run(
+        raled::status, !hasDatabase && !options.containsKey(SecondClusterCheck.OVERRIDE), listener);
   }
 
   private Summary takeOver(PatroniTakeover takeover) throws Failure, InterruptedException {
@@ -376,7 +385,8 @@ public final class Setup {
     if (raled.members.size() < 3) {
       listener.warn(
           "raled has fewer than three members, so no failover survives the loss of a machine: add"
-              + " more with ralectrl JOIN");
+              + " more with ralectrl "
+              + (raled.enrollment == Enrollment.BY_HAND ? "ADD" : "JOIN"));
     }
     Summary summary = new Summary(draft.settings(), state, patroni != null);
     if (patroni == null

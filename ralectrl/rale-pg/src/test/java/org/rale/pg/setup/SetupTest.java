@@ -219,4 +219,26 @@ class SetupTest {
 
     assertThat(draft.get("host")).isEqualTo("fd00::1");
   }
+
+  @Test
+  void S_22_loneNewNodeIsWatchedUntilRaledReportsACaller() {
+    Map<String, String> alone = Map.of("voters", "1", "leader_known_ms", "900");
+    var replies = List.of(alone, alone, Map.of("cluster_warning", "10.0.0.2 calls")).iterator();
+    assertThatThrownBy(() -> SecondClusterCheck.run(replies::next, true, listener))
+        .isInstanceOfSatisfying(
+            Failure.class,
+            e -> assertThat(e.sentence()).contains("10.0.0.2", "--ignore-other-cluster"));
+  }
+
+  @Test
+  void nodeThatHasPeersOrHasLongBeenAloneIsAskedOnlyOnce() throws Exception {
+    var replies =
+        List.of(
+                Map.of("voters", "3", "leader_known_ms", "900"),
+                Map.of("voters", "1", "leader_known_ms", "60000"))
+            .iterator();
+    SecondClusterCheck.run(replies::next, true, listener);
+    SecondClusterCheck.run(replies::next, true, listener);
+    assertThat(replies.hasNext()).isFalse();
+  }
 }
