@@ -5,6 +5,11 @@
 ARG BASE=debian:12-slim
 FROM ${BASE}
 
+# JOIN and the renewal of certificates need openssl. A node that is configured by hand does not.
+RUN command -v openssl \
+    || { apt-get update && apt-get install -y --no-install-recommends openssl && rm -rf /var/lib/apt/lists/*; } \
+    || echo 'warning: openssl could not be installed, so this image cannot JOIN a cluster' >&2
+
 COPY usr/ /usr/
 COPY raled.conf /etc/rale/raled.conf
 
@@ -22,10 +27,13 @@ LABEL org.opencontainers.image.title="RALE" \
 USER 7400:7400
 VOLUME /var/lib/rale
 WORKDIR /var/lib/rale
+# JOIN writes ~/.config/rale/raled.conf, which then takes the place of /etc/rale/raled.conf.
+ENV HOME=/var/lib/rale
 EXPOSE 7400/udp 7401/tcp 2379/tcp
 
 # The control socket needs neither TLS nor a login.
 HEALTHCHECK --interval=10s --timeout=10s --start-period=60s \
-    CMD ralectrl --config /etc/rale/raled.conf STATUS --check || exit 1
+    CMD config=$HOME/.config/rale/raled.conf; [ -e "$config" ] || config=/etc/rale/raled.conf; \
+    ralectrl --config "$config" STATUS --check || exit 1
 
 CMD ["raled", "--pid-file", "/dev/shm/raled.pid"]

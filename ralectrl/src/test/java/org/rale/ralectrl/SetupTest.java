@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -140,7 +141,8 @@ class SetupTest {
   @Test
   void detectsWhetherSetupOrTheUserWroteTheConfiguration() throws Exception {
     Path bin = Files.createDirectories(directory.resolve("bin"));
-    Machine machine = Machine.of(config, Files.createFile(bin.resolve("raled")), Duration.ZERO);
+    Machine machine =
+        Machine.of(config, Map.of(), Files.createFile(bin.resolve("raled")), Duration.ZERO);
     Files.writeString(
         Files.createDirectories(directory.resolve("share/rale")).resolve("raled.conf"),
         "node_id =\n");

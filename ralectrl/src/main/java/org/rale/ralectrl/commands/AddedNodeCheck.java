@@ -5,6 +5,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
+import org.rale.ralectrl.client.ClusterClient;
 import org.rale.ralectrl.client.ServerAddress;
 import org.rale.ralectrl.client.SingleServerClient;
 import org.rale.ralectrl.output.Failure;
@@ -62,13 +64,25 @@ final class AddedNodeCheck {
   }
 
   /**
-   * Corrects the refusal of a node that has founded a cluster of its own. The leader can't see that
-   * the node is alone there, and advises a REMOVE, which the last member refuses.
+   * Corrects the refusal of a node that is in another cluster. The leader advises a REMOVE there
+   * and an empty data directory. It can't see that the node is the last member, which refuses that,
+   * or that the other cluster is at work, and may be the one to keep.
    */
   static Failure explained(
       Failure refusal, Request.Add add, List<ServerAddress> servers, CommandContext context) {
     try (SingleServerClient client = connect(add, context)) {
       Response.StatusReport node = client.ask(new Request.Status()).as(Response.StatusReport.class);
+      if (node.number("cluster_size") > 1 && isInOtherCluster(node, servers, context)) {
+        return Failure.replied(
+            refusal.code(),
+            "node %d can't join: it is in cluster %s, which has %d members"
+                .formatted(add.id(), node.text("cluster_id"), node.number("cluster_size")),
+            List.of(),
+            "Keep its data while it is a member there. If this cluster was founded by mistake, as"
+                + " on a rebuilt machine, see \"Two clusters claim one node\" in OPERATIONS.md."
+                + " Otherwise REMOVE it there first.",
+            refusal.json());
+      }
       if (node.number("node_id") != add.id()
           || node.number("cluster_size") != 1
           || "removed".equals(node.text("state"))) {
@@ -95,6 +109,18 @@ final class AddedNodeCheck {
     } catch (Failure e) {
       return refusal;
     }
+  }
+
+  private static boolean isInOtherCluster(
+      Response.StatusReport node, List<ServerAddress> servers, CommandContext context)
+      throws Failure {
+    Response.StatusReport own =
+        new ClusterClient(servers, context.access(), timeout(context))
+            .ask(new Request.Status())
+            .as(Response.StatusReport.class);
+    return "ok".equals(node.text("state"))
+        && own.number("cluster_size") > 0
+        && !Objects.equals(node.text("cluster_id"), own.text("cluster_id"));
   }
 
   static List<String> discrepancies(

@@ -7,13 +7,16 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import org.rale.bytes.Bytes;
 import org.rale.protocol.JsonLine;
 import org.rale.ralectrl.client.ClusterClient;
 import org.rale.ralectrl.client.ConnectionSecurity;
 import org.rale.ralectrl.client.Deadline;
+import org.rale.ralectrl.client.Enrollment;
 import org.rale.ralectrl.client.ServerAddress;
 import org.rale.ralectrl.client.ServerReply;
 import org.rale.ralectrl.config.ConfigFile;
@@ -75,6 +78,7 @@ record NodeSetup(
       Machine machine =
           Machine.of(
               config == null ? null : ValueParser.path("--config", config),
+              context.environment(),
               Launcher.raled(context.environment()),
               context.timeout(CommandContext.LONG_TIMEOUT));
       try (SetupProgress progress = SetupProgress.lock(machine.config())) {
@@ -97,9 +101,13 @@ record NodeSetup(
     if (!isConfigured() && hasData()) {
       throw refusal(
           dataFile() + " already exists, and is not overwritten",
-          "If that node is no longer needed, stop it and move "
-              + machine.home()
-              + " and its data away.");
+          machine.kind() == Machine.Kind.IMAGE
+              ? "Run this command in a container of its own, with a new volume: see \"A witness\""
+                  + " in CONTAINERS.md."
+              : "Put that node's configuration back at "
+                  + machine.config()
+                  + ". "
+                  + StartOverAdvice.ASK_THE_OTHERS);
     }
   }
 
@@ -113,11 +121,13 @@ record NodeSetup(
     }
   }
 
-  private Failure edited() {
+  private Failure edited() throws IOException {
     return refusal(
         machine.config() + " has been edited, and is not overwritten",
-        "Move it away, and repeat the command. To keep it, start raled yourself, and use ADD or"
-            + " raled --rejoin.");
+        StartOverAdvice.unlessNeeded(
+            this,
+            "Move it away, and repeat the command. To keep it, start raled yourself, and use ADD or"
+                + " raled --rejoin."));
   }
 
   boolean hasData() throws Failure, IOException {
@@ -178,6 +188,10 @@ record NodeSetup(
                   canAsk,
                   context),
               machine.home());
+      if (machine.kind() == Machine.Kind.IMAGE && node.bindAddress() == null) {
+        // The next container on this volume has another address of its own.
+        node = node.withAddresses(node.address(), node.address().contains(":") ? "::" : "0.0.0.0");
+      }
     }
     if (!node.data().resolve("cluster.db").equals(dataFile())
         && Files.exists(node.data().resolve("cluster.db"))) {
@@ -268,19 +282,22 @@ record NodeSetup(
     return new ClusterClient(List.of(socket()), ConnectionSecurity.OPEN, timeout).ask(request);
   }
 
+  /** Returns the fields of the node's STATUS. */
+  Map<String, String> status() throws Failure {
+    return ask(new Request.Status(), machine.timeout())
+        .as(Response.StatusReport.class)
+        .fields()
+        .stream()
+        .collect(
+            Collectors.toMap(
+                Response.Field::name, Response.Field::value, (first, second) -> first));
+  }
+
   /** Returns the field {@code state} of the node, once it has read its data. */
   String state() throws Failure {
     Deadline deadline = Deadline.in(machine.timeout());
     while (true) {
-      String state =
-          ask(new Request.Status(), machine.timeout())
-              .as(Response.StatusReport.class)
-              .fields()
-              .stream()
-              .filter(field -> field.name().equals("state"))
-              .map(Response.Field::value)
-              .findFirst()
-              .orElse("");
+      String state = status().getOrDefault("state", "");
       if (!state.equals("starting") || deadline.isOver()) {
         return state;
       }
@@ -305,8 +322,9 @@ record NodeSetup(
               e.code(),
               "this machine has the data of a node, but that node has no leader",
               List.of(e.text()),
-              "If other members are down, start them. If this node was replaced or the cluster was restored, use raled --rejoin; or stop raled, move %s away, and JOIN with a new token."
-                  .formatted(configured().data()));
+              "If other members are down, start them. If this node was replaced or the cluster was"
+                  + " restored, use raled --rejoin. "
+                  + StartOverAdvice.ASK_THE_OTHERS);
         }
         LocalNode.pause();
       }
@@ -338,8 +356,9 @@ record NodeSetup(
         json(node, started).name("tokens").open('[').close(']'),
         "%s is already a member; %s."
                 .formatted(describe(node), started ? "it was started" : "nothing was changed")
-            + "\nTo add a machine, get a token with: ralectrl TOKEN"
-            + configOption());
+            + (Enrollment.of(status()) == Enrollment.BY_TOKEN
+                ? "\nTo add a machine, get a token with: ralectrl TOKEN" + configOption()
+                : ""));
   }
 
   private Failure otherOptions() throws Failure, IOException {
@@ -354,8 +373,7 @@ record NodeSetup(
   }
 
   String startOver() throws Failure, IOException {
-    return "To set the machine up from scratch, stop raled, and move %s, %s and %s away."
-        .formatted(machine.config(), machine.tls(""), dataFile().getParent());
+    return StartOverAdvice.of(this);
   }
 
   static Failure refusal(String message, String hint) {
@@ -371,7 +389,7 @@ record NodeSetup(
   /** The option that commands for this node need, with a leading space; empty if they need none. */
   String configOption() {
     String path = machine.config().toString();
-    return machine.packaged()
+    return machine.kind() != Machine.Kind.CALLERS
         ? ""
         : " --config "
             + (path.matches("[A-Za-z0-9/._-]+") ? path : "'" + path.replace("'", "'\\''") + "'");
@@ -380,6 +398,10 @@ record NodeSetup(
   /** What a new node's user should know, in a cluster with this many members. */
   String advice(NodeFile node, int members) {
     return options.httpNote(node)
+        + (machine.kind() == Machine.Kind.IMAGE
+            ? "The node ends with this container. Start one without a command on the same volume"
+                + " now.\n"
+            : "")
         + """
         Every node holds the key of the certificate authority, in %s.
         To take it off the nodes, move that file to a safe place; TOKEN, JOIN and the renewal of

@@ -16,6 +16,7 @@ import java.nio.file.attribute.UserPrincipalNotFoundException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -38,14 +39,27 @@ import org.rale.settings.SecretLine;
  * writes there only through programs that run as that user.
  *
  * @param home the directory for data, logs and certificates
- * @param packaged whether the node has the package's paths and user; otherwise it is the caller's
  * @param raled the launcher
  * @param timeout for each program that is run
  */
-public record Machine(Path config, Path home, boolean packaged, Path raled, Duration timeout) {
+public record Machine(Path config, Path home, Kind kind, Path raled, Duration timeout) {
+  /** Whose paths and user the node has. */
+  public enum Kind {
+    /** The package's. */
+    PACKAGE,
+    /** The caller's, with all files beside the configuration that it has named. */
+    CALLERS,
+    /** The container's user, with the package's directory as the only place that lasts. */
+    IMAGE
+  }
+
   private static final Path PACKAGE_CONFIG = Path.of("/etc/rale/raled.conf");
   private static final Path PACKAGE_HOME = Path.of("/var/lib/rale");
   private static final Path PACKAGE_RUN = Path.of("/run/rale");
+
+  /** raled and ralectrl search the home directory, which is the volume, before /etc. */
+  private static final Path IMAGE_CONFIG = PACKAGE_HOME.resolve(".config/rale/raled.conf");
+
   private static final Path DROP_IN =
       Path.of("/etc/systemd/system/raled.service.d/data-directory.conf");
   private static final String USER = "rale";
@@ -61,10 +75,16 @@ public record Machine(Path config, Path home, boolean packaged, Path raled, Dura
    *
    * @param named the value of {@code --config}, or null
    */
-  public static Machine of(@Nullable Path named, Path raled, Duration timeout)
+  public static Machine of(
+      @Nullable Path named, Map<String, String> environment, Path raled, Duration timeout)
       throws Failure, IOException {
     Path config = named == null ? PACKAGE_CONFIG : named.toAbsolutePath().normalize();
     Path launcher = raled.toAbsolutePath();
+    if ((named == null || config.equals(IMAGE_CONFIG))
+        && PACKAGE_HOME.toString().equals(environment.get("HOME"))
+        && !hasUser()) {
+      return new Machine(IMAGE_CONFIG, PACKAGE_HOME, Kind.IMAGE, launcher, timeout);
+    }
     if (!config.equals(PACKAGE_CONFIG)) {
       String name = String.valueOf(config.getFileName());
       int dot = name.lastIndexOf('.');
@@ -72,21 +92,32 @@ public record Machine(Path config, Path home, boolean packaged, Path raled, Dura
       for (Path path : List.of(config.resolveSibling(""), config, home)) {
         Root.dropToWrite(path);
       }
-      return new Machine(config, home, false, launcher, timeout);
+      return new Machine(config, home, Kind.CALLERS, launcher, timeout);
     }
     String otherwise = "or specify --config FILE for a node that runs as you.";
     if (!Root.isCurrentUser()) {
       throw Failure.usage(
           "only root can set up the node of " + config, "Run this as root, " + otherwise);
     }
-    try {
-      users().lookupPrincipalByName(USER);
-    } catch (UserPrincipalNotFoundException e) {
+    if (!hasUser()) {
       throw Failure.usage(
           "the user " + USER + " does not exist",
           "Install the package, run lib/rale/configure of an installation, " + otherwise);
     }
-    return new Machine(config, PACKAGE_HOME, true, launcher, timeout);
+    return new Machine(config, PACKAGE_HOME, Kind.PACKAGE, launcher, timeout);
+  }
+
+  public boolean packaged() {
+    return kind == Kind.PACKAGE;
+  }
+
+  private static boolean hasUser() throws IOException {
+    try {
+      users().lookupPrincipalByName(USER);
+      return true;
+    } catch (UserPrincipalNotFoundException e) {
+      return false;
+    }
   }
 
   private static UserPrincipalLookupService users() {
@@ -99,7 +130,11 @@ public record Machine(Path config, Path home, boolean packaged, Path raled, Dura
   }
 
   private Path runtime(String name) {
-    return (packaged ? PACKAGE_RUN : home).resolve(name);
+    return switch (kind) {
+      case PACKAGE -> PACKAGE_RUN.resolve(name);
+      case CALLERS -> home.resolve(name);
+      case IMAGE -> Path.of("/dev/shm", name);
+    };
   }
 
   /** Returns the control socket; empty if its path would be too long for a socket. */
@@ -116,7 +151,7 @@ public record Machine(Path config, Path home, boolean packaged, Path raled, Dura
   }
 
   public boolean hasSystemd() {
-    return packaged && Files.isDirectory(Path.of("/run/systemd/system"));
+    return packaged() && Files.isDirectory(Path.of("/run/systemd/system"));
   }
 
   /** Fails if a program is missing, before anything is changed. */
@@ -131,14 +166,14 @@ public record Machine(Path config, Path home, boolean packaged, Path raled, Dura
 
   /** Creates the directories, and lets the service write to the data directory. */
   public void makeDirectories(Path data) throws Failure, IOException {
-    Optional<Owner> owner = packaged ? Optional.empty() : Owner.serviceOf(data);
+    Optional<Owner> owner = packaged() ? Optional.empty() : Owner.serviceOf(data);
     if (owner.isPresent()) {
       throw Failure.usage(
           "%s belongs to user %s, but this node would run as root"
               .formatted(owner.get().entry(), owner.get().name()),
           "Run the command as that user, or choose another --data-directory.");
     }
-    if (packaged) {
+    if (packaged()) {
       Files.createDirectories(home);
       giveToUser(home);
       // An administrator may have unpacked a saved authority here.
@@ -154,7 +189,7 @@ public record Machine(Path config, Path home, boolean packaged, Path raled, Dura
       }
     }
     run("", "mkdir", "-p", "-m", "750", home.toString(), tls("").toString());
-    if (packaged) {
+    if (packaged()) {
       // PostgreSQL's user reads its certificates there.
       run("", "chmod", "751", home.toString(), tls("").toString());
     }
@@ -201,7 +236,7 @@ public record Machine(Path config, Path home, boolean packaged, Path raled, Dura
 
   private void writeConfig(String text, @Nullable PosixFileAttributes kept)
       throws Failure, IOException {
-    if (packaged && Owner.serviceOf(config.resolveSibling("")).isPresent()) {
+    if (packaged() && Owner.serviceOf(config.resolveSibling("")).isPresent()) {
       String mode = kept == null ? "644" : "--reference=" + config;
       run(text, "sh", "-c", WRITE, "sh", config.toString(), mode);
     } else {
@@ -278,7 +313,7 @@ public record Machine(Path config, Path home, boolean packaged, Path raled, Dura
       systemctl("start", "raled");
       return;
     }
-    if (packaged) {
+    if (packaged()) {
       giveToUser(Files.createDirectories(PACKAGE_RUN));
     }
     run(
@@ -338,7 +373,7 @@ public record Machine(Path config, Path home, boolean packaged, Path raled, Dura
   /** Runs a program as raled's user, and returns its standard output. */
   public String run(String input, String... command) throws Failure, IOException {
     List<String> asUser =
-        packaged
+        packaged()
             ? List.of("setsid", "setpriv", "--reuid=" + USER, "--regid=" + USER, "--init-groups")
             : List.of();
     return execute(

@@ -13,7 +13,11 @@ class MachineTest {
   void renamingAFileToOldKeepsEarlierCopiesAsNumberedBackups(@TempDir Path home) throws Exception {
     Machine machine =
         new Machine(
-            home.resolve("raled.conf"), home, false, home.resolve("raled"), Duration.ofMinutes(1));
+            home.resolve("raled.conf"),
+            home,
+            Machine.Kind.CALLERS,
+            home.resolve("raled"),
+            Duration.ofMinutes(1));
     Path file = home.resolve("cluster.db");
 
     machine.setAside(Files.writeString(file, "first"));

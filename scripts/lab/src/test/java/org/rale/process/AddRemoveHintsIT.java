@@ -114,7 +114,9 @@ class AddRemoveHintsIT {
     try (Daemon other = new Daemon(home, 5).start()) {
       done(other, add(other));
       done(other, add(guest));
-      assertThat(refused(cluster.leader(), add(guest))).contains("REMOVE it there and empty its");
+      assertThat(refused(cluster.leader(), add(guest)))
+          .contains("Keep its data", "REMOVE it there")
+          .doesNotContain("empty");
       done(other, "REMOVE 4");
     }
     guest.kill9();

@@ -1,13 +1,17 @@
 package org.rale.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.rale.process.Machines.advice;
 
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -150,5 +154,58 @@ class SetupHintsIT {
       assertThat(node.isRunning()).isTrue();
       assertThat(node.ask("LIST")).contains("127.0.2.1");
     }
+  }
+
+  @Test
+  void S_22_scriptRepeatedOnARebuiltFirstMachineMakesNoDatabaseAndSparesTheMembers()
+      throws Exception {
+    assumeTrue(
+        !System.getProperty("user.name").equals("root")
+            || new ProcessBuilder("id", "postgres").start().waitFor() == 0,
+        "as root, the set-up needs the user postgres");
+    machines.done("a", INIT);
+    machines.done("b", join(2));
+    machines.done("c", join(3));
+    machines.kill("a");
+    moveAway(machines.config("a"));
+    moveAway(machines.file("a", ""));
+    machines.done("a", INIT);
+
+    // Without PostgreSQL's programs, a set-up that passes the check goes no further.
+    Path config = directory.resolve("pg.conf");
+    List<String> setup =
+        new ArrayList<>(
+            List.of(
+                Checkout.ROOT.resolve("scripts/postgresql/rale-pg").toString(),
+                "--config",
+                config.toString(),
+                "setup",
+                "--yes",
+                "--raled-config",
+                machines.config("a").toString(),
+                "--directory",
+                directory.resolve("pg").toString(),
+                "--bin-directory",
+                directory.resolve("none").toString()));
+    String refusal = failure(setup);
+    assertThat(refusal).contains("second primary", "client at 127.0.");
+    assertThat(config).doesNotExist();
+    setup.add(advice(refusal, "add (--\\S+)\\."));
+    assertThat(failure(setup))
+        .contains("warning: there may be two clusters")
+        .doesNotContain("second primary");
+
+    for (String command : List.of(join(2), "INIT --address 127.0.2.2")) {
+      assertThat(machines.refused("b", command)).contains("keep its data").doesNotContain("away");
+    }
+    machines.kill("c");
+    assertThat(machines.refused("c", join(3))).contains("Keep its data").doesNotContain("away");
+  }
+
+  private static String failure(List<String> command) throws Exception {
+    Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+    String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertThat(process.waitFor()).as(said).isNotZero();
+    return said;
   }
 }
