@@ -5,6 +5,7 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsid
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
+import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
@@ -101,4 +102,20 @@ final class ArchitectureTest {
           .should()
           .dependOnClassesThat()
           .belongToAnyOf(PrintStream.class);
+
+  @ArchTest
+  static final ArchRule jobsRenameAndDeleteOnlyThroughDisk =
+      noClasses()
+          .that()
+          .resideInAnyPackage("org.rale.pg.server.jobs", "org.rale.pg.server.operations")
+          .should()
+          .accessTargetWhere(
+              DescribedPredicate.describe(
+                  "a file is renamed or deleted",
+                  access ->
+                      access
+                          .getTarget()
+                          .getFullName()
+                          .matches("java\\..*\\.Files?\\.(delete|move|rename).*")))
+          .because("the crash tests interrupt only the steps that Disk announces");
 }

@@ -87,7 +87,7 @@ final class Starter {
     }
     data.markPrimary();
     try {
-      Files.deleteIfExists(data.file("standby.signal"));
+      Disk.deleteEntry(data.file("standby.signal"));
       launch(List.of(), fencesSeen);
       if (host.settings().watchdog() != null) {
         guard.awaitArmed(fencesSeen);
@@ -109,10 +109,10 @@ final class Starter {
     new UserFiles(data.path()).putBack();
     ControlFile control = requireStartable();
     data.removeLockFiles();
-    Files.deleteIfExists(data.file("recovery.signal"));
-    Files.deleteIfExists(data.file(DataDirectory.REPLACED_MARK));
+    Disk.deleteEntry(data.file("recovery.signal"));
+    Disk.deleteEntry(data.file(DataDirectory.REPLACED_MARK));
     // A promotion request that the last postmaster did not act on.
-    Files.deleteIfExists(data.file("promote"));
+    Disk.deleteEntry(data.file("promote"));
     wal.removeHistoriesAbove(wal.timeline(control));
     AutoConf conf = data.autoConf();
     // The crash recovery that pg_rewind runs reads the files, and not our command line.
@@ -183,7 +183,7 @@ final class Starter {
     log.markStart();
     configuration.launching();
     // See Observer.hasRecoveryFailed.
-    Files.deleteIfExists(data.file("postmaster.opts"));
+    Disk.deleteEntry(data.file("postmaster.opts"));
     archive.forgetFailure();
     guard.start(command, log.file(), fencesSeen);
   }

@@ -100,6 +100,13 @@ public final class TestCluster {
     return successor;
   }
 
+  TestServer leader() {
+    return servers.stream()
+        .filter(each -> each.name().equals(state().holder()))
+        .findFirst()
+        .orElseThrow();
+  }
+
   public ClusterState state() {
     return new ClusterState(keys, null);
   }

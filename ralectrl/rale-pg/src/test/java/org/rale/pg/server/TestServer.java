@@ -222,9 +222,7 @@ public final class TestServer {
     String replayed =
         "select pg_last_wal_replay_lsn() >= '%s'"
             .formatted(primary.value("select pg_current_wal_insert_lsn()"));
-    // A commit that is flushed at once, and that ends beyond that position even at the start of a
-    // page.
-    primary.sql("select pg_logical_emit_message(true, '', '')");
+    primary.flushWal();
     await(
         "it has caught up",
         () ->
@@ -426,15 +424,39 @@ public final class TestServer {
     Disk.delete(copy);
     tools.require(List.of("cp", "-RL", directory.toString(), copy.toString()));
     Files.deleteIfExists(copy.resolve("standby.signal"));
+    // Unlike crash recovery, this follows a rewound directory to its new timeline.
+    Disk.mark(copy.resolve("recovery.signal"));
     Files.deleteIfExists(copy.resolve("postmaster.pid"));
     try (PrivateServer server =
         PrivateServer.start(
             tools,
             copy,
             copy,
-            List.of("archive_mode=off", "shared_buffers=8MB", "allow_in_place_tablespaces=on"))) {
+            List.of(
+                "archive_mode=off",
+                "restore_command=" + restoreCommandFor(copy),
+                "hot_standby=off",
+                "shared_buffers=8MB",
+                "allow_in_place_tablespaces=on"))) {
       server.awaitReady(segment -> {});
       return server.query(ROWS);
     }
+  }
+
+  /**
+   * A rewound database needs WAL that the primary may not even have flushed. A standby would stream
+   * it.
+   */
+  private String restoreCommandFor(Path directory) throws SQLException {
+    if (!Disk.read(directory.resolve("backup_label")).contains("pg_rewind")) {
+      return "false";
+    }
+    cluster.leader().flushWal();
+    return "cp " + cluster.leader().data().file("pg_wal") + "/%f %p";
+  }
+
+  /** The commit ends beyond any earlier insert position, even one at the start of a page. */
+  private void flushWal() throws SQLException {
+    sql("select pg_logical_emit_message(true, '', '')");
   }
 }

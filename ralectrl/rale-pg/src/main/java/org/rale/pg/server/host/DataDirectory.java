@@ -218,6 +218,16 @@ public final class DataDirectory {
     Disk.mark(beside(".rewinding"));
   }
 
+  /**
+   * Renames a stopped database, whose links work at every moment. Call {@link
+   * DataLayout#makeLinksAbsolute} next.
+   */
+  public void moveTo(Path place) throws IOException {
+    leaveStandbySignal();
+    layout().makeLinksMovable();
+    Disk.rename(path, place);
+  }
+
   /** Makes the next start yield a standby, no matter who starts PostgreSQL. */
   public void leaveStandbySignal() throws IOException {
     if (hasDatabase()) {
@@ -231,12 +241,12 @@ public final class DataDirectory {
    * checks that again by its shared memory.
    */
   public void removeLockFiles() throws IOException {
-    Files.deleteIfExists(file("postmaster.pid"));
+    Disk.deleteEntry(file("postmaster.pid"));
     Path socketLock = Disk.withSuffix(host.socket(), ".lock");
     String[] lines = Disk.read(socketLock).split("\n", 3);
     // The second line is the data directory, which may be that of another server.
     if (Files.isReadable(socketLock) && (lines.length < 3 || lines[1].equals(path.toString()))) {
-      Files.deleteIfExists(socketLock);
+      Disk.deleteEntry(socketLock);
     }
   }
 

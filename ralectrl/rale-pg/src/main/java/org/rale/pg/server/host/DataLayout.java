@@ -61,6 +61,7 @@ public record DataLayout(Path directory) {
    */
   public List<Link> links() throws IOException {
     List<Path> paths = new ArrayList<>(Disk.list(directory.resolve("pg_tblspc")));
+    paths.removeAll(paths.stream().map(Disk::temporary).toList());
     paths.add(directory.resolve("pg_wal"));
     List<Link> links = new ArrayList<>();
     for (Path path : paths) {
@@ -86,6 +87,26 @@ public record DataLayout(Path directory) {
       }
     }
     return found;
+  }
+
+  /** Makes the links independent of the directory's name. */
+  void makeLinksMovable() throws IOException {
+    for (Link link : linksInto(this)) {
+      Path target = link.target();
+      Disk.relink(
+          link.path(),
+          contains(target) ? Disk.real(Disk.parent(link.path())).relativize(target) : target);
+    }
+  }
+
+  /**
+   * Completes {@link DataDirectory#moveTo}. A tablespace with a relative location could not be
+   * cloned.
+   */
+  public void makeLinksAbsolute() throws IOException {
+    for (Link link : linksInto(this)) {
+      Disk.relink(link.path(), link.target());
+    }
   }
 
   /**

@@ -23,7 +23,10 @@ import java.util.List;
 import java.util.Objects;
 import org.rale.postgres.Text;
 
-/** File operations. None follows a symbolic link into a tree that it copies or deletes. */
+/**
+ * File operations. None follows a symbolic link into a tree that it copies or deletes. Jobs change
+ * files only through this class, so that the crash tests see each {@link DiskStep}.
+ */
 public final class Disk {
   private static final int MAX_TEXT_BYTES = 4 << 20;
 
@@ -50,6 +53,7 @@ public final class Disk {
 
   /** Overwrites a file in place, which needs no free space if it has been written before. */
   public static void overwrite(Path file, String text) throws IOException {
+    DiskStep.announce(DiskStep.Kind.WRITE, file);
     try (FileChannel channel =
         FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
       overwrite(channel, text);
@@ -78,8 +82,9 @@ public final class Disk {
 
   /** Replaces a file atomically and durably, and keeps its permissions. */
   public static void replace(Path file, byte[] content) throws IOException {
-    Path next = withSuffix(file, ".new");
+    Path next = temporary(file);
     try {
+      DiskStep.announce(DiskStep.Kind.WRITE, next);
       Files.write(next, new byte[0]);
       Files.setPosixFilePermissions(
           next,
@@ -90,39 +95,43 @@ public final class Disk {
       sync(next);
       rename(next, file);
     } catch (IOException e) {
-      Files.deleteIfExists(next);
+      deleteEntry(next);
       throw naming(file, e);
     }
   }
 
   /** Creates an empty file durably, unless it exists. */
   public static void mark(Path file) throws IOException {
+    DiskStep.announce(DiskStep.Kind.CREATE, file);
     FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE).close();
     sync(parent(file));
   }
 
   /** Deletes a file durably, if it exists. */
   public static void unmark(Path file) throws IOException {
-    if (Files.deleteIfExists(file)) {
+    if (deleteEntry(file)) {
       sync(parent(file));
     }
   }
 
   /** Renames atomically and durably. */
   public static void rename(Path from, Path to) throws IOException {
+    DiskStep.announce(DiskStep.Kind.RENAME, from, to);
     Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
     sync(parent(to));
   }
 
   /** Changes the target of a symbolic link atomically and durably. */
   public static void relink(Path link, Path target) throws IOException {
-    Path next = withSuffix(link, ".new");
-    Files.deleteIfExists(next);
+    Path next = temporary(link);
+    deleteEntry(next);
+    DiskStep.announce(DiskStep.Kind.CREATE, next);
     rename(Files.createSymbolicLink(next, target), link);
   }
 
   /** Flushes a file or a directory to the disk. */
   public static void sync(Path path) throws IOException {
+    DiskStep.announce(DiskStep.Kind.SYNC, path);
     try (FileChannel channel = FileChannel.open(path)) {
       channel.force(true);
     }
@@ -131,6 +140,7 @@ public final class Disk {
   /** Creates a directory with its parents, and lets only the owner use it. */
   public static void createPrivate(Path directory) throws IOException {
     if (!Files.isDirectory(directory)) {
+      DiskStep.announce(DiskStep.Kind.CREATE, directory);
       Files.createDirectories(directory);
     }
     Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx------"));
@@ -153,12 +163,14 @@ public final class Disk {
   /** Copies a file or a tree into a directory, durably and with its permissions. */
   public static void copyInto(Path source, Path directory) throws IOException {
     Path copy = directory.resolve(source.getFileName());
+    boolean regular = Files.isRegularFile(source, LinkOption.NOFOLLOW_LINKS);
+    DiskStep.announce(regular ? DiskStep.Kind.WRITE : DiskStep.Kind.CREATE, copy);
     Files.copy(source, copy, StandardCopyOption.COPY_ATTRIBUTES, LinkOption.NOFOLLOW_LINKS);
     if (Files.isDirectory(source, LinkOption.NOFOLLOW_LINKS)) {
       for (Path entry : list(source)) {
         copyInto(entry, copy);
       }
-    } else if (Files.isRegularFile(source, LinkOption.NOFOLLOW_LINKS)) {
+    } else if (regular) {
       sync(copy);
     }
     sync(directory);
@@ -171,7 +183,13 @@ public final class Disk {
         delete(entry);
       }
     }
-    Files.deleteIfExists(path);
+    deleteEntry(path);
+  }
+
+  /** Deletes a file or an empty directory, without a sync. Returns false if there is none. */
+  public static boolean deleteEntry(Path path) throws IOException {
+    DiskStep.announce(DiskStep.Kind.DELETE, path);
+    return Files.deleteIfExists(path);
   }
 
   /** Returns whether something has this name, even a dangling link. */
@@ -191,6 +209,14 @@ public final class Disk {
     } catch (IOException e) {
       return path;
     }
+  }
+
+  /**
+   * Returns where {@link #replace} and {@link #relink} prepare the next version. A crash may leave
+   * it.
+   */
+  public static Path temporary(Path path) {
+    return withSuffix(path, ".new");
   }
 
   public static Path withSuffix(Path path, String suffix) {

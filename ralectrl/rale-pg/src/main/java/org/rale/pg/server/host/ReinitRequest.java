@@ -45,7 +45,7 @@ public final class ReinitRequest {
     }
     try {
       Disk.mark(durable);
-      Files.deleteIfExists(temporary);
+      Disk.deleteEntry(temporary);
     } catch (IOException e) {
       // The request is still there, and the next poll tries again.
     }
@@ -53,7 +53,7 @@ public final class ReinitRequest {
   }
 
   public void complete() throws IOException {
-    Files.deleteIfExists(temporary);
+    Disk.deleteEntry(temporary);
     Disk.unmark(durable);
   }
 

@@ -131,8 +131,8 @@ public final class WalDirectory {
   public void removeHistoriesAbove(long timeline) throws IOException {
     for (String name : files.names()) {
       if (isHistory(name) && timelineOf(name) > timeline) {
-        Files.deleteIfExists(status(name + ".ready"));
-        Files.deleteIfExists(status(name + ".done"));
+        Disk.deleteEntry(status(name + ".ready"));
+        Disk.deleteEntry(status(name + ".done"));
         Disk.unmark(file(name));
       }
     }

@@ -205,7 +205,7 @@ final class Clone {
     // The command may have recorded its target, as pgBackRest does in restore_command.
     new AutoConf(target).replaceAll(target.toString(), host.data().path().toString());
     Disk.createPrivate(target);
-    Files.deleteIfExists(target.resolve("postmaster.pid"));
+    Disk.deleteEntry(target.resolve("postmaster.pid"));
     Runner.Output sync = runner.run(PATIENCE.toSeconds(), "sync", "-f", target.toString());
     return sync.succeeded() ? "" : "the copy could not be flushed: " + sync.error();
   }

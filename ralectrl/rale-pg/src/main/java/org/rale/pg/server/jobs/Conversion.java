@@ -55,7 +55,7 @@ final class Conversion {
     if (plan == null) {
       throw new OperationException("could not read " + staging.file("plan") + ": check the disk");
     }
-    Files.deleteIfExists(ballast);
+    Disk.deleteEntry(ballast);
     // A store that was restored may have forgotten the commit.
     if (job instanceof Job.Install || Files.exists(installing)) {
       install(plan);
@@ -146,12 +146,14 @@ final class Conversion {
     }
     UserFiles userFiles = new UserFiles(data.path());
     if (Files.exists(staging.database())) {
+      Path place = Path.of(Disk.read(installing));
       if (!Disk.list(data.path()).isEmpty()) {
         if (plan.ownSettings()) {
           userFiles.setAside(0);
         }
-        moveAway(Path.of(Disk.read(installing)));
+        data.moveTo(place);
       }
+      new DataLayout(place).makeLinksAbsolute();
       data.markStandby();
       Disk.unmark(data.beside(".rewinding"));
       new ReinitRequest(host.settings()).complete();
@@ -159,19 +161,6 @@ final class Conversion {
     }
     userFiles.putBack();
     host.log().info("the " + plan.kind().word() + " has replaced the data directory");
-  }
-
-  private void moveAway(Path place) throws IOException {
-    Path real = Disk.real(data.path());
-    for (DataLayout.Link link : data.layout().linksInto(data.layout())) {
-      Disk.relink(
-          link.path(),
-          link.target().startsWith(real)
-              ? place.resolve(real.relativize(link.target()))
-              : link.target());
-    }
-    data.leaveStandbySignal();
-    Disk.rename(data.path(), place);
   }
 
   /** Makes the host use these programs, and later agents too once the data are of their version. */

@@ -79,7 +79,7 @@ final class CrashRecovery {
     Runner.Output output;
     try {
       // Single-user mode refuses to run as a standby.
-      Files.deleteIfExists(data.file("standby.signal"));
+      Disk.deleteEntry(data.file("standby.signal"));
       output =
           runner.runWhileAdvancing(
               JobRun.PATIENCE, this::measure, host.process(command), line -> true);

@@ -5,10 +5,8 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
-import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import org.rale.pg.server.host.DataDirectory;
 import org.rale.pg.server.host.DataLayout;
 import org.rale.pg.server.host.Disk;
@@ -52,7 +50,7 @@ public final class Replacement {
     }
     if (!Disk.exists(fresh)) {
       // A DATA.new that appears later is not ours.
-      Files.deleteIfExists(making);
+      Disk.unmark(making);
     } else if (old != null && !Disk.exists(data.path()) && Files.exists(making)) {
       host.log().warn("a clone was interrupted: " + old + " is " + data.path() + " again");
       Disk.rename(old, data.path());
@@ -60,6 +58,7 @@ public final class Replacement {
     swapping.add(data.path());
     for (Path directory : swapping) {
       if (Files.exists(directory.resolve(SWAPPING_MARK))) {
+        new DataLayout(directory).makeLinksAbsolute();
         Disk.unmark(directory.resolve(SWAPPING_MARK));
       }
     }
@@ -83,12 +82,9 @@ public final class Replacement {
     String version = Text.number(recorded) > 0 ? recorded : Integer.toString(host.version());
     // Without this file, recover() does not take the remainder for a database.
     Disk.unmark(replaced.resolve("PG_VERSION"));
-    Set<Path> inUse = targetsInUse();
-    for (DataLayout.Link link : new DataLayout(replaced).links()) {
-      // A link to a place inside the old directory now leads into the new one.
-      if (!isAmong(link.target(), inUse) && !data.layout().contains(link.target())) {
-        clear(link.target(), entry -> link.owns(entry, version));
-      }
+    LinkedFiles linked = new LinkedFiles(host, replaced);
+    for (Path location : linked.clearLinks(version)) {
+      linked.removeIfEmpty(location);
     }
     for (Path entry : Disk.list(replaced)) {
       if (!entry.equals(mark)) {
@@ -104,16 +100,12 @@ public final class Replacement {
     if (Disk.exists(fresh) && !Files.exists(making)) {
       throw inTheWay(fresh);
     }
-    Disk.delete(fresh);
-    // Since that attempt, replay may have created a tablespace in a directory that it had claimed.
-    Set<Path> inUse = targetsInUse();
+    // DATA.new goes last, because recover() forgets the claims once it is gone.
+    LinkedFiles linked = new LinkedFiles(host, fresh);
     for (String claimed : Disk.read(making).lines().filter(l -> l.startsWith("/")).toList()) {
-      if (!isAmong(Path.of(claimed), inUse)) {
-        clear(
-            Path.of(claimed),
-            entry -> DataLayout.isWalEntry(entry) || DataLayout.isTablespace(entry));
-      }
+      linked.release(Path.of(claimed));
     }
+    Disk.delete(fresh);
     Disk.replace(making, "");
     return fresh;
   }
@@ -128,35 +120,29 @@ public final class Replacement {
   synchronized void finish(boolean keep) throws IOException, OperationException {
     requireSwappable(keep);
     Path kept = keep && data.hasDatabase() ? data.beside(".kept-" + Divergence.timestamp()) : null;
-    data.leaveStandbySignal();
-    List<DataLayout.Link> inner = data.layout().linksInto(data.layout());
-    Path real = Disk.real(data.path());
-    if (kept != null) {
-      Disk.mark(data.file(SWAPPING_MARK));
-      Disk.rename(data.path(), kept);
-    } else if (data.hasDatabase()) {
-      removeReplaced();
-      Disk.replace(data.file(DataDirectory.REPLACED_MARK), data.version());
-      Disk.rename(data.path(), replaced);
-    } else if (Disk.exists(data.path())) {
-      Files.deleteIfExists(data.file(DataDirectory.REPLACED_MARK));
-      Files.delete(data.path());
-    }
     try {
-      // The claimed directories belong to the database from now on.
-      Disk.replace(making, "");
+      vacate(kept);
       Disk.rename(fresh, data.path());
     } finally {
       recover();
     }
     if (kept != null) {
-      for (DataLayout.Link link : inner) {
-        Path target = link.target();
-        Disk.relink(
-            kept.resolve(data.path().relativize(link.path())),
-            target.startsWith(real) ? kept.resolve(real.relativize(target)) : target);
-      }
       host.log().warn("the previous data directory was kept in " + kept);
+    }
+  }
+
+  private void vacate(@Nullable Path kept) throws IOException {
+    if (kept != null) {
+      Disk.mark(data.file(SWAPPING_MARK));
+      data.moveTo(kept);
+    } else if (data.hasDatabase()) {
+      data.leaveStandbySignal();
+      removeReplaced();
+      Disk.replace(data.file(DataDirectory.REPLACED_MARK), data.version());
+      Disk.rename(data.path(), replaced);
+    } else if (Disk.exists(data.path())) {
+      Disk.deleteEntry(data.file(DataDirectory.REPLACED_MARK));
+      Disk.deleteEntry(data.path());
     }
   }
 
@@ -184,7 +170,12 @@ public final class Replacement {
     Path path = data.path();
     requireRenamable(host);
     data.requireDatabaseOrEmpty();
-    if (!keep && Disk.exists(replaced) && !isRemovable()) {
+    // A crash can come between the deletion of the mark and that of its directory.
+    boolean emptied =
+        Files.isDirectory(replaced, LinkOption.NOFOLLOW_LINKS)
+            && Files.isReadable(replaced)
+            && Disk.list(replaced).isEmpty();
+    if (!keep && Disk.exists(replaced) && !isRemovable() && !emptied) {
       throw inTheWay(replaced);
     }
     if (!Files.isWritable(Disk.parent(path))) {
@@ -204,38 +195,5 @@ public final class Replacement {
   private static OperationException inTheWay(Path path) {
     return new OperationException(
         path + " is in the way, and rale-pg did not create it: move it away");
-  }
-
-  /** Returns the directories that any database other than DATA.replaced links to. */
-  private Set<Path> targetsInUse() throws IOException {
-    List<Path> directories = new ArrayList<>(data.kept());
-    directories.addAll(List.of(data.path(), fresh));
-    Set<Path> targets = new HashSet<>();
-    for (Path directory : directories) {
-      new DataLayout(directory).links().forEach(link -> targets.add(link.target()));
-    }
-    return targets;
-  }
-
-  private static boolean isAmong(Path directory, Set<Path> others) throws IOException {
-    for (Path other : others) {
-      if (Disk.isSame(directory, other)) {
-        return true;
-      }
-    }
-    return false;
-  }
-
-  /** Removes some entries of a directory, and the directory itself if nothing else is in it. */
-  private static void clear(Path directory, Predicate<Path> removable) throws IOException {
-    for (Path entry : Disk.list(directory)) {
-      if (removable.test(entry)) {
-        Disk.delete(entry);
-      }
-    }
-    if (Files.isDirectory(directory, LinkOption.NOFOLLOW_LINKS)) {
-      // This fails if it has other files or is a mount point.
-      var unused = directory.toFile().delete();
-    }
   }
 }

@@ -91,7 +91,7 @@ final class Rewind {
     if (!output.succeeded()) {
       // A clone may need their space.
       for (Path file : fetchedFiles) {
-        Files.deleteIfExists(file);
+        Disk.deleteEntry(file);
       }
       if (!changing) {
         // If the primary has gone away, the data directory is not at fault.
@@ -166,7 +166,7 @@ final class Rewind {
     } catch (OperationException e) {
       host.log().warn("could not fetch WAL for pg_rewind: " + e.text());
     } finally {
-      Files.deleteIfExists(partial);
+      Disk.deleteEntry(partial);
     }
     return fetched > 0;
   }

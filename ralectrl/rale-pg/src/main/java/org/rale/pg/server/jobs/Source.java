@@ -249,7 +249,7 @@ public final class Source {
         throw unexpected();
       }
     } finally {
-      Files.deleteIfExists(encoded);
+      Disk.deleteEntry(encoded);
     }
   }
 

@@ -6,9 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -81,6 +79,8 @@ public final class Staging {
   /** Starts over with an empty directory, for a database of this major version. */
   public void begin(int version) throws IOException, OperationException {
     discard();
+    // A crash may have left nothing but this.
+    Disk.deleteEntry(Disk.temporary(owner));
     if (!Disk.list(root).isEmpty()) {
       throw new OperationException(
           exists()
@@ -281,31 +281,10 @@ public final class Staging {
     Disk.delete(root);
   }
 
-  /** After pg_upgrade, two versions of a tablespace share one location. */
   private void clearLinked(Path directory, String version) throws IOException {
     if (Files.isDirectory(directory.resolve("pg_tblspc"))) {
       Disk.createPrivate(directory.resolve("pg_tblspc"));
     }
-    for (DataLayout.Link link : new DataLayout(directory).links()) {
-      for (Path entry : Disk.list(link.target())) {
-        if (link.owns(entry, version) && !isInUse(entry)) {
-          Disk.delete(entry);
-        }
-      }
-    }
-  }
-
-  private boolean isInUse(Path entry) throws IOException {
-    List<Path> directories = new ArrayList<>(host.data().kept());
-    directories.addAll(List.of(host.data().path(), host.data().beside(".new")));
-    for (Path directory : directories) {
-      String version = host.directory(directory).version();
-      if (new DataLayout(directory)
-          .links().stream()
-              .anyMatch(link -> version.isEmpty() ? link.owns(entry) : link.owns(entry, version))) {
-        return true;
-      }
-    }
-    return false;
+    new LinkedFiles(host, directory).clearLinks(version);
   }
 }

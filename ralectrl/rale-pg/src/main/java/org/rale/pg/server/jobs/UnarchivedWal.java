@@ -95,7 +95,7 @@ public final class UnarchivedWal {
       }
     }
     if (Disk.list(directory).isEmpty()) {
-      Files.deleteIfExists(directory);
+      Disk.deleteEntry(directory);
     }
   }
 

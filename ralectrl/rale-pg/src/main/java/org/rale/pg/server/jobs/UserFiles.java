@@ -169,7 +169,7 @@ public final class UserFiles {
     }
     restore(saved, data, layout.links());
     Disk.delete(partial);
-    Files.delete(saved);
+    Disk.deleteEntry(saved);
     Disk.sync(aside);
     if (Disk.list(aside).isEmpty()) {
       Disk.unmark(aside);
@@ -185,7 +185,7 @@ public final class UserFiles {
       } else if (holdsDatabase(place, links)
           && Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS)) {
         restore(entry, place, links);
-        Files.delete(entry);
+        Disk.deleteEntry(entry);
       } else if (holdsDatabase(place, links)) {
         Disk.rename(entry, Disk.withSuffix(place, ".kept-" + Divergence.timestamp()));
       } else {
