@@ -6,9 +6,11 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HashMap;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -31,8 +33,6 @@ import org.rale.postgres.Text;
  * it. It is thread-safe.
  */
 public final class Staging {
-  /** The free space that the running server keeps for itself. */
-  private static final long RESERVE = 256 << 20;
 
   /** Keeps a conversion from beginning while the directory is being discarded. */
   private static final Object LOCK = new Object();
@@ -100,16 +100,12 @@ public final class Staging {
 
   /** Fails unless the file system of the data can spare so many bytes. */
   public void requireRoom(long bytes) throws IOException, OperationException {
-    requireRoom(Disk.parent(root), bytes);
+    Room.require(bytes, measure(Disk.parent(root)), List.of());
   }
 
-  private static void requireRoom(Path place, long bytes) throws IOException, OperationException {
-    long room = Files.getFileStore(place).getUsableSpace();
-    if (room < bytes + RESERVE) {
-      throw new OperationException(
-          "%s of disk space is needed, but %s has only %s free: free up space, or enlarge that file system"
-              .formatted(Text.size(bytes + RESERVE), place, Text.size(room)));
-    }
+  private static Room.Place measure(Path directory) throws IOException {
+    FileStore store = Files.getFileStore(directory);
+    return new Room.Place(directory, store, store.getUsableSpace());
   }
 
   /**
@@ -119,19 +115,15 @@ public final class Staging {
   public void requireRoomForCopy(long bytes, Map<String, Path> tablespaces)
       throws IOException, OperationException {
     var unused = walLocation();
-    Map<FileStore, Long> shares = new HashMap<>();
+    List<Room.Tablespace> measured = new ArrayList<>();
     for (Map.Entry<String, Path> each : locate(tablespaces).entrySet()) {
-      FileStore store = Files.getFileStore(each.getValue());
       File present = host.data().file("pg_tblspc").resolve(each.getKey()).toFile();
-      if (present.exists()) {
-        requireRoom(each.getValue(), shares.merge(store, Clone.sizeOf(present), Long::sum));
-      } else {
-        // A backup does not say how large each tablespace is.
-        shares.putIfAbsent(store, store.getUsableSpace() - RESERVE);
-      }
+      measured.add(
+          new Room.Tablespace(
+              measure(each.getValue()),
+              present.exists() ? OptionalLong.of(Clone.sizeOf(present)) : OptionalLong.empty()));
     }
-    shares.remove(Files.getFileStore(Disk.parent(root)));
-    requireRoom(Math.max(0, bytes - shares.values().stream().mapToLong(Long::longValue).sum()));
+    Room.require(bytes, measure(Disk.parent(root)), measured);
   }
 
   private Optional<Path> walLocation() throws IOException, OperationException {
@@ -149,7 +141,7 @@ public final class Staging {
                   Stream.of(root),
                   new DataLayout(database()).links().stream().map(DataLayout.Link::target))
               .map(Path::toFile)
-              .anyMatch(place -> place.getUsableSpace() < RESERVE / 2 && place.exists());
+              .anyMatch(place -> Room.isExhausted(place.getUsableSpace()) && place.exists());
     } catch (IOException e) {
       return false; // The files are changing.
     }

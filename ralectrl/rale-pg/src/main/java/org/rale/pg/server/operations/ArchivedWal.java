@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.rale.pg.server.host.OperationException;
@@ -23,7 +24,7 @@ public final class ArchivedWal {
           "([0-9A-F]{8})\\.history|[0-9A-F]{16}/([0-9A-F]{24})-\\p{XDigit}{40}(\\.\\w+)?");
   private static final int MAX_SEGMENTS = 1_000_000;
 
-  private final Repository repository;
+  private final Reader repository;
   private final Catalog.Database database;
   private final List<Catalog.Backup> backups;
   private final List<String> segments = new ArrayList<>();
@@ -35,7 +36,21 @@ public final class ArchivedWal {
    */
   public record Range(Instant from, Instant to) {}
 
-  public ArchivedWal(Repository repository, Catalog catalog, Catalog.Database database)
+  /** All that a decision may ask of a {@link Repository}. */
+  public interface Reader {
+    /** Passes on the path of each file in the WAL archive of a database. */
+    void listArchive(Catalog.Database database, Consumer<String> paths)
+        throws IOException, OperationException;
+
+    String readArchived(Catalog.Database database, String path)
+        throws IOException, OperationException;
+
+    /** Returns when a WAL segment was archived. */
+    Optional<Instant> archivedAt(Catalog.Database database, String segment)
+        throws IOException, OperationException;
+  }
+
+  public ArchivedWal(Reader repository, Catalog catalog, Catalog.Database database)
       throws IOException, OperationException {
     this.repository = repository;
     this.database = database;

@@ -2,10 +2,7 @@ package org.rale.pg.server.operations;
 
 import java.io.File;
 import java.io.IOException;
-import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -17,11 +14,11 @@ import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.Runner;
 import org.rale.pg.server.host.TimelineHistory;
 import org.rale.pg.server.jobs.Tools;
+import org.rale.pg.server.operations.BackupSchedule.Findings;
 import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Cutover;
 import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
 import org.rale.ralectrl.client.Deadline;
 
 /**
@@ -30,26 +27,17 @@ import org.rale.ralectrl.client.Deadline;
  * thread calls {@link #step}.
  */
 public final class BackupTimer {
-  private static final Duration LOOK_AGAIN = Duration.ofMinutes(15);
-  private static final Duration LOOK_SOON = Duration.ofSeconds(20);
-
-  /** A backup that keeps failing must not load the primary all the time. */
-  private static final Duration RETRY = Duration.ofMinutes(30);
-
-  private static final Duration OVERDUE = Duration.ofHours(36);
 
   private final Host host;
   private final Executor background;
   private volatile @Nullable Runner running;
-  private volatile Findings findings = Findings.NONE;
+  private volatile Look last = new Look(Findings.NONE);
   private List<Object> circumstances = List.of();
 
-  /**
-   * @param last when the latest backup ended; {@link Instant#EPOCH} if there is none, and null if
-   *     that is unknown
-   */
-  private record Findings(@Nullable Instant last, Optional<Problem> problem, Deadline nextLook) {
-    static final Findings NONE = new Findings(null, Optional.empty(), Deadline.in(Duration.ZERO));
+  private record Look(Findings findings, Deadline next) {
+    Look(Findings findings) {
+      this(findings, Deadline.in(findings.pause()));
+    }
   }
 
   public BackupTimer(Host host, Executor background) {
@@ -60,10 +48,10 @@ public final class BackupTimer {
   /** Begins a look at the repository if one is due, and returns what is wrong with the backups. */
   public List<Problem> step(BackupPolicy policy, ClusterState cluster) {
     Instant now = Instant.now();
-    Instant needed = Collections.max(List.of(policy.lastScheduled(now), lastTablespace()));
+    Instant needed = BackupSchedule.neededSince(policy, lastTablespace(), now);
     List<Object> present = List.of(policy, needed, cluster.position().timeline());
-    Findings found = findings;
-    if (running == null && (found.nextLook().isOver() || !present.equals(circumstances))) {
+    Look found = last;
+    if (running == null && (found.next().isOver() || !present.equals(circumstances))) {
       circumstances = present;
       Runner runner = new Runner(host);
       running = runner;
@@ -72,35 +60,22 @@ public final class BackupTimer {
             Findings result =
                 look(Repository.of(new Tools(host, runner), policy), policy, cluster, needed);
             if (!runner.cancelled()) {
-              findings = result;
+              last = new Look(result);
             }
             running = null;
           });
     }
-    List<Problem> problems = new ArrayList<>(found.problem().stream().toList());
-    Instant last = found.last();
-    if (last != null
-        && (last.equals(Instant.EPOCH)
-            || (policy.dailyAt() != null && last.plus(OVERDUE).isBefore(now)))) {
-      problems.add(
-          Problem.of(
-              ProblemCode.BACKUP_OVERDUE,
-              last.equals(Instant.EPOCH)
-                  ? "there is no backup of this database"
-                  : "the last backup is " + Duration.between(last, now).toHours() + " hours old",
-              "run rale-pg backup take"));
-    }
-    return problems;
+    return found.findings().problems(policy, now);
   }
 
   /** Returns when the latest backup ended, if there is known to be one. */
   public Optional<Instant> lastBackup() {
-    return Optional.ofNullable(findings.last()).filter(Instant.EPOCH::isBefore);
+    return Optional.ofNullable(last.findings().last()).filter(Instant.EPOCH::isBefore);
   }
 
   /** Makes the next step look again. A backup that is under way goes on. */
   public void forget() {
-    findings = Findings.NONE;
+    last = new Look(Findings.NONE);
   }
 
   public void stop() {
@@ -111,67 +86,34 @@ public final class BackupTimer {
     forget();
   }
 
-  /** A restore can't replay the creation of a tablespace, so a backup must follow it. */
   private Instant lastTablespace() {
     File links = host.data().file("pg_tblspc").toFile();
     String[] names = links.list();
-    Instant changed = Instant.ofEpochMilli(links.lastModified());
-    return names == null || names.length == 0 || changed.plusSeconds(1).isAfter(Instant.now())
+    return names == null || names.length == 0
         ? Instant.MIN
-        : changed;
+        : Instant.ofEpochMilli(links.lastModified());
   }
 
   private Findings look(
       Repository repository, BackupPolicy policy, ClusterState cluster, Instant needed) {
-    Duration pause = LOOK_SOON;
+    boolean backingUp = false;
     try {
       Lineage lineage = survey(repository, cluster);
-      if (policy.dailyAt() != null
-          && lineage.latest(Instant.MAX).filter(each -> !each.began().isBefore(needed)).isEmpty()) {
-        pause = RETRY;
-        findings = findingsOf(lineage);
+      if (BackupSchedule.isDue(policy, lineage, needed)) {
+        backingUp = true;
+        last = new Look(Findings.of(lineage));
         host.log()
             .info(
                 "took the backup "
                     + repository.backUp(false, policy.keep(), progress -> {}).label());
         lineage = survey(repository, cluster);
       }
-      return findingsOf(lineage);
+      return Findings.of(lineage);
     } catch (IOException e) {
-      return failed(OperationException.of(e), pause);
+      return last.findings().afterFailure(OperationException.of(e).text(), backingUp);
     } catch (OperationException e) {
-      return failed(e, pause);
+      return last.findings().afterFailure(e.text(), backingUp);
     }
-  }
-
-  private static Findings findingsOf(Lineage lineage) {
-    Optional<Catalog.Backup> latest = lineage.latest(Instant.MAX);
-    Optional<Problem> gap =
-        latest
-            .flatMap(lineage::gapAfter)
-            .map(
-                segment ->
-                    Problem.of(
-                        ProblemCode.ARCHIVE_GAP,
-                        "the last backup can't be restored to the present, because the archive"
-                            + " lacks "
-                            + segment,
-                        "run rale-pg backup take"));
-    return new Findings(
-        latest.map(Catalog.Backup::ended).orElse(Instant.EPOCH),
-        gap,
-        Deadline.in(gap.isEmpty() ? LOOK_AGAIN : LOOK_SOON));
-  }
-
-  private Findings failed(OperationException e, Duration pause) {
-    return new Findings(
-        findings.last(),
-        Optional.of(
-            Problem.of(
-                ProblemCode.BACKUP_FAILED,
-                "backups fail (" + e.text() + ")",
-                "correct that, and run rale-pg backup take")),
-        Deadline.in(pause));
   }
 
   private Lineage survey(Repository repository, ClusterState cluster)

@@ -2,7 +2,6 @@ package org.rale.pg.server.operations;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,11 +17,11 @@ import org.rale.pg.server.jobs.Tools;
 import org.rale.postgres.BackupPolicy;
 
 /** The commands of pgBackRest for one stanza. Of several repositories, the first is used. */
-public final class Repository {
+public final class Repository implements ArchivedWal.Reader {
   private static final long QUERY_SECONDS = 120;
   private static final long UNLIMITED = 0;
   private static final int NOT_FOUND = 127;
-  private static final Duration BETWEEN_FULL = Duration.ofDays(7).minusHours(1);
+
   private static final Pattern PERCENT = Pattern.compile(", (\\d{1,3})(\\.\\d+)?%\\)");
   private static final Pattern MODIFIED = Pattern.compile("\"time\":(\\d{1,12})");
 
@@ -63,13 +62,14 @@ public final class Repository {
     return Catalog.parse(run(QUERY_SECONDS, "info", all, line -> {}).last());
   }
 
-  /** Passes on the path of each file in the WAL archive of a database. */
-  void listArchive(Catalog.Database database, Consumer<String> paths)
+  @Override
+  public void listArchive(Catalog.Database database, Consumer<String> paths)
       throws IOException, OperationException {
     run(5 * QUERY_SECONDS, "repo-ls", List.of("--repo=1", "--recurse", archive(database)), paths);
   }
 
-  String readArchived(Catalog.Database database, String path)
+  @Override
+  public String readArchived(Catalog.Database database, String path)
       throws IOException, OperationException {
     return String.join(
             "\n",
@@ -82,8 +82,8 @@ public final class Repository {
         + "\n";
   }
 
-  /** Returns when a WAL segment was archived. */
-  Optional<Instant> archivedAt(Catalog.Database database, String segment)
+  @Override
+  public Optional<Instant> archivedAt(Catalog.Database database, String segment)
       throws IOException, OperationException {
     String listing =
         run(
@@ -139,21 +139,9 @@ public final class Repository {
   Catalog.Backup backUp(boolean full, long keep, Consumer<String> progress)
       throws IOException, OperationException {
     Catalog before = catalog();
-    Instant recent = Instant.now().minus(BETWEEN_FULL);
-    boolean differential =
-        !full
-            && before.backups().stream()
-                .anyMatch(
-                    each ->
-                        each.type().equals("full")
-                            && each.began().isAfter(recent)
-                            && before.belongsTo(each.database().system()));
     List<String> options = connection();
-    options.addAll(
-        List.of("--repo=1", "--start-fast", "--type=" + (differential ? "diff" : "full")));
-    if (keep > 0) {
-      options.add("--repo1-retention-full=" + keep);
-    }
+    options.addAll(List.of("--repo=1", "--start-fast"));
+    options.addAll(BackupSchedule.options(before, full, keep, Instant.now()));
     copy("backup", options, "backing up", progress);
     return catalog().backups().stream()
         .filter(each -> !before.backups().contains(each))

@@ -14,7 +14,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.rale.pg.server.configuration.AccessRule;
@@ -45,13 +44,7 @@ final class Restore {
   private final Path directory;
   private final Repository repository;
 
-  /** {@link Instant#MAX} stands for the end of the archive. */
-  private final Instant target;
-
-  /**
-   * @param current the timeline that the database is on before the restore
-   */
-  record Choice(ArchivedWal archive, Lineage lineage, Catalog.Backup backup, long current) {}
+  private final RestorePlan.Target target;
 
   Restore(OrderRun run) throws OperationException {
     this.run = run;
@@ -60,43 +53,47 @@ final class Restore {
     directory = staging.database();
     repository = Repository.of(run.tools, run.policy());
     long micros = Text.number(run.order.argument("micros"));
-    target = micros < 0 ? Instant.MAX : Instant.EPOCH.plus(micros, ChronoUnit.MICROS);
+    target =
+        new RestorePlan.Target(
+            micros < 0 ? Instant.MAX : Instant.EPOCH.plus(micros, ChronoUnit.MICROS),
+            run.order.argument("backup"),
+            Math.max(0, Text.number(run.order.argument("timeline"))));
   }
 
   /** Chooses the backup, and checks that this server has room for it. */
-  Choice check() throws IOException, OperationException {
+  RestorePlan check() throws IOException, OperationException {
     if (run.leads()) {
       archiveLatestWal();
     }
-    Choice choice = choose();
+    RestorePlan plan = choose();
     staging.requireExchangeable();
-    staging.requireRoomForCopy(choice.backup().bytes(), repository.tablespaces(choice.backup()));
-    run.found("system", choice.backup().database().system());
-    run.found("highest", choice.archive().highestTimeline());
-    return choice;
+    staging.requireRoomForCopy(plan.backup().bytes(), repository.tablespaces(plan.backup()));
+    run.found("system", plan.backup().database().system());
+    run.found("highest", plan.archive().highestTimeline());
+    return plan;
   }
 
   void prepare() throws IOException, OperationException {
     staging.begin(host.version());
-    Choice choice = check();
+    RestorePlan plan = check();
     boolean ownSettings =
-        hasSettings() && (isOwn(choice) || run.order.argument("keep-settings").equals("true"));
+        hasSettings() && (isOwn(plan) || run.order.argument("keep-settings").equals("true"));
     if (run.leads()) {
       repository.restore(
-          choice.backup(),
+          plan.backup(),
           directory,
-          staging.locate(repository.tablespaces(choice.backup())),
+          staging.locate(repository.tablespaces(plan.backup())),
           run::progress);
       staging.placeWal();
-      Path configured = configure(choice, ownSettings);
+      Path configured = configure(plan, ownSettings);
       long timeline = Text.number(run.order.argument("reserved"));
-      reserve(choice, timeline);
+      reserve(plan, timeline);
       // Another database's tablespaces can only be in the way of local ones.
       boolean mayCreateTablespaces =
-          !isOwn(choice)
+          !isOwn(plan)
               && Disk.list(host.data().file("pg_tblspc")).isEmpty()
               && host.data().kept().isEmpty();
-      if (recover(choice, configured, mayCreateTablespaces) != timeline) {
+      if (recover(plan, configured, mayCreateTablespaces) != timeline) {
         throw new OperationException(
             "another server has begun a timeline in the archive meanwhile: try again");
       }
@@ -105,21 +102,21 @@ final class Restore {
     }
     staging.complete(
         new Staging.Plan(
-            run.order.id(), Cutover.Kind.RESTORE, host.programs(), choice.current(), ownSettings));
+            run.order.id(), Cutover.Kind.RESTORE, host.programs(), plan.current(), ownSettings));
   }
 
   void verify() throws IOException, OperationException {
-    Choice choice = choose();
-    staging.requireRoom(choice.backup().bytes());
+    RestorePlan plan = choose();
+    staging.requireRoom(plan.backup().bytes());
     if (run.order.argument("dry-run").equals("true")) {
       return;
     }
     staging.begin(host.version());
     try {
-      Map<String, Path> tablespaces = new TreeMap<>(repository.tablespaces(choice.backup()));
+      Map<String, Path> tablespaces = new TreeMap<>(repository.tablespaces(plan.backup()));
       tablespaces.replaceAll((oid, location) -> staging.file("tablespace-" + oid));
-      repository.restore(choice.backup(), directory, tablespaces, run::progress);
-      recover(choice, configure(choice, hasSettings()), /* mayCreateTablespaces= */ false);
+      repository.restore(plan.backup(), directory, tablespaces, run::progress);
+      recover(plan, configure(plan, hasSettings()), /* mayCreateTablespaces= */ false);
     } finally {
       staging.discard();
     }
@@ -129,8 +126,8 @@ final class Restore {
     return Files.exists(host.data().file("postgresql.conf"));
   }
 
-  private boolean isOwn(Choice choice) {
-    return choice.backup().database().system().equals(run.cluster.system());
+  private boolean isOwn(RestorePlan plan) {
+    return plan.backup().database().system().equals(run.cluster.system());
   }
 
   /** Recovery knows that it has reached a time only when it finds a later commit. */
@@ -147,73 +144,22 @@ final class Restore {
     }
   }
 
-  private Choice choose() throws IOException, OperationException {
+  private RestorePlan choose() throws IOException, OperationException {
     Catalog catalog = repository.catalog();
     if (catalog.backups().isEmpty()) {
       throw new OperationException(
           "%s has no backup in the stanza %s: check that the repository is reachable from this server"
               .formatted(run.policy().path(), run.policy().stanza()));
     }
-    String label = run.order.argument("backup");
-    Catalog.Backup named =
-        catalog.backups().stream()
-            .filter(
-                each ->
-                    label.isEmpty() ? !each.ended().isAfter(target) : each.label().equals(label))
-            .reduce((earlier, later) -> later)
-            .orElseThrow(
-                () ->
-                    new OperationException(
-                        (label.isEmpty()
-                                ? "the earliest time that can be restored is "
-                                    + catalog.backups().get(0).ended()
-                                : "there is no backup " + label)
-                            + ": see rale-pg backup list"));
-    Catalog.Database database = named.database();
-    if (!database.version().equals(Integer.toString(host.version()))) {
-      throw new OperationException(
-          "the backup %s is of PostgreSQL %s, but this server has %s: restore it on a cluster that was set up with that version"
-              .formatted(named.label(), database.version(), host.version()));
-    }
-    ArchivedWal archive = new ArchivedWal(repository, catalog, database);
-    long current = archive.currentTimeline(run.cluster);
-    long asked = Text.number(run.order.argument("timeline"));
-    Lineage lineage =
-        archive.lineage(
-            asked > 0
-                ? asked
-                : archive.timelineAt(
-                    label.isEmpty() || archive.lineage(current).backups().contains(named)
-                        ? target
-                        : named.began(),
-                    current));
-    Catalog.Backup backup =
-        (label.isEmpty()
-                ? lineage.latest(target)
-                : Optional.of(named).filter(lineage.backups()::contains))
-            .orElseThrow(
-                () ->
-                    new OperationException(
-                        "no such backup leads to timeline "
-                            + lineage.timeline()
-                            + ": see rale-pg backup list, and choose another with --timeline"));
-    Optional<String> gap = lineage.gapAfter(backup);
-    if (gap.isPresent()
-        && archive.ranges(lineage).stream()
-            .noneMatch(range -> !target.isBefore(range.from()) && !target.isAfter(range.to()))) {
-      throw new OperationException(
-          "the archive lacks the WAL segment %s, which follows the backup %s: rale-pg backup list shows what can be restored"
-              .formatted(gap.get(), backup.label()));
-    }
-
-    run.found("backup", backup.label());
-    run.found("bytes", backup.bytes());
-    run.found("timeline", lineage.timeline());
-    return new Choice(archive, lineage, backup, current);
+    RestorePlan plan = RestorePlan.choose(target, catalog, repository, run.cluster, host.version());
+    run.found("backup", plan.backup().label());
+    run.found("bytes", plan.backup().bytes());
+    run.found("timeline", plan.lineage().timeline());
+    return plan;
   }
 
   /** Returns the directory with the postgresql.conf of the restored database. */
-  private Path configure(Choice choice, boolean ownSettings)
+  private Path configure(RestorePlan plan, boolean ownSettings)
       throws IOException, OperationException {
     if (ownSettings) {
       staging.copyAlterations(directory);
@@ -227,14 +173,14 @@ final class Restore {
     // The cluster that the backup came from may still be writing to the archive.
     String obsolete =
         "(?im)^[ \\t]*(data_directory|hba_file|ident_file|recovery_target\\w*"
-            + (isOwn(choice) ? "" : "|archive_(mode|command|library)|restore_command")
+            + (isOwn(plan) ? "" : "|archive_(mode|command|library)|restore_command")
             + ")\\b.*\\n?";
     AutoConf auto = new AutoConf(directory);
     write(
         auto.file(),
         auto.usersLines().replaceAll(obsolete, "").replaceAll("(?m)^restore_command\\b.*\\n?", ""));
     String text = Files.readString(settings, StandardCharsets.ISO_8859_1).replaceAll(obsolete, "");
-    if (isOwn(choice)) {
+    if (isOwn(plan)) {
       write(settings, text);
     } else {
       write(settings, SharedBlock.withoutMarkers(text) + "\narchive_mode = off\n");
@@ -260,19 +206,19 @@ final class Restore {
   /**
    * The files for the numbers in between may be archived again, so they must equal the archive's.
    */
-  private void reserve(Choice choice, long timeline) throws IOException, OperationException {
+  private void reserve(RestorePlan plan, long timeline) throws IOException, OperationException {
     WalDirectory wal = new WalDirectory(directory.resolve("pg_wal"));
-    for (long number = choice.lineage().timeline() + 1; number < timeline; number++) {
-      String history = choice.archive().history(number);
+    for (long number = plan.lineage().timeline() + 1; number < timeline; number++) {
+      String history = plan.archive().history(number);
       if (!history.isEmpty()) {
         Disk.replace(wal.file(TimelineHistory.fileName(number)), history);
       }
     }
-    wal.reserve(choice.lineage().timeline(), timeline);
+    wal.reserve(plan.lineage().timeline(), timeline);
   }
 
   /** Replays the WAL up to the target, shuts the database down, and returns its new timeline. */
-  private long recover(Choice choice, Path configured, boolean mayCreateTablespaces)
+  private long recover(RestorePlan plan, Path configured, boolean mayCreateTablespaces)
       throws IOException, OperationException {
     Path links = directory.resolve("pg_tblspc");
     if (!mayCreateTablespaces) {
@@ -283,7 +229,7 @@ final class Restore {
     Disk.unmark(directory.resolve("standby.signal"));
     Disk.mark(directory.resolve("recovery.signal"));
     try (PrivateServer server =
-        PrivateServer.start(run.tools, directory, configured, recoverySettings(choice))) {
+        PrivateServer.start(run.tools, directory, configured, recoverySettings(plan))) {
       server.awaitReady(segment -> run.progress("replaying the WAL segment " + segment));
       server.query("select count(*) from pg_class");
       server.stop();
@@ -304,7 +250,7 @@ final class Restore {
         new WalDirectory(directory.resolve("pg_wal")).endingAt(timeline, 0).forks();
     long reached = forks.isEmpty() ? 0 : forks.get(forks.size() - 1).lsn();
     // PostgreSQL takes a segment that it can't fetch for the end of the archive.
-    if (target.equals(Instant.MAX) && reached <= choice.lineage().lastSegment()) {
+    if (target.isLatest() && reached <= plan.lineage().lastSegment()) {
       throw new OperationException(
           "the recovery stopped at %s, before the end of the archive: run pgbackrest verify"
               .formatted(Position.format(reached)));
@@ -313,17 +259,17 @@ final class Restore {
     return timeline;
   }
 
-  private List<String> recoverySettings(Choice choice) throws IOException, OperationException {
-    long timeline = choice.lineage().timeline();
+  private List<String> recoverySettings(RestorePlan plan) throws IOException, OperationException {
+    long timeline = plan.lineage().timeline();
     List<String> settings = new ArrayList<>();
     for (String suffix : List.of("", "_lsn", "_name", "_xid")) {
       settings.add("recovery_target" + suffix + "=");
     }
     settings.addAll(
         List.of(
-            "recovery_target_time=" + (target.equals(Instant.MAX) ? "" : TIMESTAMP.format(target)),
+            "recovery_target_time=" + (target.isLatest() ? "" : TIMESTAMP.format(target.time())),
             "recovery_target_timeline="
-                + (choice.archive().history(timeline).isEmpty() ? "current" : timeline),
+                + (plan.archive().history(timeline).isEmpty() ? "current" : timeline),
             "recovery_target_inclusive=on",
             "recovery_target_action=promote",
             "recovery_min_apply_delay=0",
