@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import org.rale.pg.config.Sibling;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.OperationException;
 import org.rale.postgres.Roster;
@@ -22,7 +23,7 @@ final class RosterFile {
   private final BlockingQueue<Roster> unwritten = new LinkedBlockingQueue<>();
 
   RosterFile(Path dataDirectory, Logger log) {
-    this.file = Disk.withSuffix(dataDirectory, ".servers");
+    this.file = Sibling.SERVERS.of(dataDirectory);
     this.log = log;
     StoreThreads.repeat("roster", () -> writeUntilDone(unwritten.take()));
   }

@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.rale.pg.cli.Arguments;
 import org.rale.pg.config.Settings;
+import org.rale.pg.config.Sibling;
 import org.rale.postgres.Text;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
@@ -32,7 +33,7 @@ final class ShellAgent {
       throw Arguments.unknownCommand(arguments.verb());
     }
     Settings settings = Settings.read(arguments.config());
-    Optional<ProcessHandle> agent = find(Path.of(settings.dataDirectory() + ".lock"));
+    Optional<ProcessHandle> agent = find(Sibling.LOCK.of(settings.dataDirectory()));
     try (AgentLog log = new AgentLog(out, settings.node(), settings.logLevel())) {
       log.logger()
           .error(

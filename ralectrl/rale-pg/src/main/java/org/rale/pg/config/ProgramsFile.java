@@ -24,7 +24,7 @@ public final class ProgramsFile {
   }
 
   public Path path() {
-    return Path.of(settings.dataDirectory() + ".programs");
+    return Sibling.PROGRAMS.of(settings.dataDirectory());
   }
 
   /** Returns the programs for the version of the data or, without data, the latest ones. */

@@ -102,7 +102,9 @@ public record Settings(
     String cluster = file.get(Setting.CLUSTER);
     Policy policy = policy(file);
     Path data = file.get(Setting.DATA_DIRECTORY);
-    Path state = file.orElse(Setting.STATE_DIRECTORY, data + ".rale").get(Setting.STATE_DIRECTORY);
+    Path state =
+        file.orElse(Setting.STATE_DIRECTORY, Sibling.STATE.of(data).toString())
+            .get(Setting.STATE_DIRECTORY);
     if (state.startsWith(data)) {
       throw file.invalid(
           Setting.STATE_DIRECTORY,

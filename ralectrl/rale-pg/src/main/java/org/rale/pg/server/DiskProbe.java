@@ -20,6 +20,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
+import org.rale.pg.config.Sibling;
 import org.rale.pg.rules.Action;
 import org.rale.pg.rules.Input;
 import org.rale.pg.server.host.Disk;
@@ -53,7 +54,7 @@ final class DiskProbe {
 
   DiskProbe(Path data) {
     this.data = data;
-    this.beside = Disk.withSuffix(data, ".probe");
+    this.beside = Sibling.PROBE.of(data);
     // A file system that compresses would need no space for zeros.
     ThreadLocalRandom.current().nextBytes(block);
   }

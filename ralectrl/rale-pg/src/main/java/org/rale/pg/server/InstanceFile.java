@@ -9,6 +9,7 @@ import java.util.HexFormat;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.rale.pg.config.Settings;
+import org.rale.pg.config.Sibling;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.OperationException;
@@ -39,7 +40,7 @@ final class InstanceFile {
    */
   InstanceFile(Host host, String machine) {
     this.host = host;
-    this.file = host.data().beside(".instance");
+    this.file = host.data().beside(Sibling.INSTANCE);
     this.place = machine.isEmpty() ? "" : place(host, machine);
   }
 
@@ -77,7 +78,7 @@ final class InstanceFile {
   /** The device number is left out, because it may change with each boot. */
   private static String place(Host host, String machine) {
     Settings settings = host.settings();
-    Path lock = host.data().beside(".lock");
+    Path lock = host.data().beside(Sibling.LOCK);
     try {
       return String.join(
           "\n",

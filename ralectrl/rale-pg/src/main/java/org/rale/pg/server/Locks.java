@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.Stream;
+import org.rale.pg.config.Sibling;
 import org.rale.pg.rules.Action;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
@@ -41,7 +42,7 @@ final class Locks {
 
   /** Takes both locks, and returns the instance: see {@link Member#instance}. */
   String acquire() throws IOException, OperationException {
-    sign(lock(host.data().beside(".lock"), "data_directory"), SELF);
+    sign(lock(host.data().beside(Sibling.LOCK), "data_directory"), SELF);
     predecessor = owner(lock(host.state("lock"), "state_directory"));
     return instance();
   }

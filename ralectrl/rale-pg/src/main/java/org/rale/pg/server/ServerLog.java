@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.regex.Pattern;
+import org.rale.pg.config.Sibling;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
 
@@ -28,7 +29,7 @@ final class ServerLog {
   ServerLog(Host host) throws IOException {
     this.host = host;
     String systemd = System.getenv().getOrDefault("LOGS_DIRECTORY", "").split(":", 2)[0];
-    Path directory = systemd.isEmpty() ? host.data().beside(".rale") : Path.of(systemd);
+    Path directory = systemd.isEmpty() ? host.data().beside(Sibling.STATE) : Path.of(systemd);
     if (!Files.isDirectory(directory)) {
       Disk.createPrivate(directory);
     }

@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
+import org.rale.pg.config.Sibling;
 import org.rale.pg.others.ServerConfiguration;
 import org.rale.pg.server.configuration.AccessRule;
 import org.rale.pg.server.configuration.ConfigurationKeeper;
@@ -281,7 +282,8 @@ public final class SharedFiles {
       if (!SharedBlock.isIn(present.rules())) {
         // Unlike the data directory, this place is not copied by a clone.
         Disk.replace(
-            host.data().beside(".hba-" + System.currentTimeMillis() / 1000),
+            Sibling.FORMER_HBA.of(
+                host.data().path(), Long.toString(System.currentTimeMillis() / 1000)),
             bytes(present.rules()));
       }
       Disk.replace(rules, bytes(wanted.rules()));

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.config.Settings;
+import org.rale.pg.config.Sibling;
 import org.rale.pg.rules.Command;
 import org.rale.pg.server.configuration.ConfigurationKeeper;
 import org.rale.pg.server.host.AutoConf;
@@ -137,7 +138,7 @@ final class Starter {
                + " standby")
               .formatted(data.version(), host.version(), settings.file()));
     }
-    if (Files.exists(data.beside(".rewinding"))) {
+    if (data.has(Sibling.INCOMPLETE)) {
       throw new OperationException(
           "a rewind or clone is incomplete: the data must be cloned from a primary");
     }

@@ -11,6 +11,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.rale.pg.config.Settings;
+import org.rale.pg.config.Sibling;
 import org.rale.pg.others.Managers;
 import org.rale.pg.others.Program;
 import org.rale.pg.server.host.Disk;
@@ -36,9 +37,6 @@ import org.rale.settings.Problem;
 final class PatroniTakeover {
   /** Without its file, Patroni can't be started by accident. */
   private static final String RETIRED = ".rale-pg";
-
-  /** Marks the server that was Patroni's running primary when the takeover began. */
-  private static final String LEADER = ".patroni-leader";
 
   private static final Duration PATIENCE = Duration.ofMinutes(5);
   private static final long POLL_MS = 100;
@@ -116,8 +114,9 @@ final class PatroniTakeover {
     return Files.exists(marker()) && Files.notExists(file);
   }
 
+  /** Marks the server that was Patroni's running primary when the takeover began. */
   private Path marker() {
-    return Disk.withSuffix(settings.data(), LEADER);
+    return Sibling.PATRONI_LEADER.of(settings.data());
   }
 
   /** Checks all that can be checked while Patroni runs, and changes nothing. */

@@ -18,9 +18,9 @@ import org.rale.owner.Owner;
 import org.rale.owner.Root;
 import org.rale.pg.config.Settings;
 import org.rale.pg.config.SettingsFile;
+import org.rale.pg.config.Sibling;
 import org.rale.pg.others.ServerConfiguration;
 import org.rale.pg.rules.Policy;
-import org.rale.pg.server.configuration.ConfigurationKeeper;
 import org.rale.pg.server.host.DataDirectory;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
@@ -47,18 +47,18 @@ public final class Release {
   /** Without its file, the agent can't be started by accident. */
   private static final String RETIRED = ".released";
 
-  private static final List<String> AGENT_FILES =
+  private static final List<Sibling> AGENT_FILES =
       List.of(
-          ".servers",
-          ".instance",
-          ".promoted",
-          ".unmanaged",
-          ".copied",
-          ".probe",
-          ".reinit",
-          ConfigurationKeeper.TESTED_SUFFIX,
-          ConfigurationKeeper.STARTED_SUFFIX,
-          ".lock");
+          Sibling.SERVERS,
+          Sibling.INSTANCE,
+          Sibling.PROMOTED,
+          Sibling.UNMANAGED,
+          Sibling.COPIED,
+          Sibling.PROBE,
+          Sibling.REINIT,
+          Sibling.CONF_TESTED,
+          Sibling.CONF_STARTED,
+          Sibling.LOCK);
 
   /** The settings that name where PostgreSQL writes, with their defaults. */
   private static final Map<String, String> OUTPUTS =
@@ -172,8 +172,8 @@ public final class Release {
           "it accepts writes, but is not the cluster's primary",
           "Stop it at once, and create standby.signal in its data directory.");
     }
-    for (String suffix : AGENT_FILES) {
-      Disk.unmark(host.data().beside(suffix));
+    for (Sibling file : AGENT_FILES) {
+      Disk.unmark(host.data().beside(file));
     }
     if (primary) {
       store.deleteAll();
@@ -276,7 +276,7 @@ public final class Release {
 
   private void prepareFiles(Host host, boolean primary) throws IOException, OperationException {
     DataDirectory data = host.data();
-    if (Files.exists(data.beside(".rewinding")) || !data.hasDatabase()) {
+    if (data.has(Sibling.INCOMPLETE) || !data.hasDatabase()) {
       throw new OperationException(
           "a clone or rewind of " + data.path() + " is incomplete, so it can't be started");
     }
@@ -324,7 +324,7 @@ public final class Release {
   }
 
   private void start(Host host) throws IOException, OperationException {
-    Path log = host.data().beside(".postgresql.log");
+    Path log = host.data().beside(Sibling.SERVER_LOG);
     listener.waiting("starting PostgreSQL");
     if (!pgCtl(host, "start", "-t", Integer.toString(START_SECONDS), "-l", log.toString())
         .succeeded()) {
@@ -354,7 +354,7 @@ public final class Release {
           return row.isTrue(0);
         } else if (deadline.isOver()) {
           throw new OperationException(
-              "the standby does not stream: see " + host.data().beside(".postgresql.log"));
+              "the standby does not stream: see " + host.data().beside(Sibling.SERVER_LOG));
         }
       }
     } catch (SQLException e) {

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.config.Settings;
+import org.rale.pg.config.Sibling;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Processes;
 import org.rale.postgres.Text;
@@ -82,11 +83,11 @@ final class Service {
 
   /** Returns the file in which an agent leaves its process ID. */
   static Path lockFile(Path data) {
-    return Disk.withSuffix(data, ".lock");
+    return Sibling.LOCK.of(data);
   }
 
   private Path logFile() {
-    return Disk.withSuffix(draft.path("data_directory"), ".log");
+    return Sibling.AGENT_LOG.of(draft.path("data_directory"));
   }
 
   boolean isRunning() throws Failure {

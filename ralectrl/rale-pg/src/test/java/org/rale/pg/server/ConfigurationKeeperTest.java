@@ -16,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.rale.pg.config.Settings;
+import org.rale.pg.config.Sibling;
 import org.rale.pg.server.configuration.ConfigurationKeeper;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
@@ -74,7 +75,7 @@ class ConfigurationKeeperTest {
   }
 
   private List<Path> reversions() throws IOException {
-    return Disk.list(host.data().beside(".rejected"));
+    return Disk.list(host.data().beside(Sibling.REJECTED));
   }
 
   @Test
@@ -191,14 +192,15 @@ class ConfigurationKeeperTest {
         """
         {"version":1,"system":"%s","files":[{"path":"%s","part":"SETTINGS","text":"port = 1\\n"}]}
         """;
-    Files.delete(host.data().beside(".conf-started"));
+    Files.delete(host.data().beside(Sibling.CONF_STARTED));
     append("postgresql.conf", "typo = 1\n");
 
-    Files.writeString(host.data().beside(".conf-tested"), stored.formatted("42", file).strip());
+    Files.writeString(
+        host.data().beside(Sibling.CONF_TESTED), stored.formatted("42", file).strip());
     new ConfigurationKeeper(host).ensureLoadable();
     assertThat(text(file)).contains("typo");
 
-    Files.writeString(host.data().beside(".conf-tested"), stored.formatted("", file).strip());
+    Files.writeString(host.data().beside(Sibling.CONF_TESTED), stored.formatted("", file).strip());
     new ConfigurationKeeper(host).ensureLoadable();
     assertThat(text(file)).doesNotContain("typo");
   }

@@ -8,6 +8,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rale.pg.config.Settings;
+import org.rale.pg.config.Sibling;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
 import org.slf4j.helpers.NOPLogger;
@@ -30,7 +31,7 @@ class RebootTest {
         new Host(
             Settings.read(Files.writeString(home.resolve("conf"), settings)), NOPLogger.NOP_LOGGER);
     Files.createDirectory(host.data().path());
-    lock = Files.createFile(host.data().beside(".lock"));
+    lock = Files.createFile(host.data().beside(Sibling.LOCK));
   }
 
   @Test

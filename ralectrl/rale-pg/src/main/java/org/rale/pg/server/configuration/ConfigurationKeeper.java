@@ -9,6 +9,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.rale.pg.config.Sibling;
 import org.rale.pg.others.ServerConfiguration;
 import org.rale.pg.server.host.DataDirectory;
 import org.rale.pg.server.host.Disk;
@@ -33,9 +34,6 @@ import org.rale.settings.FileStamp;
  * write, or has never been seen to work.
  */
 public final class ConfigurationKeeper {
-  public static final String TESTED_SUFFIX = ".conf-tested";
-  public static final String STARTED_SUFFIX = ".conf-started";
-
   private static final int PARSE_SECONDS = 5;
 
   private final Host host;
@@ -87,8 +85,8 @@ public final class ConfigurationKeeper {
   public ConfigurationKeeper(Host host) {
     this.host = host;
     this.data = host.data();
-    this.tested = new Kept(data.beside(TESTED_SUFFIX));
-    this.started = new Kept(data.beside(STARTED_SUFFIX));
+    this.tested = new Kept(data.beside(Sibling.CONF_TESTED));
+    this.started = new Kept(data.beside(Sibling.CONF_STARTED));
   }
 
   /** Returns the findings of the last {@link #review}. */

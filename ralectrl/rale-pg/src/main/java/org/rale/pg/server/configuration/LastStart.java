@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
+import org.rale.pg.config.Sibling;
 import org.rale.pg.others.ServerConfiguration;
 import org.rale.pg.server.host.DataDirectory;
 
@@ -13,7 +14,7 @@ public final class LastStart {
 
   /** Returns whether the server may have other settings than when it last started successfully. */
   public static boolean hadOtherSettings(DataDirectory data) {
-    Snapshot started = Snapshot.load(data.beside(ConfigurationKeeper.STARTED_SUFFIX));
+    Snapshot started = Snapshot.load(data.beside(Sibling.CONF_STARTED));
     try {
       Snapshot now = Snapshot.of(data, ServerConfiguration.ofData(data.path()));
       return started != null

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import org.rale.pg.config.Sibling;
 import org.rale.pg.server.host.DataDirectory;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.OperationException;
@@ -57,7 +58,7 @@ final class Reversion {
 
   /** Returns the directory that has the saved files of each reversion in a subdirectory. */
   static Path rejected(DataDirectory data) {
-    return data.beside(".rejected");
+    return data.beside(Sibling.REJECTED);
   }
 
   /** Returns the directory of the saved files. */

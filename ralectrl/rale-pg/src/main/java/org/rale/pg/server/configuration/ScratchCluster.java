@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.UUID;
+import org.rale.pg.config.Sibling;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.OperationException;
@@ -32,7 +33,7 @@ final class ScratchCluster implements AutoCloseable {
   ScratchCluster(Host host, Runner runner) {
     this.host = host;
     this.runner = runner;
-    this.directory = host.data().beside(".trial");
+    this.directory = host.data().beside(Sibling.TRIAL);
   }
 
   /** Creates it if necessary, and gives it the administrator's lines of postgresql.auto.conf. */

@@ -13,6 +13,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.rale.pg.config.Sibling;
 import org.rale.pg.rules.Data;
 
 /**
@@ -43,9 +44,12 @@ public final class DataDirectory {
     return path.resolve(name);
   }
 
-  /** Returns the path of the directory with a suffix, such as {@code .new}. */
-  public Path beside(String suffix) {
-    return Disk.withSuffix(path, suffix);
+  public Path beside(Sibling sibling) {
+    return sibling.of(path);
+  }
+
+  public boolean has(Sibling sibling) {
+    return beside(sibling).toFile().exists();
   }
 
   public DataLayout layout() {
@@ -128,12 +132,13 @@ public final class DataDirectory {
    */
   public boolean isFreshCopy(ControlFile control) {
     return Files.exists(file("backup_label"))
-        || Disk.read(beside(".copied")).equals(identify(control));
+        || Disk.read(beside(Sibling.COPIED)).equals(identify(control));
   }
 
   /** Returns the role of stopped data. */
   public Data.Role role(ControlFile control) {
-    return role(wasWritten(control) && !Disk.read(beside(".promoted")).equals(identify(control)));
+    return role(
+        wasWritten(control) && !Disk.read(beside(Sibling.PROMOTED)).equals(identify(control)));
   }
 
   /**
@@ -143,13 +148,13 @@ public final class DataDirectory {
    * @param written whether they are known to have accepted writes since they were last a standby
    */
   public Data.Role role(boolean written) {
-    if (beside(".rewinding").toFile().exists()) {
+    if (has(Sibling.INCOMPLETE)) {
       return Data.Role.HALF_REWOUND;
     }
-    if (beside(".unmanaged").toFile().exists()) {
+    if (has(Sibling.UNMANAGED)) {
       return Data.Role.UNMANAGED;
     }
-    File promoted = beside(".promoted").toFile();
+    File promoted = beside(Sibling.PROMOTED).toFile();
     if (promoted.exists() && (!written || promoted.length() == 0)) {
       return Data.Role.PRIMARY;
     }
@@ -157,7 +162,7 @@ public final class DataDirectory {
       return Data.Role.STANDBY;
     }
     try {
-      Disk.mark(beside(".unmanaged"));
+      Disk.mark(beside(Sibling.UNMANAGED));
     } catch (IOException e) {
       // The evidence remains until the next start, which fails without this mark.
     }
@@ -171,9 +176,9 @@ public final class DataDirectory {
   public void markStarting(ControlFile control) throws IOException {
     Data.Role role = role(control);
     if (role == Data.Role.UNMANAGED) {
-      Disk.mark(beside(".unmanaged"));
+      Disk.mark(beside(Sibling.UNMANAGED));
     } else if (role == Data.Role.PRIMARY) {
-      Disk.replace(beside(".promoted"), wasWritten(control) ? identify(control) : "standby\n");
+      Disk.replace(beside(Sibling.PROMOTED), wasWritten(control) ? identify(control) : "standby\n");
     }
     leaveStandbySignal();
   }
@@ -185,17 +190,17 @@ public final class DataDirectory {
 
   /** Records that the server is about to accept writes. */
   public void markPrimary() throws IOException {
-    Disk.overwrite(beside(".promoted"), "");
-    Disk.sync(beside(".promoted"));
+    Disk.overwrite(beside(Sibling.PROMOTED), "");
+    Disk.sync(beside(Sibling.PROMOTED));
     Disk.sync(Disk.parent(path));
-    Disk.unmark(beside(".unmanaged"));
-    Disk.unmark(beside(".copied"));
+    Disk.unmark(beside(Sibling.UNMANAGED));
+    Disk.unmark(beside(Sibling.COPIED));
   }
 
   /** Records that the directory has nothing that the primary lacks. */
   public void markStandby() throws IOException {
-    Disk.unmark(beside(".unmanaged"));
-    Disk.unmark(beside(".promoted"));
+    Disk.unmark(beside(Sibling.UNMANAGED));
+    Disk.unmark(beside(Sibling.PROMOTED));
   }
 
   /**
@@ -207,15 +212,19 @@ public final class DataDirectory {
     leaveStandbySignal();
     ControlFile current = control();
     if (wasWritten(current)) {
-      Disk.replace(beside(".copied"), identify(current));
+      Disk.replace(beside(Sibling.COPIED), identify(current));
     }
     markStandby();
-    Disk.unmark(beside(".rewinding"));
+    markComplete();
   }
 
-  /** Records that the data must not be started, until {@link #markCopied}. */
+  /** Records that the data must not be started, until {@link #markComplete}. */
   public void markIncomplete() throws IOException {
-    Disk.mark(beside(".rewinding"));
+    Disk.mark(beside(Sibling.INCOMPLETE));
+  }
+
+  public void markComplete() throws IOException {
+    Disk.unmark(beside(Sibling.INCOMPLETE));
   }
 
   /**
@@ -266,7 +275,7 @@ public final class DataDirectory {
 
   /** Returns the directories that clones have replaced, and that only an administrator removes. */
   public List<Path> kept() throws IOException {
-    String prefix = Disk.name(path) + ".kept-";
+    String prefix = Disk.name(beside(Sibling.KEPT));
     return Disk.list(Disk.parent(path)).stream()
         .filter(entry -> Disk.name(entry).startsWith(prefix))
         .toList();

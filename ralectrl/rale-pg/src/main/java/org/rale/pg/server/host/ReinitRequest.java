@@ -5,6 +5,7 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.rale.pg.config.Settings;
+import org.rale.pg.config.Sibling;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
 
@@ -20,7 +21,7 @@ public final class ReinitRequest {
 
   public ReinitRequest(Settings settings) {
     data = settings.dataDirectory();
-    durable = Disk.withSuffix(data, ".reinit");
+    durable = Sibling.REINIT.of(data);
     temporary = settings.stateDirectory().resolve("reinit");
   }
 

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.rale.pg.config.Sibling;
 import org.rale.pg.rules.Job;
 import org.rale.pg.server.host.AutoConf;
 import org.rale.pg.server.host.DataDirectory;
@@ -109,7 +110,7 @@ final class Clone {
     if (!missing.isEmpty()) {
       return incomplete(missing);
     }
-    for (Path doomed : List.of(host.data().path(), host.data().beside(".replaced"))) {
+    for (Path doomed : List.of(host.data().path(), host.data().beside(Sibling.REPLACED))) {
       List<DataLayout.Link> links = copy.linksInto(new DataLayout(doomed));
       if (!links.isEmpty()) {
         return "the copy has a tablespace or WAL in %s, which would be removed: let clone_command put it outside %s"

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.rale.pg.config.ProgramsFile;
+import org.rale.pg.config.Sibling;
 import org.rale.pg.others.ServerConfiguration;
 import org.rale.pg.rules.Job;
 import org.rale.pg.server.configuration.SecretCipher;
@@ -138,7 +139,7 @@ final class Conversion {
     if (!Files.exists(installing)) {
       Disk.replace(
           installing,
-          (upgrade ? staging.superseded() : data.beside(".kept-" + Divergence.timestamp()))
+          (upgrade ? staging.superseded() : Sibling.KEPT.of(data.path(), Divergence.timestamp()))
               .toString());
     }
     if (upgrade) {
@@ -155,7 +156,7 @@ final class Conversion {
       }
       new DataLayout(place).makeLinksAbsolute();
       data.markStandby();
-      Disk.unmark(data.beside(".rewinding"));
+      data.markComplete();
       new ReinitRequest(host.settings()).complete();
       Disk.rename(staging.database(), data.path());
     }

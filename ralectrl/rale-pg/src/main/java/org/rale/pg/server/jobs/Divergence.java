@@ -12,6 +12,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
+import org.rale.pg.config.Sibling;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Job;
 import org.rale.pg.server.host.ControlFile;
@@ -77,7 +78,7 @@ final class Divergence {
         || !hasCommitsAfter(fork)) {
       return;
     }
-    Path parent = host.data().beside(".wal-kept");
+    Path parent = host.data().beside(Sibling.KEPT_WAL);
     long timeline = local.wal().end().timeline();
     String note =
         "WAL of timeline %s of database system %s. The primary lacked its commits after %s.\n"

@@ -172,7 +172,7 @@ public final class JobRun {
     }
     // Marks may be left from a directory that an administrator has removed.
     host.data().markStandby();
-    Disk.unmark(host.data().beside(".rewinding"));
+    host.data().markComplete();
     new ReinitRequest(host.settings()).complete();
     replacement.finish(false);
     return new Job.Result.Done();

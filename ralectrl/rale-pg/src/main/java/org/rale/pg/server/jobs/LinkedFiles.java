@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
+import org.rale.pg.config.Sibling;
 import org.rale.pg.server.host.DataDirectory;
 import org.rale.pg.server.host.DataLayout;
 import org.rale.pg.server.host.Disk;
@@ -36,7 +37,7 @@ final class LinkedFiles {
     this.data = host.data();
     this.discarded = discarded;
     List<Path> others = new ArrayList<>(data.kept());
-    others.addAll(List.of(data.path(), data.beside(".new")));
+    others.addAll(List.of(data.path(), data.beside(Sibling.NEW)));
     others.remove(discarded);
     for (Path other : others) {
       String version = host.directory(other).version();

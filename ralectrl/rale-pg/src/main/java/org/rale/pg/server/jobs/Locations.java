@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.rale.pg.config.Sibling;
 import org.rale.pg.server.host.DataLayout;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
@@ -37,7 +38,10 @@ final class Locations {
   Path choose(String link, Path location) throws IOException, OperationException {
     Path wanted = location;
     if (isInDataDirectory(Disk.real(location))) {
-      wanted = host.data().beside(link.equals("pg_wal") ? ".wal" : ".tablespace-" + link);
+      wanted =
+          link.equals("pg_wal")
+              ? host.data().beside(Sibling.WAL)
+              : Sibling.TABLESPACE.of(host.data().path(), link);
     } else if (isInDataDirectory(location)) {
       wanted = Disk.real(location);
     }

@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
+import org.rale.pg.config.Sibling;
 import org.rale.pg.server.host.AutoConf;
 import org.rale.pg.server.host.DataDirectory;
 import org.rale.pg.server.host.Disk;
@@ -22,7 +23,7 @@ final class OwnFiles {
 
   OwnFiles(Host host) {
     this.host = host;
-    this.saved = host.data().beside(".own");
+    this.saved = host.data().beside(Sibling.OWN);
   }
 
   /**
@@ -40,7 +41,7 @@ final class OwnFiles {
       discard();
     } else if (Files.exists(data.file("postgresql.conf"))
         // After an interrupted rewind, the earlier copy is the right one.
-        && !Files.exists(data.beside(".rewinding"))) {
+        && !data.has(Sibling.INCOMPLETE)) {
       discard();
       Disk.createPrivate(saved);
       for (Path file : in(data.path())) {

@@ -9,6 +9,7 @@ import java.util.function.Consumer;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.rale.pg.config.Sibling;
 import org.rale.pg.others.ServerConfiguration;
 import org.rale.pg.server.configuration.Isolation;
 import org.rale.pg.server.host.Disk;
@@ -138,7 +139,7 @@ public final class PrivateServer implements AutoCloseable {
 
   /** Returns the file with the output of the last private server or pg_upgrade. */
   static Path logFile(Host host) {
-    return host.data().beside(".staging.log");
+    return host.data().beside(Sibling.STAGING_LOG);
   }
 
   /**

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.rale.pg.config.Sibling;
 import org.rale.pg.server.host.DataDirectory;
 import org.rale.pg.server.host.DataLayout;
 import org.rale.pg.server.host.Disk;
@@ -35,9 +36,9 @@ public final class Replacement {
   public Replacement(Host host) {
     this.host = host;
     this.data = host.data();
-    this.fresh = data.beside(".new");
-    this.making = data.beside(".making");
-    this.replaced = data.beside(".replaced");
+    this.fresh = data.beside(Sibling.NEW);
+    this.making = data.beside(Sibling.MAKING);
+    this.replaced = data.beside(Sibling.REPLACED);
   }
 
   /** Puts the old directory back if a crash came between the two renames. */
@@ -119,7 +120,8 @@ public final class Replacement {
   /** Makes DATA.new the data directory. */
   synchronized void finish(boolean keep) throws IOException, OperationException {
     requireSwappable(keep);
-    Path kept = keep && data.hasDatabase() ? data.beside(".kept-" + Divergence.timestamp()) : null;
+    Path kept =
+        keep && data.hasDatabase() ? Sibling.KEPT.of(data.path(), Divergence.timestamp()) : null;
     try {
       vacate(kept);
       Disk.rename(fresh, data.path());

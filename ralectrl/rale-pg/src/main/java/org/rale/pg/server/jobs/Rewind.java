@@ -10,6 +10,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import org.rale.pg.config.Sibling;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Job;
 import org.rale.pg.server.host.DataDirectory;
@@ -48,7 +49,7 @@ final class Rewind {
   Job.Result run(Data local, Divergence divergence, UnarchivedWal unarchived)
       throws IOException, OperationException {
     DataDirectory data = host.data();
-    if (Files.exists(data.beside(".rewinding"))) {
+    if (data.has(Sibling.INCOMPLETE)) {
       return new Job.Result.Failed(
           "an earlier pg_rewind was interrupted: this server must be cloned");
     }
@@ -120,7 +121,7 @@ final class Rewind {
       Replacement.requireRenamable(host);
       data.markIncomplete();
       locations.move(outside);
-      Disk.unmark(data.beside(".rewinding"));
+      data.markComplete();
     }
   }
 
@@ -207,7 +208,7 @@ final class Rewind {
 
       data.leaveStandbySignal();
       if (!changing) {
-        Disk.unmark(data.beside(".rewinding"));
+        data.markComplete();
       }
     }
   }

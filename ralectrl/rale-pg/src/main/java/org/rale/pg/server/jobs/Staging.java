@@ -14,6 +14,7 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.rale.pg.config.Sibling;
 import org.rale.pg.rules.Server;
 import org.rale.pg.server.host.AutoConf;
 import org.rale.pg.server.host.DataDirectory;
@@ -54,7 +55,7 @@ public final class Staging {
 
   public Staging(Host host) {
     this.host = host;
-    root = host.data().beside(".staging");
+    root = host.data().beside(Sibling.STAGING);
     owner = file("rale-pg.staging");
   }
 

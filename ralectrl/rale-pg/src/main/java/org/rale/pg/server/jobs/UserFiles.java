@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
+import org.rale.pg.config.Sibling;
 import org.rale.pg.server.host.DataLayout;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
@@ -41,7 +42,7 @@ public final class UserFiles {
   public UserFiles(Path dataDirectory) {
     this.data = Disk.real(dataDirectory);
     this.layout = new DataLayout(data);
-    this.aside = Disk.withSuffix(data, ".aside");
+    this.aside = Sibling.ASIDE.of(data);
     this.saved = aside.resolve("saved");
     this.partial = aside.resolve("partial");
   }

@@ -1,0 +1,65 @@
+package org.rale.pg.config;
+
+import java.nio.file.Path;
+
+/**
+ * Every name that rale-pg uses beside the data directory. They are stored, so none may change, and
+ * docs/FILES.md explains each. One that ends with a hyphen is completed by a time or an OID.
+ */
+public enum Sibling {
+  // Parts of the live database.
+  WAL(".wal"),
+  TABLESPACE(".tablespace-"),
+
+  // Copies that are kept for the administrator.
+  KEPT(".kept-"),
+  KEPT_WAL(".wal-kept"),
+  REJECTED(".rejected"),
+  FORMER_HBA(".hba-"),
+
+  // Work in progress.
+  NEW(".new"),
+  MAKING(".making"),
+  REPLACED(".replaced"),
+  ASIDE(".aside"),
+  OWN(".own"),
+  STAGING(".staging"),
+  STAGING_LOG(".staging.log"),
+  TRIAL(".trial"),
+
+  // The agent's records.
+  /** Marks data that a rewind or a clone has left unusable. */
+  INCOMPLETE(".rewinding"),
+  PROMOTED(".promoted"),
+  /** The guard creates it too. */
+  UNMANAGED(".unmanaged"),
+  COPIED(".copied"),
+  SERVERS(".servers"),
+  PROGRAMS(".programs"),
+  LOCK(".lock"),
+  INSTANCE(".instance"),
+  REINIT(".reinit"),
+  CONF_TESTED(".conf-tested"),
+  CONF_STARTED(".conf-started"),
+  PROBE(".probe"),
+  PATRONI_LEADER(".patroni-leader"),
+
+  // Without systemd, and after leaving rale-pg.
+  STATE(".rale"),
+  AGENT_LOG(".log"),
+  SERVER_LOG(".postgresql.log");
+
+  private final String suffix;
+
+  Sibling(String suffix) {
+    this.suffix = suffix;
+  }
+
+  public Path of(Path dataDirectory) {
+    return of(dataDirectory, "");
+  }
+
+  public Path of(Path dataDirectory, String ending) {
+    return Path.of(dataDirectory + suffix + ending);
+  }
+}
