@@ -15,11 +15,14 @@ final class ClientSlots {
    */
   private static final String QUERY =
       """
-      select slot_name, slot_type = 'physical', to_jsonb(s) ->> 'failover' = 'true'
+      select slot_name, slot_type = 'physical' as physical,
+          to_jsonb(s) ->> 'failover' = 'true' as failover
         from pg_replication_slots s
         where not temporary and slot_name !~ '^pg_([0-9]+_sync_[0-9]+_[0-9]+|conflict_detection)$'
         order by slot_name
       """;
+
+  private record Slot(String slotName, boolean physical, boolean failover) {}
 
   private ClientSlots() {}
 
@@ -27,14 +30,14 @@ final class ClientSlots {
   static Inventory read(SqlSession session, Host host, Slots own) throws SQLException {
     List<String> physical = new ArrayList<>();
     List<String> logical = new ArrayList<>();
-    for (SqlSession.Row slot : session.query(QUERY)) {
-      if (slot.isTrue(1) && !own.isOwn(slot.text(0))) {
-        physical.add(slot.text(0));
-      } else if (!slot.isTrue(1) && !(slot.isTrue(2) && host.settings().slots().enabled())) {
-        logical.add(slot.text(0));
+    for (Slot slot : session.query(QUERY, Slot.class)) {
+      if (slot.physical() && !own.isOwn(slot.slotName())) {
+        physical.add(slot.slotName());
+      } else if (!slot.physical() && !(slot.failover() && host.settings().slots().enabled())) {
+        logical.add(slot.slotName());
       }
     }
-    long version = session.row("show server_version_num").number(0);
+    long version = session.row("show server_version_num").number();
     return new Inventory(version, physical, logical, Map.of());
   }
 }

@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import org.rale.pg.server.configuration.Secrets;
+import org.rale.pg.server.session.Row;
 import org.rale.pg.server.session.SqlSession;
 
 /**
@@ -29,12 +30,14 @@ record Configuration(
 
   private static final String FACTS =
       """
-      select %s,
+      select %s as loaded_at,
         (select string_agg(name, ',') from pg_settings
-          where case when source <> 'command line' then pending_restart else name ~ '^max_' end),
+          where case when source <> 'command line' then pending_restart else name ~ '^max_' end)
+            as pending_restart,
         current_setting('archive_mode') <> 'off' and concat(current_setting('archive_command'),
-          current_setting('archive_library', true)) <> '',
-        current_setting('archive_cleanup_command') <> ''
+          current_setting('archive_library', true)) <> ''
+            as archives,
+        current_setting('archive_cleanup_command') <> '' as cleans_archive
       """
           .formatted(LOADED_AT);
 
@@ -42,7 +45,7 @@ record Configuration(
   private static final String FROM_FILES =
       """
       select name, case when name in ('restore_command', 'TimeZone') then setting
-          else set_config(name, setting, true) end, boot_val
+          else set_config(name, setting, true) end as value, boot_val
         from (select distinct on (s.name) s.name, f.setting, s.boot_val
           from pg_file_settings f join pg_settings s on lower(s.name) = lower(f.name)
           where f.error is null and s.name in
@@ -79,19 +82,21 @@ record Configuration(
       """;
 
   static Configuration read(SqlSession session) throws SQLException {
-    SqlSession.Row facts = session.row(FACTS);
+    Row facts = session.row(FACTS);
     Map<String, String> hidden = new TreeMap<>();
-    for (SqlSession.Row row : session.query(FROM_FILES)) {
-      if (!row.text(1).equals(row.text(2))) {
-        hidden.put(row.text(0), row.text(1));
+    for (Row row : session.query(FROM_FILES)) {
+      if (!row.text("value").equals(row.text("boot_val"))) {
+        hidden.put(row.text("name"), row.text("value"));
       }
     }
     String restoreCommand = Objects.requireNonNullElse(hidden.remove("restore_command"), "");
     return new Configuration(
-        facts.text(0),
-        facts.text(1).isEmpty() ? List.of() : List.of(facts.text(1).split(",")),
-        facts.isTrue(2),
-        facts.isTrue(3),
+        facts.text("loaded_at"),
+        facts.text("pending_restart").isEmpty()
+            ? List.of()
+            : List.of(facts.text("pending_restart").split(",")),
+        facts.isTrue("archives"),
+        facts.isTrue("cleans_archive"),
         restoreCommand,
         hidden);
   }
@@ -107,6 +112,6 @@ record Configuration(
             more.append(" union all select '" + name + "', " + SqlSession.literal(value)));
     return session
         .rowWithServerSettings(REPORT.formatted(Secrets.NAMES, Secrets.HARMLESS, more))
-        .text(0);
+        .text();
   }
 }

@@ -49,12 +49,14 @@ final class Drain {
 
   private static final String PROGRESS =
       """
-      select pg_walfile_name(lsn), lsn - '0/0', exists (
+      select pg_walfile_name(lsn) as segment, lsn - '0/0' as flushed, exists (
           select from pg_stat_get_wal_senders() s, pg_stat_get_activity(s.pid) a
-            where application_name = %s and flush_lsn >= lsn),
-          (select bool_and(sent_lsn >= lsn) from pg_stat_get_wal_senders())
+            where application_name = %s and flush_lsn >= lsn) as standby_has_all,
+          (select bool_and(sent_lsn >= lsn) from pg_stat_get_wal_senders()) as sent_to_all
         from pg_current_wal_flush_lsn() lsn where lsn = pg_current_wal_insert_lsn()
       """;
+
+  private record Copies(String segment, long flushed, boolean standbyHasAll, boolean sentToAll) {}
 
   private final Host host;
   private final Monitor monitor;
@@ -97,7 +99,7 @@ final class Drain {
     require(postmaster.refuseSessions(STEP_MS), "the postmaster does not respond");
     // SQL would miss the sessions that are still logging in.
     List<Long> ending = postmaster.titled("");
-    session.query(NEEDED).forEach(row -> ending.remove(Long.valueOf(row.number(0))));
+    session.query(NEEDED).forEach(row -> ending.remove(Long.valueOf(row.number())));
     ending.removeIf(postmaster::isLoggerOrCollector);
     ending.forEach(postmaster::terminate);
     require(
@@ -118,14 +120,15 @@ final class Drain {
       boolean quiet = session.query(END_LATECOMERS).isEmpty();
       // As in a clean switchover, subscribers and other standbys get a moment too.
       boolean othersHadTime = Uptime.now() >= deadline - STEP_MS / 2;
-      List<SqlSession.Row> rows = session.query(PROGRESS.formatted(SqlSession.literal(standby)));
+      List<Copies> rows =
+          session.query(PROGRESS.formatted(SqlSession.literal(standby)), Copies.class);
       if (rows.isEmpty()) {
         session.query(FLUSH);
       } else if (quiet
-          && rows.get(0).isTrue(2)
-          && (rows.get(0).isTrue(3) || othersHadTime)
+          && rows.get(0).standbyHasAll()
+          && (rows.get(0).sentToAll() || othersHadTime)
           && !(archives && wal.readySegments() > 0)) {
-        return new Position(WalDirectory.timelineOf(rows.get(0).text(0)), rows.get(0).number(1));
+        return new Position(WalDirectory.timelineOf(rows.get(0).segment()), rows.get(0).flushed());
       }
       require(Uptime.now() < deadline, standby + " or the archive lacks WAL");
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(CHECK_MS));

@@ -8,6 +8,7 @@ import java.util.Set;
 import org.rale.pg.config.DurabilityExceptions;
 import org.rale.pg.config.Settings;
 import org.rale.pg.rules.Policy;
+import org.rale.pg.server.session.Row;
 import org.rale.pg.server.session.SqlSession;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
@@ -27,17 +28,19 @@ record Durability(List<Risk> risks) {
   /** A value for the agent's own role or database hides that of the server. */
   private static final String OF_SERVER =
       """
-      select current_setting('fsync'),
+      select current_setting('fsync') as fsync,
           case when source not in ('global', 'database', 'user', 'database user') then reset_val
             else coalesce((select f.setting from pg_file_settings f
               where lower(f.name) = s.name order by seqno desc limit 1), boot_val) end
+            as synchronous_commit
         from pg_settings s where name = 'synchronous_commit'
       """;
 
   private static final String OF_OBJECTS =
       """
-      select value, datname, quote_ident(datname), rolname, quote_ident(rolname),
-          subname, quote_ident(subname)
+      select value, datname, quote_ident(datname) as quoted_database,
+          rolname, quote_ident(rolname) as quoted_role,
+          subname, quote_ident(subname) as quoted_subscription
         from (select setdatabase, setrole, null::name as subname, split_part(item, '=', 2) as value
               from pg_db_role_setting, unnest(setconfig) item
               where split_part(item, '=', 1) = 'synchronous_commit'
@@ -48,6 +51,15 @@ record Durability(List<Risk> risks) {
         where lower(value) not in ('%s') order by subname, rolname, datname limit 998
       """
           .formatted(String.join("', '", SAFE));
+
+  private record ObjectSetting(
+      String value,
+      String datname,
+      String quotedDatabase,
+      String rolname,
+      String quotedRole,
+      String subname,
+      String quotedSubscription) {}
 
   /**
    * @param entry what declares it as intended in durability_exceptions
@@ -61,8 +73,8 @@ record Durability(List<Risk> risks) {
   static Durability read(SqlSession session, Policy.Mode mode, boolean primary)
       throws SQLException {
     List<Risk> risks = new ArrayList<>();
-    SqlSession.Row server = session.rowWithServerSettings(OF_SERVER);
-    if (server.text(0).equals("off")) {
+    Row server = session.rowWithServerSettings(OF_SERVER);
+    if (server.text("fsync").equals("off")) {
       risks.add(
           new Risk(
               "fsync",
@@ -71,38 +83,42 @@ record Durability(List<Risk> risks) {
     }
     // Mode off promises no second copy.
     if (mode != Policy.Mode.OFF) {
-      if (!SAFE.contains(server.text(1).toLowerCase(Locale.ROOT))) {
+      if (!SAFE.contains(server.text("synchronous_commit").toLowerCase(Locale.ROOT))) {
         risks.add(
-            commitRisk("server", server.text(1), "this server", alterSystem("synchronous_commit")));
+            commitRisk(
+                "server",
+                server.text("synchronous_commit"),
+                "this server",
+                alterSystem("synchronous_commit")));
       }
       if (primary) {
-        session.query(OF_OBJECTS).forEach(row -> risks.add(riskOf(row)));
+        session.query(OF_OBJECTS, ObjectSetting.class).forEach(row -> risks.add(riskOf(row)));
       }
     }
     return new Durability(List.copyOf(risks));
   }
 
-  private static Risk riskOf(SqlSession.Row row) {
-    String value = row.text(0);
-    String database = row.text(2);
-    String role = row.text(4);
-    String subscription = row.text(6);
+  private static Risk riskOf(ObjectSetting row) {
+    String value = row.value();
+    String database = row.quotedDatabase();
+    String role = row.quotedRole();
+    String subscription = row.quotedSubscription();
     String reset = " RESET synchronous_commit;";
     if (!subscription.isEmpty()) {
       return commitRisk(
-          DurabilityExceptions.entry("subscription", row.text(5)),
+          DurabilityExceptions.entry("subscription", row.subname()),
           value,
           "subscription " + subscription + " in database " + database,
           "ALTER SUBSCRIPTION " + subscription + " SET (synchronous_commit = on);");
     } else if (!role.isEmpty()) {
       return commitRisk(
-          DurabilityExceptions.entry("role", row.text(3)),
+          DurabilityExceptions.entry("role", row.rolname()),
           value,
           "role " + role,
           "ALTER ROLE " + role + (database.isEmpty() ? "" : " IN DATABASE " + database) + reset);
     } else if (!database.isEmpty()) {
       return commitRisk(
-          DurabilityExceptions.entry("database", row.text(1)),
+          DurabilityExceptions.entry("database", row.datname()),
           value,
           "database " + database,
           "ALTER DATABASE " + database + reset);

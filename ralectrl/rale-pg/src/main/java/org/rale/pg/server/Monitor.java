@@ -20,6 +20,7 @@ import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.Processes;
 import org.rale.pg.server.host.WalDirectory;
+import org.rale.pg.server.session.Row;
 import org.rale.pg.server.session.SqlSession;
 import org.rale.postgres.Address;
 import org.rale.postgres.Position;
@@ -51,15 +52,18 @@ final class Monitor {
   /** They use no view or table: see {@link PollSession}. */
   private static final String PREPARE =
       """
-      prepare standby as select pg_is_in_recovery(), %1$s, current_setting('primary_conninfo'),
-          pg_last_wal_receive_lsn() - '0/0', pg_last_wal_replay_lsn() - '0/0',
-          case when pg_is_in_recovery() then pg_get_wal_replay_pause_state() end,
-          r.status = 'streaming',
-          (extract(epoch from clock_timestamp() - r.last_msg_receipt_time) * 1000)::bigint,
-          a.wait_type, a.wait, current_setting('%2$s', true), a.receivers,
-          (extract(epoch from clock_timestamp() - a.last_call) * 1000)::bigint,
-          a.lost_caller, r.pid, current_setting('recovery_min_apply_delay') <> '0',
-          current_setting('synchronous_standby_names')
+      prepare standby as select pg_is_in_recovery() as in_recovery, %1$s as loaded_at,
+          current_setting('primary_conninfo') as conninfo,
+          pg_last_wal_receive_lsn() - '0/0' as received, pg_last_wal_replay_lsn() - '0/0' as replayed,
+          case when pg_is_in_recovery() then pg_get_wal_replay_pause_state() end as pause_state,
+          r.status = 'streaming' as streaming,
+          (extract(epoch from clock_timestamp() - r.last_msg_receipt_time) * 1000)::bigint
+            as source_silent_ms,
+          a.wait_type, a.wait as wait_event, current_setting('%2$s', true) as term, a.receivers,
+          (extract(epoch from clock_timestamp() - a.last_call) * 1000)::bigint as call_silent_ms,
+          a.last_call is not null as called, a.lost_caller, r.pid as receiver_pid,
+          current_setting('recovery_min_apply_delay') <> '0' as delayed,
+          current_setting('synchronous_standby_names') as sync_names
         from (select min(wait_event_type) filter (where backend_type = 'startup') as wait_type,
               min(wait_event) filter (where backend_type = 'startup') as wait,
               count(*) filter (where backend_type = 'walreceiver') as receivers,
@@ -67,20 +71,66 @@ final class Monitor {
               min(pid) filter (where %3$s and state_change < %4$s) as lost_caller
             from pg_stat_get_activity(null)) a
           left join pg_stat_get_wal_receiver() r on true;
-      prepare leader as select pg_walfile_name(lsn), %1$s, current_setting('primary_conninfo'),
-          lsn - '0/0', (pg_control_checkpoint()).timeline_id,
-          current_setting('synchronous_standby_names'),
+      prepare leader as select pg_walfile_name(lsn) as segment, %1$s as loaded_at,
+          current_setting('primary_conninfo') as conninfo, lsn - '0/0' as flushed,
+          (pg_control_checkpoint()).timeline_id as checkpoint_timeline,
+          current_setting('synchronous_standby_names') as sync_names,
           (select string_agg(concat_ws(' ', application_name, coalesce(flush_lsn - '0/0', 0),
               coalesce(replay_lsn - '0/0', 0), sync_priority, s.state, s.pid,
               coalesce(host(client_addr), 'localhost'), coalesce(client_port, 0)),
               ',' order by flush_lsn desc nulls last)
             from pg_stat_get_wal_senders() s, pg_stat_get_activity(s.pid) a
-            where s.state in ('catchup', 'streaming') and application_name ~ '^[A-Za-z0-9_:-]+$'),
+            where s.state in ('catchup', 'streaming') and application_name ~ '^[A-Za-z0-9_:-]+$')
+            as senders,
           (select bool_or(wait_event ~* '^(WAL(Init)?(Write|Sync)|DataFile(Extend|Write))$')
-            from pg_stat_get_activity(null) where backend_type = 'client backend')
+            from pg_stat_get_activity(null) where backend_type = 'client backend') as waits_for_disk
         from pg_current_wal_flush_lsn() lsn;
       """
           .formatted(Configuration.LOADED_AT, ServerCommands.GRANT, IS_CALLER, CALLER_GONE);
+
+  /**
+   * @param term the value of {@link ServerCommands#GRANT}
+   */
+  private record StandbyRow(
+      boolean inRecovery,
+      String loadedAt,
+      String conninfo,
+      long received,
+      long replayed,
+      String pauseState,
+      boolean streaming,
+      long sourceSilentMs,
+      String waitType,
+      String waitEvent,
+      String term,
+      long receivers,
+      long callSilentMs,
+      boolean called,
+      long lostCaller,
+      long receiverPid,
+      boolean delayed,
+      String syncNames) {
+    boolean isDisconnected() {
+      return conninfo.isEmpty() && receivers == 0;
+    }
+  }
+
+  /**
+   * @param senders the {@link #SENDER_FIELDS} of each, with blanks between the fields and commas
+   *     between the senders
+   */
+  private record LeaderRow(
+      String segment,
+      String loadedAt,
+      String conninfo,
+      long flushed,
+      long checkpointTimeline,
+      String syncNames,
+      String senders,
+      boolean waitsForDisk) {}
+
+  private static final List<String> SENDER_FIELDS =
+      List.of("name", "flushed", "replayed", "priority", "state", "pid", "host", "port");
 
   private static final String SENDER_NAMES =
       "select pid, application_name from pg_stat_get_activity(null) where backend_type ="
@@ -157,14 +207,14 @@ final class Monitor {
     }
     try {
       if (!promoted) {
-        SqlSession.Row row = session.query("execute standby").get(0);
-        if (row.isTrue(0)) {
+        StandbyRow row = session.query("execute standby").get(0).as(StandbyRow.class);
+        if (row.inRecovery()) {
           return standby(row);
         }
         promoted = true;
         session.query(END_CALLERS);
       }
-      return primary(session.query("execute leader").get(0));
+      return primary(session.query("execute leader").get(0).as(LeaderRow.class));
     } catch (SQLException e) {
       postmaster.refresh();
       if (SqlSession.isLocked(e)) {
@@ -188,8 +238,8 @@ final class Monitor {
     }
     try {
       Map<Long, String> names = new HashMap<>();
-      for (SqlSession.Row row : session.query(SENDER_NAMES)) {
-        names.put(row.number(0), row.text(1));
+      for (Row row : session.query(SENDER_NAMES)) {
+        names.put(row.number("pid"), row.text("application_name"));
       }
       senderNames = names;
     } catch (SQLException e) {
@@ -206,10 +256,10 @@ final class Monitor {
     Processes.signal("TERM", senders);
   }
 
-  private Sample standby(SqlSession.Row row) throws SQLException {
-    readConfiguration(row.text(1));
-    long replayed = row.number(4);
-    boolean streaming = row.isTrue(6);
+  private Sample standby(StandbyRow row) throws SQLException {
+    readConfiguration(row.loadedAt());
+    long replayed = row.replayed();
+    boolean streaming = row.streaming();
     postmaster.measure("replayed", replayed);
     if (!streaming) {
       postmaster.measureRecovery();
@@ -218,10 +268,10 @@ final class Monitor {
       postmaster.measureCheckpoint();
     }
     Server.Replay replay;
-    String event = row.text(9).toLowerCase(Locale.ROOT);
-    if (row.text(5).startsWith("pause")) {
+    String event = row.waitEvent().toLowerCase(Locale.ROOT);
+    if (row.pauseState().startsWith("pause")) {
       replay = lacksSetting() ? Server.Replay.NEEDS_RESTART : Server.Replay.PAUSED;
-    } else if (row.text(8).equals("Lock")
+    } else if (row.waitType().equals("Lock")
         || BUFFER_PIN_EVENTS.contains(event)
         || event.startsWith("recoveryconflict")) {
       replay = Server.Replay.BLOCKED;
@@ -232,60 +282,61 @@ final class Monitor {
     } else {
       replay = Server.Replay.BUSY;
     }
-    postmaster.terminate(row.number(13));
+    postmaster.terminate(row.lostCaller());
     Server.UpstreamLink upstream =
         new Server.UpstreamLink(
-            row.number(10),
-            Math.max(0, Text.number(inFile(ServerCommands.GRANT, row.text(10)))),
-            row.text(12).isEmpty() ? -1 : row.number(12),
-            row.text(2).isEmpty()
-                && row.number(11) == 0
-                && event.equals("recoveryretrieveretryinterval"),
-            row.text(2).isEmpty() && row.number(11) == 0,
-            !inFile("primary_conninfo", row.text(2)).isEmpty());
+            Math.max(0, Text.number(row.term())),
+            Math.max(0, Text.number(inFile(ServerCommands.GRANT, row.term()))),
+            row.called() ? row.callSilentMs() : -1,
+            row.isDisconnected() && event.equals("recoveryretrieveretryinterval"),
+            row.isDisconnected(),
+            !inFile("primary_conninfo", row.conninfo()).isEmpty());
     return new Sample(
         new Server.Standby(
-            vitals(row.text(2), row.number(14)),
+            vitals(row.conninfo(), row.receiverPid()),
             replayed,
             streaming,
-            row.number(7),
+            row.sourceSilentMs(),
             replay,
-            row.isTrue(15),
-            row.text(16).isEmpty() || inFile("synchronous_standby_names", row.text(16)).isEmpty(),
+            row.delayed(),
+            row.syncNames().isEmpty()
+                || inFile("synchronous_standby_names", row.syncNames()).isEmpty(),
             upstream),
-        new Position(0, Math.max(row.number(3), replayed)));
+        new Position(0, Math.max(row.received(), replayed)));
   }
 
-  private Sample primary(SqlSession.Row row) throws SQLException {
-    readConfiguration(row.text(1));
+  private Sample primary(LeaderRow row) throws SQLException {
+    readConfiguration(row.loadedAt());
     boolean archives = configuration != null && configuration.archives();
     List<Server.Sender> senders = new ArrayList<>();
-    for (String sender : row.text(6).split(",")) {
-      SqlSession.Row fields = new SqlSession.Row(List.of(sender.split(" ")));
-      if (fields.columns().size() == 8) {
+    for (String sender : row.senders().split(",")) {
+      Row fields = new Row(SENDER_FIELDS, List.of(sender.split(" ")));
+      if (fields.values().size() == SENDER_FIELDS.size()) {
         senders.add(
             new Server.Sender(
-                fields.text(0).toLowerCase(Locale.ROOT),
-                new Server.Client(fields.number(5), fields.text(6), fields.number(7)),
-                fields.text(4).equals("streaming"),
-                fields.number(1),
-                fields.number(2),
-                fields.number(3) > 0));
+                fields.text("name").toLowerCase(Locale.ROOT),
+                new Server.Client(fields.number("pid"), fields.text("host"), fields.number("port")),
+                fields.text("state").equals("streaming"),
+                fields.number("flushed"),
+                fields.number("replayed"),
+                fields.number("priority") > 0));
       }
     }
 
     int unarchived = archives ? wal.readySegments() : 0;
     return new Sample(
         new Server.Primary(
-            vitals(row.text(2), 0),
-            host.version() >= 16 ? WalDirectory.timelineOf(row.text(0)) : row.number(4),
-            Starter.unquoted(row.text(5)),
-            Starter.unquoted(inFile("synchronous_standby_names", row.text(5))),
+            vitals(row.conninfo(), 0),
+            host.version() >= 16
+                ? WalDirectory.timelineOf(row.segment())
+                : row.checkpointTimeline(),
+            Starter.unquoted(row.syncNames()),
+            Starter.unquoted(inFile("synchronous_standby_names", row.syncNames())),
             List.copyOf(senders),
             unarchived,
-            row.isTrue(7),
+            row.waitsForDisk(),
             guard.grantors().unreachable()),
-        new Position(WalDirectory.timelineOf(row.text(0)), row.number(3)));
+        new Position(WalDirectory.timelineOf(row.segment()), row.flushed()));
   }
 
   /** Returns the value that the next reload would give one of the agent's settings. */
@@ -379,7 +430,7 @@ final class Monitor {
           .required()
           .forEach(
               (name, least) -> sql.append(" or current_setting('" + name + "')::int < " + least));
-      return session.query(sql.toString()).get(0).isTrue(0);
+      return session.query(sql.toString()).get(0).isTrue();
     } catch (IOException | OperationException e) {
       return false;
     }

@@ -22,6 +22,7 @@ import org.rale.pg.rules.Input;
 import org.rale.pg.server.PoolerConsole.Reply;
 import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.OperationException;
+import org.rale.pg.server.session.Row;
 import org.rale.pg.server.session.SqlSession;
 import org.rale.postgres.Address;
 import org.rale.postgres.ClusterState;
@@ -62,7 +63,7 @@ final class PgBouncers {
 
   private static final String DATABASES = "SHOW DATABASES";
   private static final String BACKENDS =
-      "select pid, xact_start < clock_timestamp() - interval '500 ms' from"
+      "select pid, xact_start < clock_timestamp() - interval '500 ms' as in_long_transaction from"
           + " pg_stat_get_activity(null)";
 
   /**
@@ -136,10 +137,10 @@ final class PgBouncers {
 
   private void findBackends(Set<String> all, Set<String> inLongTransaction) {
     try (SqlSession session = SqlSession.open(host, SqlSession.DATABASE)) {
-      for (SqlSession.Row row : session.query(BACKENDS)) {
-        all.add(row.text(0));
-        if (row.isTrue(1)) {
-          inLongTransaction.add(row.text(0));
+      for (Row row : session.query(BACKENDS)) {
+        all.add(row.text("pid"));
+        if (row.isTrue("in_long_transaction")) {
+          inLongTransaction.add(row.text("pid"));
         }
       }
     } catch (SQLException e) {

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.server.host.Host;
+import org.rale.pg.server.session.Row;
 import org.rale.pg.server.session.SqlSession;
 
 /**
@@ -70,7 +71,7 @@ final class PollSession {
   }
 
   /** Runs statements. They are repeated in a new session if this one has ended or meets a lock. */
-  List<SqlSession.Row> query(String sql) throws SQLException {
+  List<Row> query(String sql) throws SQLException {
     try {
       return queryReconnecting(sql);
     } catch (SQLException locked) {
@@ -100,7 +101,7 @@ final class PollSession {
     }
   }
 
-  private List<SqlSession.Row> queryReconnecting(String sql) throws SQLException {
+  private List<Row> queryReconnecting(String sql) throws SQLException {
     for (boolean mayRetry = session != null; ; mayRetry = false) {
       try {
         SqlSession current = get();
@@ -144,7 +145,7 @@ final class PollSession {
 
   private SqlSession adopt(SqlSession opened) throws SQLException {
     try {
-      String name = opened.row(statements + "show cluster_name").text(0);
+      String name = opened.row(statements + "show cluster_name").text();
       if (!name.equals(host.settings().node())) {
         throw new SQLException(
             ("another PostgreSQL, %s, answers in socket_directory at this port: "

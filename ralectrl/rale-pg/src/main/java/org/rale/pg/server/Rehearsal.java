@@ -19,6 +19,7 @@ import org.rale.pg.server.jobs.Source;
 import org.rale.pg.server.operations.ArchiveRehearsal;
 import org.rale.pg.server.session.DiscardingReceiver;
 import org.rale.pg.server.session.LocalLogin;
+import org.rale.pg.server.session.Row;
 import org.rale.pg.server.session.SqlSession;
 import org.rale.postgres.Address;
 import org.rale.postgres.ClusterState;
@@ -64,7 +65,8 @@ final class Rehearsal {
 
   private static final String COLLATION_CHANGED =
       """
-      select datcollversion <> pg_database_collation_actual_version(oid), quote_ident(datname)
+      select datcollversion <> pg_database_collation_actual_version(oid) as changed,
+          quote_ident(datname) as quoted_name
         from pg_database where datname = current_database()
       """;
 
@@ -145,8 +147,8 @@ final class Rehearsal {
     List<String> databases = new ArrayList<>();
     try (SqlSession session = SqlSession.openRegular(host, SqlSession.DATABASE)) {
       session.setTimeout(QUERY_TIMEOUT_MS);
-      session.query(DATABASES).forEach(row -> databases.add(row.text(0)));
-      checkRoom(session.row("select sum(pg_database_size(oid)) from pg_database").number(0), found);
+      session.query(DATABASES).forEach(row -> databases.add(row.text()));
+      checkRoom(session.row("select sum(pg_database_size(oid)) from pg_database").number(), found);
     } catch (SQLException e) {
       if (isPassing(e)) {
         findings.stream().filter(each -> each.code().impairsPrimary()).forEach(found::add);
@@ -176,7 +178,7 @@ final class Rehearsal {
   private List<Problem> tryDatabase(String database) {
     List<Problem> problems = new ArrayList<>();
     try (SqlSession session = SqlSession.openRegular(host, database)) {
-      String libraries = session.row(MISSING_LIBRARIES).text(0);
+      String libraries = session.row(MISSING_LIBRARIES).text();
       if (!libraries.isEmpty()) {
         problems.add(
             Problem.of(
@@ -184,8 +186,8 @@ final class Rehearsal {
                 "the database %s needs the missing library %s".formatted(database, libraries),
                 "install the extension's package here"));
       }
-      SqlSession.Row collation = host.version() >= 15 ? session.row(COLLATION_CHANGED) : null;
-      if (collation != null && collation.isTrue(0)) {
+      Row collation = host.version() >= 15 ? session.row(COLLATION_CHANGED) : null;
+      if (collation != null && collation.isTrue("changed")) {
         problems.add(
             Problem.of(
                 ProblemCode.COLLATION_CHANGED,
@@ -193,7 +195,7 @@ final class Rehearsal {
                     .formatted(database),
                 "install the same C and ICU libraries on all servers; if they have changed, reindex"
                     + " it and run ALTER DATABASE %s REFRESH COLLATION VERSION"
-                        .formatted(collation.text(1))));
+                        .formatted(collation.text("quoted_name"))));
       }
     } catch (SQLException e) {
       // pg_hba.conf may keep the superuser out of an application's database.
@@ -252,7 +254,7 @@ final class Rehearsal {
 
   private long ownVersion() {
     try (SqlSession session = SqlSession.openRegular(host, SqlSession.DATABASE)) {
-      return Text.number(session.row("show server_version_num").text(0));
+      return Text.number(session.row("show server_version_num").text());
     } catch (SQLException e) {
       return Long.MAX_VALUE;
     }

@@ -117,7 +117,7 @@ final class Reload {
       SqlSession session = null;
       try {
         session = SqlSession.open(host, SqlSession.DATABASE);
-        if (session.row(LOADED_SINCE + signalledAt).isTrue(0)) {
+        if (session.row(LOADED_SINCE + signalledAt).isTrue()) {
           return session;
         }
         throw new SQLException("it has not read its files again");

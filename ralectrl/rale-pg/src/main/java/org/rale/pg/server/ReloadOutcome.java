@@ -25,11 +25,17 @@ record ReloadOutcome(List<String> errors, List<String> notes) {
 
   private static final int CHECK_SECONDS = 2;
 
-  /** The columns are file, line, setting, error, and whether a restart may be all that it needs. */
+  /**
+   * @param needsRestart whether a restart may be all that it needs
+   */
+  record RejectedLine(
+      String sourcefile, String sourceline, String name, String error, boolean needsRestart) {}
+
   private static final String ERRORS =
       """
       select sourcefile, sourceline, name, error,
           lower(name) in (select lower(name) from pg_settings where context = 'postmaster')
+            as needs_restart
         from pg_file_settings where error is not null
       union all select current_setting('hba_file'), line_number, null, error, false
         from pg_hba_file_rules where error is not null
@@ -50,11 +56,12 @@ record ReloadOutcome(List<String> errors, List<String> notes) {
       """;
 
   static ReloadOutcome read(Host host, SqlSession session) throws SQLException {
-    List<SqlSession.Row> rows = session.query(ERRORS + (host.version() >= 15 ? IDENT_ERRORS : ""));
+    List<RejectedLine> rows =
+        session.query(ERRORS + (host.version() >= 15 ? IDENT_ERRORS : ""), RejectedLine.class);
     List<String> errors = errors(rows, rows.isEmpty() ? List.of() : startupErrors(host));
     List<String> notes = new ArrayList<>();
     String user = host.settings().replicationUser();
-    if (!session.row(ADMITS_STANDBYS.formatted(SqlSession.literal(user))).isTrue(0)) {
+    if (!session.row(ADMITS_STANDBYS.formatted(SqlSession.literal(user))).isTrue()) {
       notes.add(
           "warning: pg_hba.conf has no replication rule for "
               + user
@@ -90,24 +97,25 @@ record ReloadOutcome(List<String> errors, List<String> notes) {
   }
 
   /** Describes the rows of {@link #ERRORS}, except for valid changes that need a restart. */
-  static List<String> errors(List<SqlSession.Row> rows, List<String> startupErrors) {
+  static List<String> errors(List<RejectedLine> rows, List<String> startupErrors) {
     List<String> errors = new ArrayList<>();
-    for (SqlSession.Row row : rows) {
-      String name = row.text(2);
-      String reason = name.isEmpty() ? row.text(3) : name + ": " + row.text(3);
-      if (row.text(0).isEmpty() && startupErrors.isEmpty()) {
+    for (RejectedLine row : rows) {
+      String name = row.name();
+      String reason = name.isEmpty() ? row.error() : name + ": " + row.error();
+      if (row.sourcefile().isEmpty() && startupErrors.isEmpty()) {
         // A setting that needs a restart was removed, so no file has it.
         continue;
-      } else if (row.text(3).equals(NOT_APPLIED)) {
+      } else if (row.error().equals(NOT_APPLIED)) {
         String logged = messageAbout(name, startupErrors);
-        if (logged.isEmpty() && row.isTrue(4)) {
+        if (logged.isEmpty() && row.needsRestart()) {
           continue;
         }
         reason = logged.isEmpty() ? reason : logged;
-      } else if (row.number(1) == 1 && Disk.read(Path.of(row.text(0))).startsWith("\uFEFF")) {
+      } else if (row.sourceline().equals("1")
+          && Disk.read(Path.of(row.sourcefile())).startsWith("\uFEFF")) {
         reason = "save the file without a byte order mark";
       }
-      errors.add(row.text(0) + ":" + row.text(1) + ": " + reason.replace('"', '\''));
+      errors.add(row.sourcefile() + ":" + row.sourceline() + ": " + reason.replace('"', '\''));
     }
     return errors;
   }

@@ -120,7 +120,7 @@ final class ServerCommands {
   private boolean holds(String condition) {
     try {
       return monitor.session().isOpen()
-          && monitor.session().query("select " + condition).get(0).isTrue(0);
+          && monitor.session().query("select " + condition).get(0).isTrue();
     } catch (SQLException e) {
       return false;
     }

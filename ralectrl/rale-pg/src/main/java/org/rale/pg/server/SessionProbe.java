@@ -7,7 +7,7 @@ import java.util.concurrent.Executor;
 import org.rale.pg.rules.Server;
 import org.rale.pg.rules.Sessions;
 import org.rale.pg.server.host.Host;
-import org.rale.pg.server.session.SqlSession;
+import org.rale.pg.server.session.Row;
 
 /** Finds the {@link Sessions} of one run of PostgreSQL. Only the poll thread uses it. */
 final class SessionProbe {
@@ -21,14 +21,16 @@ final class SessionProbe {
   private static final String ACTIVITY =
       """
       select string_agg(concat_ws('/', pid, backend_xid, query_start), ',')
-            filter (where wait_event = 'SyncRep'),
+            filter (where wait_event = 'SyncRep') as waiting_commits,
           count(*) filter (where backend_type = 'client backend')
             >= current_setting('max_connections')::int
               - current_setting('superuser_reserved_connections')::int
-              - coalesce(current_setting('reserved_connections', true)::int, 0),
+              - coalesce(current_setting('reserved_connections', true)::int, 0) as at_limit,
           (extract(epoch from clock_timestamp() - max(backend_start)
-            filter (where backend_type = 'client backend' and state <> 'starting')) * 1000)::bigint,
+            filter (where backend_type = 'client backend' and state <> 'starting')) * 1000)::bigint
+            as last_login_ms,
           lower(current_setting('log_connections')) not in ('', 'off', 'false', 'no', '0')
+            as logs_connections
         from pg_stat_get_activity(null)
       """;
 
@@ -66,18 +68,18 @@ final class SessionProbe {
   private Sessions sample() throws SQLException {
     long now = Uptime.now();
     // A locked catalog is no reason for this query to move the session to another database.
-    SqlSession.Row row = monitor.session().get().row(ACTIVITY);
-    long waitMs = longestWait(row.text(0), now);
-    samplesAtLimit = row.isTrue(1) ? samplesAtLimit + 1 : 0;
+    Row row = monitor.session().get().row(ACTIVITY);
+    long waitMs = longestWait(row.text("waiting_commits"), now);
+    samplesAtLimit = row.isTrue("at_limit") ? samplesAtLimit + 1 : 0;
     if (samplesAtLimit >= SAMPLES_AT_LIMIT) {
       return new Sessions(waitMs, Sessions.Logins.AT_LIMIT, "");
     }
     // The reserved slots are left to administrators.
     if (samplesAtLimit == 0 && !monitor.isMaintenanceDeferred()) {
-      logins.startIfDue(row.isTrue(3));
+      logins.startIfDue(row.isTrue("logs_connections"));
     }
-    if (!row.text(2).isEmpty()) {
-      lastLoginAt = Math.max(lastLoginAt, now - row.number(2));
+    if (!row.text("last_login_ms").isEmpty()) {
+      lastLoginAt = Math.max(lastLoginAt, now - row.number("last_login_ms"));
     }
     String error = logins.errorSince(lastLoginAt);
     if (error.isEmpty()) {

@@ -73,6 +73,6 @@ record SharedEffect(
   }
 
   private static List<String> column(SqlSession session, String query) throws SQLException {
-    return session.query(query).stream().map(row -> row.text(0)).toList();
+    return session.query(query).stream().map(row -> row.text()).toList();
   }
 }

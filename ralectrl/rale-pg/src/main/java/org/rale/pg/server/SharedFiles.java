@@ -303,7 +303,7 @@ public final class SharedFiles {
     try (SqlSession session = SqlSession.open(host, SqlSession.DATABASE)) {
       if (reloadDue) {
         String before =
-            session.row("select " + Configuration.LOADED_AT + ", pg_reload_conf()").text(0);
+            session.row("select " + Configuration.LOADED_AT + ", pg_reload_conf()").text();
         if (!Processes.await(RELOAD_MS, 10, () -> hasReloaded(session, before))) {
           return "PostgreSQL has not reloaded its files";
         }
@@ -321,7 +321,7 @@ public final class SharedFiles {
 
   private static boolean hasReloaded(SqlSession session, String before) {
     try {
-      return !session.row("select " + Configuration.LOADED_AT).text(0).equals(before);
+      return !session.row("select " + Configuration.LOADED_AT).text().equals(before);
     } catch (SQLException e) {
       return false;
     }

@@ -69,8 +69,7 @@ final class SlotSettings {
   /** Finds out what the user has set, if the configuration was loaded since the last call. */
   void read(SqlSession session, String loaded) throws SQLException {
     if (inFiles == null || !loaded.equals(loadedAt)) {
-      inFiles =
-          session.query(IN_FILES).stream().map(row -> row.text(0)).collect(Collectors.toSet());
+      inFiles = session.query(IN_FILES).stream().map(row -> row.text()).collect(Collectors.toSet());
       loadedAt = loaded;
     }
   }

@@ -17,7 +17,6 @@ import org.rale.pg.rules.Report;
 import org.rale.pg.rules.Server;
 import org.rale.pg.server.host.AutoConf;
 import org.rale.pg.server.host.Host;
-import org.rale.pg.server.jobs.Source;
 import org.rale.pg.server.session.SqlSession;
 import org.rale.postgres.ArchiveBacklog;
 import org.rale.postgres.ClusterState;
@@ -40,29 +39,6 @@ final class Slots {
 
   /** Some file systems report exabytes as free, which would overflow sums. */
   private static final long MAX_FREE_BYTES = 1000L << 40;
-
-  /** From PostgreSQL 19 on, a logical slot raises the effective level above wal_level. */
-  private static final String FACTS =
-      """
-      select redo_lsn - '0/0', case when pg_is_in_recovery() then pg_last_wal_replay_lsn()
-          else pg_current_wal_flush_lsn() end - '0/0',
-        pg_size_bytes(current_setting('wal_keep_size')), current_setting('max_replication_slots'),
-        pg_size_bytes(current_setting('max_slot_wal_keep_size')),
-        coalesce(current_setting('effective_wal_level', true), current_setting('wal_level')) = 'logical',
-        current_setting('sync_replication_slots', true) = 'on',
-        pg_size_bytes(current_setting('max_wal_size'))
-      from pg_control_checkpoint()
-      """;
-
-  private static final String LIST =
-      """
-      select slot_name, slot_type = 'physical',
-        case when wal_status <> 'lost' then restart_lsn - '0/0' end, active,
-        coalesce(s.xmin, catalog_xmin) is not null, application_name, %s,
-        active_pid, coalesce(host(client_addr), 'localhost'), backend_type = 'walsender'
-      from pg_replication_slots s left join pg_stat_get_activity(null) a on a.pid = active_pid
-      where not temporary order by slot_name
-      """;
 
   private final Host host;
   private final SlotSettings settings;
@@ -142,10 +118,10 @@ final class Slots {
     SqlSession session = monitor.session().get();
     boolean primary = report.server() instanceof Server.Primary;
     settings.read(session, configuration.loadedAt());
-    SqlSession.Row facts = session.row(FACTS);
-    synchronizing = facts.isTrue(6);
+    SlotFacts facts = SlotFacts.read(session);
+    synchronizing = facts.synchronizing();
     hasSynchronized |= synchronizing;
-    List<SqlSession.Row> rows = list(session);
+    List<SlotRow> rows = SlotRow.list(session, host.version());
     Map<String, String> nodes = otherServers(cluster);
     ArchiveBacklog backlog = host.settings().slots().enabled() ? ArchiveBacklog.of(cluster) : null;
     Set<String> wanted = new TreeSet<>(nodes.keySet());
@@ -154,21 +130,21 @@ final class Slots {
     }
     register(wanted, rows);
     List<SlotPlan.Slot> slots = new ArrayList<>();
-    for (SqlSession.Row row : rows) {
-      if (row.isTrue(1) && isOwn(row.text(0))) {
-        slots.add(new SlotPlan.Slot(row.text(0), row.number(2), row.isTrue(3), row.isTrue(4)));
+    for (SlotRow row : rows) {
+      if (row.physical() && isOwn(row.name())) {
+        slots.add(new SlotPlan.Slot(row.name(), row.restart(), row.active(), row.holdsRows()));
       }
     }
     int foreign = rows.size() - slots.size();
     SlotPlan.Local local =
         new SlotPlan.Local(
             primary,
-            new Position(report.data().wal().end().timeline(), facts.number(1)),
-            facts.number(0),
-            facts.number(2),
+            new Position(report.data().wal().end().timeline(), facts.walEnd()),
+            facts.redo(),
+            facts.keepBytes(),
             Math.min(host.data().file("pg_wal").toFile().getUsableSpace(), MAX_FREE_BYTES),
-            facts.number(7),
-            facts.number(3) - foreign);
+            facts.maxWalBytes(),
+            facts.maxSlots() - foreign);
     SlotPlan.Slot forArchive =
         slots.stream().filter(slot -> slot.name().equals(SlotPlan.ARCHIVE)).findAny().orElse(null);
     slots.remove(forArchive);
@@ -189,33 +165,29 @@ final class Slots {
       take(session, step);
     }
     if (steps.stream().anyMatch(s -> s instanceof SlotPlan.Create || s instanceof SlotPlan.Drop)) {
-      rows = list(session);
+      rows = SlotRow.list(session, host.version());
     }
 
     List<String> usable = new ArrayList<>();
-    for (SqlSession.Row row : rows) {
-      String node = nodes.get(row.text(0));
-      boolean occupied = row.isTrue(3) && !row.text(5).equalsIgnoreCase(node);
-      if (node != null && row.isTrue(1) && row.number(2) > 0 && !occupied) {
-        usable.add(row.text(0));
+    for (SlotRow row : rows) {
+      String node = nodes.get(row.name());
+      if (node == null) {
+        continue;
       }
-      if (primary
-          && node != null
-          && occupied
-          && row.isTrue(1)
-          && row.isTrue(10)
-          && !row.text(5).equals(Source.applicationName(node))) {
+      if (row.isUsableBy(node)) {
+        usable.add(row.name());
+      } else if (primary && row.hasIntruder(node)) {
         evict(session, row, node);
       }
     }
     boolean enabled = host.settings().slots().enabled();
-    boolean failover = rows.stream().anyMatch(row -> row.isTrue(6));
+    boolean failover = rows.stream().anyMatch(SlotRow::failover);
     kept = new KeptSlots(enabled ? List.copyOf(usable) : List.of(), enabled && failover, true);
     Member leader = cluster.leader();
     boolean logical =
         enabled
             && host.version() >= 17
-            && facts.isTrue(5)
+            && facts.logical()
             && (failover
                 || (synchronizing && settings.isUsers(SlotSettings.SYNCHRONIZE))
                 || (leader != null && leader.slots().failover()));
@@ -235,22 +207,17 @@ final class Slots {
    * A copy of a standby inherits its primary_slot_name. It would release WAL that the standby still
    * needs, and let logical subscribers get ahead of the standby.
    */
-  private void evict(SqlSession session, SqlSession.Row slot, String node) throws SQLException {
-    session.query("select pg_terminate_backend(" + slot.number(8) + ")");
+  private void evict(SqlSession session, SlotRow slot, String node) throws SQLException {
+    session.query("select pg_terminate_backend(" + slot.activePid() + ")");
     eviction =
         Problem.of(
             ProblemCode.UNKNOWN_WAL_RECEIVER,
             "an unknown WAL receiver at "
-                + slot.text(9)
+                + slot.clientHost()
                 + " was disconnected, because it used the slot of "
                 + node,
             "stop it, or clear its primary_slot_name");
     evictionShownUntil = Uptime.now() + EVICTION_WARNING_MS;
-  }
-
-  private List<SqlSession.Row> list(SqlSession session) throws SQLException {
-    return session.query(
-        LIST.formatted(host.version() >= 17 ? "failover, synced" : "false, false"));
   }
 
   /** Returns the names of the other servers, by the names of their slots. */
@@ -266,11 +233,11 @@ final class Slots {
   }
 
   /** Records a slot before it is created, and until it has been dropped. */
-  private void register(Set<String> wanted, List<SqlSession.Row> rows) {
+  private void register(Set<String> wanted, List<SlotRow> rows) {
     Set<String> names = new TreeSet<>(host.settings().slots().enabled() ? wanted : Set.of());
-    for (SqlSession.Row row : rows) {
-      if (isOwn(row.text(0)) || wanted.contains(row.text(0))) {
-        names.add(row.text(0));
+    for (SlotRow row : rows) {
+      if (isOwn(row.name()) || wanted.contains(row.name())) {
+        names.add(row.name());
       }
     }
     own = names;
@@ -302,13 +269,13 @@ final class Slots {
   }
 
   /** Returns the configured limits, lowered to the user's max_slot_wal_keep_size. */
-  private SlotLimits limits(SqlSession.Row facts) {
+  private SlotLimits limits(SlotFacts facts) {
     SlotLimits limits = host.settings().slots();
-    if (facts.text(4).startsWith("-") || !settings.isUsers(SlotSettings.KEEP_SIZE)) {
+    if (facts.unlimited() || !settings.isUsers(SlotSettings.KEEP_SIZE)) {
       return limits;
     }
     return new SlotLimits(
-        Math.min(limits.bytes(), Math.max(1, facts.number(4))), limits.timeoutMs());
+        Math.min(limits.bytes(), Math.max(1, facts.slotKeepBytes())), limits.timeoutMs());
   }
 
   /** A step that fails becomes a warning, and does not hold up those for other slots. */
@@ -364,17 +331,17 @@ final class Slots {
   }
 
   /** Looks after the failover slots of a standby that streams from the primary. */
-  private void checkCopies(SqlSession session, List<SqlSession.Row> rows, boolean logical)
+  private void checkCopies(SqlSession session, List<SlotRow> rows, boolean logical)
       throws SQLException {
-    for (SqlSession.Row row : rows) {
-      String name = row.text(0);
-      if (row.isTrue(7) && !synchronizing && !logical) {
+    for (SlotRow row : rows) {
+      String name = row.name();
+      if (row.synced() && !synchronizing && !logical) {
         warning =
             Problem.of(
                 ProblemCode.SLOT_RETAINS_WAL,
                 "the slot " + name + " is no longer synchronized, and retains WAL",
                 "set slot_size above 0, or run rale-pg reinit here");
-      } else if (synchronizing && row.isTrue(6) && !row.isTrue(7) && !row.isTrue(3)) {
+      } else if (synchronizing && row.failover() && !row.synced() && !row.active()) {
         session.query("select pg_drop_replication_slot(" + SqlSession.literal(name) + ")");
         host.log()
             .info(

@@ -20,6 +20,7 @@ import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.WalDirectory;
+import org.rale.pg.server.session.Row;
 import org.rale.pg.server.session.SqlSession;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Inventory;
@@ -75,7 +76,7 @@ final class SqlMaintenance {
   /** The unused slots that retain more WAL than the server would keep anyway. */
   private static final String IDLE_SLOTS =
       """
-      select slot_name, slot_type = 'physical', retained from pg_replication_slots s,
+      select slot_name, slot_type = 'physical' as physical, retained from pg_replication_slots s,
           lateral (select case when pg_is_in_recovery() then pg_last_wal_replay_lsn()
             else pg_current_wal_lsn() end - restart_lsn as retained) r
         where not active and not temporary and to_jsonb(s) ->> 'synced' is distinct from 'true'
@@ -84,6 +85,8 @@ final class SqlMaintenance {
               else pg_size_bytes(current_setting('max_wal_size')) end
         order by slot_name
       """;
+
+  private record IdleSlot(String slotName, boolean physical, long retained) {}
 
   private static final String ARCHIVE_FAILURE =
       "select last_failed_wal from pg_stat_archiver"
@@ -249,7 +252,7 @@ final class SqlMaintenance {
 
   /** The next login waits for the statement's lock, and so is not in its way. */
   private void makeWay(SqlSession session) throws SQLException {
-    if (session.row(IN_THE_WAY).isTrue(0)) {
+    if (session.row(IN_THE_WAY).isTrue()) {
       monitor.session().close();
     }
   }
@@ -266,13 +269,13 @@ final class SqlMaintenance {
    */
   private void checkSlots(SqlSession session, boolean primary) throws SQLException {
     Set<String> idle = new HashSet<>();
-    for (SqlSession.Row slot : session.query(IDLE_SLOTS)) {
-      String name = slot.text(0);
-      if (slot.isTrue(1) && slots.isOwn(name)) {
+    for (IdleSlot slot : session.query(IDLE_SLOTS, IdleSlot.class)) {
+      String name = slot.slotName();
+      if (slot.physical() && slots.isOwn(name)) {
         continue;
       }
       String literal = SqlSession.literal(name);
-      String size = Text.size(slot.number(2));
+      String size = Text.size(slot.retained());
       if (primary) {
         idle.add("slot " + name);
         warn(
@@ -281,7 +284,7 @@ final class SqlMaintenance {
                 ProblemCode.SLOT_RETAINS_WAL,
                 "the slot " + name + " is unused and retains " + size + " of WAL",
                 "reconnect its client, or run select pg_drop_replication_slot('" + name + "')"));
-      } else if (slot.isTrue(1)) {
+      } else if (slot.physical()) {
         session.query(
             "select pg_replication_slot_advance(" + literal + ", pg_last_wal_replay_lsn())");
       } else {
@@ -300,10 +303,9 @@ final class SqlMaintenance {
   private void checkTablespaces(SqlSession session, boolean primary)
       throws IOException, SQLException {
     List<String> missing = new ArrayList<>();
-    for (SqlSession.Row row :
-        session.query("select oid, spcname from pg_tablespace where oid >= 16384")) {
-      if (!host.data().layout().hasTablespace(row.text(0))) {
-        missing.add(row.text(1));
+    for (Row row : session.query("select oid, spcname from pg_tablespace where oid >= 16384")) {
+      if (!host.data().layout().hasTablespace(row.text("oid"))) {
+        missing.add(row.text("spcname"));
       }
     }
     hasAllTablespaces = missing.isEmpty();
@@ -348,12 +350,12 @@ final class SqlMaintenance {
               "archive_cleanup_command deletes WAL that a backup or another standby may need",
               "remove it, unless only this server uses the archive");
     } else if (primary && configuration.archives()) {
-      for (SqlSession.Row failed : session.query(ARCHIVE_FAILURE)) {
-        if (Files.exists(wal.status(failed.text(0) + ".ready"))) {
+      for (Row failed : session.query(ARCHIVE_FAILURE)) {
+        if (Files.exists(wal.status(failed.text() + ".ready"))) {
           warning =
               Problem.of(
                   ProblemCode.ARCHIVE_FAILING,
-                  "archive_command fails for " + failed.text(0) + ", so WAL accumulates",
+                  "archive_command fails for " + failed.text() + ", so WAL accumulates",
                   "see the server log");
         }
       }

@@ -26,6 +26,7 @@ import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.Runner;
+import org.rale.pg.server.session.Row;
 import org.rale.pg.server.session.SqlSession;
 import org.rale.pg.store.ClusterStore;
 import org.rale.pg.store.StoreChannel;
@@ -346,12 +347,12 @@ public final class Release {
     try (SqlSession session = SqlSession.openRegular(host, SqlSession.DATABASE)) {
       Deadline deadline = Deadline.in(STREAM);
       while (true) {
-        SqlSession.Row row =
+        Row row =
             session.row(
-                "select pg_is_in_recovery(), exists (select from pg_stat_wal_receiver where status"
-                    + " = 'streaming'), pg_sleep(0.1)");
-        if (!row.isTrue(0) || row.isTrue(1)) {
-          return row.isTrue(0);
+                "select pg_is_in_recovery() as standby, exists (select from pg_stat_wal_receiver"
+                    + " where status = 'streaming') as streaming, pg_sleep(0.1)");
+        if (!row.isTrue("standby") || row.isTrue("streaming")) {
+          return row.isTrue("standby");
         } else if (deadline.isOver()) {
           throw new OperationException(
               "the standby does not stream: see " + host.data().beside(Sibling.SERVER_LOG));

@@ -7,17 +7,16 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.rale.pg.server.session.SqlSession;
 
 class ReloadOutcomeTest {
-  private static SqlSession.Row notApplied(String name, boolean needsRestart) {
-    return new SqlSession.Row(
-        List.of("a.conf", "7", name, "setting could not be applied", needsRestart ? "t" : "f"));
+  private static ReloadOutcome.RejectedLine notApplied(String name, boolean needsRestart) {
+    return new ReloadOutcome.RejectedLine(
+        "a.conf", "7", name, "setting could not be applied", needsRestart);
   }
 
   @Test
   void unappliedSettingThatNeedsRestartIsAnErrorOnlyIfLogShowsAnInvalidValue() {
-    List<SqlSession.Row> rows =
+    List<ReloadOutcome.RejectedLine> rows =
         List.of(notApplied("Shared_Buffers", true), notApplied("huge_pages", true));
     List<String> log =
         List.of(
@@ -42,8 +41,8 @@ class ReloadOutcomeTest {
   void syntaxErrorFromByteOrderMarkAdvisesRemovingTheMark(@TempDir Path directory)
       throws Exception {
     Path file = Files.writeString(directory.resolve("a.conf"), "\uFEFF# comment\n");
-    List<SqlSession.Row> rows =
-        List.of(new SqlSession.Row(List.of(file.toString(), "1", "", "syntax error", "")));
+    List<ReloadOutcome.RejectedLine> rows =
+        List.of(new ReloadOutcome.RejectedLine(file.toString(), "1", "", "syntax error", false));
 
     assertThat(ReloadOutcome.errors(rows, List.of()))
         .containsExactly(file + ":1: save the file without a byte order mark");
@@ -53,14 +52,9 @@ class ReloadOutcomeTest {
 
   @Test
   void removingASettingThatNeedsARestartIsNoError() {
-    SqlSession.Row removed =
-        new SqlSession.Row(
-            List.of(
-                "",
-                "",
-                "",
-                "parameter \"ssl\" cannot be changed without restarting the server",
-                ""));
+    ReloadOutcome.RejectedLine removed =
+        new ReloadOutcome.RejectedLine(
+            "", "", "", "parameter \"ssl\" cannot be changed without restarting the server", false);
     assertThat(ReloadOutcome.errors(List.of(removed), List.of())).isEmpty();
   }
 }

@@ -367,16 +367,21 @@ public final class TestServer {
     new Staging(host).discard();
   }
 
-  /** Returns the first column of the result. */
-  public List<String> sql(String statement) throws SQLException {
+  /** Opens a session like the agent's, but one that waits for a busy machine. */
+  SqlSession session() throws SQLException {
     List<SqlSession> opened = new ArrayList<>();
     Until.holds(
         name() + " admits a session",
         () -> opened.add(SqlSession.openRegular(host, SqlSession.DATABASE)));
-    try (SqlSession session = opened.get(0)) {
-      session.setTimeout((int) Until.PATIENCE.toMillis());
+    opened.get(0).setTimeout((int) Until.PATIENCE.toMillis());
+    return opened.get(0);
+  }
+
+  /** Returns the first column of the result. */
+  public List<String> sql(String statement) throws SQLException {
+    try (SqlSession session = session()) {
       session.query("reset lock_timeout; reset search_path");
-      return session.query(statement).stream().map(row -> row.text(0)).toList();
+      return session.query(statement).stream().map(row -> row.text()).toList();
     }
   }
 

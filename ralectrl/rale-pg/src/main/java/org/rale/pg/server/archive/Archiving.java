@@ -13,6 +13,7 @@ import org.rale.pg.rules.Wal;
 import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.Segments;
 import org.rale.pg.server.host.WalDirectory;
+import org.rale.pg.server.session.Row;
 import org.rale.pg.server.session.SqlSession;
 import org.rale.postgres.ArchiveBacklog;
 import org.rale.postgres.ClusterState;
@@ -64,12 +65,12 @@ public final class Archiving {
     this.host = host;
     this.restorer = restorer;
     this.background = background;
-    SqlSession.Row fixed =
+    Row fixed =
         session.row(
-            "select current_setting('archive_mode') <> 'off',"
-                + " pg_size_bytes(current_setting('wal_segment_size'))");
-    enabled = fixed.isTrue(0);
-    segmentSize = fixed.number(1);
+            "select current_setting('archive_mode') <> 'off' as enabled,"
+                + " pg_size_bytes(current_setting('wal_segment_size')) as segment_size");
+    enabled = fixed.isTrue("enabled");
+    segmentSize = fixed.number("segment_size");
     queue = new ArchiveQueue(wal, wake, host.log());
     histories = new HistoryArchiver(wal, queue);
     archiver = new SegmentArchiver(wal, queue);
@@ -111,10 +112,15 @@ public final class Archiving {
     LsnRanges absent =
         archiver.submit(segments, archiver.backlog(segments, recorded), data.system());
     if (!queue.isIdle()) {
-      SqlSession.Row row =
+      Row row =
           session.row("select archived_count, failed_count, last_failed_wal from pg_stat_archiver");
       queue.step(
-          new ArchiveQueue.Statistics(row.number(0), row.number(1), row.text(2)), timeline, now);
+          new ArchiveQueue.Statistics(
+              row.number("archived_count"),
+              row.number("failed_count"),
+              row.text("last_failed_wal")),
+          timeline,
+          now);
     }
     backedUp |= backups.poll(hasMemberIn(cluster, Member.State.CLONE));
     startSearch(new SegmentSearch(host, restorer, segments, data.system()), absent, cluster, now);

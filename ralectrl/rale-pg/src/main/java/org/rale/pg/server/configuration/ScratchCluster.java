@@ -83,7 +83,7 @@ final class ScratchCluster implements AutoCloseable {
     }
     try (SqlSession session = SqlSession.open(host, SqlSession.DATABASE)) {
       // PostgreSQL stores a password that is already hashed as it is.
-      return session.row("select rolpassword from pg_authid where rolname = session_user").text(0);
+      return session.row("select rolpassword from pg_authid where rolname = session_user").text();
     } catch (SQLException e) {
       return known;
     }

@@ -123,7 +123,7 @@ public final class JobRun {
     StallWatch watch = new StallWatch(PATIENCE);
     try (SqlSession session = SqlSession.open(host, SqlSession.DATABASE)) {
       runner.onCancel(session::abort);
-      long checkpointer = session.row(CHECKPOINTER).number(0);
+      long checkpointer = session.row(CHECKPOINTER).number();
       watch.start(() -> Processes.activity(checkpointer), session::abort);
       session.setTimeout(0);
       for (int done = 0; done < count; done++) {

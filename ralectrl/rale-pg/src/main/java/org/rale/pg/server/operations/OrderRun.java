@@ -14,6 +14,7 @@ import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.Runner;
 import org.rale.pg.server.jobs.Staging;
 import org.rale.pg.server.jobs.Tools;
+import org.rale.pg.server.session.Row;
 import org.rale.pg.server.session.SqlSession;
 import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.ClusterState;
@@ -126,7 +127,7 @@ public final class OrderRun implements Runnable {
   }
 
   /** Runs a query on the local server. */
-  List<SqlSession.Row> query(String database, String sql) throws SQLException {
+  List<Row> query(String database, String sql) throws SQLException {
     try (SqlSession session = SqlSession.openRegular(host, database)) {
       tools.runner().onCancel(session::abort);
       session.setTimeout(0);

@@ -24,6 +24,7 @@ import org.rale.pg.server.jobs.PrivateServer;
 import org.rale.pg.server.jobs.Staging;
 import org.rale.pg.server.jobs.Tools;
 import org.rale.pg.server.session.Passfile;
+import org.rale.pg.server.session.Row;
 import org.rale.pg.server.session.SqlSession;
 import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.Cutover;
@@ -41,15 +42,26 @@ final class Upgrade {
   /** The columns differ from version to version. */
   private static final String PROPERTIES =
       """
-      select pg_encoding_to_char(encoding), datcollate, datctype, j->>'datlocprovider',
-        coalesce(j->>'datlocale', j->>'daticulocale'), j->>'daticurules',
-        current_setting('data_checksums')::bool, pg_size_bytes(current_setting('wal_segment_size')) >> 20
+      select pg_encoding_to_char(encoding) as encoding, datcollate, datctype,
+          j->>'datlocprovider' as provider, coalesce(j->>'datlocale', j->>'daticulocale') as locale,
+          j->>'daticurules' as icu_rules, current_setting('data_checksums')::bool as checksums,
+          pg_size_bytes(current_setting('wal_segment_size')) >> 20 as segment_megabytes
       from pg_database d, to_jsonb(d) j where datname = 'template0'
       """;
 
+  private record Template(
+      String encoding,
+      String datcollate,
+      String datctype,
+      String provider,
+      String locale,
+      String icuRules,
+      boolean checksums,
+      long segmentMegabytes) {}
+
   private static final String NEEDS =
       """
-      select 'extension', extname::text from pg_extension
+      select 'extension' as kind, extname::text as value from pg_extension
       union select 'library', probin from pg_proc where probin is not null and oid >= 16384
       union select 'catalogs', sum(pg_total_relation_size(oid))::text from pg_class
         where oid < 16384 and relkind = 'r' and relname <> 'pg_largeobject'
@@ -189,16 +201,16 @@ final class Upgrade {
     checkLayout();
     Map<String, Set<String>> needs = new TreeMap<>();
     long room = ROOM_FOR_REHEARSAL;
-    for (SqlSession.Row database :
+    for (Row database :
         run.query(
             SqlSession.DATABASE,
-            "select datname, pg_database_size(oid) from pg_database where datallowconn and"
+            "select datname, pg_database_size(oid) as bytes from pg_database where datallowconn and"
                 + " datconnlimit <> -2")) {
-      for (SqlSession.Row need : run.query(database.text(0), NEEDS)) {
-        if (need.text(0).equals("catalogs")) {
-          room += run.leads() ? 3 * need.number(1) : database.number(1);
+      for (Row need : run.query(database.text("datname"), NEEDS)) {
+        if (need.text("kind").equals("catalogs")) {
+          room += run.leads() ? 3 * need.number("value") : database.number("bytes");
         } else {
-          needs.computeIfAbsent(need.text(0), kind -> new TreeSet<>()).add(need.text(1));
+          needs.computeIfAbsent(need.text("kind"), kind -> new TreeSet<>()).add(need.text("value"));
         }
       }
     }
@@ -246,7 +258,7 @@ final class Upgrade {
 
   private void initdb(Tools tools, Path directory)
       throws IOException, OperationException, SQLException {
-    SqlSession.Row old = run.query(SqlSession.DATABASE, PROPERTIES).get(0);
+    Template old = run.query(SqlSession.DATABASE, PROPERTIES).get(0).as(Template.class);
     List<String> command =
         new ArrayList<>(
             List.of(
@@ -255,19 +267,19 @@ final class Upgrade {
                 "--username=" + host.settings().superuser(),
                 "--auth=trust",
                 "--no-sync",
-                "--encoding=" + old.text(0),
-                "--lc-collate=" + old.text(1),
-                "--lc-ctype=" + old.text(2),
-                "--wal-segsize=" + old.text(7)));
-    String provider = Map.of("i", "icu", "b", "builtin").get(old.text(3));
+                "--encoding=" + old.encoding(),
+                "--lc-collate=" + old.datcollate(),
+                "--lc-ctype=" + old.datctype(),
+                "--wal-segsize=" + old.segmentMegabytes()));
+    String provider = Map.of("i", "icu", "b", "builtin").get(old.provider());
     if (provider != null) {
       command.addAll(
-          List.of("--locale-provider=" + provider, "--" + provider + "-locale=" + old.text(4)));
+          List.of("--locale-provider=" + provider, "--" + provider + "-locale=" + old.locale()));
     }
-    if (!old.text(5).isEmpty()) {
-      command.add("--icu-rules=" + old.text(5));
+    if (!old.icuRules().isEmpty()) {
+      command.add("--icu-rules=" + old.icuRules());
     }
-    if (old.isTrue(6)) {
+    if (old.checksums()) {
       command.add("--data-checksums");
     } else if (tools.host().version() >= 18) {
       command.add("--no-data-checksums");
@@ -340,23 +352,23 @@ final class Upgrade {
 
   private void warnOfLosses() throws OperationException, SQLException {
     List<String> own = host.data().autoConf().ownSlots();
-    for (SqlSession.Row slot :
+    for (Row slot :
         run.query(
             SqlSession.DATABASE,
-            "select slot_name, slot_type = 'logical', active from pg_replication_slots where not"
-                + " temporary")) {
-      if (slot.isTrue(1) && host.version() >= 17) {
+            "select slot_name, slot_type = 'logical' as logical, active from pg_replication_slots"
+                + " where not temporary")) {
+      if (slot.isTrue("logical") && host.version() >= 17) {
         // pg_upgrade checks this only once the server has stopped.
         String rule =
             "pg_upgrade fails unless the logical slot "
-                + slot.text(0)
+                + slot.text("slot_name")
                 + " has consumed all changes";
-        if (!slot.isTrue(2)) {
+        if (!slot.isTrue("active")) {
           throw new OperationException(rule + ": start its client, or drop it");
         }
         run.warn(rule + " at the shutdown");
-      } else if (!own.contains(slot.text(0))) {
-        run.warn("pg_upgrade does not keep the replication slot " + slot.text(0));
+      } else if (!own.contains(slot.text("slot_name"))) {
+        run.warn("pg_upgrade does not keep the replication slot " + slot.text("slot_name"));
       }
     }
     if (host.version() < 17) {
@@ -365,7 +377,7 @@ final class Upgrade {
               row ->
                   run.warn(
                       "the subscription "
-                          + row.text(0)
+                          + row.text()
                           + " will be disabled, and lose its position"));
     }
     if (run.order.argument("policy").isEmpty() && run.cluster.has(Key.ARCHIVE_BACKLOG)) {

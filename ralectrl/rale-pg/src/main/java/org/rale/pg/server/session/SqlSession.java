@@ -5,6 +5,7 @@ import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.sql.Connection;
 import java.sql.ResultSet;
+import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
@@ -15,7 +16,6 @@ import java.util.Objects;
 import org.postgresql.util.PSQLException;
 import org.postgresql.util.ServerErrorMessage;
 import org.rale.pg.server.host.Host;
-import org.rale.postgres.Text;
 
 /**
  * A superuser's session with the local server. A statement fails rather than wait for a lock: see
@@ -38,21 +38,6 @@ public final class SqlSession implements AutoCloseable {
   private final Map<String, String> overrides = new LinkedHashMap<>();
   private final String database;
   private final boolean walSender;
-
-  /** A row of a result. A null is empty as text, and 0 as a number. */
-  public record Row(List<String> columns) {
-    public String text(int column) {
-      return columns.get(column);
-    }
-
-    public long number(int column) {
-      return Math.max(0, Text.number(text(column)));
-    }
-
-    public boolean isTrue(int column) {
-      return text(column).equals("t");
-    }
-  }
 
   private SqlSession(Host host, String database, boolean walSender) throws SQLException {
     this.database = database;
@@ -137,6 +122,11 @@ public final class SqlSession implements AutoCloseable {
     return rows;
   }
 
+  /** Like {@link #query(String)}, with each row as a record: see {@link Row#as}. */
+  public <T extends Record> List<T> query(String sql, Class<T> type) throws SQLException {
+    return query(sql).stream().map(row -> row.as(type)).toList();
+  }
+
   /** Runs a query that returns exactly one row. */
   public Row row(String sql) throws SQLException {
     List<Row> rows = query(sql);
@@ -206,13 +196,18 @@ public final class SqlSession implements AutoCloseable {
 
   private static List<Row> read(ResultSet result) throws SQLException {
     List<Row> rows = new ArrayList<>();
-    int width = result.getMetaData().getColumnCount();
+    ResultSetMetaData description = result.getMetaData();
+    int width = description.getColumnCount();
+    List<String> names = new ArrayList<>(width);
+    for (int column = 1; column <= width; column++) {
+      names.add(description.getColumnLabel(column));
+    }
     while (result.next()) {
       List<String> columns = new ArrayList<>(width);
       for (int column = 1; column <= width; column++) {
         columns.add(Objects.requireNonNullElse(result.getString(column), ""));
       }
-      rows.add(new Row(columns));
+      rows.add(new Row(names, columns));
     }
     return rows;
   }
