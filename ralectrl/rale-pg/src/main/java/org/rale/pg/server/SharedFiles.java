@@ -224,19 +224,7 @@ public final class SharedFiles {
     if (!stored.isEncrypted()) {
       return stored;
     } else if (!stored.equals(encrypted)) {
-      Runner.Output control =
-          new Runner(host)
-              .run(30, host.program("pg_controldata"), "-D", host.data().path().toString());
-      SharedConfiguration plain =
-          SecretCipher.of(
-                  Disk.read(host.data().file(SecretCipher.KEPT_KEY))
-                      + String.join("\n", control.lines()))
-              .orElseThrow(
-                  () ->
-                      new OperationException(
-                          "could not read the key for its secrets from pg_control: "
-                              + control.error()))
-              .decrypt(stored);
+      SharedConfiguration plain = SecretCipher.read(host, new Runner(host)).decrypt(stored);
       if (plain.isEncrypted() || plain.fault().isPresent()) {
         throw new OperationException(
             "its secrets were encrypted for another database, as before pg_upgrade; run rale-pg"

@@ -1,5 +1,6 @@
 package org.rale.pg.server.configuration;
 
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.util.Arrays;
@@ -15,6 +16,10 @@ import javax.crypto.Cipher;
 import javax.crypto.Mac;
 import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
+import org.rale.pg.server.host.Disk;
+import org.rale.pg.server.host.Host;
+import org.rale.pg.server.host.OperationException;
+import org.rale.pg.server.host.Runner;
 import org.rale.postgres.SharedConfiguration;
 
 /**
@@ -52,6 +57,17 @@ public final class SecretCipher {
         .results()
         .findFirst()
         .map(found -> new SecretCipher(HexFormat.of().parseHex(found.group(1))));
+  }
+
+  /** Reads the key of the local database. */
+  public static SecretCipher read(Host host, Runner runner) throws IOException, OperationException {
+    Runner.Output control =
+        runner.run(30, host.program("pg_controldata"), "-D", host.data().path().toString());
+    return of(Disk.read(host.data().file(KEPT_KEY)) + String.join("\n", control.lines()))
+        .orElseThrow(
+            () ->
+                new OperationException(
+                    "could not read the key for its secrets from pg_control: " + control.error()));
   }
 
   /** Returns the text for {@link #KEPT_KEY}. */

@@ -5,9 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.rale.pg.config.ProgramsFile;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.others.ServerConfiguration;
@@ -112,15 +110,11 @@ final class Conversion {
   }
 
   private void keepSecretsReadable(DataDirectory next) throws IOException {
-    List<String> control =
-        tools
-            .runner()
-            .run(30, host.program("pg_controldata"), "-D", data.path().toString())
-            .lines();
-    Optional<SecretCipher> cipher =
-        SecretCipher.of(Disk.read(data.file(SecretCipher.KEPT_KEY)) + String.join("\n", control));
-    if (cipher.isPresent()) {
-      Disk.replace(next.file(SecretCipher.KEPT_KEY), cipher.get().export());
+    try {
+      Disk.replace(
+          next.file(SecretCipher.KEPT_KEY), SecretCipher.read(host, tools.runner()).export());
+    } catch (OperationException e) {
+      // A damaged database has no key to pass on, and must still be replaced.
     }
   }
 

@@ -2,7 +2,6 @@ package org.rale.pg.server.operations;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -115,12 +114,7 @@ final class UpgradeJobIT {
         .contains("lies inside the data directory");
   }
 
-  private static String secretKey(TestServer server) throws IOException {
-    Runner.Output control =
-        new Runner(server.host())
-            .run(60, server.host().program("pg_controldata"), server.data().path().toString());
-    return SecretCipher.of(Disk.read(server.data().file(SecretCipher.KEPT_KEY)) + control.lines())
-        .orElseThrow()
-        .export();
+  private static String secretKey(TestServer server) throws Exception {
+    return SecretCipher.read(server.host(), new Runner(server.host())).export();
   }
 }
