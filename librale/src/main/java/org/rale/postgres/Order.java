@@ -16,7 +16,7 @@ import org.rale.protocol.JsonObject;
  * and the work ends with it.
  *
  * @param id the same for all steps of one command
- * @param arguments which ones there are depends on the task
+ * @param arguments see {@link TypedOrder}
  */
 public record Order(String id, Task task, List<String> servers, Map<String, String> arguments) {
   /** The key below {@code pg-config/CLUSTER/}. */

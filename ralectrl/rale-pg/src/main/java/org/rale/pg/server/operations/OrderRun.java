@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.rale.bytes.MalformedException;
 import org.rale.pg.others.ServerConfiguration;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
@@ -20,6 +21,7 @@ import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Cutover;
 import org.rale.postgres.Order;
+import org.rale.postgres.TypedOrder;
 
 /** One run of an {@link Order}. Any thread may ask for its reply, or cancel it. */
 public final class OrderRun implements Runnable {
@@ -85,19 +87,39 @@ public final class OrderRun implements Runnable {
       throw new OperationException(
           "the last restore or upgrade has not ended here: see rale-pg status");
     }
-    switch (order.task()) {
-      case CHECK_REPOSITORY -> checkRepository();
-      case CREATE_STANZA -> createStanza();
-      case CHECK_STANZA -> checkStanza();
-      case TAKE_BACKUP -> takeBackup();
-      case VERIFY_BACKUP -> new Restore(this).verify();
-      case CHECK_RESTORE -> new Restore(this).check();
-      case PREPARE_RESTORE -> new Restore(this).prepare();
-      case CHECK_UPGRADE -> new Upgrade(this).rehearse();
-      case PREPARE_UPGRADE -> new Upgrade(this).prepare();
-      case FINISH_UPGRADE -> Upgrade.finish(this);
-      case UNKNOWN ->
-          throw new OperationException("the agent does not know this task: upgrade RALE here");
+    TypedOrder typed = decode();
+    if (typed instanceof TypedOrder.CheckRepository check) {
+      checkRepository(check.policy());
+    } else if (typed instanceof TypedOrder.CreateStanza create) {
+      createStanza(create.policy());
+    } else if (typed instanceof TypedOrder.CheckStanza check) {
+      checkStanza(check.policy());
+    } else if (typed instanceof TypedOrder.TakeBackup backup) {
+      takeBackup(backup.policy(), backup.full());
+    } else if (typed instanceof TypedOrder.VerifyBackup verify) {
+      Restore.of(this, verify).verify(verify.dryRun());
+    } else if (typed instanceof TypedOrder.CheckRestore check) {
+      Restore.of(this, check).check(isLocal(check.leader()));
+    } else if (typed instanceof TypedOrder.PrepareRestore prepare) {
+      Restore.of(this, prepare.checked()).prepare(prepare);
+    } else if (typed instanceof TypedOrder.CheckUpgrade check) {
+      new Upgrade(this, check).rehearse();
+    } else if (typed instanceof TypedOrder.PrepareUpgrade prepare) {
+      new Upgrade(this, prepare.checked()).prepare();
+    } else {
+      Upgrade.finish(this, ((TypedOrder.FinishUpgrade) typed).policy());
+    }
+  }
+
+  private TypedOrder decode() throws OperationException {
+    if (order.task() == Order.Task.UNKNOWN) {
+      throw new OperationException("the agent does not know this task: upgrade RALE here");
+    }
+    try {
+      return TypedOrder.decode(order);
+    } catch (MalformedException e) {
+      throw new OperationException(
+          "the agent does not understand the order: upgrade RALE here (" + e.getMessage() + ")");
     }
   }
 
@@ -113,17 +135,8 @@ public final class OrderRun implements Runnable {
     warnings.add(warning);
   }
 
-  /** Returns whether this is the server that is to make the cutover. */
-  boolean leads() {
-    return order.argument("leader").equals(host.settings().node());
-  }
-
-  BackupPolicy policy() throws OperationException {
-    BackupPolicy policy = BackupPolicy.parse(order.argument("policy"));
-    if (policy == null) {
-      throw new OperationException("the agent does not understand the order: upgrade RALE here");
-    }
-    return policy;
+  boolean isLocal(String server) {
+    return server.equals(host.settings().node());
   }
 
   /** Runs a query on the local server. */
@@ -135,8 +148,7 @@ public final class OrderRun implements Runnable {
     }
   }
 
-  private void checkRepository() throws IOException, OperationException {
-    BackupPolicy policy = policy();
+  private void checkRepository(BackupPolicy policy) throws IOException, OperationException {
     Path path = Path.of(policy.path());
     if (policy.location() == BackupPolicy.Location.DIRECTORY) {
       ArchiveRehearsal.requireWritable(path);
@@ -171,26 +183,25 @@ public final class OrderRun implements Runnable {
     found("timeout", !files.value("archive_timeout").isEmpty());
   }
 
-  private void createStanza() throws IOException, OperationException {
-    Repository repository = Repository.of(tools, policy());
+  private void createStanza(BackupPolicy policy) throws IOException, OperationException {
+    Repository repository = Repository.of(tools, policy);
     if (repository.catalog().databases().isEmpty()) {
       repository.administer("stanza-create");
     }
   }
 
-  private void checkStanza() throws IOException, OperationException {
-    if (!Repository.of(tools, policy()).catalog().belongsTo(cluster.system())) {
+  private void checkStanza(BackupPolicy policy) throws IOException, OperationException {
+    if (!Repository.of(tools, policy).catalog().belongsTo(cluster.system())) {
       throw new OperationException(
           "the primary's stanza is not visible through %s: all servers need the same repository, such as an NFS mount"
-              .formatted(policy().path()));
+              .formatted(policy.path()));
     }
   }
 
-  void takeBackup() throws IOException, OperationException {
-    Repository repository = Repository.of(tools, policy());
+  void takeBackup(BackupPolicy policy, boolean full) throws IOException, OperationException {
+    Repository repository = Repository.of(tools, policy);
     BackupTimer.ownCatalog(repository, cluster);
-    Catalog.Backup backup =
-        repository.backUp(order.argument("full").equals("true"), policy().keep(), this::progress);
+    Catalog.Backup backup = repository.backUp(full, policy.keep(), this::progress);
     found("backup", backup.label());
     found("ended", backup.ended().getEpochSecond());
   }

@@ -9,7 +9,6 @@ import java.sql.SQLException;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -28,9 +27,10 @@ import org.rale.pg.server.host.WalDirectory;
 import org.rale.pg.server.jobs.PrivateServer;
 import org.rale.pg.server.jobs.Staging;
 import org.rale.pg.server.session.SqlSession;
+import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.Cutover;
 import org.rale.postgres.Position;
-import org.rale.postgres.Text;
+import org.rale.postgres.TypedOrder;
 
 /** Recovers a backup in {@link Staging}, for a restore or to prove it. */
 final class Restore {
@@ -42,27 +42,35 @@ final class Restore {
   private final Host host;
   private final Staging staging;
   private final Path directory;
+  private final BackupPolicy policy;
   private final Repository repository;
 
   private final RestorePlan.Target target;
 
-  Restore(OrderRun run) throws OperationException {
+  private Restore(OrderRun run, BackupPolicy policy, RestorePlan.Target target) {
+    this.policy = policy;
+    this.target = target;
     this.run = run;
     host = run.host;
     staging = run.staging;
     directory = staging.database();
-    repository = Repository.of(run.tools, run.policy());
-    long micros = Text.number(run.order.argument("micros"));
-    target =
-        new RestorePlan.Target(
-            micros < 0 ? Instant.MAX : Instant.EPOCH.plus(micros, ChronoUnit.MICROS),
-            run.order.argument("backup"),
-            Math.max(0, Text.number(run.order.argument("timeline"))));
+    repository = Repository.of(run.tools, policy);
+  }
+
+  static Restore of(OrderRun run, TypedOrder.CheckRestore order) {
+    return new Restore(
+        run,
+        order.policy(),
+        new RestorePlan.Target(order.time().orElse(Instant.MAX), "", order.timeline()));
+  }
+
+  static Restore of(OrderRun run, TypedOrder.VerifyBackup order) {
+    return new Restore(run, order.policy(), new RestorePlan.Target(Instant.MAX, order.label(), 0));
   }
 
   /** Chooses the backup, and checks that this server has room for it. */
-  RestorePlan check() throws IOException, OperationException {
-    if (run.leads()) {
+  RestorePlan check(boolean leads) throws IOException, OperationException {
+    if (leads) {
       archiveLatestWal();
     }
     RestorePlan plan = choose();
@@ -73,12 +81,12 @@ final class Restore {
     return plan;
   }
 
-  void prepare() throws IOException, OperationException {
+  void prepare(TypedOrder.PrepareRestore order) throws IOException, OperationException {
     staging.begin(host.version());
-    RestorePlan plan = check();
-    boolean ownSettings =
-        hasSettings() && (isOwn(plan) || run.order.argument("keep-settings").equals("true"));
-    if (run.leads()) {
+    boolean leads = run.isLocal(order.checked().leader());
+    RestorePlan plan = check(leads);
+    boolean ownSettings = hasSettings() && (isOwn(plan) || order.checked().keepSettings());
+    if (leads) {
       repository.restore(
           plan.backup(),
           directory,
@@ -86,7 +94,7 @@ final class Restore {
           run::progress);
       staging.placeWal();
       Path configured = configure(plan, ownSettings);
-      long timeline = Text.number(run.order.argument("reserved"));
+      long timeline = order.reserved();
       reserve(plan, timeline);
       // Another database's tablespaces can only be in the way of local ones.
       boolean mayCreateTablespaces =
@@ -105,10 +113,10 @@ final class Restore {
             run.order.id(), Cutover.Kind.RESTORE, host.programs(), plan.current(), ownSettings));
   }
 
-  void verify() throws IOException, OperationException {
+  void verify(boolean dryRun) throws IOException, OperationException {
     RestorePlan plan = choose();
     staging.requireRoom(plan.backup().bytes());
-    if (run.order.argument("dry-run").equals("true")) {
+    if (dryRun) {
       return;
     }
     staging.begin(host.version());
@@ -149,7 +157,7 @@ final class Restore {
     if (catalog.backups().isEmpty()) {
       throw new OperationException(
           "%s has no backup in the stanza %s: check that the repository is reachable from this server"
-              .formatted(run.policy().path(), run.policy().stanza()));
+              .formatted(policy.path(), policy.stanza()));
     }
     RestorePlan plan = RestorePlan.choose(target, catalog, repository, run.cluster, host.version());
     run.found("backup", plan.backup().label());
@@ -277,7 +285,7 @@ final class Restore {
             // There is no archive_command, so the WAL of the new timeline waits for the real
             // server.
             "archive_mode=on",
-            "restore_command=" + run.policy().restoreCommand() + " --no-archive-async --repo=1"));
+            "restore_command=" + policy.restoreCommand() + " --no-archive-async --repo=1"));
     return settings;
   }
 }

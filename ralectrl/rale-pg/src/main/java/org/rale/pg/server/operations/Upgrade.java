@@ -31,6 +31,7 @@ import org.rale.postgres.Cutover;
 import org.rale.postgres.Key;
 import org.rale.postgres.Problem;
 import org.rale.postgres.Text;
+import org.rale.postgres.TypedOrder;
 
 /** Checks, rehearses and prepares a major upgrade in {@link Staging}, while the server runs. */
 final class Upgrade {
@@ -72,12 +73,16 @@ final class Upgrade {
   private final Staging staging;
   private final Tools after;
   private final int version;
+  private final boolean leads;
+  private final boolean backsUp;
 
-  Upgrade(OrderRun run) throws IOException, OperationException {
+  Upgrade(OrderRun run, TypedOrder.CheckUpgrade order) throws IOException, OperationException {
     this.run = run;
+    leads = run.isLocal(order.leader());
+    backsUp = order.policy().isPresent();
     host = run.host;
     staging = run.staging;
-    after = run.tools.withPrograms(findPrograms(run.order.argument("to")));
+    after = run.tools.withPrograms(findPrograms(order.to()));
     version = after.host().version();
   }
 
@@ -126,7 +131,7 @@ final class Upgrade {
     }
     try {
       check();
-      if (run.leads()) {
+      if (leads) {
         warnOfLosses();
         Path copy = copySchema();
         run.progress("rehearsing pg_upgrade on a copy of the schema");
@@ -142,7 +147,7 @@ final class Upgrade {
   /** The checks are repeated, because the administrator may have taken long to answer. */
   void prepare() throws IOException, OperationException, SQLException {
     check();
-    if (run.leads()) {
+    if (leads) {
       staging.placeWal();
       run.progress("running a checkpoint");
       run.query(SqlSession.DATABASE, "checkpoint");
@@ -159,11 +164,11 @@ final class Upgrade {
   }
 
   /** On the upgraded primary, refreshes the statistics, and takes a backup if those are enabled. */
-  static void finish(OrderRun run) throws IOException, OperationException {
-    boolean backsUp = !run.order.argument("policy").isEmpty();
-    if (backsUp) {
+  static void finish(OrderRun run, Optional<BackupPolicy> policy)
+      throws IOException, OperationException {
+    if (policy.isPresent()) {
       // No WAL is archived before the stanza knows the new database.
-      BackupTimer.ownCatalog(Repository.of(run.tools, run.policy()), run.cluster);
+      BackupTimer.ownCatalog(Repository.of(run.tools, policy.get()), run.cluster);
     }
     run.progress("refreshing the statistics");
     List<String> command =
@@ -181,8 +186,8 @@ final class Upgrade {
     if (!output.succeeded()) {
       throw new OperationException("vacuumdb failed: " + output.error());
     }
-    if (backsUp) {
-      run.takeBackup();
+    if (policy.isPresent()) {
+      run.takeBackup(policy.get(), /* full= */ false);
     }
   }
 
@@ -208,7 +213,7 @@ final class Upgrade {
                 + " datconnlimit <> -2")) {
       for (Row need : run.query(database.text("datname"), NEEDS)) {
         if (need.text("kind").equals("catalogs")) {
-          room += run.leads() ? 3 * need.number("value") : database.number("bytes");
+          room += leads ? 3 * need.number("value") : database.number("bytes");
         } else {
           needs.computeIfAbsent(need.text("kind"), kind -> new TreeSet<>()).add(need.text("value"));
         }
@@ -218,7 +223,7 @@ final class Upgrade {
     staging.requireRoomForCopy(
         room,
         host.data().layout().links().stream()
-            .filter(link -> !link.isWal() && !run.leads())
+            .filter(link -> !link.isWal() && !leads)
             .collect(Collectors.toMap(link -> Disk.name(link.path()), DataLayout.Link::target)));
     Path directory = staging.database();
     initdb(after, directory);
@@ -233,7 +238,7 @@ final class Upgrade {
     requireInstalled(
         needs.getOrDefault("extension", Set.of()), needs.getOrDefault("library", Set.of()));
     checkArchiver();
-    if (run.leads()) {
+    if (leads) {
       new PgUpgrade(run.tools, after).check(directory);
     }
   }
@@ -241,7 +246,7 @@ final class Upgrade {
   private void checkLayout() throws IOException, OperationException {
     DataLayout layout = host.data().layout();
     for (DataLayout.Link link : layout.links()) {
-      if (run.leads() && layout.linksInto(layout).contains(link)) {
+      if (leads && layout.linksInto(layout).contains(link)) {
         throw new OperationException(
             link.target()
                 + " lies inside the data directory: move it out, or switch over to a server that"
@@ -380,7 +385,7 @@ final class Upgrade {
                           + row.text()
                           + " will be disabled, and lose its position"));
     }
-    if (run.order.argument("policy").isEmpty() && run.cluster.has(Key.ARCHIVE_BACKLOG)) {
+    if (!backsUp && run.cluster.has(Key.ARCHIVE_BACKLOG)) {
       run.warn(
           "your backup tool must be told of the new database afterwards, as with pgbackrest"
               + " stanza-upgrade, and take a new backup");

@@ -34,6 +34,10 @@ final class RestoreJobIT {
     primary.insert("wanted");
     String target = TestRepository.now();
     primary.insert("mistake");
+    assertThat(
+            primary.refusal(
+                Order.Task.PREPARE_RESTORE, repository.argument(), "micros=noon", "reserved=4"))
+        .contains("invalid value for micros");
     primary.configure("work_mem = 5MB");
     primary.sql("alter system set temp_buffers = '9MB'");
     Path notes = Files.writeString(primary.data().file("notes"), "mine");

@@ -1,0 +1,216 @@
+package org.rale.postgres;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import org.rale.bytes.MalformedException;
+
+/** The task of an {@link Order} with its arguments. Only this type knows how those are stored. */
+public sealed interface TypedOrder {
+  Order toOrder(String id, List<String> servers);
+
+  record CheckRepository(BackupPolicy policy) implements TypedOrder {
+    @Override
+    public Order toOrder(String id, List<String> servers) {
+      return new Order(id, Order.Task.CHECK_REPOSITORY, servers, Map.of("policy", policy.encode()));
+    }
+  }
+
+  record CreateStanza(BackupPolicy policy) implements TypedOrder {
+    @Override
+    public Order toOrder(String id, List<String> servers) {
+      return new Order(id, Order.Task.CREATE_STANZA, servers, Map.of("policy", policy.encode()));
+    }
+  }
+
+  record CheckStanza(BackupPolicy policy) implements TypedOrder {
+    @Override
+    public Order toOrder(String id, List<String> servers) {
+      return new Order(id, Order.Task.CHECK_STANZA, servers, Map.of("policy", policy.encode()));
+    }
+  }
+
+  record TakeBackup(BackupPolicy policy, boolean full) implements TypedOrder {
+    @Override
+    public Order toOrder(String id, List<String> servers) {
+      return new Order(
+          id,
+          Order.Task.TAKE_BACKUP,
+          servers,
+          Map.of("policy", policy.encode(), "full", Boolean.toString(full)));
+    }
+  }
+
+  /**
+   * @param label empty for the latest backup
+   */
+  record VerifyBackup(BackupPolicy policy, String label, boolean dryRun) implements TypedOrder {
+    @Override
+    public Order toOrder(String id, List<String> servers) {
+      return new Order(
+          id,
+          Order.Task.VERIFY_BACKUP,
+          servers,
+          Map.of("policy", policy.encode(), "backup", label, "dry-run", Boolean.toString(dryRun)));
+    }
+  }
+
+  /**
+   * @param leader the server that is to make the cutover
+   * @param time empty for the end of the archive
+   * @param timeline 0 leaves the choice to the agent
+   */
+  record CheckRestore(
+      String leader,
+      BackupPolicy policy,
+      Optional<Instant> time,
+      long timeline,
+      boolean keepSettings)
+      implements TypedOrder {
+    @Override
+    public Order toOrder(String id, List<String> servers) {
+      Map<String, String> arguments =
+          new TreeMap<>(Map.of("leader", leader, "policy", policy.encode()));
+      arguments.put("timeline", Long.toString(timeline));
+      arguments.put("keep-settings", Boolean.toString(keepSettings));
+      time.ifPresent(at -> arguments.put("micros", Long.toString(toMicros(at))));
+      return new Order(id, Order.Task.CHECK_RESTORE, servers, arguments);
+    }
+
+    public CheckRestore along(long chosen) {
+      return new CheckRestore(leader, policy, time, chosen, keepSettings);
+    }
+  }
+
+  /**
+   * @param reserved the timeline that the restored database begins
+   */
+  record PrepareRestore(CheckRestore checked, long reserved) implements TypedOrder {
+    @Override
+    public Order toOrder(String id, List<String> servers) {
+      Map<String, String> arguments = new TreeMap<>(checked.toOrder(id, servers).arguments());
+      arguments.put("reserved", Long.toString(reserved));
+      return new Order(id, Order.Task.PREPARE_RESTORE, servers, arguments);
+    }
+  }
+
+  /**
+   * @param to a major version, or the directory of its programs
+   */
+  record CheckUpgrade(String leader, Optional<BackupPolicy> policy, String to)
+      implements TypedOrder {
+    @Override
+    public Order toOrder(String id, List<String> servers) {
+      return new Order(
+          id,
+          Order.Task.CHECK_UPGRADE,
+          servers,
+          Map.of("leader", leader, "policy", encode(policy), "to", to));
+    }
+  }
+
+  record PrepareUpgrade(CheckUpgrade checked) implements TypedOrder {
+    @Override
+    public Order toOrder(String id, List<String> servers) {
+      return new Order(
+          id, Order.Task.PREPARE_UPGRADE, servers, checked.toOrder(id, servers).arguments());
+    }
+  }
+
+  record FinishUpgrade(Optional<BackupPolicy> policy) implements TypedOrder {
+    @Override
+    public Order toOrder(String id, List<String> servers) {
+      return new Order(id, Order.Task.FINISH_UPGRADE, servers, Map.of("policy", encode(policy)));
+    }
+  }
+
+  /**
+   * An optional argument may be missing, but a value that can't be read never stands for its
+   * default.
+   */
+  static TypedOrder decode(Order order) throws MalformedException {
+    return switch (order.task()) {
+      case CHECK_REPOSITORY -> new CheckRepository(policy(order));
+      case CREATE_STANZA -> new CreateStanza(policy(order));
+      case CHECK_STANZA -> new CheckStanza(policy(order));
+      case TAKE_BACKUP -> new TakeBackup(policy(order), flag(order, "full"));
+      case VERIFY_BACKUP ->
+          new VerifyBackup(policy(order), order.argument("backup"), flag(order, "dry-run"));
+      case CHECK_RESTORE -> restore(order);
+      case PREPARE_RESTORE -> new PrepareRestore(restore(order), number(order, "reserved", 1));
+      case CHECK_UPGRADE -> upgrade(order);
+      case PREPARE_UPGRADE -> new PrepareUpgrade(upgrade(order));
+      case FINISH_UPGRADE -> new FinishUpgrade(optionalPolicy(order));
+      case UNKNOWN -> throw new MalformedException("unknown task");
+    };
+  }
+
+  private static CheckRestore restore(Order order) throws MalformedException {
+    Optional<Instant> time =
+        order.arguments().containsKey("micros")
+            ? Optional.of(fromMicros(number(order, "micros", 0)))
+            : Optional.empty();
+    long timeline = order.arguments().containsKey("timeline") ? number(order, "timeline", 0) : 0;
+    return new CheckRestore(
+        text(order, "leader", Text::isName),
+        policy(order),
+        time,
+        timeline,
+        flag(order, "keep-settings"));
+  }
+
+  private static long toMicros(Instant time) {
+    return time.getEpochSecond() * 1_000_000 + time.getNano() / 1000;
+  }
+
+  private static Instant fromMicros(long micros) {
+    return Instant.ofEpochSecond(micros / 1_000_000, micros % 1_000_000 * 1000);
+  }
+
+  private static CheckUpgrade upgrade(Order order) throws MalformedException {
+    return new CheckUpgrade(
+        text(order, "leader", Text::isName),
+        optionalPolicy(order),
+        text(order, "to", to -> Text.number(to) > 0 || BackupPolicy.isValidPath(to)));
+  }
+
+  private static BackupPolicy policy(Order order) throws MalformedException {
+    BackupPolicy policy = BackupPolicy.parse(order.argument("policy"));
+    if (policy == null) {
+      throw invalid("policy");
+    }
+    return policy;
+  }
+
+  private static Optional<BackupPolicy> optionalPolicy(Order order) throws MalformedException {
+    return order.argument("policy").isEmpty() ? Optional.empty() : Optional.of(policy(order));
+  }
+
+  private static String encode(Optional<BackupPolicy> policy) {
+    return policy.map(BackupPolicy::encode).orElse("");
+  }
+
+  private static boolean flag(Order order, String name) throws MalformedException {
+    return order.arguments().containsKey(name)
+        && text(order, name, value -> value.matches("true|false")).equals("true");
+  }
+
+  private static long number(Order order, String name, long least) throws MalformedException {
+    return Text.number(text(order, name, value -> Text.number(value) >= least));
+  }
+
+  private static String text(Order order, String name, Predicate<String> valid)
+      throws MalformedException {
+    if (!valid.test(order.argument(name))) {
+      throw invalid(name);
+    }
+    return order.argument(name);
+  }
+
+  private static MalformedException invalid(String name) {
+    return new MalformedException("invalid value for " + name);
+  }
+}
