@@ -31,6 +31,17 @@ record Canary(String name, Map<String, String> header, Patch patch) {
     return canaries;
   }
 
+  /**
+   * Those of {@link #selected} for this run: scripts/lab/jobs has the ones that need PostgreSQL,
+   * and Maven the rest.
+   */
+  static List<Canary> runnable() throws IOException {
+    boolean jobs = System.getProperty("rale.jobs.postgresql") != null;
+    return selected().stream()
+        .filter(each -> each.header.getOrDefault("Test", "").contains("JobIT#") == jobs)
+        .toList();
+  }
+
   /** The sorted names of the files in a directory of test resources, without their extension. */
   static List<String> resources(String directory, String extension) throws IOException {
     try (Stream<Path> files = Files.list(RESOURCES.resolve(directory))) {

@@ -46,7 +46,7 @@ public class CanaryTest {
   /** The timeout is for bugs that cause an endless loop. */
   @Tag("release")
   @ParameterizedTest(name = "{0}", allowZeroInvocations = true)
-  @MethodSource(CANARIES)
+  @MethodSource("org.rale.canary.Canary#runnable")
   @Timeout(value = 60, unit = TimeUnit.MINUTES, threadMode = ThreadMode.SEPARATE_THREAD)
   void injectedBugMakesItsTestOrSimulatorFail(Canary canary) throws IOException {
     Program patched = Program.with(canary.patch());
