@@ -127,6 +127,10 @@ public final class TestCluster {
 
   /** Writes the keys that the rules derive from a report. */
   void publish(TestServer server, Report report) {
+    if (report.server() instanceof Server.Unavailable) {
+      // One late answer must not stand while the test waits for another server.
+      return;
+    }
     Position end = report.data().wal().end();
     String state = "state=dead";
     if (report.server() instanceof Server.Standby standby) {

@@ -186,7 +186,9 @@ public final class PrivateServer implements AutoCloseable {
 
   /** Shuts it down cleanly. */
   public void stop() throws OperationException {
-    Processes.signal("INT", List.of(postmaster.pid()));
+    // On a busy machine the signal may not be sent, and the next wait has no limit.
+    Processes.await(
+        UNLIMITED_MS, 10, () -> hasEnded() || Processes.signal("INT", List.of(postmaster.pid())));
     Processes.await(UNLIMITED_MS, 10, this::hasEnded);
     if (postmaster.isAlive() || postmaster.exitValue() != 0) {
       throw failure();
