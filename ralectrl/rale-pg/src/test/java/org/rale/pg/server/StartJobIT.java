@@ -11,6 +11,7 @@ import org.rale.pg.rules.Server;
 import org.rale.pg.server.host.Runner;
 import org.rale.pg.server.jobs.PrivateServer;
 import org.rale.pg.server.jobs.Tools;
+import org.slf4j.helpers.NOPLogger;
 
 @JobTests
 final class StartJobIT {
@@ -63,5 +64,28 @@ final class StartJobIT {
 
     server.restartAgent();
     assertThat(server.poll().data().role()).isEqualTo(Data.Role.UNMANAGED);
+  }
+
+  @Test
+  void newAgentUndoesHalfAnExchangeBeforeItLooksAtTheData(TestCluster cluster) throws Exception {
+    TestServer server = cluster.primary(Layout.PLAIN);
+    server.stop();
+    Data before = server.poll().data();
+    // What a clone of release 0.5 leaves between its two renames.
+    Files.writeString(server.data().file("rale-pg.replaced"), server.data().version());
+    Files.move(server.data().path(), server.disk().resolve("data.replaced"));
+    Files.createDirectory(server.disk().resolve("data.new"));
+    Files.createFile(server.disk().resolve("data.making"));
+
+    try (LocalServer agent =
+        LocalServer.open(
+            server.host().settings(),
+            TestServer.SCRIPTS,
+            NOPLogger.NOP_LOGGER,
+            input -> {},
+            cluster::state)) {
+      assertThat(agent.inheritance()).isNull();
+      assertThat(server.poll().data()).isEqualTo(before);
+    }
   }
 }

@@ -49,7 +49,7 @@ public final class TestServer {
   /** The ID of every order and cutover. */
   public static final String ORDER = "7f";
 
-  private static final Path SCRIPTS = Path.of("../../scripts/postgresql").toAbsolutePath();
+  static final Path SCRIPTS = Path.of("../../scripts/postgresql").toAbsolutePath();
   private static final Duration LEASE = Duration.ofHours(1);
   private static final String ROWS =
       """
