@@ -98,6 +98,8 @@ public final class TestServer {
     guard =
         new Guard(host, SCRIPTS.resolve("guard"), new RoleHooks(host), background::add, () -> {});
     guard.adopt(false);
+    // A guard that finds no agent for ttl stops PostgreSQL.
+    Files.writeString(host.state("lock"), Locks.SELF + "\n");
     restartAgent();
   }
 
