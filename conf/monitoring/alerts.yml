@@ -41,7 +41,7 @@ groups:
           runbook: "Read the log of raled on that machine, and start it; if its disk is gone, replace the node as docs/OPERATIONS.md says."
 
       - alert: RaleNodeBroken
-        expr: rale_state{state=~"contested|diverged|disk_full|heap_full|no_link|removed"} == 1
+        expr: rale_state{state=~"contested|diverged|disk_full|heap_full|no_link|removed|reverted|superseded|two_clusters"} == 1
         for: 1m
         labels:
           severity: critical

@@ -71,7 +71,10 @@ final class Engine {
   private final Transport transport;
   private final DiskThread disk;
   private final Ticker ticker;
-  private final Replica replica;
+
+  /** Guarded by {@link #turn}. */
+  private Replica replica;
+
   private volatile ClusterView view;
   private volatile long appliedIndex;
   private volatile long revision;
@@ -231,6 +234,7 @@ final class Engine {
     replica.stepAll(inputs);
     ticks.due().forEach(replica::step);
     replica.flush();
+    replica = replica.next();
     if (clients != null) {
       clients.enforce(replica);
     }

@@ -62,6 +62,16 @@ record InboxEvents(Inbox inbox) implements PeerEvents, DiskWork.Reports {
   }
 
   @Override
+  public void called(Identity caller, PeerMessage.Call call) {
+    inbox.force(new ReplicaInput.Called(caller, call));
+  }
+
+  @Override
+  public void listensAt(String host) {
+    inbox.force(new ReplicaInput.ListensAt(host));
+  }
+
+  @Override
   public void done(long sequence) {
     inbox.force(new ReplicaInput.DiskDone(sequence));
   }

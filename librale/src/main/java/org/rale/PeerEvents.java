@@ -21,7 +21,8 @@ public interface PeerEvents {
 
   /**
    * Reports a new link that has passed its handshake, whichever side dialled. Must be called before
-   * {@link #received} passes on anything from this link, except {@link PeerMessage.Members}.
+   * {@link #received} passes on anything from this link, except {@link PeerMessage.Members}, {@link
+   * PeerMessage.Moves} and {@link PeerMessage.Duplicate}.
    *
    * @param priority the peer's node_priority, 1 to 100
    * @param version the protocol version that both sides use, see {@link Handshake.Hello}
@@ -80,4 +81,19 @@ public interface PeerEvents {
    *     node; any other causes only a warning
    */
   default void claimed(Identity caller, boolean proven) {}
+
+  /**
+   * Reports why an authenticated node of another cluster has dialled this node's id. Report each
+   * call.
+   *
+   * @param call the caller's {@link org.rale.replica.ClusterView#callTo}
+   */
+  default void called(Identity caller, PeerMessage.Call call) {}
+
+  /**
+   * Reports an address at which this node listens, and from which it has reached a peer on another
+   * machine. A node whose configured host is the loopback offers the first such address to its
+   * peers.
+   */
+  default void listensAt(String host) {}
 }

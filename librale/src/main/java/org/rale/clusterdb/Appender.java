@@ -62,7 +62,7 @@ final class Appender {
     commit = index;
   }
 
-  /** Restores term, vote and commit index after a write ran out of space. */
+  /** Restores term, vote and commit index after a write ran out of space, or resets them. */
   void rollBack(HardState formerState, long formerCommit) {
     hardState = formerState;
     commit = formerCommit;

@@ -100,7 +100,8 @@ public final class ClusterDb implements Closeable {
               found.trailing().entries(),
               created,
               found.cutBytes(),
-              Founding.isContested(storage, header.identity())));
+              Founding.isContested(storage, header.identity()),
+              MovesFile.read(storage, header.identity())));
     } catch (Throwable e) {
       file.close();
       throw e;
@@ -148,6 +149,10 @@ public final class ClusterDb implements Closeable {
         join(join.clusterId(), join.batch());
       } else if (task instanceof DiskTask.MarkContested) {
         markContested();
+      } else if (task instanceof DiskTask.StoreMoves moves) {
+        storeMoves(moves.file());
+      } else if (task instanceof DiskTask.Dissolve) {
+        dissolve();
       } else if (task instanceof DiskTask.Compact compact) {
         beginCompaction(compact.meta(), compact.store());
       } else if (task instanceof DiskTask.Install install) {
@@ -292,6 +297,33 @@ public final class ClusterDb implements Closeable {
     } catch (ResourceExhaustedException e) {
       throw new NoRoomException(bytes(), e);
     }
+  }
+
+  private void storeMoves(MovesFile file) throws IOException {
+    try {
+      file.write(storage, identity);
+    } catch (ResourceExhaustedException e) {
+      throw new NoRoomException(bytes(), e);
+    }
+  }
+
+  private void dissolve() throws IOException {
+    if (!Founding.isFounder(identity) || compaction != null) {
+      throw new IllegalStateException(identity + " can't dissolve its cluster");
+    }
+    Identity outside = identity.inCluster(0);
+    appender.rollBack(HardState.INITIAL, 0);
+    replace(
+        outside,
+        SnapshotMeta.NONE,
+        new EntryPositions(1),
+        rewrite -> {
+          rewrite.beginSnapshot(SnapshotMeta.NONE, HardState.INITIAL);
+          rewrite.endSnapshot();
+        });
+    identity = outside;
+    Founding.dropStaleMarker(storage, identity);
+    storage.syncDirectory();
   }
 
   private void beginCompaction(SnapshotMeta meta, FrozenStore store) throws IOException {

@@ -22,6 +22,15 @@ public sealed interface DiskTask {
   /** Records that the node must not serve its cluster, see {@link Founding#CONTESTED}. */
   record MarkContested(long sequence) implements DiskTask {}
 
+  /** Replaces the {@link MovesFile}. */
+  record StoreMoves(long sequence, MovesFile file) implements DiskTask {}
+
+  /**
+   * Dissolves the node's cluster of one, which has never stored anything. The node is then in no
+   * cluster.
+   */
+  record Dissolve(long sequence) implements DiskTask {}
+
   /**
    * Rewrites the file: this snapshot, and the log after it. Later tasks are carried out meanwhile.
    * The task is done when the new file has replaced the old one.

@@ -54,7 +54,7 @@ public final class NewCluster {
    *
    * @throws ClusterDbException if there is no such file, if it is damaged, is a backup or belongs
    *     to another node, if the node is in no cluster, or if it is a majority by itself and not
-   *     {@linkplain Founding#CONTESTED contested}
+   *     {@linkplain Founding#CONTESTED contested} or superseded
    */
   public static Source ofLostMajority(Storage storage, int nodeId, Opening opening)
       throws IOException, ClusterDbException {
@@ -86,7 +86,8 @@ public final class NewCluster {
           "Start it without --force-new-cluster.");
     }
     if (source.membership().voters().equals(List.of(nodeId))
-        && !Founding.isContested(storage, source.identity())) {
+        && !Founding.isContested(storage, source.identity())
+        && !MovesFile.read(storage, source.identity()).supersedes(source.index())) {
       throw ClusterDbException.refused(
           name,
           "node " + nodeId + " is the only voting member of its cluster",

@@ -30,7 +30,24 @@ public record Recovered(
     List<Entry> entries,
     boolean created,
     long cutBytes,
-    boolean contested) {
+    boolean contested,
+    MovesFile moves) {
+
+  /** The state of a node that is in no cluster. */
+  public static Recovered empty(Identity identity) {
+    return new Recovered(
+        identity,
+        HardState.INITIAL,
+        SnapshotMeta.NONE,
+        new FileUse(0, 0),
+        new DStore(),
+        SnapshotMeta.NONE,
+        List.of(),
+        false,
+        0,
+        false,
+        MovesFile.NONE);
+  }
 
   /** How many bytes of the file the snapshot and the log take. */
   public record FileUse(long snapshotBytes, long logBytes) {}

@@ -294,6 +294,17 @@ public final class DStore {
   }
 
   /**
+   * Whether no client has ever changed this store. Even a key that was deleted again counts as a
+   * change.
+   */
+  public boolean isUnused() {
+    return table.size() == 0
+        && table.leases.size() == 0
+        && sessions.size() == 0
+        && sessions.forgottenThrough() == 0;
+  }
+
+  /**
    * Returns a hash of the whole state: keys, leases, clients and applied index. It is updated with
    * each change, so this call is cheap.
    */

@@ -35,6 +35,12 @@ final class Core {
   boolean resigned;
 
   /**
+   * A committed index that this node had acknowledged and has lost, or 0. A log that ends before it
+   * must not win an election with this node's help (S-25).
+   */
+  long lostIndex;
+
+  /**
    * The sequence number of the last append request. It rises over all peers and terms, so that late
    * answers can be told from new ones (S-07).
    */
@@ -162,7 +168,7 @@ final class Core {
    * 4.2.2).
    */
   boolean mayLead() {
-    return !resigned && memberships.mayBeVoter(commit, self(), incarnation);
+    return !resigned && lostIndex == 0 && memberships.mayBeVoter(commit, self(), incarnation);
   }
 
   /** Returns the incarnation of this node's disk, or {@link Raft#ANY_INCARNATION}. */

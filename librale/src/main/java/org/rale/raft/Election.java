@@ -407,6 +407,9 @@ final class Election {
 
   /** Whether the candidate's log is at least as up to date as this one (section 5.4.1). */
   private Denial compareLogs(long lastIndex, long lastTerm) {
+    if (lastIndex < core.lostIndex) {
+      return Denial.LOG_BEHIND;
+    }
     return core.log.isUpToDate(lastIndex, lastTerm) ? Denial.NONE : Denial.LOG_BEHIND;
   }
 

@@ -21,6 +21,13 @@ final class Following {
 
   private long matchedTerm;
   private long saidSyncingAt;
+
+  /** Whether a leader has contradicted a committed entry since this log last accepted a request. */
+  private boolean contradicted;
+
+  /** See {@link #quitIfAlone}. */
+  private boolean forked;
+
   private final HeartbeatLoss losses = new HeartbeatLoss();
 
   Following(Core core) {
@@ -29,6 +36,29 @@ final class Following {
 
   boolean isInstalling() {
     return installing != null;
+  }
+
+  @Nullable LogFault fault() {
+    if (forked || contradicted) {
+      return LogFault.FORKED;
+    }
+    return core.lostIndex > 0 ? LogFault.REVERTED : null;
+  }
+
+  /**
+   * Takes note that another leader's log differs from this one. If this node is the only voter that
+   * it knows, its disk dates from before the cluster grew, and it has committed entries by itself.
+   * It then takes no further part, or it would elect itself again (S-25).
+   */
+  void quitIfAlone() {
+    if (core.mayLead() && core.membership().size() == 1 && core.membership().isVoter(core.self())) {
+      forked = true;
+      core.resigned = true;
+    }
+  }
+
+  boolean hasQuit() {
+    return forked;
   }
 
   /** Handles an append request from the leader of the current term. */
@@ -47,6 +77,10 @@ final class Following {
               + " that no leader of term "
               + request.term()
               + " can have: ignoring them");
+      if (isSound(request)) {
+        quitIfAlone();
+        contradicted = true;
+      }
       return;
     }
     long prev = request.prevIndex();
@@ -93,8 +127,12 @@ final class Following {
    */
   private boolean contradictsCommitted(Message.AppendRequest request) {
     long offset = core.commit() - request.prevIndex();
-    if (offset < 0 || offset > request.entries().size()) {
+    if (offset < 0) {
       return false;
+    }
+    if (offset > request.entries().size()) {
+      long ownTerm = core.log.termAt(request.prevIndex());
+      return ownTerm != RaftLog.UNKNOWN_TERM && ownTerm != request.prevTerm();
     }
     long leaderTerm =
         offset == 0 ? request.prevTerm() : request.entries().get((int) offset - 1).term();
@@ -127,6 +165,8 @@ final class Following {
   }
 
   private void accept(int from, Message.AppendRequest request, long matchedByRequest) {
+    contradicted = false;
+    core.lostIndex = 0;
     raiseMatched(matchedByRequest);
     core.commitTo(Math.min(request.commit(), matchedByRequest));
     core.out.sendDurably(
@@ -166,6 +206,10 @@ final class Following {
   }
 
   void onHeartbeat(int from, Message.Heartbeat heartbeat) {
+    if (heartbeat.commit() > core.log.lastIndex()) {
+      quitIfAlone();
+      core.lostIndex = heartbeat.commit();
+    }
     learnCommit(heartbeat.commit());
     losses.came(from, core.term(), heartbeat.number());
     int loss = losses.perMille(from, core.term());

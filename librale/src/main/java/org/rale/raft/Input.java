@@ -18,7 +18,7 @@ public sealed interface Input {
    */
   record Woke(int missedTicks) implements Input {}
 
-  /** The node gives up any leadership, and stands for no further election (S-22). */
+  /** The node gives up any leadership, and stands for no further election (S-22, S-24). */
   record Resign() implements Input {}
 
   /** A message arrived from another node. */

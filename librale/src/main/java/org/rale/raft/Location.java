@@ -8,6 +8,16 @@ package org.rale.raft;
  * @param dstorePort the TCP port, 0 to 65,535
  */
 public record Location(String host, int ralePort, int dstorePort) {
+  /** Whether only the same machine can reach this location. A host name is not resolved. */
+  public boolean isLoopback() {
+    return host.matches("(?i)127(\\.[0-9]+){3}|::1|localhost");
+  }
+
+  /** Returns the same ports on another host. */
+  public Location on(String otherHost) {
+    return new Location(otherHost, ralePort, dstorePort);
+  }
+
   @Override
   public String toString() {
     return host + " ports " + ralePort + " and " + dstorePort;

@@ -30,6 +30,9 @@ final class MessageHandler {
   }
 
   void receive(int from, Message message) {
+    if (following.hasQuit()) {
+      return;
+    }
     if (from == core.self() || (core.membership().isEmpty() && isVoteRequest(message))) {
       // A node that belongs to no cluster votes for nobody.
       return;
@@ -80,6 +83,10 @@ final class MessageHandler {
         core.out.note(
             Event.Level.ERROR,
             "node " + from + " claims to lead term " + core.term() + ", which this node leads");
+        following.quitIfAlone();
+        if (following.hasQuit()) {
+          roles.resign();
+        }
         return;
       }
       hearLeader(from);

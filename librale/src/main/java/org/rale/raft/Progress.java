@@ -116,6 +116,11 @@ final class Progress {
     return mode == Mode.LOST ? 0 : match;
   }
 
+  /** Like {@link #match}, but includes what the peer has lost since. */
+  long acknowledged() {
+    return match;
+  }
+
   long next() {
     return next;
   }

@@ -260,6 +260,11 @@ public final class Raft {
     return core.role();
   }
 
+  /** Returns what a leader has shown to be wrong with this node's log, or null. */
+  public @Nullable LogFault logFault() {
+    return roles.leading() == null ? following.fault() : null;
+  }
+
   /** Whether the disk is replacing the whole state with a snapshot. */
   public boolean isInstalling() {
     return following.isInstalling();

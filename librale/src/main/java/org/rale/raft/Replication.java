@@ -138,7 +138,8 @@ final class Replication {
   }
 
   private void sendHeartbeat(Progress peer, long round) {
-    long commit = Math.min(core.commit(), peer.match());
+    // An index beyond its log tells the peer that it has lost entries.
+    long commit = Math.min(core.commit(), peer.acknowledged());
     long number = peer.nextHeartbeat(core.now);
     core.out.send(peer.peer, new Message.Heartbeat(core.term(), commit, round, number));
   }

@@ -49,6 +49,13 @@ public final class Admission {
    */
   public static Optional<Refused> judge(ClusterView view, Identity peer) {
     Identity self = view.self();
+    if (view.superseded()) {
+      return refuse(
+          view,
+          Refusal.WRONG_NODE,
+          "this is a superseded copy of node %d: stop it, or start it with raled --rejoin",
+          self.nodeId());
+    }
     if (peer.nodeId() == self.nodeId()) {
       return refuse(
           view,

@@ -8,7 +8,10 @@ import java.util.TreeMap;
 import org.rale.raft.Location;
 import org.rale.raft.Member;
 import org.rale.raft.Membership;
+import org.rale.wire.CompletedMove;
 import org.rale.wire.Identity;
+import org.rale.wire.PeerMessage;
+import org.rale.wire.PeerMessage.Call.Purpose;
 
 /**
  * What the network code has to know about the cluster: who this node is, which nodes it should be
@@ -19,6 +22,8 @@ import org.rale.wire.Identity;
  * @param leaderId -1 if no leader is known
  * @param outdated whether a newer membership is known, which does not name this node
  * @param locations see {@link #locationsOf}; by node id, and only for members that have several
+ * @param moves the latest move of each member that has made one
+ * @param superseded whether another disk has taken this node's place (S-24). It then has no peers
  */
 public record ClusterView(
     Identity self,
@@ -27,10 +32,25 @@ public record ClusterView(
     int leaderId,
     long term,
     boolean outdated,
-    Map<Integer, List<Location>> locations) {
+    Map<Integer, List<Location>> locations,
+    List<CompletedMove> moves,
+    boolean superseded) {
   public ClusterView {
     candidates = List.copyOf(candidates);
     locations = Collections.unmodifiableMap(new TreeMap<>(locations));
+    moves = List.copyOf(moves);
+  }
+
+  /** Creates a view in which no move has been completed. */
+  public ClusterView(
+      Identity self,
+      Membership membership,
+      List<Member> candidates,
+      int leaderId,
+      long term,
+      boolean outdated,
+      Map<Integer, List<Location>> locations) {
+    this(self, membership, candidates, leaderId, term, outdated, locations, List.of(), false);
   }
 
   /** Creates a view in which each node has only its recorded address. */
@@ -58,12 +78,33 @@ public record ClusterView(
     return !outdated && membership.contains(self.nodeId()) && membership.contains(nodeId);
   }
 
+  /** What to tell a node of another cluster that answers at the address of this peer (S-22). */
+  public Optional<PeerMessage.Call> callTo(int nodeId) {
+    if (claims(nodeId)) {
+      return leaderId < 0
+          ? Optional.empty()
+          : Optional.of(new PeerMessage.Call(Purpose.MEMBER_OF_WORKING_CLUSTER));
+    }
+    return candidates.stream()
+        .filter(node -> node.id() == nodeId && node.incarnation() == 0)
+        .findFirst()
+        .map(node -> new PeerMessage.Call(Purpose.ADD));
+  }
+
+  /** What to tell a caller that gets no link, in case a move has left its disk behind (S-24). */
+  public Optional<PeerMessage.Moves> moveOf(Identity caller) {
+    return moves.stream()
+        .filter(move -> move.concerns(caller) && caller.clusterId() == self.clusterId())
+        .findFirst()
+        .map(move -> new PeerMessage.Moves(0, false, List.of(move)));
+  }
+
   /** The nodes to hold links to: all members and candidates except this node itself. */
   public List<Member> peers() {
     return java.util.stream.Stream.concat(
             membership.members().stream(),
             candidates.stream().filter(node -> !membership.contains(node.id())))
-        .filter(node -> node.id() != self.nodeId())
+        .filter(node -> !superseded && node.id() != self.nodeId())
         .toList();
   }
 

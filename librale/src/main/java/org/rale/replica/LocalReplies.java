@@ -76,8 +76,12 @@ final class LocalReplies {
     if (!context.identity().inCluster()) {
       return replyOutsideCluster(requester, request);
     }
-    if (context.rival.isContested()) {
-      return context.rival.refusal();
+    if (request instanceof Request.Move && context.succession.isSuperseded()) {
+      return context.succession.refusal(ErrorCode.MEMBERSHIP_REFUSED);
+    }
+    Failed outOfService = context.outOfService();
+    if (outOfService != null) {
+      return outOfService;
     }
     if (context.raft().isRemoved()) {
       return Failures.removed(context.nodeId());

@@ -51,6 +51,7 @@ final class PeerInputs {
       receive(from.sender(), from.message());
     } else if (input instanceof ReplicaInput.LinkUp up) {
       context.links.up(up.peer(), up.version());
+      context.succession.tell(up.peer().nodeId());
       gossip.tell(up.peer().nodeId());
       context.capacities.tell(up.peer().nodeId());
       memberLocations.tell(up.peer().nodeId());
@@ -62,11 +63,13 @@ final class PeerInputs {
       context.links.peer(down.nodeId()).ifPresent(gossip::forget);
       context.links.down(down.nodeId());
       memberLocations.forget(down.nodeId());
+      context.succession.forget(down.nodeId());
       context.ask(new Input.Unlinked(down.nodeId()));
       requests.linkDown(down.nodeId());
     } else if (input instanceof ReplicaInput.LinkBroke broke) {
       context.ask(new Input.LinkBroken(broke.nodeId()));
       requests.forwarder.linkBroke(broke.nodeId());
+      context.succession.tell(broke.nodeId());
       gossip.tell(broke.nodeId());
       context.capacities.tell(broke.nodeId());
       memberLocations.tell(broke.nodeId());
@@ -80,6 +83,10 @@ final class PeerInputs {
       linkRefused(refused);
     } else if (input instanceof ReplicaInput.Claimed claim) {
       context.rival.claimed(claim.caller(), claim.proven());
+    } else if (input instanceof ReplicaInput.Called called) {
+      context.rival.called(called.caller(), called.call().purpose());
+    } else if (input instanceof ReplicaInput.ListensAt listens) {
+      memberLocations.listensAt(listens.host());
     } else {
       throw new IllegalStateException("unexpected input: " + input);
     }
@@ -99,6 +106,10 @@ final class PeerInputs {
   private void receive(Identity sender, PeerMessage message) {
     int from = sender.nodeId();
     if (isForeign(from) || !Admission.takes(context.membership(), sender, message)) {
+      return;
+    }
+    if (context.succession.isSuperseded()
+        || (isConsensus(from, message) && !context.succession.admits(sender))) {
       return;
     }
     if (message instanceof PeerMessage.Raft raft) {
@@ -130,13 +141,32 @@ final class PeerInputs {
       context.capacities.hear(sender, report);
     } else if (message instanceof PeerMessage.Locations report) {
       memberLocations.hear(sender, report);
+    } else if (message instanceof PeerMessage.Moves report) {
+      context.succession.hear(sender, report);
+      if (report.wantsReply()) {
+        // The sender has ignored what this node told it so far.
+        gossip.tell(from);
+      }
+    } else if (message instanceof PeerMessage.Duplicate duplicate) {
+      context.succession.hear(sender, duplicate);
     } else if (message instanceof PeerMessage.StateDigest digest) {
       applier.compare(from, digest);
     } else if (!(message instanceof PeerMessage.Parting
+        || message instanceof PeerMessage.Call
         || message instanceof PeerMessage.KeepAlive)) {
-      // The transport handles those two itself.
+      // The transport handles those itself.
       throw new IllegalStateException("unexpected message: " + message);
     }
+  }
+
+  /**
+   * Whether the message speaks for the sender's disk. A forwarded request does not. Nor does the
+   * membership with which a node introduces itself: it needs that to get a link at all.
+   */
+  private boolean isConsensus(int from, PeerMessage message) {
+    return message instanceof PeerMessage.Raft
+        || message instanceof PeerMessage.Leases
+        || (message instanceof PeerMessage.Members && context.links.isUp(from));
   }
 
   /**

@@ -2,11 +2,13 @@ package org.rale.replica;
 
 import org.jspecify.annotations.Nullable;
 import org.rale.clusterdb.Lack;
+import org.rale.raft.LogFault;
 import org.rale.replica.membership.Bootstrap;
 import org.rale.replica.node.CutOff;
 import org.rale.replica.node.Failures;
 import org.rale.replica.node.NodeContext;
 import org.rale.replica.node.Quorum;
+import org.rale.request.ErrorCode;
 import org.rale.request.Response.Failed;
 
 /**
@@ -48,6 +50,9 @@ final class Problem {
       case "heap_full" -> context.heap.problem();
       case "no_cluster" -> bootstrap.notFounded().text();
       case "contested" -> context.rival.refusal().text();
+      case "superseded" -> context.succession.refusal(ErrorCode.NOT_MEMBER).text();
+      case "two_clusters" -> context.rival.warning();
+      case "reverted" -> Failures.faultyLog(self, LogFault.REVERTED).text();
       case "removed" -> Failures.removed(self).text();
       case "no_leader" ->
           cutOff

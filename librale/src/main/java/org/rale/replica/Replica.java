@@ -7,7 +7,9 @@ import java.util.Map;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.rale.bytes.Bytes;
+import org.rale.clusterdb.DiskTask;
 import org.rale.clusterdb.Lack;
+import org.rale.clusterdb.NewCluster;
 import org.rale.clusterdb.Recovered;
 import org.rale.clusterdb.Salvage;
 import org.rale.dstore.DStore;
@@ -44,6 +46,7 @@ import org.rale.wire.Identity;
  */
 public final class Replica {
   private final NodeContext context;
+  private final Operations operations;
   private final Snapshots snapshots;
   private final Applier applier;
   private final Reports reports;
@@ -69,7 +72,7 @@ public final class Replica {
    * @param recovered the contents of cluster.db; the replica owns its table from now on
    */
   public Replica(ReplicaConfig config, Recovered recovered, RandomGenerator random, Outbox out) {
-    Operations operations = new Operations(config, random, out);
+    operations = new Operations(config, random, out);
     context = new NodeContext(config, recovered, random, out);
     PeerFormats formats = new PeerFormats(context);
     snapshots = new Snapshots(context, formats, recovered.snapshot().index(), recovered.use());
@@ -173,10 +176,41 @@ public final class Replica {
       snapshots.sendWanted();
       snapshots.compactIfDue();
     }
+    context.succession.advance(memberLocations.own());
     if (context.isViewOld()) {
+      context.succession.learn(gossip.newest());
       memberLocations.update();
       context.out.publish(view());
     }
+  }
+
+  /**
+   * Returns the replica that takes the next turn; call this after {@link #flush}. It is this one,
+   * unless the node gives up its unused cluster for another one that is adding it (S-22).
+   */
+  public Replica next() {
+    if (!context.rival.shouldYield()
+        || context.isLeaving()
+        || !operations.isIdle()
+        || !context.disk.isIdle()
+        || !context.links.all().isEmpty()) {
+      return this;
+    }
+    context.note(
+        Event.Level.INFO,
+        "another cluster is adding this node: dissolving cluster "
+            + NewCluster.hex(identity().clusterId())
+            + ", which has never stored anything");
+    requests.leave();
+    Replica empty =
+        new Replica(
+            context.config.withoutFounders(),
+            Recovered.empty(identity().inCluster(0)),
+            context.random,
+            context.out);
+    empty.context.disk.order(DiskTask.Dissolve::new, () -> {});
+    empty.flush();
+    return empty;
   }
 
   /** Whether the last turn left work for the next one, which should then follow at once. */

@@ -68,6 +68,26 @@ public record ReplicaConfig(
         limits);
   }
 
+  /** Returns the configuration of a node that waits for an ADD. */
+  ReplicaConfig withoutFounders() {
+    return new ReplicaConfig(
+        self,
+        raft,
+        tickMs,
+        maxSizeBytes,
+        maxOperations,
+        maxOperationBytes,
+        rewrite,
+        history,
+        applyBytesATurn,
+        readBytesATurn,
+        fairness,
+        pieceBytes,
+        List.of(),
+        foundingWaitMs,
+        heap);
+  }
+
   public int nodeId() {
     return self.id();
   }

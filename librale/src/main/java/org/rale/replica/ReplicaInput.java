@@ -69,6 +69,12 @@ public sealed interface ReplicaInput {
    */
   record Claimed(Identity caller, boolean proven) implements ReplicaInput {}
 
+  /** See {@link org.rale.PeerEvents#called}. */
+  record Called(Identity caller, PeerMessage.Call call) implements ReplicaInput {}
+
+  /** See {@link org.rale.PeerEvents#listensAt}. */
+  record ListensAt(String host) implements ReplicaInput {}
+
   /**
    * A client sent a request.
    *

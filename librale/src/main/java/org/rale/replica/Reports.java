@@ -6,6 +6,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.rale.dstore.DStore;
+import org.rale.raft.LogFault;
 import org.rale.raft.Member;
 import org.rale.raft.PeerStatus;
 import org.rale.raft.RaftStatus;
@@ -125,7 +126,11 @@ final class Reports {
 
   /** Sums up this node's state in one word for a DBA. */
   private String state(RaftStatus raft) {
-    if (stateHashes.differs()) {
+    if (context.succession.isSuperseded()) {
+      return "superseded";
+    }
+    LogFault fault = context.raft().logFault();
+    if (stateHashes.differs() || fault == LogFault.FORKED) {
       return "diverged";
     }
     if (context.isLeaving()) {
@@ -133,6 +138,12 @@ final class Reports {
     }
     if (context.rival.isContested()) {
       return "contested";
+    }
+    if (context.rival.isWorking()) {
+      return "two_clusters";
+    }
+    if (fault == LogFault.REVERTED && !raft.removed()) {
+      return "reverted";
     }
     if (context.disk.lack().isPresent()) {
       return "disk_full";

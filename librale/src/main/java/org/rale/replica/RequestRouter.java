@@ -3,6 +3,7 @@ package org.rale.replica;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import org.rale.raft.LogFault;
 import org.rale.raft.Member;
 import org.rale.raft.Refusal;
 import org.rale.replica.membership.Bootstrap;
@@ -180,8 +181,11 @@ public final class RequestRouter {
     }
     operations.giveOrigin(operation, context.store().appliedIndex());
     boolean read = operation.request().isRead() && !needsLessor(operation.request());
+    LogFault fault = context.raft().logFault();
     if (PendingReads.isLocal(operation.request())) {
       reads.ready(operation, 0, context.raft().term());
+    } else if (read && fault != null) {
+      operations.answer(operation, Failures.faultyLog(context.nodeId(), fault));
     } else if (keyWatches.isKnown(operation.request())) {
       keyWatches.enter(operation);
     } else if (operation.request() instanceof Request.Remove remove

@@ -26,7 +26,7 @@ import org.rale.wire.Handshake.Welcome;
  */
 public final class HandshakeCodec {
   /** The newest protocol version that this program speaks. */
-  public static final int VERSION = 9;
+  public static final int VERSION = 10;
 
   /**
    * From this version on, a node understands commands of format 3 ({@link
@@ -48,6 +48,12 @@ public final class HandshakeCodec {
 
   /** From this version on, a node sends and understands {@link PeerMessage.Locations}. */
   public static final int LOCATIONS_SINCE = 9;
+
+  /**
+   * From this version on, a node sends and understands {@link PeerMessage.Moves}, {@link
+   * PeerMessage.Duplicate} and {@link PeerMessage.Call}.
+   */
+  public static final int MOVES_SINCE = 10;
 
   /** The oldest protocol version that this program speaks, and the first that was released. */
   public static final int OLDEST_VERSION = 4;
@@ -159,8 +165,8 @@ public final class HandshakeCodec {
     return handshake;
   }
 
-  /** Returns the newest version that both sides speak. */
-  private static int commonVersion(byte[] array, int offset) {
+  /** Returns the newest version that both sides speak, given a complete handshake. */
+  public static int commonVersion(byte[] array, int offset) {
     return Math.min(VERSION, array[offset + MAGIC.length()] & 0xff);
   }
 

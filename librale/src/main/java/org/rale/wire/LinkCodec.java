@@ -7,7 +7,9 @@ import org.rale.bytes.ByteWriter;
 import org.rale.bytes.MalformedException;
 import org.rale.raft.Message;
 import org.rale.request.Limits;
+import org.rale.wire.PeerMessage.Call;
 import org.rale.wire.PeerMessage.Capacities;
+import org.rale.wire.PeerMessage.Duplicate;
 import org.rale.wire.PeerMessage.Forward;
 import org.rale.wire.PeerMessage.ForwardLost;
 import org.rale.wire.PeerMessage.ForwardReply;
@@ -15,6 +17,7 @@ import org.rale.wire.PeerMessage.KeepAlive;
 import org.rale.wire.PeerMessage.Leases;
 import org.rale.wire.PeerMessage.Locations;
 import org.rale.wire.PeerMessage.Members;
+import org.rale.wire.PeerMessage.Moves;
 import org.rale.wire.PeerMessage.Parting;
 import org.rale.wire.PeerMessage.Raft;
 import org.rale.wire.PeerMessage.StateDigest;
@@ -48,11 +51,17 @@ public final class LinkCodec {
   private static final int LEASES = 14;
   private static final int CAPACITIES = 15;
   private static final int LOCATIONS = 16;
+  private static final int MOVES = 17;
+  private static final int DUPLICATE = 18;
+  private static final int CALL = 19;
 
   private LinkCodec() {}
 
   /** Returns the protocol version that added the message; 0 if every release knows it. */
   public static int firstVersionOf(PeerMessage message) {
+    if (message instanceof Moves || message instanceof Duplicate || message instanceof Call) {
+      return HandshakeCodec.MOVES_SINCE;
+    }
     if (message instanceof Locations) {
       return HandshakeCodec.LOCATIONS_SINCE;
     }
@@ -95,6 +104,12 @@ public final class LinkCodec {
       }
     } else if (message instanceof Locations locations) {
       LocationsCodec.write(out, locations);
+    } else if (message instanceof Moves moves) {
+      CompletedMove.writeAll(out.i64(moves.ownIndex()).bool(moves.wantsReply()), moves.moves());
+    } else if (message instanceof Duplicate duplicate) {
+      LocationsCodec.write(out.i64(duplicate.incarnation()), duplicate.original());
+    } else if (message instanceof Call call) {
+      out.bool(call.purpose() == Call.Purpose.MEMBER_OF_WORKING_CLUSTER);
     } else if (message instanceof Parting parting) {
       WireText.write(out.u8(HandshakeCodec.code(parting.refusal())), parting.reason());
     }
@@ -129,6 +144,15 @@ public final class LinkCodec {
     if (message instanceof Locations) {
       return LOCATIONS;
     }
+    if (message instanceof Moves) {
+      return MOVES;
+    }
+    if (message instanceof Duplicate) {
+      return DUPLICATE;
+    }
+    if (message instanceof Call) {
+      return CALL;
+    }
     return message instanceof StateDigest ? STATE_DIGEST : KEEP_ALIVE;
   }
 
@@ -158,6 +182,10 @@ public final class LinkCodec {
           case MEMBERS -> new Members(in.position(), in.position(), EntryCodec.readMembership(in));
           case CAPACITIES -> readCapacities(in);
           case LOCATIONS -> LocationsCodec.read(in);
+          case MOVES -> new Moves(in.position(), in.bool(), CompletedMove.readAll(in));
+          case DUPLICATE -> new Duplicate(in.i64(), LocationsCodec.location(in));
+          case CALL ->
+              new Call(in.bool() ? Call.Purpose.MEMBER_OF_WORKING_CLUSTER : Call.Purpose.ADD);
           case PARTING -> new Parting(HandshakeCodec.refusal(in), WireText.read(in));
           default -> throw new MalformedException("a frame of unknown kind " + kind);
         };

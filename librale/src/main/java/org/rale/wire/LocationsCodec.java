@@ -25,7 +25,7 @@ final class LocationsCodec {
     byId.forEach((id, location) -> write(out.i32(id), location));
   }
 
-  private static void write(ByteWriter out, Location location) {
+  static void write(ByteWriter out, Location location) {
     out.bytes(Bytes.utf8(location.host())).u16(location.ralePort()).u16(location.dstorePort());
   }
 
@@ -48,7 +48,7 @@ final class LocationsCodec {
   }
 
   /** The host has the limit of a member's, because it may become one. */
-  private static Location location(ByteReader in) throws MalformedException {
+  static Location location(ByteReader in) throws MalformedException {
     return new Location(in.text(EntryCodec.MAX_HOST_BYTES), in.u16(), in.u16());
   }
 }

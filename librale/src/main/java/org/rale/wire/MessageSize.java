@@ -46,6 +46,12 @@ public final class MessageSize {
     if (message instanceof PeerMessage.Locations locations) {
       return FIXED + PER_NODE * (1L + locations.asked().size() + locations.reached().size());
     }
+    if (message instanceof PeerMessage.Moves moves) {
+      return FIXED + (long) PER_NODE * moves.moves().size();
+    }
+    if (message instanceof PeerMessage.Duplicate) {
+      return FIXED + PER_NODE;
+    }
     if (message instanceof PeerMessage.Members members) {
       return FIXED + (long) PER_NODE * members.membership().size();
     }

@@ -103,6 +103,42 @@ public sealed interface PeerMessage {
   }
 
   /**
+   * The latest move of each member, as far as the sender knows; from version 10 on (S-24).
+   *
+   * @param ownIndex the index of the last move that the sender's disk has made; 0 if there is none
+   * @param wantsReply whether the sender ignores the receiver until that has sent its own report
+   * @param moves can stop the receiver, so a transport removes them unless the sender is
+   *     authenticated
+   */
+  record Moves(long ownIndex, boolean wantsReply, List<CompletedMove> moves)
+      implements PeerMessage {
+    public Moves {
+      moves = List.copyOf(moves);
+    }
+  }
+
+  /**
+   * Tells a process that another one with the same disk has just answered at the member's recorded
+   * address; from version 10 on. It can stop the receiver, so a transport drops it unless the
+   * sender is authenticated (S-24).
+   */
+  record Duplicate(long incarnation, Location original) implements PeerMessage {}
+
+  /**
+   * Why the sender has dialled a node of another cluster; from version 10 on. It precedes the
+   * {@link Parting} that replies to the refusal (S-22).
+   */
+  record Call(Purpose purpose) implements PeerMessage {
+
+    public enum Purpose {
+      /** An ADD names the receiver. */
+      ADD,
+      /** The receiver is a member of the sender's cluster, which has a leader. */
+      MEMBER_OF_WORKING_CLUSTER
+    }
+  }
+
+  /**
    * The first message of the dialing node if it rejects the node that welcomed it. It then closes
    * the link, and the other side knows why.
    *

@@ -51,7 +51,12 @@
  *
  * <p>If the identity in {@code refused} is of another cluster, the dialing node replies with {@code
  * parting}: OTHER_INCARNATION if it has the target as a member, otherwise OTHER_CLUSTER (S-22). The
- * refusing node waits for that before it closes. Releases before 0.5 neither send nor read it.
+ * refusing node waits for that before it closes. Releases before 0.5 neither send nor read it. From
+ * version 10 on, {@code call} may precede that reply.
+ *
+ * <p>From version 10 on, {@code moves} and {@code duplicate} may also precede the answer to {@code
+ * hello}, so that a superseded disk learns of its state without a link (S-24). A frame begins with
+ * 0, unlike a preamble.
  *
  * <h2>Versions</h2>
  *
@@ -59,9 +64,9 @@
  * version lacks. The oldest supported version is 4. Version 5 added commands of table format 3,
  * request 13, responses 17 to 19, and the error codes REVISION_TOO_OLD and REVISION_IN_FUTURE.
  * Version 6 added table format 4, {@code leases}, {@code syncing} and {@code paused}. Version 7
- * added {@code capacities}, version 8 table format 5 and negative ages, and version 9 {@code
- * locations}. Any change to a payload is a new version. The preamble, the frame and {@code refused}
- * never change.
+ * added {@code capacities}, version 8 table format 5 and negative ages, version 9 {@code
+ * locations}, and version 10 {@code moves}, {@code duplicate} and {@code call}. Any change to a
+ * payload is a new version. The preamble, the frame and {@code refused} never change.
  *
  * <h2>Messages</h2>
  *
@@ -81,6 +86,10 @@
  * capacities     15   count u32 (at most 65), then for each node: node_id u32, incarnation, heap_bytes,
  *                     table_bytes, log_bytes
  * locations      16   the sender's location, then two lists: asked and reached
+ * moves          17   own_index, wants_reply u8, count u32 (at most 65), then for each: node_id u32,
+ *                     incarnation, index, location
+ * duplicate      18   incarnation, the location of the original
+ * call           19   purpose u8 (0: an ADD; 1: the receiver is a member of a cluster that has a leader)
  *
  * location            host text (at most 765 bytes), rale_port u16, dstore_port u16
  * list                count u32 (at most 64), then by rising id: node_id u32, location

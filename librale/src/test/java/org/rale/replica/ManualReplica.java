@@ -9,6 +9,7 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
 import org.rale.clusterdb.DiskTask;
+import org.rale.clusterdb.MovesFile;
 import org.rale.clusterdb.Recovered;
 import org.rale.clusterdb.RewriteLimits;
 import org.rale.dstore.DStore;
@@ -113,7 +114,8 @@ final class ManualReplica implements Outbox {
                 List.of(),
                 false,
                 0,
-                false),
+                false,
+                MovesFile.NONE),
             new SplittableRandom(1),
             this);
   }

@@ -11,6 +11,7 @@ import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import org.rale.clusterdb.DiskTask;
+import org.rale.clusterdb.MovesFile;
 import org.rale.clusterdb.Recovered;
 import org.rale.clusterdb.RewriteLimits;
 import org.rale.dstore.DStore;
@@ -150,7 +151,8 @@ final class ReplicaCluster {
                 log,
                 false,
                 0,
-                false));
+                false,
+                MovesFile.NONE));
     nodes.put(id, node);
     return node;
   }

@@ -29,7 +29,7 @@ final class RebuiltNodeTest {
   private static final Request PUT =
       new Request.Change(new StoreCommand.Put(Origin.NONE, KEY, KEY));
 
-  private static World world(int size) {
+  static World world(int size) {
     World world = new World(new Dice(1), StaleDiskCopyTest.calm(new Dice(2)), false);
     List<Member> founders = IntStream.rangeClosed(1, size).mapToObj(Machine::member).toList();
     for (Member node : founders) {

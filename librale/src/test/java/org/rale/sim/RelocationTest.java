@@ -90,6 +90,7 @@ final class RelocationTest {
 
     assertThat(ask(1, move(2, elsewhere(2)))).isEqualTo(new Response.Moved(2));
     assertThat(ask(1, move(3, elsewhere(3)))).isEqualTo(new Response.Moved(3));
+    settle();
     assertThat(recorded(1)).isEqualTo(elsewhere(1));
     assertThat(ask(3, new Request.Get(Bytes.utf8("k0"), false))).isInstanceOf(Response.Value.class);
   }

@@ -147,6 +147,7 @@ final class Simulation {
         new LargeLimits(seed, world).judge();
       }
     }
+    new OneCluster(seed, world).judge();
     return new Result(
         world.trace.hash(),
         world.trace.count(),

@@ -6,6 +6,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
 import org.rale.clusterdb.ClusterDb;
 import org.rale.clusterdb.ClusterDbException;
 import org.rale.clusterdb.DiskTask;
@@ -14,6 +16,7 @@ import org.rale.clusterdb.Opening;
 import org.rale.clusterdb.VirtualStorage;
 import org.rale.raft.Event;
 import org.rale.raft.Member;
+import org.rale.raft.RaftSettings;
 import org.rale.replica.ClusterView;
 import org.rale.replica.HeapLimits;
 import org.rale.replica.Outbox;
@@ -44,20 +47,39 @@ final class StandaloneNode implements Outbox {
   private ClusterDb db;
   private Replica replica;
   private long tokens;
+  private ClusterView view;
+  private BiConsumer<Integer, PeerMessage> network = this::requireNoCluster;
 
   StandaloneNode(
       World world, ReplicaConfig former, List<Member> founders, VirtualStorage storage, Dice dice) {
+    this(world, former, former.self(), founders, storage, dice);
+  }
+
+  /** Creates the node {@code self}, with the limits of another configuration. */
+  StandaloneNode(
+      World world,
+      ReplicaConfig former,
+      Member self,
+      List<Member> founders,
+      VirtualStorage storage,
+      Dice dice) {
     this.world = world;
-    this.config = alone(former, founders);
+    this.config = alone(former, self, founders);
     this.storage = storage;
     this.dice = dice;
     start();
   }
 
-  private static ReplicaConfig alone(ReplicaConfig former, List<Member> founders) {
+  private static ReplicaConfig alone(ReplicaConfig former, Member self, List<Member> founders) {
     return new ReplicaConfig(
-        former.self(),
-        former.raft(),
+        self,
+        RaftSettings.of(
+            Plan.TICK_MS,
+            self.id(),
+            1,
+            Plan.ELECTION_TICKS_MIN,
+            Plan.ELECTION_TICKS_MAX,
+            Plan.HEARTBEAT_TICKS),
         former.tickMs(),
         0,
         former.maxOperations(),
@@ -78,6 +100,7 @@ final class StandaloneNode implements Outbox {
       ClusterDb.Opened opened = ClusterDb.open(storage, config.nodeId(), dice.generator());
       db = opened.db();
       replica = new Replica(config, opened.recovered(), dice.generator(), this);
+      view = replica.view();
     } catch (IOException | ClusterDbException e) {
       throw new SimFailure("the outsider does not start", e);
     }
@@ -104,17 +127,32 @@ final class StandaloneNode implements Outbox {
     return replica;
   }
 
+  ClusterView view() {
+    return view;
+  }
+
+  /** Passes this node's messages, with the receiver's id, to a network. */
+  void connect(BiConsumer<Integer, PeerMessage> to) {
+    network = to;
+  }
+
   void deliver(ReplicaInput input) {
     inbox.add(input);
     while (!inbox.isEmpty()) {
       replica.step(inbox.remove());
       replica.flush();
+      replica = replica.next();
     }
   }
 
   long submit(Request request) {
     deliver(new ReplicaInput.Submit(++tokens, request, TIMEOUT_MS));
     return tokens;
+  }
+
+  /** Returns the answer, once; null if there is none yet. */
+  @Nullable Response poll(long token) {
+    return answers.remove(token);
   }
 
   /** Lets this node's time pass until it has answered. */
@@ -149,17 +187,23 @@ final class StandaloneNode implements Outbox {
 
   @Override
   public void send(int to, PeerMessage message) {
+    network.accept(to, message);
+  }
+
+  private void requireNoCluster(int to, PeerMessage message) {
     if (replica.identity().inCluster()) {
-      throw new SimFailure("the only member sends " + message);
+      throw new SimFailure("the only member sends " + message + " to node " + to);
     }
   }
 
   @Override
-  public void publish(ClusterView view) {}
+  public void publish(ClusterView next) {
+    view = next;
+  }
 
   @Override
   public void note(Event event) {
-    world.trace.add("the outsider:", event.text());
+    world.trace.add("the outsider", config.nodeId(), "at", config.self().host(), event.text());
   }
 
   @Override

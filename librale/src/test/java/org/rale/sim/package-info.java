@@ -21,8 +21,9 @@
  * depose the leader ({@code SlowMachines}); a lease that must expire in time while leaders change
  * ({@code AbandonedLease}); members that restart with different heaps ({@code SmallHeaps}); a
  * rebuilt member that is told to found a cluster ({@code RebuiltNode}); or a new cluster that must
- * grant other lease IDs ({@code ReplacementCluster}). {@code CoveragePoint} says how often each
- * rare path must occur in a long run.
+ * grant other lease IDs ({@code ReplacementCluster}). In a fifth of the runs, an operator then
+ * tries to split a second, smaller cluster with old disks, clones and repeated founding ({@code
+ * OneCluster}). {@code CoveragePoint} says how often each rare path must occur in a long run.
  *
  * <p>When you change the simulator, draw all randomness from {@code Dice}, and use no clock or
  * thread.

@@ -92,6 +92,20 @@ final class WireSamples {
             PeerMessage.Parting.class,
             () -> new PeerMessage.Parting(any(Handshake.Refusal.values()), text())),
         entry(
+            PeerMessage.Moves.class,
+            () ->
+                new PeerMessage.Moves(
+                    position(),
+                    random.nextBoolean(),
+                    List.of(
+                        new CompletedMove(nodeId(), random.nextLong(), position(), location())))),
+        entry(
+            PeerMessage.Duplicate.class,
+            () -> new PeerMessage.Duplicate(random.nextLong(), location())),
+        entry(
+            PeerMessage.Call.class,
+            () -> new PeerMessage.Call(any(PeerMessage.Call.Purpose.values()))),
+        entry(
             PeerMessage.Locations.class,
             () ->
                 new PeerMessage.Locations(

@@ -44,15 +44,15 @@ class WireVersionTest {
     return Stream.of(
         arguments(
             new Handshake.Hello(IDENTITY, PROCESS, 7, 9),
-            "8e52414c45 09 04 00000021 01 1122334455667788 00000003 0102030405060708 "
+            "8e52414c45 0a 04 00000021 01 1122334455667788 00000003 0102030405060708 "
                 + "5152535455565758 00000007 09 a9afb824"),
         arguments(
             new Handshake.Welcome(IDENTITY, PROCESS, 9),
-            "8e52414c45 09 04 0000001d 02 1122334455667788 00000003 0102030405060708 "
+            "8e52414c45 0a 04 0000001d 02 1122334455667788 00000003 0102030405060708 "
                 + "5152535455565758 09 b54f5f98"),
         arguments(
             new Handshake.Refused(IDENTITY, Handshake.Refusal.VERSION, "no"),
-            "8e52414c45 09 04 0000001b 03 1122334455667788 00000003 0102030405060708 "
+            "8e52414c45 0a 04 0000001b 03 1122334455667788 00000003 0102030405060708 "
                 + "04 00000002 6e6f c546c83a"));
   }
 
@@ -103,6 +103,15 @@ class WireVersionTest {
                 new Location("a", 7400, 7401), Map.of(), Map.of(2, new Location("b", 1, 2))),
             "0000001e 10 00000001 61 1ce8 1ce9 00000000 00000 "
                 + "001 00000002 00000001 62 0001 0002 91998dae"),
+        arguments(
+            new PeerMessage.Moves(
+                7, true, List.of(new CompletedMove(2, 9, 5, new Location("b", 1, 2)))),
+            "0000002a 11 0000000000000007 01 00000001 00000002 0000000000000009 0000000000000005"
+                + " 00000001 62 0001 0002 952d3765"),
+        arguments(
+            new PeerMessage.Duplicate(9, new Location("b", 1, 2)),
+            "00000011 12 0000000000000009 00000001 62 0001 0002 abf7e755"),
+        arguments(new PeerMessage.Call(PeerMessage.Call.Purpose.ADD), "00000001 13 00 f949b7ec"),
         arguments(new PeerMessage.KeepAlive(true), "00000001 08 01 9d14ae4f"),
         arguments(
             new PeerMessage.Parting(Handshake.Refusal.OTHER_INCARNATION, "no"),
@@ -222,6 +231,24 @@ class WireVersionTest {
   }
 
   @Test
+  void handshakeOfRelease05IsAcceptedAtVersion9AndMessagesAboutCopiesNeed10() throws Exception {
+    byte[] bytes =
+        HexFormat.of()
+            .parseHex(
+                "8e52414c450904000000210111223344556677880000000301020304050607085152535455565758"
+                    + "0000000709a9afb824");
+    assertThat(HandshakeCodec.decode(bytes, 0, bytes.length))
+        .isEqualTo(new Handshake.Hello(IDENTITY, PROCESS, 7, 9, 9));
+    assertThat(
+            Stream.of(
+                    new PeerMessage.Moves(0, false, List.of()),
+                    new PeerMessage.Duplicate(9, new Location("b", 1, 2)),
+                    new PeerMessage.Call(PeerMessage.Call.Purpose.ADD))
+                .map(LinkCodec::firstVersionOf))
+        .containsOnly(10);
+  }
+
+  @Test
   void heapCapacityMessageRequiresProtocolVersion7() {
     assertThat(LinkCodec.firstVersionOf(new PeerMessage.Capacities(List.of()))).isEqualTo(7);
   }
@@ -233,18 +260,18 @@ class WireVersionTest {
     bytes[OLDEST_AT] = 1;
     assertThatThrownBy(() -> HandshakeCodec.decode(bytes, 0, bytes.length))
         .isInstanceOf(VersionException.class)
-        .hasMessageContaining("in versions 1 to 3, the other in 4 to 9");
+        .hasMessageContaining("in versions 1 to 3, the other in 4 to 10");
   }
 
   @Test
   void handshakeWithOnlyNewerVersionsFailsWithUpgradeHint() {
     byte[] bytes = handshake(new Handshake.Hello(IDENTITY, PROCESS, 7, 9));
-    bytes[VERSION_AT] = 11;
-    bytes[OLDEST_AT] = 10;
+    bytes[VERSION_AT] = 12;
+    bytes[OLDEST_AT] = 11;
     assertThatThrownBy(() -> HandshakeCodec.decode(bytes, 0, bytes.length))
         .isInstanceOf(VersionException.class)
         .hasMessage(
-            "one node speaks the protocol in versions 10 to 11, the other in 4 to 9: upgrade the"
+            "one node speaks the protocol in versions 11 to 12, the other in 4 to 10: upgrade the"
                 + " older node");
     // Whatever length its Hello may have.
     bytes[7] = 0x7f;
@@ -256,8 +283,8 @@ class WireVersionTest {
   void refusalFromIncompatibleVersionIsStillDecoded() throws Exception {
     Handshake refused = new Handshake.Refused(IDENTITY, Handshake.Refusal.VERSION, "too old");
     byte[] bytes = handshake(refused);
-    bytes[VERSION_AT] = 11;
-    bytes[OLDEST_AT] = 10;
+    bytes[VERSION_AT] = 12;
+    bytes[OLDEST_AT] = 11;
     assertThat(HandshakeCodec.decode(bytes, 0, bytes.length)).isEqualTo(refused);
   }
 

@@ -88,6 +88,7 @@ final class StatusFields implements AutoCloseable {
           .clusterWarning()
           .ifPresent(text -> fields.add(Field.of("cluster_warning", text)));
     }
+    net.transport().copyWarning().ifPresent(text -> fields.add(Field.of("copy_warning", text)));
     fields.add(Field.of("version", build.version()));
     fields.add(Field.of("java_version", Runtime.version().toString()));
     fields.add(Field.of("commit", build.commit()));

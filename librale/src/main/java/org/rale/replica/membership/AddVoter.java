@@ -2,6 +2,7 @@ package org.rale.replica.membership;
 
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.rale.clusterdb.Founding;
 import org.rale.raft.Event;
 import org.rale.raft.Member;
 import org.rale.raft.Refusal;
@@ -47,6 +48,12 @@ final class AddVoter implements MembershipTask {
    */
   private static final long REACH_MS = 5_000;
 
+  /**
+   * How often a founder may refuse before the ADD fails. One without data yields after the first
+   * call (S-22).
+   */
+  private static final int FOUNDER_REFUSALS = 3;
+
   private final NodeContext context;
   private final Operations operations;
   private final PeerFormats formats;
@@ -61,6 +68,10 @@ final class AddVoter implements MembershipTask {
   private CatchUp progress;
   private long withdrawUntil;
   private long reachUntil;
+  private int founderRefusals;
+
+  /** The last of those refusals, or null. */
+  private @Nullable Refused founderRefusal;
 
   /**
    * The incarnation of a disk that was added and does not exist any more; 0: none. When a machine
@@ -129,23 +140,35 @@ final class AddVoter implements MembershipTask {
   private void reach() {
     Optional<Refused> refused =
         context.links.refusal(node.id()).filter(each -> !isOfAnotherDisk(each));
-    if (refused.isPresent()) {
-      operation.waitAgain(false);
-      end(
-          Failures.refused(
-              "node " + node.id() + " can't join: " + refused.get().reason(),
-              refused.get().refusal() == Handshake.Refusal.OTHER_CLUSTER
-                  ? "the membership is unchanged; if node "
-                      + node.id()
-                      + " is alone in its cluster, restart it instead with raled --rejoin --replace"
-                      + " --server HOST:PORT, naming a member of this one"
-                  : "the membership is unchanged"));
+    if (refused.filter(AddVoter::mayYield).isPresent() && ++founderRefusals < FOUNDER_REFUSALS) {
+      founderRefusal = refused.get();
+      context.links.forget(node.id());
+    } else if (refused.isPresent()) {
+      end(cantJoin(refused.get()));
     } else if (isLinked()) {
+      founderRefusal = null;
       enterStep(Step.ENTER);
       enter();
     } else if (context.now() >= reachUntil && context.links.failure(node.id()).isPresent()) {
       end(unreachable());
     }
+  }
+
+  private static boolean mayYield(Refused refused) {
+    return refused.refusal() == Handshake.Refusal.OTHER_CLUSTER
+        && Founding.isFounder(refused.sender());
+  }
+
+  private Failed cantJoin(Refused refused) {
+    operation.waitAgain(false);
+    return Failures.refused(
+        "node " + node.id() + " can't join: " + refused.reason(),
+        refused.refusal() == Handshake.Refusal.OTHER_CLUSTER
+            ? "the membership is unchanged; if node "
+                + node.id()
+                + " is alone in its cluster, restart it instead with raled --rejoin --replace"
+                + " --server HOST:PORT, naming a member of this one"
+            : "the membership is unchanged");
   }
 
   private boolean isLinked() {
@@ -283,7 +306,7 @@ final class AddVoter implements MembershipTask {
       return;
     }
     switch (step) {
-      case REACH -> end(unreachable());
+      case REACH -> end(founderRefusal == null ? unreachable() : cantJoin(founderRefusal));
       case ENTER -> {
         if (change.isUnderWay()) {
           beginWithdrawal();

@@ -49,8 +49,28 @@ public final class MemberLocations {
 
   private boolean copy;
 
+  /** The address that this node offers to its peers. */
+  private Location own;
+
   public MemberLocations(NodeContext context) {
     this.context = context;
+    this.own = context.config.self().location();
+  }
+
+  /** This node's configured address, or the one that {@link #listensAt} has put in its place. */
+  public Location own() {
+    return own;
+  }
+
+  /**
+   * Replaces the default of 127.0.0.1. Peers that can't dial this node would not keep it from
+   * founding a second cluster after the loss of its disk (S-22).
+   */
+  public void listensAt(String host) {
+    if (own.isLoopback()) {
+      own = own.on(host);
+      context.viewChanged();
+    }
   }
 
   public void hear(Identity sender, Locations report) {
@@ -75,7 +95,7 @@ public final class MemberLocations {
     if (!copy
         && refused.refusal() == Handshake.Refusal.SAME_ID
         && refused.sender().nodeId() != context.nodeId()
-        && !recordedSelf().equals(context.config.self().location())) {
+        && !recordedSelf().equals(own)) {
       copy = true;
       context.viewChanged();
     }
@@ -147,7 +167,7 @@ public final class MemberLocations {
       Locations report =
           copy
               ? new Locations(recordedSelf(), Map.of(), reachedMembers)
-              : new Locations(context.config.self().location(), asked, reachedMembers);
+              : new Locations(own, asked, reachedMembers);
       if (!report.equals(told)) {
         told = report;
         tellAll();
@@ -162,17 +182,17 @@ public final class MemberLocations {
 
   /**
    * ADD may have given a node another address than its {@code node_ip}, such as a host name, or may
-   * have made up for the default of 127.0.0.1. Only a MOVE replaces such an address.
+   * have made up for the default of 127.0.0.1. Only a MOVE replaces such an address while it works.
    */
   private Optional<Member> destination(Member member) {
     Location recorded = member.location();
     return configured(member.id())
-        .filter(to -> !to.equals(recorded) && hasDisk(member))
+        .filter(to -> !to.equals(recorded) && hasDisk(member) && !context.succession.isSuperseded())
         .filter(
             to ->
                 isAsked(member.id(), to)
                     || !(isReachedAt(member.id(), recorded)
-                        || (isLoopback(to) && !isLoopback(recorded))))
+                        || (to.isLoopback() && !recorded.isLoopback())))
         .map(member::at);
   }
 
@@ -184,14 +204,15 @@ public final class MemberLocations {
     return node.filter(it -> it.incarnation() == member.incarnation()).isPresent();
   }
 
-  private static boolean isLoopback(Location location) {
-    return location.host().matches("(?i)127(\\.[0-9]+){3}|::1|localhost");
+  /** Whether the member is recorded at the loopback of what seems to be another machine. */
+  private boolean isOutOfReach(Member member) {
+    return member.location().isLoopback() && !recordedSelf().isLoopback();
   }
 
   /** The address in the node's configuration; empty if it has not told this node. */
   Optional<Location> configured(int id) {
     return id == context.nodeId()
-        ? Optional.of(context.config.self().location())
+        ? Optional.of(own)
         : Optional.ofNullable(reports.get(id)).map(Locations::configured);
   }
 
@@ -212,7 +233,14 @@ public final class MemberLocations {
 
   private boolean isReachedAt(int id, Location at) {
     return at.equals(id == context.nodeId() ? calledAt : reached.get(id))
-        || reports.values().stream().anyMatch(report -> at.equals(report.reached().get(id)));
+        || reachedByOthers(id).anyMatch(at::equals);
+  }
+
+  /** Two members that have moved at once find each other by these. */
+  private Stream<Location> reachedByOthers(int id) {
+    return reports.values().stream()
+        .map(report -> report.reached().get(id))
+        .filter(Objects::nonNull);
   }
 
   boolean isAsked(int id, Location at) {
@@ -232,10 +260,11 @@ public final class MemberLocations {
       int id = member.id();
       List<Location> locations =
           Stream.of(
-                  configured(id).filter(at -> isAsked(id, at)).stream(),
+                  configured(id).filter(at -> isAsked(id, at) || isOutOfReach(member)).stream(),
                   Stream.of(member.location()),
                   configured(id).stream(),
                   askedFor(id),
+                  reachedByOthers(id),
                   listed(id))
               .flatMap(each -> each)
               .distinct()

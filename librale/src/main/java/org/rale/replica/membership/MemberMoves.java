@@ -146,7 +146,7 @@ public final class MemberMoves {
   }
 
   private static boolean isNumeric(Member member) {
-    return member.host().matches("[0-9.]+|.*:.*");
+    return member.host().matches("[0-9.]+|.*:.*") || member.location().isLoopback();
   }
 
   /** An old copy of the member's disk is exposed by its response to the leader's probe. */
@@ -230,6 +230,9 @@ public final class MemberMoves {
   }
 
   private @Nullable Response result(Request.Move move, boolean late) {
+    if (context.succession.isSuperseded()) {
+      return context.succession.refusal(ErrorCode.MEMBERSHIP_REFUSED);
+    }
     Location to = location(move);
     Member moved = context.membership().member(move.id()).map(it -> it.at(to)).orElse(null);
     if (moved == null) {
@@ -319,7 +322,7 @@ public final class MemberMoves {
             moved,
             ErrorCode.TIMEOUT,
             missing,
-            "check that every member can connect to TCP port %s of %s"
+            "check that every member can connect to TCP port %s of %s, or correct node_ip there"
                 .formatted(moved.dstorePort(), moved.host()));
   }
 

@@ -98,7 +98,7 @@ public final class MembershipCoordinator {
         new Member(add.id(), add.name(), add.host(), add.ralePort(), add.dstorePort(), 0, false);
     Membership now = context.membership();
     Member same = now.member(node.id()).orElse(null);
-    if (same != null && !same.sameAddress(node)) {
+    if (same != null && !same.sameAddress(node) && !repeatsFounding(same, node)) {
       operations.answer(
           operation,
           Failures.refused(
@@ -145,6 +145,18 @@ public final class MembershipCoordinator {
     } else {
       begin(operation, new AddVoter(context, operations, formats, operation, node));
     }
+  }
+
+  /**
+   * Whether the ADD names a member by the loopback address that {@link MemberLocations} has since
+   * replaced.
+   */
+  private static boolean repeatsFounding(Member known, Member added) {
+    return known.voter()
+        && known.name().equals(added.name())
+        && added.location().isLoopback()
+        && !known.location().isLoopback()
+        && added.location().on(known.host()).equals(known.location());
   }
 
   private boolean isEmptied(int id) {

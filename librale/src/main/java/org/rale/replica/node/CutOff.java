@@ -68,11 +68,13 @@ public final class CutOff {
 
   /**
    * The failure that clients get; null if their requests can be served, or may be in a moment. An
-   * election, a start or a broken link is waited out. A contested node sends all clients away.
+   * election, a start or a broken link is waited out. A contested or superseded node sends all
+   * clients away.
    */
   public @Nullable Failed refusal() {
-    if (context.rival.isContested()) {
-      return context.rival.refusal();
+    Failed outOfService = context.outOfService();
+    if (outOfService != null) {
+      return outOfService;
     }
     return since != NEVER && context.now() - since >= context.patience()
         ? directions().orElse(null)

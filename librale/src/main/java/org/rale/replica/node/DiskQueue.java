@@ -72,6 +72,11 @@ public final class DiskQueue {
     return news;
   }
 
+  /** Whether all tasks are done. */
+  public boolean isIdle() {
+    return consequences.isEmpty();
+  }
+
   /** What keeps the node from writing; empty: nothing. */
   public Optional<Lack> lack() {
     return Optional.ofNullable(lack);

@@ -8,6 +8,7 @@ import org.rale.clusterdb.Lack;
 import org.rale.dstore.Outcome;
 import org.rale.dstore.StoreCommand;
 import org.rale.dstore.StoreLimits;
+import org.rale.raft.LogFault;
 import org.rale.raft.Member;
 import org.rale.replica.requests.ConnectionQueue;
 import org.rale.request.ErrorCode;
@@ -35,6 +36,22 @@ public final class Failures {
         ErrorCode.NOT_MEMBER,
         "node " + nodeId + " was removed from its cluster",
         "ask another node, or ADD this one again");
+  }
+
+  /** For a read that this node's table could answer only wrongly, or never. */
+  public static Failed faultyLog(int nodeId, LogFault fault) {
+    return new Failed(
+        ErrorCode.NO_LEADER,
+        "node "
+            + nodeId
+            + switch (fault) {
+              case REVERTED -> " has lost writes that it had acknowledged";
+              case FORKED -> " has committed other entries than its leader";
+            },
+        "a machine was reverted to a snapshot or an old copy of a cluster.db was put back",
+        "ask another node; if that has the right data then stop raled here and move cluster.db away"
+            + " and run raled --rejoin --server HOST:PORT",
+        0);
   }
 
   public static Failed inNoCluster(int nodeId) {

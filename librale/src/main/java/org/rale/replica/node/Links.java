@@ -88,7 +88,8 @@ public final class Links {
     return true;
   }
 
-  void forget(int nodeId) {
+  /** Forgets why there was no link to the node. */
+  public void forget(int nodeId) {
     failures.remove(nodeId);
     refusals.remove(nodeId);
   }

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 import org.rale.clusterdb.Recovered;
 import org.rale.dstore.DStore;
 import org.rale.raft.Event;
@@ -20,6 +21,8 @@ import org.rale.raft.SnapshotMeta;
 import org.rale.replica.ClusterView;
 import org.rale.replica.Outbox;
 import org.rale.replica.ReplicaConfig;
+import org.rale.request.ErrorCode;
+import org.rale.request.Response.Failed;
 import org.rale.wire.Identity;
 import org.rale.wire.LinkCodec;
 import org.rale.wire.PeerMessage;
@@ -40,6 +43,7 @@ public final class NodeContext {
   public final Capacities capacities;
   public final HeapGuard heap;
   public final RivalCluster rival;
+  public final Succession succession;
 
   /** Nodes that are asked to join, by an ADD or as founders. */
   private final List<Member> candidates = new ArrayList<>();
@@ -76,6 +80,7 @@ public final class NodeContext {
     this.capacities = new Capacities(this);
     this.heap = new HeapGuard(this);
     this.rival = new RivalCluster(this, recovered.contested());
+    this.succession = new Succession(this, recovered);
   }
 
   public long now() {
@@ -166,6 +171,14 @@ public final class NodeContext {
     task--;
   }
 
+  /** Why this node serves nothing until an administrator acts; null if it does serve. */
+  public @Nullable Failed outOfService() {
+    if (succession.isSuperseded()) {
+      return succession.refusal(ErrorCode.NOT_MEMBER);
+    }
+    return rival.isContested() ? rival.refusal() : null;
+  }
+
   public boolean isLeaving() {
     return leaving;
   }
@@ -236,7 +249,15 @@ public final class NodeContext {
         .filter(node -> candidates.stream().noneMatch(other -> other.id() == node.id()))
         .forEach(wanted::add);
     return new ClusterView(
-        identity, newest, wanted, raft.leaderId(), raft.term(), outdated, locations);
+        identity,
+        newest,
+        wanted,
+        raft.leaderId(),
+        raft.term(),
+        outdated,
+        locations,
+        succession.moves(),
+        succession.isSuperseded());
   }
 
   /**

@@ -7,17 +7,20 @@ import org.rale.clusterdb.Founding;
 import org.rale.clusterdb.NewCluster;
 import org.rale.raft.Event;
 import org.rale.raft.Input;
+import org.rale.raft.Payload;
 import org.rale.request.ErrorCode;
 import org.rale.request.Response.Failed;
 import org.rale.wire.Handshake.Refused;
 import org.rale.wire.Identity;
+import org.rale.wire.PeerMessage;
 
 /**
  * Notices when two clusters count the same node as their member, and stops a founder that is still
  * alone in the newer one (S-22).
  *
- * <p>Any other node only warns. A restored cluster is meant to replace its rival, and one that has
- * gained voters can't be stopped by one of them.
+ * <p>Any other node goes on serving, and reports itself as unwell while the rival has a leader
+ * (S-25). A restored cluster is meant to replace its rival, and one that has gained voters can't be
+ * stopped by one of them.
  */
 public final class RivalCluster {
   /**
@@ -36,6 +39,12 @@ public final class RivalCluster {
   private final NodeContext context;
   private final Contacts claims = new Contacts();
   private final Contacts provenClaims = new Contacts();
+
+  /** The proven claims of a cluster that has a leader. */
+  private final Contacts workingClaims = new Contacts();
+
+  /** The tick until which another cluster is taken to be adding this node. */
+  private long invitedUntil;
 
   /** The refusals that came from the address of {@link #strayMember}. */
   private final Contacts refusals = new Contacts();
@@ -99,6 +108,36 @@ public final class RivalCluster {
       remindAt = context.now();
     }
     remind();
+  }
+
+  /** Takes note of why an authenticated node of another cluster has called. */
+  public void called(Identity caller, PeerMessage.Call.Purpose purpose) {
+    if (context.identity().isForeign(caller)) {
+      switch (purpose) {
+        case ADD -> invitedUntil = context.now() + context.config.ticks(CONFIRM_MS);
+        case MEMBER_OF_WORKING_CLUSTER -> workingClaims.add(caller);
+      }
+    }
+  }
+
+  /**
+   * Whether this node should give up its cluster because another one is adding it. It does if its
+   * configuration made it found that cluster, as a shared template does on every node, and nothing
+   * is lost.
+   */
+  public boolean shouldYield() {
+    return context.now() < invitedUntil
+        && context.config.founders().size() == 1
+        && Founding.isFounder(context.identity())
+        && context.membership().size() == 1
+        && context.store().isUnused()
+        && context.raft().unappliedEntries().stream()
+            .noneMatch(entry -> entry.payload() instanceof Payload.Command);
+  }
+
+  /** Whether a cluster that has a leader counts this node as its member, so that both serve. */
+  public boolean isWorking() {
+    return workingClaims.confirmed() != null && claims.confirmed() != null;
   }
 
   private boolean isLoneFounder() {

@@ -95,6 +95,11 @@ public final class Operations {
     return byId.isEmpty();
   }
 
+  /** Whether no request is in progress, apart from watches and waits. */
+  public boolean isIdle() {
+    return byId.values().stream().allMatch(operation -> operation.request().awaitsNews());
+  }
+
   /**
    * Registers a request. If it has to keep an order, it is the newest of its connection's queue.
    *

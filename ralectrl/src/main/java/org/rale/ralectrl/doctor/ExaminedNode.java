@@ -52,7 +52,8 @@ record ExaminedNode(
   /** Whether it has read its data and belongs to a cluster, so that its figures count. */
   boolean serves() {
     return answers()
-        && !Set.of("starting", "no_cluster", "removed", "contested").contains(text("state"));
+        && !Set.of("starting", "no_cluster", "removed", "contested", "superseded")
+            .contains(text("state"));
   }
 
   /** Whether it is configured with an address that the cluster has yet to record. */

@@ -28,6 +28,12 @@ final class NodeChecks {
         .filter(warning -> !warning.isEmpty())
         .findFirst()
         .ifPresent(warning -> check.warning("a node's new address is not recorded", warning));
+    cluster.serving().stream()
+        .map(node -> node.text("copy_warning"))
+        .filter(warning -> !warning.isEmpty())
+        .findFirst()
+        .ifPresent(
+            warning -> check.warning("a member's data directory was copied and started", warning));
     for (ExaminedNode node : cluster.nodes()) {
       Optional<NodeInfo> seen = cluster.observer().flatMap(observer -> observer.sees(node.id()));
       if (seen.filter(NodeInfo::lost).isPresent()) {

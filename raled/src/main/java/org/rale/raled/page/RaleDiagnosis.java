@@ -58,6 +58,12 @@ final class RaleDiagnosis {
               BROKEN,
               name + " has founded a second cluster",
               Finding.sentence(own.text("problem"))));
+    } else if (state.equals("superseded")) {
+      diagnosis.findings.add(
+          new Finding(
+              BROKEN,
+              "This machine has an outdated copy of " + name,
+              Finding.sentence(own.text("problem"))));
     } else {
       diagnosis.checkForSecondCluster();
       diagnosis.leader();
@@ -168,6 +174,8 @@ final class RaleDiagnosis {
           case "disk_full" -> " can't write to its disk";
           case "heap_full" -> " has too little memory for the data";
           case "diverged" -> " has different data from the leader";
+          case "reverted" -> " has lost acknowledged writes";
+          case "two_clusters" -> " is also a member of another cluster";
           case "no_cluster", "removed" -> " has lost its data or was removed";
           case Member.LOST -> " has lost data, and the leader ignores it";
           default -> " is " + member.state().replace('_', ' ');

@@ -11,6 +11,7 @@ import org.rale.wire.Handshake.Hello;
 import org.rale.wire.Handshake.Refusal;
 import org.rale.wire.Handshake.Refused;
 import org.rale.wire.Identity;
+import org.rale.wire.PeerMessage;
 import org.rale.wire.PeerMessage.Parting;
 
 /**
@@ -56,13 +57,27 @@ final class Claims {
       handler.refuse(refused);
       return;
     }
-    boolean credible = hello.target() == self.nodeId() && isAuthenticated(channel);
+    boolean meant = hello.target() == self.nodeId();
+    boolean credible = meant && isAuthenticated(channel);
+    // Without TLS or a secret, any node can add an empty one, whatever require_auth says.
+    boolean mayAdd = credible || (meant && peers.layers.security().settings().isOpen());
     handler.refuse(
-        refused, reply -> peers.loop.execute(() -> report(hello.sender(), credible, reply)));
+        refused,
+        (reply, call) ->
+            peers.loop.execute(
+                () -> {
+                  report(hello.sender(), credible, reply);
+                  call.filter(
+                          it -> it.purpose() == PeerMessage.Call.Purpose.ADD ? mayAdd : credible)
+                      .ifPresent(it -> peers.events().called(hello.sender(), it));
+                }));
   }
 
-  /** Whether the caller has proved all that this node can check, despite {@code allow_plain}. */
-  private boolean isAuthenticated(Channel channel) {
+  /**
+   * Whether the other node has proved all that this node can check, despite {@code allow_plain}.
+   * Any thread may call this.
+   */
+  boolean isAuthenticated(Channel channel) {
     SecuritySettings settings = peers.layers.security().settings();
     return settings.isOpen()
         ? !settings.requireAuth()

@@ -30,7 +30,13 @@ final class InboundHandshake extends LinkHandshake {
     }
     Identity sender = hello.sender();
     Optional<Refused> refused = links.admission.judge(channel, hello);
-    if (refused.isEmpty() && links.admission.waitsForTwin(sender, hello.process())) {
+    boolean hasTwin = links.admission.waitsForTwin(sender, hello.process());
+    boolean isProtected = peers.layers.missingLinkProtection(channel).isEmpty();
+    if (isProtected && (hasTwin || refused.isPresent())) {
+      // At once, because two disks that were left behind need less than a second to elect a leader.
+      peers.view().moveOf(sender).ifPresent(handler::tell);
+    }
+    if (refused.isEmpty() && hasTwin) {
       peers.loop.schedule(() -> answer(handler, hello), LinkTiming.TWIN_TIMEOUT_MS);
     } else if (refused.isEmpty() || links.provisional.allows(sender, refused.get(), false)) {
       Link link =
@@ -48,7 +54,12 @@ final class InboundHandshake extends LinkHandshake {
       handler.open(link, new Handshake.Welcome(peers.view().self(), peers.process, peers.priority));
     } else {
       logRefusal(channel, sender, refused.get());
-      peers.claims.refuse(handler, hello, refused.get());
+      Runnable refuse = () -> peers.claims.refuse(handler, hello, refused.get());
+      if (isProtected && hasTwin) {
+        links.copies.called(handler, hello, refuse);
+      } else {
+        refuse.run();
+      }
     }
   }
 

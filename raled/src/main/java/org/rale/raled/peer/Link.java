@@ -154,9 +154,14 @@ final class Link {
     return sinceNanos > timeoutNanos && heardSinceProbe;
   }
 
+  /** The handler of the connection, or null once that is closed. */
+  @Nullable LinkHandler handler() {
+    return channel.pipeline().get(LinkHandler.class);
+  }
+
   /** See {@link LinkHandler#probe}. */
   void probe() {
-    LinkHandler handler = channel.pipeline().get(LinkHandler.class);
+    LinkHandler handler = handler();
     if (handler != null) {
       handler.probe();
     }

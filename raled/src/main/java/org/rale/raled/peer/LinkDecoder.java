@@ -11,7 +11,8 @@ import org.rale.wire.VersionException;
 
 /**
  * Decodes the bytes of a link: first one {@link org.rale.wire.Handshake}, then {@link
- * org.rale.wire.PeerMessage}s.
+ * org.rale.wire.PeerMessage}s. Messages may also precede the answer to a Hello. An accepted
+ * connection gets here only if it begins with a handshake.
  *
  * <p>The buffer grows with the bytes that have arrived, never with the length that a frame
  * announces (S-17). Malformed input is reported once, as an exception in the pipeline, and nothing
@@ -32,6 +33,12 @@ final class LinkDecoder extends ChannelInboundHandlerAdapter {
 
   private boolean handshakeDone;
   private boolean malformed;
+  private int version;
+
+  /** The protocol version that both nodes speak; 0 before the handshake. */
+  int version() {
+    return version;
+  }
 
   @Override
   public void channelRead(ChannelHandlerContext ctx, Object message) {
@@ -59,19 +66,21 @@ final class LinkDecoder extends ChannelInboundHandlerAdapter {
   private boolean decodeNext(ChannelHandlerContext ctx)
       throws MalformedException, VersionException {
     int available = end - start;
+    boolean isFrame = handshakeDone || (available > 0 && buffer[start] == 0);
     needed =
-        handshakeDone
+        isFrame
             ? LinkCodec.wanted(buffer, start, available)
             : HandshakeCodec.wanted(buffer, start, available);
     if (available < needed) {
       return false;
     }
     Object message;
-    if (handshakeDone) {
+    if (isFrame) {
       message = LinkCodec.decode(buffer, start, needed);
     } else {
       message = HandshakeCodec.decode(buffer, start, needed);
       handshakeDone = true;
+      version = HandshakeCodec.commonVersion(buffer, start);
     }
     start += needed;
     ctx.fireChannelRead(message);

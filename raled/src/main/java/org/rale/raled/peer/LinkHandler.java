@@ -16,7 +16,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.MalformedException;
@@ -24,6 +25,7 @@ import org.rale.raled.io.ChannelTimers;
 import org.rale.raled.io.FatalErrors;
 import org.rale.raled.security.Layers;
 import org.rale.wire.Handshake;
+import org.rale.wire.LinkCodec;
 import org.rale.wire.PeerMessage;
 import org.rale.wire.PeerMessage.KeepAlive;
 import org.rale.wire.PeerMessage.Parting;
@@ -64,6 +66,7 @@ final class LinkHandler extends ChannelDuplexHandler {
   private final Handshake.@Nullable Hello hello;
   private final Runnable opened;
   private final LinkWriter writer = new LinkWriter();
+  private final LinkDecoder decoder = new LinkDecoder();
 
   /**
    * Batches that arrived before the link was open. The node's loop may send as soon as it is told
@@ -75,6 +78,7 @@ final class LinkHandler extends ChannelDuplexHandler {
   private @Nullable ChannelHandlerContext context;
   private @Nullable Link link;
   private @Nullable Parting replyToRefusal;
+  private PeerMessage.@Nullable Call call;
   private boolean started;
   private long lastHeardNanos;
 
@@ -108,7 +112,7 @@ final class LinkHandler extends ChannelDuplexHandler {
     // A link is useless once one direction has ended.
     config.setOption(ChannelOption.ALLOW_HALF_CLOSURE, false);
     config.setAutoRead(true);
-    channel.pipeline().addLast(new LinkDecoder(), this);
+    channel.pipeline().addLast(decoder, this);
   }
 
   Channel channel() {
@@ -138,6 +142,19 @@ final class LinkHandler extends ChannelDuplexHandler {
         });
   }
 
+  /**
+   * Sends a message of the transport's own, unless the other node's release lacks it. Any thread
+   * may call this.
+   */
+  void tell(PeerMessage message) {
+    runInLoop(
+        () -> {
+          if (state != State.CLOSED && decoder.version() >= LinkCodec.firstVersionOf(message)) {
+            context().writeAndFlush(writer.encode(context().alloc(), message));
+          }
+        });
+  }
+
   /** Answers the handshake with a refusal, then closes. Any thread may call this. */
   void refuse(Handshake.Refused refused) {
     closeAfter(() -> writer.encode(context().alloc(), refused));
@@ -147,9 +164,10 @@ final class LinkHandler extends ChannelDuplexHandler {
    * Answers the handshake with a refusal, and waits for a reply until the handshake times out. Any
    * thread may call this.
    *
-   * @param closed gets the reply, if any, on the link's event loop
+   * @param closed gets the reply and the purpose of the call, if any, on the link's event loop
    */
-  void refuse(Handshake.Refused refused, Consumer<Optional<Parting>> closed) {
+  void refuse(
+      Handshake.Refused refused, BiConsumer<Optional<Parting>, Optional<PeerMessage.Call>> closed) {
     runInLoop(
         () -> {
           if (state != State.CLOSED) {
@@ -157,7 +175,10 @@ final class LinkHandler extends ChannelDuplexHandler {
             context().writeAndFlush(writer.encode(context().alloc(), refused));
             channel()
                 .closeFuture()
-                .addListener(done -> closed.accept(Optional.ofNullable(replyToRefusal)));
+                .addListener(
+                    done ->
+                        closed.accept(
+                            Optional.ofNullable(replyToRefusal), Optional.ofNullable(call)));
           }
         });
   }
@@ -205,15 +226,24 @@ final class LinkHandler extends ChannelDuplexHandler {
    * one direction. Must be called on the link's event loop.
    */
   void ifStalled(long timeoutMs, Runnable task) {
-    long before = keepAliveAnswers;
-    sendKeepAlive();
+    BooleanSupplier answered = ask();
     runAfter(
         timeoutMs,
         () -> {
-          if (state == State.OPEN && keepAliveAnswers == before) {
+          if (state == State.OPEN && !answered.getAsBoolean()) {
             task.run();
           }
         });
+  }
+
+  /**
+   * Probes the peer. The result says whether it has answered since. Confined to the link's event
+   * loop.
+   */
+  BooleanSupplier ask() {
+    long before = keepAliveAnswers;
+    sendKeepAlive();
+    return () -> state == State.OPEN && keepAliveAnswers != before;
   }
 
   @Override
@@ -314,6 +344,10 @@ final class LinkHandler extends ChannelDuplexHandler {
       } else if (state == State.REFUSED && message instanceof Parting parting) {
         replyToRefusal = parting;
         close(parting.reason());
+      } else if (state == State.REFUSED && message instanceof PeerMessage.Call purpose) {
+        call = purpose;
+      } else if (state == State.HANDSHAKE && hello != null && Copies.isNotice(peerMessage)) {
+        owner.notified(this, peerMessage);
       } else if (state != State.CLOSED) {
         close("a message arrived before the handshake was complete");
       }

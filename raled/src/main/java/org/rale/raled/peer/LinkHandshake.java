@@ -1,8 +1,10 @@
 package org.rale.raled.peer;
 
+import io.netty.channel.Channel;
 import java.util.Optional;
 import org.rale.raled.peer.udp.TransportCounters.Drop;
 import org.rale.wire.Handshake.Refused;
+import org.rale.wire.Identity;
 import org.rale.wire.PeerMessage;
 
 /**
@@ -31,7 +33,14 @@ abstract sealed class LinkHandshake implements LinkOwner
   @Override
   public void received(Link link, PeerMessage message) {
     boolean accepted = link.isReported() || message instanceof PeerMessage.Members;
-    if (accepted && !peers.events().received(link.peer, message)) {
+    if (accepted) {
+      passOn(link.channel, link.peer, message);
+    }
+  }
+
+  void passOn(Channel channel, Identity sender, PeerMessage message) {
+    PeerMessage credible = links.copies.credible(channel, message);
+    if (credible != null && !peers.events().received(sender, credible)) {
       peers.counters.count(Drop.INBOX_FULL);
     }
   }

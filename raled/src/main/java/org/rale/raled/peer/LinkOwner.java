@@ -15,6 +15,9 @@ interface LinkOwner {
    */
   void handshakeReceived(LinkHandler handler, Handshake handshake);
 
+  /** A message has arrived on a dialled connection, ahead of the answer. */
+  default void notified(LinkHandler handler, PeerMessage message) {}
+
   /** A dialled connection has ended without an answer. Called at most once. */
   default void handshakeFailed(LinkHandler handler, String reason) {}
 

@@ -173,6 +173,11 @@ public final class NettyTransport implements Transport {
     return peers.foreignAuthority.warning();
   }
 
+  /** A warning for a minute after a copy of a running member has called. */
+  public Optional<String> copyWarning() {
+    return links.copies.warning();
+  }
+
   /** Brings links and datagrams in line with new security settings. */
   public void securityChanged() {
     peers.loop.execute(links.upgrades::securityChanged);

@@ -7,6 +7,7 @@ import org.rale.raled.security.Layers;
 import org.rale.wire.Handshake;
 import org.rale.wire.Handshake.Refused;
 import org.rale.wire.Identity;
+import org.rale.wire.PeerMessage;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,9 +52,22 @@ final class OutboundHandshake extends LinkHandshake {
       refused(refused);
     }
     if (answer instanceof Refused refused && peers.view().self().isForeign(refused.sender())) {
+      if (wanted && isRecorded()) {
+        peers.view().callTo(nodeId).ifPresent(handler::tell);
+      }
       handler.part(isRecorded() ? peers.claims.reply(nodeId) : peers.claims.denial());
     } else {
       handler.channel().close();
+    }
+  }
+
+  @Override
+  public void notified(LinkHandler handler, PeerMessage message) {
+    if (isWanted()) {
+      passOn(
+          handler.channel(),
+          new Identity(peers.view().self().clusterId(), nodeId, dialer.member().incarnation()),
+          message);
     }
   }
 
@@ -61,12 +75,21 @@ final class OutboundHandshake extends LinkHandshake {
     Identity sender = welcome.sender();
     Optional<Refused> refused = links.admission.judge(handler.channel(), welcome, nodeId);
     if (refused.isEmpty() && links.admission.waitsForTwin(sender, welcome.process())) {
+      if (isRecorded()) {
+        dialer.stay();
+      }
       dialer.attemptFailed(false);
       handler.channel().close();
       return;
     }
     if (refused.isPresent() && !links.provisional.allows(sender, refused.get(), true)) {
       peers.counters.count(Drop.REFUSED_HANDSHAKE);
+      if (isRecorded()
+          && refused.get().refusal() == Handshake.Refusal.SAME_ID
+          && sender.nodeId() == nodeId) {
+        links.copies.answered(handler.channel(), welcome, location);
+        dialer.stay();
+      }
       refused(refused.get());
       handler.part(refused.get());
       return;
@@ -88,6 +111,7 @@ final class OutboundHandshake extends LinkHandshake {
     } else {
       dialer.linkOpened();
       links.reports.opened(peer, link);
+      links.reportOwnAddress(link.channel);
       peers.events().reached(nodeId, location);
       handler.open(link, null);
       links.reports.watchForClose(peer, link);
@@ -109,7 +133,9 @@ final class OutboundHandshake extends LinkHandshake {
       return;
     }
     Identity sender = refused.sender();
-    if (sender.nodeId() == nodeId && sender.clusterId() == peers.view().self().clusterId()) {
+    if (sender.nodeId() == nodeId
+        && sender.clusterId() == peers.view().self().clusterId()
+        && refused.refusal() != Handshake.Refusal.WRONG_NODE) {
       // The member has not moved. Copies of a running cluster's disks must not find each other.
       dialer.stay();
     }

@@ -107,7 +107,7 @@ final class Peer {
     if (link != null
         && dialer != null
         && datagramContact.silentMs() > usualGapMs + OUTAGE_HEARTBEATS * heartbeatMs) {
-      LinkHandler handler = link.channel.pipeline().get(LinkHandler.class);
+      LinkHandler handler = link.handler();
       if (handler != null) {
         handler.ifStalled(ANSWER_HEARTBEATS * heartbeatMs, dialer::renew);
       }

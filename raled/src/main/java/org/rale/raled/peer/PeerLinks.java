@@ -5,6 +5,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
+import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.HashSet;
@@ -45,6 +46,7 @@ final class PeerLinks implements Dialer.Environment {
   final LinkReports reports;
   final LinkUpgrades upgrades;
   final ProvisionalLinks provisional;
+  final Copies copies;
 
   /** The dialled connections that have not been answered yet. */
   final Set<LinkHandler> unanswered = new HashSet<>();
@@ -61,6 +63,7 @@ final class PeerLinks implements Dialer.Environment {
     this.reports = new LinkReports(peers);
     this.upgrades = new LinkUpgrades(peers);
     this.provisional = new ProvisionalLinks(peers);
+    this.copies = new Copies(this);
     this.bootstrap =
         new Bootstrap()
             .group(loops.peerLoop())
@@ -82,10 +85,7 @@ final class PeerLinks implements Dialer.Environment {
     for (Peer peer : peers.all()) {
       Dialer dialer = peer.dialer();
       if (dialer != null && !staysInUse(dialer, peer, next)) {
-        dialer.stop();
-        peer.dialer(null);
-        peer.datagramAddress(null);
-        peer.links().stream().filter(link -> link.dialled).forEach(Link::close);
+        hangUp(peer);
       }
       peer.links().forEach(link -> recheck(link, joined));
     }
@@ -99,6 +99,33 @@ final class PeerLinks implements Dialer.Environment {
       }
     }
     peers.all().forEach(peers::removeIfUnused);
+  }
+
+  private static void hangUp(Peer peer) {
+    Optional.ofNullable(peer.dialer()).ifPresent(Dialer::stop);
+    peer.dialer(null);
+    peer.datagramAddress(null);
+    peer.links().stream().filter(link -> link.dialled).forEach(Link::close);
+  }
+
+  /** Replaces the link that this node has dialled, beginning with the peer's first location. */
+  void dialAgain(Peer peer) {
+    hangUp(peer);
+    publish(peers.view());
+  }
+
+  /** Reports this end of a link to another machine, if this node also listens at that address. */
+  void reportOwnAddress(Channel dialled) {
+    if (dialled.localAddress() instanceof InetSocketAddress local
+        && dialled.remoteAddress() instanceof InetSocketAddress remote) {
+      InetAddress own = local.getAddress();
+      if (!own.isLoopbackAddress()
+          && !own.isLinkLocalAddress()
+          && !own.equals(remote.getAddress())
+          && (bindAddress.isAnyLocalAddress() || bindAddress.equals(own))) {
+        peers.events().listensAt(NetUtil.toAddressString(own));
+      }
+    }
   }
 
   private static boolean staysInUse(Dialer dialer, Peer peer, ClusterView view) {

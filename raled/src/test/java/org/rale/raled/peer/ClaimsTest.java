@@ -19,6 +19,7 @@ import org.rale.raled.security.SharedSecret;
 import org.rale.replica.ClusterView;
 import org.rale.wire.Handshake;
 import org.rale.wire.Identity;
+import org.rale.wire.PeerMessage;
 
 /** Which calls from another cluster are reported as claims. */
 final class ClaimsTest {
@@ -34,7 +35,7 @@ final class ClaimsTest {
     nodes.forEach(TestNode::close);
   }
 
-  private static SecuritySettings secured(String secret, boolean allowPlain) {
+  static SecuritySettings secured(String secret, boolean allowPlain) {
     return new SecuritySettings(
         Optional.empty(), List.of(new SharedSecret(secret)), false, allowPlain);
   }
@@ -102,9 +103,24 @@ final class ClaimsTest {
             List.of(node.member(node.ralePort(), 0)),
             3,
             1));
-    adding.await(RefusedLink.class);
+    assertThat(node.await(TestNode.Called.class).purpose()).isEqualTo(PeerMessage.Call.Purpose.ADD);
     formerPeer(node, TWO, SecuritySettings.OFF);
     assertThat(node.await(Claimed.class)).isEqualTo(new Claimed(TWO, true));
+  }
+
+  @Test
+  void S_25_onlyAnAuthenticatedPeerCanReportThatItsClusterHasALeader() throws Exception {
+    TestNode node = rebuilt(secured(SECRET, true));
+    for (TestNode peer :
+        List.of(node(THREE, SecuritySettings.OFF), node(TWO, secured(SECRET, true)))) {
+      Membership members = new Membership(List.of(node.member(node.ralePort(), 11), peer.member()));
+      peer.start(new ClusterView(peer.self, members, List.of(), 2, 1));
+      node.await(Claimed.class, claim -> claim.caller().equals(peer.self));
+    }
+    node.await(TestNode.Called.class);
+    assertThat(node.all())
+        .filteredOn(TestNode.Called.class::isInstance)
+        .containsOnly(new TestNode.Called(TWO, PeerMessage.Call.Purpose.MEMBER_OF_WORKING_CLUSTER));
   }
 
   @Test

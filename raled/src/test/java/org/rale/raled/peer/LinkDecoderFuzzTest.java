@@ -113,10 +113,18 @@ final class LinkDecoderFuzzTest {
     List<Object> events = new ArrayList<>();
     int at = 0;
     try {
-      int wanted = HandshakeCodec.wanted(stream, at, stream.length);
-      if (wanted <= stream.length) {
+      while (at < stream.length && stream[at] == 0) {
+        int notice = LinkCodec.wanted(stream, at, stream.length - at);
+        if (notice > stream.length - at) {
+          return events;
+        }
+        events.add(LinkCodec.decode(stream, at, notice));
+        at += notice;
+      }
+      int wanted = HandshakeCodec.wanted(stream, at, stream.length - at);
+      if (wanted <= stream.length - at) {
         events.add(HandshakeCodec.decode(stream, at, wanted));
-        at = wanted;
+        at += wanted;
         wanted = LinkCodec.wanted(stream, at, stream.length - at);
         while (wanted <= stream.length - at) {
           events.add(LinkCodec.decode(stream, at, wanted));

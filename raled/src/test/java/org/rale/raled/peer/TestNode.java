@@ -72,6 +72,8 @@ public final class TestNode implements PeerEvents, AutoCloseable {
 
   record Claimed(Identity caller, boolean proven) implements Event {}
 
+  record Called(Identity caller, PeerMessage.Call.Purpose purpose) implements Event {}
+
   final Network network;
   public final NettyTransport transport;
   final Identity self;
@@ -264,6 +266,11 @@ public final class TestNode implements PeerEvents, AutoCloseable {
   @Override
   public void claimed(Identity caller, boolean proven) {
     events.add(new Claimed(caller, proven));
+  }
+
+  @Override
+  public void called(Identity caller, PeerMessage.Call call) {
+    events.add(new Called(caller, call.purpose()));
   }
 
   @Override

@@ -40,6 +40,19 @@ class HandWrittenIT {
   }
 
   @Test
+  void S_22_bootstrapClusterSettingInEveryFileGivesOneCluster() throws Exception {
+    try (Daemon first = node(1, "bootstrap_cluster = true\n").start();
+        Daemon second = node(2, "bootstrap_cluster = true\n").start()) {
+      at(first, "PUT", "k", "v");
+      at(second, "STATUS", "--wait");
+      at(first, "ADD", second.config().toString());
+      second.kill9();
+      second.start();
+      assertThat(at(second, "GET", "k").out()).isEqualTo("v\n");
+    }
+  }
+
+  @Test
   void S_22_bootstrapClusterSettingFoundsNoSecondClusterAfterTheFounderIsWiped() throws Exception {
     String joins = "cluster_size = 3\njoin_cluster = true\nstate_dir = ./state\n";
     try (Daemon first = node(1, "cluster_size = 1\nbootstrap_cluster = true\n").start();

@@ -168,6 +168,32 @@ class MoveIT {
   }
 
   @Test
+  void S_24_machineLeftBehindByAMoveIsSupersededAndCanRejoin() throws Exception {
+    foundByHand();
+    machines.kill("b");
+    writeByHand("moved", "b", "127.0.2.2");
+    Files.copy(
+        machines.file("b", "data/cluster.db"),
+        Files.createDirectories(machines.file("moved", "data")).resolve("cluster.db"));
+    machines.raled("moved", "--daemon");
+    Until.holds(
+        "the move is complete", () -> Files.exists(machines.file("a", "data/cluster.db.moves")));
+    machines.done("moved", "PUT k after");
+
+    machines.raled("b", "--daemon");
+    Until.holds("it stops serving", () -> machines.ask("b", "STATUS").contains("state=superseded"));
+    assertThat(machines.refused("b", "STATUS --check")).contains("--rejoin");
+    assertThat(machines.run("b", "DOCTOR").out()).contains("b is in state superseded");
+    machines.done("moved", "STATUS --wait");
+
+    machines.kill("b");
+    machines.kill("moved");
+    machines.raled("b", "--rejoin --exit-when-done");
+    machines.raled("b", "--daemon");
+    assertThat(machines.done("b", "GET k")).contains("after");
+  }
+
+  @Test
   void tlsClusterWhoseAddressesAllChangedRecoversAfterSuggestedMoveCommand() throws Exception {
     machines.done("a", "INIT --address 127.0.1.1");
     machines.done("b", "JOIN " + machines.token("a") + " --address 127.0.1.2");

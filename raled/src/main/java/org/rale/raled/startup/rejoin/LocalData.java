@@ -9,6 +9,7 @@ import org.rale.clusterdb.ClusterDbException;
 import org.rale.clusterdb.ClusterDbFile;
 import org.rale.clusterdb.FileStorage;
 import org.rale.clusterdb.LostFile;
+import org.rale.clusterdb.MovesFile;
 import org.rale.clusterdb.Survey;
 import org.rale.raft.Membership;
 import org.rale.raled.process.ExitCode;
@@ -55,6 +56,9 @@ record LocalData(
       String fault = damage == null ? null : damage.getMessage();
       if (storage.exists(LostFile.MARKER)) {
         fault = "cluster.db was replaced or changed while the node ran";
+      } else if (held != null
+          && MovesFile.read(storage, file.identity()).supersedes(held.lastIndex())) {
+        fault = "cluster.db is superseded by another copy of this node";
       }
       return new LocalData(
           fault == null ? State.INTACT : State.DAMAGED,

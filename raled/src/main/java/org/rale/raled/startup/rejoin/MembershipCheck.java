@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import org.rale.bytes.Bytes;
+import org.rale.raft.Location;
 import org.rale.raled.members.MemberAddress;
 import org.rale.raled.members.MemberClient;
 import org.rale.raled.process.ExitCode;
@@ -123,7 +124,24 @@ record MembershipCheck(
   private boolean isAccepted(NodeInfo known) {
     return own.isIntact()
         && !known.lost()
+        && !hasMovedAway(known)
         && own.incarnation().filter(mine -> mine == known.incarnation()).isPresent();
+  }
+
+  /**
+   * Whether the member is recorded at an address that neither the file nor the configuration has
+   * (S-24).
+   */
+  private boolean hasMovedAway(NodeInfo known) {
+    Location recorded = new Location(known.host(), known.ralePort(), known.dstorePort());
+    return !recorded.equals(new Location(self.host(), self.ralePort(), self.dstorePort()))
+        && own.membership()
+            .member(self.id())
+            .filter(
+                entry ->
+                    entry.incarnation() == known.incarnation()
+                        && !entry.location().equals(recorded))
+            .isPresent();
   }
 
   /**
