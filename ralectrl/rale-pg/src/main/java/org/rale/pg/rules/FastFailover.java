@@ -152,11 +152,7 @@ final class FastFailover {
   boolean step(Observation seen, Server.Standby standby) {
     Challenge challenge = phase.get().challenge();
     if (!suspectsPrimary(seen)) {
-      if (challenge == null) {
-        grant.set(seen, standby, isTermOpen(seen) ? seen.cluster().term() : 0);
-      } else if (seen.cluster().challenger().equals(seen.node())) {
-        out.write(seen, Update.NONE.ifUnchanged(seen.cluster(), Key.SUSPECT).delete(Key.SUSPECT));
-      }
+      trustPrimary(seen, standby, challenge);
       return false;
     }
     out.pollSoon();
@@ -165,25 +161,42 @@ final class FastFailover {
       return false;
     }
     recovery.scanArchive(seen);
+    boolean hasAllCommits = seen.cluster().quorum().neededForFailover() == 1;
+    return outwaitPrimary(seen, standby, challenge)
+        && (hasAllCommits || compete(seen, standby, challenge));
+  }
+
+  /** Grants the lease, after withdrawing any challenge of its own. */
+  private void trustPrimary(
+      Observation seen, Server.Standby standby, @Nullable Challenge challenge) {
+    if (challenge == null) {
+      grant.set(seen, standby, isTermOpen(seen) ? seen.cluster().term() : 0);
+    } else if (seen.cluster().challenger().equals(seen.node())) {
+      out.write(seen, Update.NONE.ifUnchanged(seen.cluster(), Key.SUSPECT).delete(Key.SUSPECT));
+    }
+  }
+
+  /**
+   * Withdraws the grant when that is due, and returns whether both short leases have ended (P-09).
+   */
+  private boolean outwaitPrimary(Observation seen, Server.Standby standby, Challenge challenge) {
     if (seen.now() < challenge.dueAt() && !isReleased(seen)) {
       // The grant stays, because the primary may only be paused.
       out.pollAt(challenge.dueAt());
       return false;
     }
-    if (detector.isInGrace(seen)
-        && seen.cluster().has(Key.PRIMARY)
-        && !seen.cluster().hasResigned()) {
-      return false;
-    }
-    if (!hasWithdrawn(seen, standby) || !(isReleased(seen) || hasWaited(seen, challenge.dueAt()))) {
-      return false;
-    }
-    if (seen.cluster().quorum().neededForFailover() == 1) {
-      return true;
-    }
-    if (phase.get() instanceof Fetching fetching
-        && seen.position().lsn() < fetching.lsn()
-        && seen.since(fetching.since()) < ReplayLag.FETCH_MS) {
+    boolean primaryMayReconnect =
+        detector.isInGrace(seen)
+            && seen.cluster().has(Key.PRIMARY)
+            && !seen.cluster().hasResigned();
+    return !primaryMayReconnect
+        && hasWithdrawn(seen, standby)
+        && (isReleased(seen) || hasWaited(seen, challenge.dueAt()));
+  }
+
+  /** Makes this standby's position final, and returns whether it is the one to promote (P-10). */
+  private boolean compete(Observation seen, Server.Standby standby, Challenge challenge) {
+    if (isStillFetching(seen)) {
       return false;
     }
     if (!recovery.detach(seen, standby)) {
@@ -199,8 +212,13 @@ final class FastFailover {
     }
     return !yieldsToFitter(seen, challenge)
         && !yieldsToPriority(seen, challenge)
-        && !(seen.since(detached.since()) < ReplayLag.YIELD_MS
-            && ReplayLag.hasQuickerRival(seen, standby));
+        && !yieldsToQuicker(seen, standby, detached);
+  }
+
+  private boolean isStillFetching(Observation seen) {
+    return phase.get() instanceof Fetching fetching
+        && seen.position().lsn() < fetching.lsn()
+        && seen.since(fetching.since()) < ReplayLag.FETCH_MS;
   }
 
   private void fetch(Observation seen, Server.Standby standby, Challenge challenge) {
@@ -245,6 +263,12 @@ final class FastFailover {
                         && other.disk() == DiskState.OK
                         && other.mayLead()
                         && (other.revoked() != challenge.revision() || other.lsn() >= own));
+  }
+
+  private static boolean yieldsToQuicker(
+      Observation seen, Server.Standby standby, Detached detached) {
+    return seen.since(detached.since()) < ReplayLag.YIELD_MS
+        && ReplayLag.hasQuickerRival(seen, standby);
   }
 
   private boolean suspectsPrimary(Observation seen) {

@@ -169,40 +169,43 @@ final class Poolers {
   void step(Observation seen, boolean wanted, boolean serving) {
     observe(seen);
     ClusterState cluster = seen.cluster();
-    if (!serving && !(cluster.hasPrimary() && !cluster.holder().equals(seen.node()))) {
+    boolean anotherServes = cluster.hasPrimary() && !cluster.holder().equals(seen.node());
+    if (!serving && !anotherServes) {
       unservedAt = seen.now();
     }
     long restored = cluster.get(Key.RESTORED).revision();
-    if (restored != 0
-        && restored != restoredSeen
-        && isIdle()
-        && !seen.policy().poolers().isEmpty()) {
-      // The store may have lost the record of a pause.
+    boolean recordMayBeLost = restored != 0 && restored != restoredSeen;
+    boolean canResume = isIdle() && !seen.policy().poolers().isEmpty();
+    if (canResume && recordMayBeLost) {
       restoredSeen = restored;
       resume(revision);
     } else if (phase.get() instanceof Resuming resuming && seen.now() >= resuming.retryAt()) {
-      if (revision != resuming.revision() && (revision == 0 || isOwnList(seen))) {
-        // Another agent has ended that pause. A late attempt could end its next one.
-        phase.enter(new Idle());
-      } else {
-        resume(resuming.revision());
-      }
+      retry(seen, resuming);
     } else if (phase.get() instanceof Paused paused) {
       resumeIfDue(seen, paused.since(), !wanted, BALANCER_MS);
-    } else if (!(phase.get() instanceof Idle)
-        || revision == 0
-        || out.hasWrite()
-        || seen.policy().poolers().isEmpty()) {
-      return;
-    } else if (revision != resumed) {
-      boolean own = cluster.poolersPausedBy().equals(seen.node());
-      resumeIfDue(
-          seen,
-          revisionSeenAt,
-          own || seen.token() > revision,
-          own || serving ? BALANCER_MS : BYSTANDER_MS);
+    } else if (canResume && revision != 0 && !out.hasWrite()) {
+      endRecordedPause(seen, serving);
+    }
+  }
+
+  private void retry(Observation seen, Resuming resuming) {
+    boolean endedByAnother = revision != resuming.revision() && (revision == 0 || isOwnList(seen));
+    if (endedByAnother) {
+      // A late attempt could end that agent's next pause.
+      phase.enter(new Idle());
+    } else {
+      resume(resuming.revision());
+    }
+  }
+
+  /** Ends a pause that this agent knows only from the store, and then deletes its record. */
+  private void endRecordedPause(Observation seen, boolean serving) {
+    if (revision != resumed) {
+      boolean own = seen.cluster().poolersPausedBy().equals(seen.node());
+      boolean over = own || seen.token() > revision;
+      resumeIfDue(seen, revisionSeenAt, over, own || serving ? BALANCER_MS : BYSTANDER_MS);
     } else if (isRecordObsolete(seen) && !out.hasActed()) {
-      out.write(seen, Update.NONE.ifUnchanged(cluster, Key.POOLERS).delete(Key.POOLERS));
+      out.write(seen, Update.NONE.ifUnchanged(seen.cluster(), Key.POOLERS).delete(Key.POOLERS));
     }
   }
 

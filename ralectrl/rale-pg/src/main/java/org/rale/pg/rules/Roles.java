@@ -84,6 +84,19 @@ final class Roles {
   }
 
   void decide(Observation seen, boolean storeUnreachable) {
+    observe(seen, storeUnreachable);
+    if (seen.fresh() && !isLeaving()) {
+      chooseRole(seen);
+    }
+    role.get().observe(seen);
+    stepServerOrRole(seen, storeUnreachable);
+    if (!out.hasExited()) {
+      stepPoolers(seen);
+      publish(seen);
+    }
+  }
+
+  private void observe(Observation seen, boolean storeUnreachable) {
     disk.observe(seen);
     if (!seen.fresh() || !(seen.server() instanceof Server.Primary)) {
       witnesses.dismiss();
@@ -93,11 +106,10 @@ final class Roles {
       election.observe(seen);
       failover.observe(seen);
       roster.observe(seen);
-      if (!isLeaving()) {
-        chooseRole(seen);
-      }
     }
-    role.get().observe(seen);
+  }
+
+  private void stepServerOrRole(Observation seen, boolean storeUnreachable) {
     if (!jobs.isReplacingData() && superviseServer(seen)) {
       out.pollSoon();
     } else if (isLeaving()) {
@@ -108,15 +120,17 @@ final class Roles {
       // A standby can't follow anyone now, but it can answer queries.
       recovery.startWithoutSource(seen);
     }
-    if (out.hasExited()) {
-      return;
-    }
-    poolers.step(
-        seen,
-        role.get().holdsClients() || (role.get() instanceof Leader && requests.holdsClients()),
-        health.isServing(seen)
-            && seen.server() instanceof Server.Primary
-            && !shutdown.isUnderWay());
+  }
+
+  private void stepPoolers(Observation seen) {
+    boolean holdsClients =
+        role.get().holdsClients() || (role.get() instanceof Leader && requests.holdsClients());
+    boolean servesClients =
+        health.isServing(seen) && seen.server() instanceof Server.Primary && !shutdown.isUnderWay();
+    poolers.step(seen, holdsClients, servesClients);
+  }
+
+  private void publish(Observation seen) {
     sessions.report(seen);
     // With a distant store a report is always due, so the short lease must come first.
     if (!out.hasActed()) {
@@ -124,10 +138,8 @@ final class Roles {
     }
     // A command that is repeated without effect must not hide that commits wait.
     boolean urgent = SessionHealth.commitsWait(seen) && !out.hasWrite() && !shutdown.isUnderWay();
-    if (seen.fresh()
-        && (urgent || !out.hasActed())
-        && seen.namesake() == null
-        && !shortLease.isChallenged(seen)) {
+    boolean mayPublish = seen.fresh() && seen.namesake() == null && !shortLease.isChallenged(seen);
+    if (mayPublish && (urgent || !out.hasActed())) {
       publisher.step(seen, stateName(), revoked(seen));
     }
   }

@@ -46,55 +46,75 @@ final class StandbyChoice {
     List<String> standbys = standbys(seen.cluster(), primary);
     standbys.removeIf(name -> isBarredByZone(seen, name));
     standbys.removeIf(progress::hasTimedOut);
-    // Commits wait for a name that an impostor uses only if there is no other, and the key
-    // omits it.
-    boolean hasUndisputed = !standbys.stream().allMatch(name -> receivers.isDisputed(seen, name));
-    standbys.removeIf(
-        name ->
-            receivers.isDisputed(seen, name)
-                && (hasUndisputed || !receivers.isConnected(seen, name)));
+    dropDisputed(seen, receivers, standbys);
     // Mode strict keeps a stalled standby if there is no other.
     boolean mayGoAlone = fast && seen.policy().mode() == Policy.Mode.ON;
     if (mayGoAlone || (fast && !standbys.stream().allMatch(progress::isStalled))) {
       standbys.removeIf(progress::isStalled);
     }
-    if (standbys.isEmpty()) {
-      // A standby whose agent is silent still gives a second copy.
-      for (String name : recorded.standbys()) {
-        Member member = seen.cluster().member(name);
-        if (primary.sender(name) != null
-            && !(mayGoAlone && progress.isStalled(name))
-            && receivers.isConnected(seen, name)
-            && !(progress.hasTimedOut(name) && seen.policy().mode() == Policy.Mode.ON)
-            && (member == null || (member.mayLead() && !isBarredByZone(seen, name)))) {
-          return Quorum.of(List.of(name));
-        }
-      }
-      return Quorum.NONE;
+    if (!standbys.isEmpty()) {
+      return best(seen, primary, standbys, fast);
     }
+    // A standby whose agent is silent still gives a second copy.
+    for (String name : recorded.standbys()) {
+      boolean streams = primary.sender(name) != null && receivers.isConnected(seen, name);
+      if (streams
+          && !isGivenUp(seen, progress, name, mayGoAlone)
+          && !isKnownToBeBarred(seen, name)) {
+        return Quorum.of(List.of(name));
+      }
+    }
+    return Quorum.NONE;
+  }
+
+  /**
+   * Commits wait for a name that an impostor uses only if there is no other, and the key omits it.
+   */
+  private static void dropDisputed(Observation seen, Receivers receivers, List<String> standbys) {
+    boolean hasUndisputed = !standbys.stream().allMatch(name -> receivers.isDisputed(seen, name));
+    standbys.removeIf(
+        name ->
+            receivers.isDisputed(seen, name)
+                && (hasUndisputed || !receivers.isConnected(seen, name)));
+  }
+
+  private static boolean isGivenUp(
+      Observation seen, StandbyProgress progress, String name, boolean mayGoAlone) {
+    return (mayGoAlone && progress.isStalled(name))
+        || (progress.hasTimedOut(name) && seen.policy().mode() == Policy.Mode.ON);
+  }
+
+  private static boolean isKnownToBeBarred(Observation seen, String name) {
+    Member member = seen.cluster().member(name);
+    return member != null && (!member.mayLead() || isBarredByZone(seen, name));
+  }
+
+  /** Chooses by zone, then by health, and if only one can take part, by priority. */
+  private static Quorum best(
+      Observation seen, Server.Primary primary, List<String> standbys, boolean fast) {
     String target = seen.cluster().switchoverTarget();
     preferOtherZones(seen, standbys, target);
-    List<String> preferred = new ArrayList<>(standbys);
-    preferred.removeIf(
+    List<String> healthy = new ArrayList<>(standbys);
+    healthy.removeIf(
         name -> !name.equals(target) && wouldDelayFailover(seen.cluster().member(name), fast));
-    if (!preferred.contains(target)) {
-      dropImpaired(seen.cluster(), preferred);
+    if (!healthy.contains(target)) {
+      dropImpaired(seen.cluster(), healthy);
     }
-    if (!preferred.isEmpty()) {
-      if (fast) {
-        return Quorum.of(preferred);
-      }
-      standbys.retainAll(preferred);
+    if (fast && !healthy.isEmpty()) {
+      return Quorum.of(healthy);
     }
-    if (!standbys.contains(target)) {
-      keepHighestPriority(seen.cluster(), standbys);
-    }
-    String present = primary.syncNames();
     return Quorum.of(
-        List.of(
-            standbys.contains(target)
-                ? target
-                : standbys.contains(present) ? present : standbys.get(0)));
+        List.of(single(seen.cluster(), primary, healthy.isEmpty() ? standbys : healthy)));
+  }
+
+  private static String single(
+      ClusterState cluster, Server.Primary primary, List<String> standbys) {
+    if (standbys.contains(cluster.switchoverTarget())) {
+      return cluster.switchoverTarget();
+    }
+    keepHighestPriority(cluster, standbys);
+    String present = primary.syncNames();
+    return standbys.contains(present) ? present : standbys.get(0);
   }
 
   /**

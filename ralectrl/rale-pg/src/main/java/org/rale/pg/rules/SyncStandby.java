@@ -15,11 +15,11 @@ import org.rale.postgres.Quorum;
  * than PostgreSQL enforces, so every change takes the same steps:
  *
  * <ol>
- *   <li>The key is weakened to a promise that holds under both the old and the new setting. Without
- *       fast failover that is none: the primary is alone.
- *   <li>PostgreSQL gets the new setting.
- *   <li>The new standbys catch up with all that was committed before.
- *   <li>The key names them.
+ *   <li>{@link #weakenKey}: the key is weakened to a promise that holds under both the old and the
+ *       new setting. Without fast failover that is none: the primary is alone.
+ *   <li>{@link #applySetting}: PostgreSQL gets the new setting.
+ *   <li>{@link #catchUp}: the new standbys catch up with all that was committed before.
+ *   <li>{@link #nameInKey}: the key names them.
  * </ol>
  *
  * <p>A standby whose replay is paused or delayed leaves the quorum, and a lost one leaves it as
@@ -80,10 +80,10 @@ final class SyncStandby {
    * The revision at which this agent weakened the key; 0 once it has tried to strengthen it on top
    * of that, because such a write may still arrive.
    */
-  private long weakenedAt;
+  private long weakenedRevision;
 
   /** The revision for which a primary without a session was told to wait for no standby. */
-  private long releasedAt;
+  private long releasedRevision;
 
   /** Whether the same was done because the mode is off. */
   private boolean releasedForModeOff;
@@ -112,11 +112,43 @@ final class SyncStandby {
     releasedForModeOff = false;
     if (seen.policy().mode() == Policy.Mode.OFF) {
       return removeKey(seen, AcknowledgedWal.end(seen, primary, Quorum.NONE))
-          && waitFor(seen, primary, "");
+          && applySetting(seen, primary, "");
     }
-    Entry sync = seen.cluster().get(Key.SYNC);
-    boolean own = seen.cluster().syncPrimary().equals(seen.node());
-    Quorum recorded = own ? seen.cluster().quorum() : Quorum.NONE;
+    QuorumChange change = assess(seen, primary);
+    if (mustLocateFaultFirst(seen, change)) {
+      return false;
+    }
+    if (awaitsReconnection(seen, change)) {
+      out.pollSoon();
+      return false;
+    }
+    String names = settingFor(seen, primary, change);
+    Quorum bridge = change.bridge();
+    if (mustWeakenKey(seen, primary, change, names)) {
+      long acknowledged = AcknowledgedWal.end(seen, primary, bridge);
+      weakenKey(seen, change.recorded(), bridge, change.term(), acknowledged);
+      return false;
+    }
+    if (blocksCommits(seen, change)) {
+      out.report(
+          ProblemCode.WAITING_FOR_SYNC_STANDBY,
+          "writes wait because no eligible standby is streaming and synchronous_mode is strict",
+          "start a standby with may_lead on, in another zone if zones are set");
+    }
+    if (change.endsWithBridge()) {
+      phase.enter(new Idle());
+      return applySetting(seen, primary, names);
+    }
+    if (!applySetting(seen, primary, names)) {
+      return false;
+    }
+    OptionalLong barrier = catchUp(seen, primary, change);
+    return barrier.isEmpty() || !nameInKey(seen, primary, change, barrier.getAsLong());
+  }
+
+  /** Notes what the present quorum shows, and chooses the next. */
+  private QuorumChange assess(Observation seen, Server.Primary primary) {
+    Quorum recorded = recorded(seen);
     if (isStreaming(seen, recorded)) {
       standbysMissingSince = OptionalLong.empty();
     }
@@ -124,57 +156,61 @@ final class SyncStandby {
         enforces(primary.syncNames(), recorded)
             && enforces(primary.syncNamesInFile(), recorded)
             && recorded.standbys().stream().noneMatch(name -> receivers.isDisputed(seen, name));
-    boolean fast = isFast(seen);
-    fast = fast && !lacksGrantors(seen, primary, recorded);
+    boolean fast = isFast(seen) && !lacksGrantors(seen, primary, recorded);
     if (enforced && !recorded.isEmpty()) {
       // The agent that named these standbys has made sure of it, whatever its release.
       setting.confirm(setting.mark());
     }
     Quorum wanted = StandbyChoice.pick(seen, primary, receivers, progress, recorded, fast);
-    // A primary that has gone on alone can't be replaced, so the fault is located first.
-    if (enforced
-        && !wanted.equals(recorded)
-        && witnesses.mayBlamePrimary()
-        && Resignation.hasSuccessor(seen, name -> true)) {
-      return false;
-    }
-    if (enforced
-        && (wanted.isEmpty() || !(fast || wanted.equals(recorded)))
-        && health.primaryMs(seen) < RECONNECT_MS
-        && mayReconnect(seen, recorded)) {
-      out.pollSoon();
-      return false;
-    }
+    return QuorumChange.of(seen, recorded, enforced, wanted, fast);
+  }
 
-    boolean keeps =
-        enforced
-            && (fast
-                ? seen.cluster().term() != 0
-                : seen.cluster().term() == 0 && wanted.equals(recorded));
-    Quorum bridge = keeps ? recorded.union(wanted) : Quorum.NONE;
-    long term = fast ? seen.token() : 0;
-    boolean strict = wanted.isEmpty() && seen.policy().mode() == Policy.Mode.STRICT;
-    String wantedNames =
-        strict ? Command.NOBODY : wanted.isEmpty() ? standIn.names(seen, primary) : wanted.names();
-    if (!sync.value().equals(bridge.encode(seen.node(), term))
-        || seen.cluster().position().timeline() != seen.position().timeline()
-        || (sync.revision() != weakenedAt
-            && (!isSettled(primary, wantedNames)
-                || (shortLease.active() && bridge.isEmpty() && !(fast && !wanted.isEmpty()))))) {
-      weaken(seen, recorded, bridge, term, AcknowledgedWal.end(seen, primary, bridge));
-      return false;
+  private static Quorum recorded(Observation seen) {
+    return seen.cluster().syncPrimary().equals(seen.node()) ? seen.cluster().quorum() : Quorum.NONE;
+  }
+
+  /**
+   * A primary that has gone on alone can't be replaced, even if the fault turns out to be its own.
+   */
+  private boolean mustLocateFaultFirst(Observation seen, QuorumChange change) {
+    return change.enforced()
+        && change.altersQuorum()
+        && witnesses.mayBlamePrimary()
+        && Resignation.hasSuccessor(seen, name -> true);
+  }
+
+  private boolean awaitsReconnection(Observation seen, QuorumChange change) {
+    boolean hasJustStarted = health.primaryMs(seen) < RECONNECT_MS;
+    return change.enforced()
+        && change.leavesPrimaryAlone()
+        && hasJustStarted
+        && mayReconnect(seen, change.recorded());
+  }
+
+  private static boolean blocksCommits(Observation seen, QuorumChange change) {
+    return change.wanted().isEmpty() && seen.policy().mode() == Policy.Mode.STRICT;
+  }
+
+  private String settingFor(Observation seen, Server.Primary primary, QuorumChange change) {
+    if (blocksCommits(seen, change)) {
+      return Command.NOBODY;
     }
-    if (strict) {
-      out.report(
-          ProblemCode.WAITING_FOR_SYNC_STANDBY,
-          "writes wait because no eligible standby is streaming and synchronous_mode is strict",
-          "start a standby with may_lead on, in another zone if zones are set");
-    }
-    if (wanted.equals(bridge)) {
-      phase.enter(new Idle());
-    }
-    return waitFor(seen, primary, wantedNames)
-        && (wanted.equals(bridge) || establish(seen, primary, bridge, wanted, term));
+    return change.wanted().isEmpty() ? standIn.names(seen, primary) : change.wanted().names();
+  }
+
+  /**
+   * Even a key with the right value is written again, if that is needed to void an earlier write.
+   */
+  private boolean mustWeakenKey(
+      Observation seen, Server.Primary primary, QuorumChange change, String names) {
+    Entry sync = seen.cluster().get(Key.SYNC);
+    boolean keyIsOutdated =
+        !sync.value().equals(change.bridge().encode(seen.node(), change.term()))
+            || seen.cluster().position().timeline() != seen.position().timeline();
+    boolean earlierWriteMayArrive = sync.revision() != weakenedRevision;
+    boolean settingMustChange = !isSettled(primary, names);
+    boolean shortLeaseMustEnd = shortLease.active() && !change.hasGrantors();
+    return keyIsOutdated || (earlierWriteMayArrive && (settingMustChange || shortLeaseMustEnd));
   }
 
   /**
@@ -190,8 +226,7 @@ final class SyncStandby {
       return;
     }
     Entry sync = seen.cluster().get(Key.SYNC);
-    Quorum recorded =
-        seen.cluster().syncPrimary().equals(seen.node()) ? seen.cluster().quorum() : Quorum.NONE;
+    Quorum recorded = recorded(seen);
     if (seen.policy().mode() != Policy.Mode.ON || isStreaming(seen, recorded)) {
       standbysMissingSince = OptionalLong.empty();
       return;
@@ -205,10 +240,11 @@ final class SyncStandby {
       out.pollSoon();
       return;
     }
-    if (sync.revision() != weakenedAt || !sync.value().equals(Quorum.NONE.encode(seen.node(), 0))) {
-      weaken(seen, recorded, Quorum.NONE, 0, AcknowledgedWal.recorded(seen));
-    } else if (releasedAt != weakenedAt && !standIn.isPresumedWorking(seen)) {
-      releasedAt = weakenedAt;
+    if (sync.revision() != weakenedRevision
+        || !sync.value().equals(Quorum.NONE.encode(seen.node(), 0))) {
+      weakenKey(seen, recorded, Quorum.NONE, 0, AcknowledgedWal.recorded(seen));
+    } else if (releasedRevision != weakenedRevision && !standIn.isPresumedWorking(seen)) {
+      releasedRevision = weakenedRevision;
       phase.enter(new Idle());
       setting.set("");
     }
@@ -219,7 +255,7 @@ final class SyncStandby {
     phase.enter(new Idle());
     if (shortLease.active()) {
       // Without the key any standby could be promoted, while another still grants the lease.
-      weaken(seen, Quorum.NONE, Quorum.NONE, 0, acknowledged);
+      weakenKey(seen, Quorum.NONE, Quorum.NONE, 0, acknowledged);
     } else if (seen.cluster().has(Key.SYNC)) {
       out.write(seen, Protocol.withdrawPromise(seen));
     }
@@ -289,14 +325,13 @@ final class SyncStandby {
     return false;
   }
 
-  private void weaken(
+  private void weakenKey(
       Observation seen, Quorum recorded, Quorum bridge, long term, long acknowledged) {
-
     out.write(
         seen,
         AcknowledgedWal.withPosition(seen, Protocol.promise(seen, bridge, term), acknowledged),
         later -> {
-          weakenedAt = later.cluster().get(Key.SYNC).revision();
+          weakenedRevision = later.cluster().get(Key.SYNC).revision();
           if (bridge.isEmpty() && later.cluster().term() == 0) {
             shortLease.end();
           }
@@ -323,7 +358,7 @@ final class SyncStandby {
   }
 
   /** Sets synchronous_standby_names, and returns whether it had this value already. */
-  private boolean waitFor(Observation seen, Server.Primary primary, String names) {
+  private boolean applySetting(Observation seen, Server.Primary primary, String names) {
     if (names.equals(Command.ALONE)) {
       standIn.employ(seen, primary);
     } else {
@@ -340,7 +375,6 @@ final class SyncStandby {
     }
     phase.enter(new Idle());
     if (seen.report().failure().isEmpty()) {
-
       setting.set(names);
       needsReply = !Quorum.parseNames(names).isEmpty();
     } else {
@@ -350,45 +384,56 @@ final class SyncStandby {
     return false;
   }
 
-  private boolean establish(
-      Observation seen, Server.Primary primary, Quorum recorded, Quorum wanted, long term) {
+  /** Returns the barrier, once the wanted standbys have all that was committed without them. */
+  private OptionalLong catchUp(Observation seen, Server.Primary primary, QuorumChange change) {
     out.pollSoon();
+    Quorum wanted = change.wanted();
     if (!wanted.standbys().stream().allMatch(name -> receivers.isVerified(seen, name))) {
       phase.enter(new Idle());
-      return true;
+      return OptionalLong.empty();
     }
-    for (Server.Sender each : primary.allSenders()) {
-      // A WAL sender that has not read the setting yet may still release commits.
-      if (each.synchronous() != wanted.contains(each.name())) {
-        return true;
-      }
+    if (!allSendersObey(primary, wanted)) {
+      return OptionalLong.empty();
     }
     Goal goal = new Goal(wanted, health.starts());
     if (!setting.isObeyed()) {
       wakeCheckpointer(seen, goal);
-      return true;
+      return OptionalLong.empty();
     }
     if (!goal.equals(phase.get().goal()) || phase.get() instanceof Checkpointing) {
-      boolean higherCount = wanted.required() > Math.max(1, recorded.required());
-      phase.enter(new Settling(goal, seen.now() + (higherCount ? NEW_COUNT_MS : 0)));
+      phase.enter(new Settling(goal, seen.now() + (change.raisesCount() ? NEW_COUNT_MS : 0)));
     }
     if (phase.get() instanceof Settling settling && seen.reportedAt() > settling.until()) {
       phase.enter(new CatchingUp(goal, seen.position().lsn()));
     }
-    if (!(phase.get() instanceof CatchingUp catchingUp)
-        || AcknowledgedWal.flushedBy(primary, wanted) < catchingUp.barrier()
-        || (term != 0 && !shortLease.begin(seen))) {
-      return true;
+    if (phase.get() instanceof CatchingUp catchingUp
+        && AcknowledgedWal.flushedBy(primary, wanted) >= catchingUp.barrier()) {
+      return OptionalLong.of(catchingUp.barrier());
     }
-    weakenedAt = 0;
+    return OptionalLong.empty();
+  }
+
+  /** A WAL sender that has not read the setting yet may still release commits. */
+  private static boolean allSendersObey(Server.Primary primary, Quorum wanted) {
+    return primary.allSenders().stream()
+        .allMatch(each -> each.synchronous() == wanted.contains(each.name()));
+  }
+
+  /** Returns false if the write has to wait for the short lease to begin. */
+  private boolean nameInKey(
+      Observation seen, Server.Primary primary, QuorumChange change, long barrier) {
+    if (change.term() != 0 && !shortLease.begin(seen)) {
+      return false;
+    }
+    weakenedRevision = 0;
     out.write(
         seen,
         AcknowledgedWal.withPosition(
             seen,
-            Protocol.promise(seen, wanted, term),
-            AcknowledgedWal.endAtBarrier(seen, primary, wanted, catchingUp.barrier())),
-        later -> announce(wanted));
-    return false;
+            Protocol.promise(seen, change.wanted(), change.term()),
+            AcknowledgedWal.endAtBarrier(seen, primary, change.wanted(), barrier)),
+        later -> announce(change.wanted()));
+    return true;
   }
 
   /** The first checkpoint may have begun before the reload, but the second has not. */
