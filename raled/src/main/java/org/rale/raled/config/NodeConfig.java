@@ -234,23 +234,21 @@ public record NodeConfig(
 
   /** The part of the configuration that the library needs. */
   public RaleConfig raleConfig() {
-    return new RaleConfig(
-        nodeId,
-        nodeName,
-        nodeIp,
-        ralePort,
-        dstorePort,
-        nodePriority,
-        dataDirectory,
-        maxSizeBytes,
-        maxValueBytes,
-        rewrite,
-        election.timeoutMinMs(),
-        election.timeoutMaxMs(),
-        election.heartbeatIntervalMs(),
-        Math.toIntExact(requestTimeout.toMillis()),
-        foundsAlone()
-            ? List.of(new Founder(nodeId, nodeName, nodeIp, ralePort, dstorePort))
-            : founders);
+    return RaleConfig.builder(nodeId, nodeName, dataDirectory)
+        .host(nodeIp)
+        .ralePort(ralePort)
+        .dstorePort(dstorePort)
+        .priority(nodePriority)
+        .maxSizeBytes(maxSizeBytes)
+        .maxValueBytes(maxValueBytes)
+        .rewrite(rewrite)
+        .electionTimeoutMs(election.timeoutMinMs(), election.timeoutMaxMs())
+        .heartbeatIntervalMs(election.heartbeatIntervalMs())
+        .requestTimeoutMs(Math.toIntExact(requestTimeout.toMillis()))
+        .founders(
+            foundsAlone()
+                ? List.of(new Founder(nodeId, nodeName, nodeIp, ralePort, dstorePort))
+                : founders)
+        .build();
   }
 }

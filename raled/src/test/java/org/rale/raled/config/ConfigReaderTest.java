@@ -56,6 +56,12 @@ class ConfigReaderTest {
   }
 
   @Test
+  void theLibrarysBuilderHasTheSameDefaults() {
+    assertThat(RaleConfig.builder(1, "default", Path.of("./db1")).build())
+        .isEqualTo(read("").config().orElseThrow().raleConfig());
+  }
+
+  @Test
   void anEmptyFileGivesTheDefaults() {
     assertThat(read("").config().orElseThrow().raleConfig())
         .isEqualTo(
