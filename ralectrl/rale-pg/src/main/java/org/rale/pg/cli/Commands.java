@@ -82,9 +82,9 @@ public final class Commands implements ClusterAdmin.Listener {
           new ServerRequests(admin, terminal.out()::println)
               .ask(ServerRequest.Verb.RELOAD, selectedServers(admin));
       case "config" ->
-          new ConfigCommand(arguments, terminal, settings, this, ConfigCompletion.Overrides.WARN)
+          new ConfigActions(arguments, terminal, settings, this, ConfigCompletion.Overrides.WARN)
               .run(admin);
-      case "client-config" -> new ClientConfigCommand(arguments, terminal, settings).run(admin);
+      case "client-config" -> new ClientConfigOutput(arguments, terminal, settings).run(admin);
       case "shared-names" -> new SharedNamesCommand(arguments, terminal, settings, this).run(admin);
       case "pause" -> Maintenance.PAUSE.run(admin, Maintenance.PATIENCE);
       case "resume" -> Maintenance.RESUME.run(admin, Maintenance.PATIENCE);
@@ -106,14 +106,14 @@ public final class Commands implements ClusterAdmin.Listener {
         settings.cluster(),
         () -> {
           String action =
-              arguments.verb().equals("backup") ? BackupCommand.action(dialog) : arguments.verb();
+              arguments.verb().equals("backup") ? BackupActions.action(dialog) : arguments.verb();
           ClientSettings privileged =
               Administrator.settings(arguments, settings, agents, !action.equals("list"));
           try (ClusterAdmin admin = ClusterAdmin.patient(privileged, this)) {
             if (arguments.verb().equals("backup")) {
-              new BackupCommand(dialog, admin, privileged, this).run(action);
+              new BackupActions(dialog, admin, privileged, this).run(action);
             } else {
-              new CutoverCommand(dialog, admin, settings.cluster()).run();
+              new CutoverDialog(dialog, admin, settings.cluster()).run();
             }
           }
         });

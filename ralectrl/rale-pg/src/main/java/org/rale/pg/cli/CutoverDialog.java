@@ -24,7 +24,7 @@ import org.rale.postgres.Text;
 import org.rale.ralectrl.output.Failure;
 
 /** The commands restore and upgrade: check, ask, prepare, cut over, and wait for the standbys. */
-record CutoverCommand(Dialog dialog, ClusterAdmin admin, String cluster) {
+record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
   /** The poolers hold their clients for 30 s, which must also cover a shutdown and a start. */
   private static final long LONGEST_PAUSED_UPGRADE_SECONDS = 20;
 
@@ -284,7 +284,7 @@ record CutoverCommand(Dialog dialog, ClusterAdmin admin, String cluster) {
         Order.Reply reply =
             orders.run(Order.Task.FINISH_UPGRADE, primary, Map.of("policy", policy()));
         if (!reply.text("backup").isEmpty()) {
-          BackupCommand.report(dialog, admin, reply);
+          BackupActions.report(dialog, admin, reply);
         }
       }
       control.finish(cutover);

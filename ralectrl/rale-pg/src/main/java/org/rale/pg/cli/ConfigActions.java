@@ -39,7 +39,7 @@ import org.rale.settings.Place;
 import org.rale.settings.Problem;
 
 /** The command config: shows and changes the shared configuration. */
-final class ConfigCommand {
+final class ConfigActions {
   private static final List<String> ACTIONS =
       List.of("show", "set", "reset", "edit", "apply", "import", "history", "rollback");
 
@@ -60,7 +60,7 @@ final class ConfigCommand {
   /** Why a change that was made, and whose result was printed, has not had its effect. */
   private Optional<Failure> ineffective = Optional.empty();
 
-  ConfigCommand(
+  ConfigActions(
       Arguments arguments,
       Terminal terminal,
       ClientSettings settings,

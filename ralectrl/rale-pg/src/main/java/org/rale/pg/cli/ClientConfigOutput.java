@@ -25,7 +25,7 @@ import org.rale.ralectrl.syntax.Option;
 import org.rale.ralectrl.syntax.ValueParser;
 
 /** The command client-config: prints the configuration of a driver, a proxy or Prometheus. */
-record ClientConfigCommand(Arguments arguments, Terminal terminal, ClientSettings settings) {
+record ClientConfigOutput(Arguments arguments, Terminal terminal, ClientSettings settings) {
   /** The options that have an effect on each client's file. */
   private static final Map<String, List<Option>> OPTIONS =
       Map.of(

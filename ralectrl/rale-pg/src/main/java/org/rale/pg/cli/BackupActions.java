@@ -18,7 +18,7 @@ import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.syntax.ProgramSyntax;
 
 /** The command backup. */
-record BackupCommand(
+record BackupActions(
     Dialog dialog, ClusterAdmin admin, ClientSettings settings, ClusterAdmin.Listener listener) {
   private static final List<String> ACTIONS =
       List.of("list", "enable", "take", "verify", "disable");
@@ -175,7 +175,7 @@ record BackupCommand(
             settings.file(),
             Map.of(CommandTable.YES.name(), "true", CommandTable.RESTART.name(), "true"),
             operands);
-    new ConfigCommand(
+    new ConfigActions(
             arguments,
             new Terminal(terminal.in(), terminal.err(), terminal.err()),
             settings,
