@@ -8,9 +8,12 @@ import java.util.List;
 import org.rale.Build;
 import org.rale.InstalledFiles;
 import org.rale.pg.cli.Arguments;
+import org.rale.pg.cli.ClusterCommand;
 import org.rale.pg.cli.CommandTable;
-import org.rale.pg.cli.Commands;
+import org.rale.pg.cli.ReleaseCommand;
+import org.rale.pg.cli.RunCommand;
 import org.rale.pg.cli.SetupCommand;
+import org.rale.pg.cli.Subcommand;
 import org.rale.pg.cli.Terminal;
 import org.rale.pg.server.CaretakerProcess;
 import org.rale.ralectrl.os.Preloader;
@@ -45,26 +48,27 @@ public final class Main {
 
   private static int run(Arguments arguments, Terminal terminal)
       throws Failure, InterruptedException {
+    Subcommand command = CommandTable.find(arguments.verb());
     int code = ExitCode.DONE;
     if (arguments.help()) {
       terminal.out().print(CommandTable.help(arguments.verb()));
     } else if (arguments.version()) {
       terminal.out().println(Build.CURRENT.versionLine("rale-pg"));
-    } else if (arguments.verb().equals("run")) {
+    } else if (command instanceof RunCommand) {
       return AgentLoop.run(arguments.config(), terminal.out());
     } else if (arguments.verb().equals(CaretakerProcess.VERB)) {
       return CaretakerLoop.run(arguments.config(), terminal);
     } else if (arguments.verb().startsWith("_")) {
       return ShellAgent.answer(arguments, terminal.out());
-    } else if (arguments.verb().equals("setup")) {
-      SetupCommand.run(arguments, terminal, AgentLoop.scripts());
-    } else if (arguments.verb().equals("release")) {
-      SetupCommand.release(arguments, terminal);
-    } else {
+    } else if (command instanceof SetupCommand setup) {
+      setup.execute(arguments, terminal, AgentLoop.scripts());
+    } else if (command instanceof ReleaseCommand release) {
+      release.execute(arguments, terminal);
+    } else if (command instanceof ClusterCommand cluster) {
       for (Preloader preloader : Preloader.values()) {
         preloader.start();
       }
-      code = Commands.run(arguments, terminal);
+      code = cluster.execute(arguments, terminal);
     }
     if (code == ExitCode.DONE && terminal.out().checkError()) {
       terminal.err().println("rale-pg: could not write to standard output");

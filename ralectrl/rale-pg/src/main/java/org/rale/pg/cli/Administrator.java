@@ -30,9 +30,9 @@ final class Administrator {
       return settings;
     } catch (Failure refusal) {
       try {
-        String named = arguments.options().get(CommandTable.RALED_CONFIG.name());
+        String named = arguments.options().get(CommonOptions.RALED_CONFIG.name());
         Path config =
-            named == null ? null : ValueParser.path(CommandTable.RALED_CONFIG.name(), named);
+            named == null ? null : ValueParser.path(CommonOptions.RALED_CONFIG.name(), named);
         return new ClientSettings(
             settings.file(),
             settings.cluster(),
@@ -41,7 +41,7 @@ final class Administrator {
                 config,
                 settings.cluster(),
                 system,
-                changes && !arguments.has(CommandTable.DRY_RUN)));
+                changes && !arguments.has(CommonOptions.DRY_RUN)));
       } catch (Failure e) {
         throw Failure.failed(
                 "rale-pg " + arguments.verb() + " needs an administrator of raled",

@@ -1,17 +1,15 @@
 package org.rale.pg.cli;
 
-import static org.rale.pg.cli.CommandTable.ADOPT;
-import static org.rale.pg.cli.CommandTable.ALL;
 import static org.rale.pg.cli.CommandTable.CONFIG;
-import static org.rale.pg.cli.CommandTable.FORCE;
 import static org.rale.pg.cli.CommandTable.HELP;
-import static org.rale.pg.cli.CommandTable.NODE;
-import static org.rale.pg.cli.CommandTable.OUTPUT;
 import static org.rale.pg.cli.CommandTable.PROGRAM;
-import static org.rale.pg.cli.CommandTable.REPLACE;
-import static org.rale.pg.cli.CommandTable.TO;
 import static org.rale.pg.cli.CommandTable.VERSION;
-import static org.rale.pg.cli.CommandTable.YES;
+import static org.rale.pg.cli.CommonOptions.ALL;
+import static org.rale.pg.cli.CommonOptions.FORCE;
+import static org.rale.pg.cli.CommonOptions.NODE;
+import static org.rale.pg.cli.CommonOptions.OUTPUT;
+import static org.rale.pg.cli.CommonOptions.TO;
+import static org.rale.pg.cli.CommonOptions.YES;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -52,10 +50,11 @@ public record Arguments(
     List<String> rest = before.positions();
     String verb = rest.isEmpty() ? "" : rest.get(0).toLowerCase(Locale.ROOT);
     Map<String, String> given = new TreeMap<>(before.options());
-    Syntax syntax = CommandTable.find(verb);
+    Subcommand command = CommandTable.find(verb);
     List<String> operands = List.of();
-    if (syntax != null) {
-      ParsedArguments after = ArgumentReader.command(PROGRAM, syntax, rest.subList(1, rest.size()));
+    if (command != null) {
+      ParsedArguments after =
+          ArgumentReader.command(PROGRAM, command.syntax(), rest.subList(1, rest.size()));
       given.putAll(after.options());
       operands = after.positions();
     } else if (!rest.isEmpty() && !verb.startsWith("_")) {
@@ -64,7 +63,7 @@ public record Arguments(
     if (given.containsKey(HELP.name()) || given.containsKey(VERSION.name())) {
       return new Arguments(verb, Path.of(""), Map.copyOf(given), operands);
     }
-    if (syntax == null && !verb.startsWith("_")) {
+    if (command == null && !verb.startsWith("_")) {
       throw unknownCommand(verb);
     }
     String config = given.remove(CONFIG.name());
@@ -72,9 +71,13 @@ public record Arguments(
       given.remove(OUTPUT.name());
     }
     given.values().removeAll(Set.of(""));
-    check(verb, given.keySet());
-    return new Arguments(
-        verb, config(config != null ? config : defaultConfig, verb), Map.copyOf(given), operands);
+    requireOwnOptions(verb, given.keySet());
+    if (command != null) {
+      command.check(new Arguments(verb, Path.of(""), given, operands));
+    }
+    Path file =
+        config(config != null ? config : defaultConfig, command == null || command.needsSettings());
+    return new Arguments(verb, file, Map.copyOf(given), operands);
   }
 
   /** Whatever follows --help or --version is ignored. */
@@ -95,63 +98,33 @@ public record Arguments(
         ProgramSyntax.suggestion(verb, known) + PROGRAM.helpHint(""));
   }
 
-  private static void check(String verb, Set<String> given) throws Failure {
+  private static void requireOwnOptions(String verb, Set<String> given) throws Failure {
     for (String option : given) {
       List<String> verbs = CommandTable.commandsWith(option);
       if (!verbs.contains(verb)) {
         throw usage(verb, option + " is for " + String.join(", ", verbs));
       }
     }
-    if (given.contains(NODE.name()) && given.contains(ALL.name())) {
-      throw usage(verb, "specify --node NODE or --all, not both");
-    }
-    if (given.contains(REPLACE.name()) && !given.contains(ADOPT.name())) {
-      throw usage(verb, "--replace needs --adopt DIRECTORY");
-    }
-    if (given.contains(CommandTable.SWITCHOVER.name())
-        && !given.contains(ALL.name())
-        && !given.contains(CommandTable.RESTART.name())) {
-      throw usage(verb, "--switchover needs " + (verb.equals("config") ? "--restart" : "--all"));
-    }
-    boolean fromPatroni = given.contains(CommandTable.FROM_PATRONI.name());
-    if (verb.equals("setup") && given.contains(CommandTable.DRY_RUN.name()) && !fromPatroni) {
-      throw usage(verb, "--dry-run needs --from-patroni FILE");
-    }
-    if (given.contains(CommandTable.SUPERUSER.name())
-        && !given.contains(ADOPT.name())
-        && !fromPatroni) {
-      throw usage(verb, "--superuser needs --adopt DIRECTORY");
-    }
-    for (String option : List.of(ADOPT.name(), "--passfile", "--certificates")) {
-      if (fromPatroni && given.contains(option)) {
-        throw usage(verb, "--from-patroni and " + option + " exclude each other");
-      }
-    }
-    if (verb.equals("failover") && !given.contains(TO.name())) {
-      throw usage(verb, "failover needs --to NODE");
-    }
-    if (verb.matches("restore|upgrade")
-        && given.contains(TO.name()) == given.contains(OperationSyntax.CANCEL.name())) {
-      throw usage(verb, verb + " needs either --to or --cancel");
-    }
-    if (verb.equals("forget") && !given.contains(NODE.name())) {
-      throw usage(verb, "forget needs --node NODE");
-    }
   }
 
-  private static Path config(@Nullable String name, String verb) throws Failure {
+  private static Path config(@Nullable String name, boolean required) throws Failure {
     if (name != null && !name.isEmpty()) {
       return ValueParser.path(CONFIG.name(), name);
     }
     Path standard = Path.of(Settings.DEFAULT_FILE);
-    if (!verb.equals("setup") && !verb.equals("release") && Files.notExists(standard)) {
+    if (required && Files.notExists(standard)) {
       throw usage(
           "", "--config FILE is missing, RALE_PG_CONFIG is not set, and there is no " + standard);
     }
     return standard;
   }
 
-  static Failure usage(String verb, String message) {
+  /** Returns a usage error that points to this command's help. */
+  Failure usage(String message) {
+    return usage(verb, message);
+  }
+
+  private static Failure usage(String verb, String message) {
     return Failure.usage(message, PROGRAM.helpHint(verb));
   }
 

@@ -3,7 +3,6 @@ package org.rale.pg.cli;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.admin.Orders;
@@ -15,56 +14,10 @@ import org.rale.postgres.Member;
 import org.rale.postgres.Order;
 import org.rale.postgres.Text;
 import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.syntax.ProgramSyntax;
 
-/** The command backup. */
+/** Carries out the actions of the {@link BackupCommand}. */
 record BackupActions(
     Dialog dialog, ClusterAdmin admin, ClientSettings settings, ClusterAdmin.Listener listener) {
-  private static final List<String> ACTIONS =
-      List.of("list", "enable", "take", "verify", "disable");
-
-  /** The options that only some actions have. */
-  private static final Map<String, List<String>> RESTRICTED =
-      Map.of(
-          "--repository",
-          List.of("enable", "list", "verify"),
-          "--pgbackrest-config",
-          List.of("enable", "list", "verify"),
-          "--stanza",
-          List.of("enable", "list", "verify"),
-          "--at",
-          List.of("enable"),
-          "--keep",
-          List.of("enable"),
-          "--force",
-          List.of("enable"),
-          "--full",
-          List.of("take"),
-          "--node",
-          List.of("verify"));
-
-  /** Checks the command line, and returns its action. */
-  static String action(Dialog dialog) throws Failure {
-    List<String> words = dialog.arguments.operands();
-    String action = words.isEmpty() ? "list" : words.get(0).toLowerCase(Locale.ROOT);
-    if (!ACTIONS.contains(action)) {
-      throw Failure.usage(
-          "backup has no action \"" + action + "\"",
-          ProgramSyntax.suggestion(action, ACTIONS)
-              + "The actions are "
-              + String.join(", ", ACTIONS)
-              + ".");
-    } else if (words.size() > (action.equals("verify") ? 2 : 1)) {
-      throw dialog.usage("backup " + action + " has too many arguments");
-    }
-    for (String option : dialog.arguments.options().keySet()) {
-      if (!RESTRICTED.getOrDefault(option, ACTIONS).contains(action)) {
-        throw dialog.usage(option + " is not for backup " + action);
-      }
-    }
-    return action;
-  }
-
   void run(String action) throws Failure, InterruptedException {
     BackupPolicy stored = admin.configuration().instructions().policy();
     BackupPolicy policy = dialog.policy(stored, settings.cluster());
@@ -173,7 +126,7 @@ record BackupActions(
         new Arguments(
             "config",
             settings.file(),
-            Map.of(CommandTable.YES.name(), "true", CommandTable.RESTART.name(), "true"),
+            Map.of(CommonOptions.YES.name(), "true", ConfigCommand.RESTART.name(), "true"),
             operands);
     new ConfigActions(
             arguments,
@@ -203,7 +156,7 @@ record BackupActions(
                     "policy",
                     policy.encode(),
                     "full",
-                    Boolean.toString(dialog.arguments.has(OperationSyntax.FULL)))));
+                    Boolean.toString(dialog.arguments.has(BackupCommand.FULL)))));
       }
     }
   }
@@ -218,7 +171,7 @@ record BackupActions(
     ClusterState state = admin.state();
     String server =
         dialog.value(
-            CommandTable.NODE,
+            CommonOptions.NODE,
             state.members().stream()
                 .filter(Member::streaming)
                 .map(Member::name)

@@ -1,14 +1,11 @@
 package org.rale.pg.cli;
 
-import static org.rale.pg.cli.CommandTable.CA_FILE;
-import static org.rale.pg.cli.CommandTable.DATABASE;
-import static org.rale.pg.cli.CommandTable.LISTEN;
-import static org.rale.pg.cli.CommandTable.VIA;
+import static org.rale.pg.cli.ClientConfigCommand.CA_FILE;
+import static org.rale.pg.cli.ClientConfigCommand.DATABASE;
+import static org.rale.pg.cli.ClientConfigCommand.LISTEN;
+import static org.rale.pg.cli.ClientConfigCommand.VIA;
 
 import java.nio.file.Path;
-import java.util.List;
-import java.util.Locale;
-import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.admin.ClusterAdmin;
@@ -24,36 +21,10 @@ import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.syntax.Option;
 import org.rale.ralectrl.syntax.ValueParser;
 
-/** The command client-config: prints the configuration of a driver, a proxy or Prometheus. */
+/** Prints the file of one client for the {@link ClientConfigCommand}. */
 record ClientConfigOutput(Arguments arguments, Terminal terminal, ClientSettings settings) {
-  /** The options that have an effect on each client's file. */
-  private static final Map<String, List<Option>> OPTIONS =
-      Map.of(
-          "libpq", List.of(DATABASE, VIA, CA_FILE),
-          "jdbc", List.of(DATABASE, VIA, CA_FILE),
-          "haproxy", List.of(LISTEN),
-          "pgbouncer", List.of(LISTEN, VIA),
-          "prometheus", List.of(CA_FILE));
-
-  void run(ClusterAdmin admin) throws Failure {
-    String client = client();
+  void print(String client, ClusterAdmin admin) throws Failure {
     terminal.out().print(client.equals("prometheus") ? prometheus(admin) : file(client, admin));
-  }
-
-  private String client() throws Failure {
-    String client = String.join(" ", arguments.operands()).toLowerCase(Locale.ROOT);
-    List<Option> allowed = OPTIONS.get(client);
-    if (allowed == null) {
-      throw Arguments.usage(
-          arguments.verb(),
-          "client-config takes one of libpq, jdbc, haproxy, pgbouncer and prometheus");
-    }
-    for (Option option : List.of(DATABASE, VIA, CA_FILE, LISTEN)) {
-      if (arguments.has(option) && !allowed.contains(option)) {
-        throw Arguments.usage(arguments.verb(), option.name() + " is not for " + client);
-      }
-    }
-    return client;
   }
 
   private String prometheus(ClusterAdmin admin) throws Failure {

@@ -38,7 +38,7 @@ import org.rale.settings.EditorText;
 import org.rale.settings.Place;
 import org.rale.settings.Problem;
 
-/** The command config: shows and changes the shared configuration. */
+/** Carries out the actions of the {@link ConfigCommand}. */
 final class ConfigActions {
   private static final List<String> ACTIONS =
       List.of("show", "set", "reset", "edit", "apply", "import", "history", "rollback");
@@ -124,11 +124,12 @@ final class ConfigActions {
           default -> operands.isEmpty() ? "" : "no arguments";
         };
     if (!expected.isEmpty()) {
-      throw Arguments.usage("config", "config " + action + " takes " + expected);
+      throw arguments.usage("config " + action + " takes " + expected);
     }
-    for (Option option : List.of(CommandTable.RESTART, CommandTable.DRY_RUN, CommandTable.FORCE)) {
+    for (Option option :
+        List.of(ConfigCommand.RESTART, CommonOptions.DRY_RUN, CommonOptions.FORCE)) {
       if (!changes() && arguments.has(option)) {
-        throw Arguments.usage("config", option.name() + " is not for config " + action);
+        throw arguments.usage(option.name() + " is not for config " + action);
       }
     }
   }
@@ -179,7 +180,7 @@ final class ConfigActions {
     if (concernsRules) {
       warnOfRules(present, next, replicationUser);
     }
-    boolean dryRun = arguments.has(CommandTable.DRY_RUN);
+    boolean dryRun = arguments.has(CommonOptions.DRY_RUN);
     if (!difference.isEmpty()) {
       ClusterState state = admin.state();
       new ChangeReview(state, admin.serverSettings(state).getOrDefault(state.holder(), Map.of()))
@@ -356,7 +357,7 @@ final class ConfigActions {
   }
 
   private void deleteEdited() {
-    if (edited != null && (arguments.has(CommandTable.DRY_RUN) || !edited.toFile().delete())) {
+    if (edited != null && (arguments.has(CommonOptions.DRY_RUN) || !edited.toFile().delete())) {
       terminal.note("your edit is kept in " + edited);
     }
   }

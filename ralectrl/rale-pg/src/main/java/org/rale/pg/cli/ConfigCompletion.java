@@ -55,7 +55,7 @@ record ConfigCompletion(
     }
     pending.values().removeIf(List::isEmpty);
     Map<String, String> ineffective = new TreeMap<>();
-    if (!pending.isEmpty() && arguments.has(CommandTable.RESTART)) {
+    if (!pending.isEmpty() && arguments.has(ConfigCommand.RESTART)) {
       pending = restart(state);
       pending.forEach(
           (server, names) ->
@@ -116,7 +116,7 @@ record ConfigCompletion(
       throws Failure, InterruptedException {
     try {
       new ServerRequests(admin, output::progress)
-          .restartAll(AgentRequests.order(state), arguments.has(CommandTable.SWITCHOVER));
+          .restartAll(AgentRequests.order(state), arguments.has(CommonOptions.SWITCHOVER));
     } catch (Failure e) {
       throw Failure.failed(
               "the change is stored, but not every server was restarted with it",

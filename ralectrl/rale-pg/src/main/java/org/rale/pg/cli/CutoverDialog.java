@@ -23,15 +23,21 @@ import org.rale.postgres.Order;
 import org.rale.postgres.Text;
 import org.rale.ralectrl.output.Failure;
 
-/** The commands restore and upgrade: check, ask, prepare, cut over, and wait for the standbys. */
+/** The steps of restore and upgrade: check, ask, prepare, cut over, and wait for the standbys. */
 record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
   /** The poolers hold their clients for 30 s, which must also cover a shutdown and a start. */
   private static final long LONGEST_PAUSED_UPGRADE_SECONDS = 20;
 
-  void run() throws Failure, InterruptedException {
+  /** A new restore or upgrade. */
+  interface Operation {
+    void begin(ClusterState state) throws Failure, InterruptedException;
+  }
+
+  /** Begins the operation, unless an earlier one is to be canceled or finished. */
+  void run(Operation operation) throws Failure, InterruptedException {
     ClusterState state = admin.state();
     Cutover last = Cutover.of(state);
-    if (dialog.arguments.has(OperationSyntax.CANCEL)) {
+    if (dialog.arguments.has(CommonOptions.CANCEL)) {
       cancel(CutoverControl.cancelable(state));
     } else if (last != null
         && last.target().equals(fingerprint())
@@ -48,21 +54,19 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
         dialog.warn(
             "this has only finished the " + last.kind().word() + " that an earlier command began");
       }
-    } else if (dialog.arguments.verb().equals("restore")) {
-      restore(state);
     } else {
-      upgrade(state);
+      operation.begin(state);
     }
   }
 
   private String fingerprint() {
     String words =
         Stream.of(
-                CommandTable.TO,
-                OperationSyntax.TIMELINE,
-                OperationSyntax.REPOSITORY,
-                OperationSyntax.PGBACKREST_CONFIG,
-                OperationSyntax.STANZA)
+                CommonOptions.TO,
+                RestoreCommand.TIMELINE,
+                CommonOptions.REPOSITORY,
+                CommonOptions.PGBACKREST_CONFIG,
+                CommonOptions.STANZA)
             .map(option -> dialog.value(option, ""))
             .collect(Collectors.joining("\n"));
     return UUID.nameUUIDFromBytes(
@@ -84,13 +88,13 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
     }
   }
 
-  private void restore(ClusterState state) throws Failure, InterruptedException {
+  void restore(ClusterState state) throws Failure, InterruptedException {
     Optional<Instant> target = target(state);
     BackupPolicy stored = admin.configuration().instructions().policy();
     BackupPolicy policy = dialog.policy(stored, cluster);
     List<String> servers = Orders.allServers(state);
     String leader = CutoverControl.leader(state);
-    boolean keepsSettings = dialog.arguments.has(OperationSyntax.KEEP_SETTINGS);
+    boolean keepsSettings = dialog.arguments.has(RestoreCommand.KEEP_SETTINGS);
     Map<String, String> arguments =
         new TreeMap<>(
             Map.of(
@@ -99,7 +103,7 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
                 "policy",
                 policy.encode(),
                 "timeline",
-                Long.toString(dialog.number(OperationSyntax.TIMELINE)),
+                Long.toString(dialog.number(RestoreCommand.TIMELINE)),
                 "keep-settings",
                 Boolean.toString(keepsSettings)));
     target.ifPresent(
@@ -160,15 +164,15 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
 
   /** Returns empty for the end of the archive. */
   private Optional<Instant> target(ClusterState state) throws Failure {
-    String text = dialog.value(CommandTable.TO, "");
+    String text = dialog.value(CommonOptions.TO, "");
     if (text.equalsIgnoreCase("latest")) {
       return Optional.empty();
     }
     // A time may have been read in a shell or in a session, and another cluster's zone is unknown.
     List<String> zones = new ArrayList<>();
     if (state.hasPrimary()
-        && !dialog.arguments.has(OperationSyntax.REPOSITORY)
-        && !dialog.arguments.has(OperationSyntax.PGBACKREST_CONFIG)) {
+        && !dialog.arguments.has(CommonOptions.REPOSITORY)
+        && !dialog.arguments.has(CommonOptions.PGBACKREST_CONFIG)) {
       zones.add(ZoneId.systemDefault().getId());
       admin
           .serverSettings(state)
@@ -184,8 +188,8 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
     return Optional.of(time);
   }
 
-  private void upgrade(ClusterState state) throws Failure, InterruptedException {
-    String given = dialog.value(CommandTable.TO, "");
+  void upgrade(ClusterState state) throws Failure, InterruptedException {
+    String given = dialog.value(CommonOptions.TO, "");
     List<String> servers = Orders.allServers(state);
     CutoverControl.leader(state);
     CutoverControl.requireStreaming(state);
@@ -198,7 +202,7 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
             "policy",
             policy,
             "to",
-            Text.number(given) > 0 ? given : dialog.path(CommandTable.TO));
+            Text.number(given) > 0 ? given : dialog.path(CommonOptions.TO));
     Map<String, Order.Reply> replies = check(Order.Task.CHECK_UPGRADE, servers, arguments);
     Order.Reply found = Objects.requireNonNull(replies.get(primary));
     if (replies.values().stream()

@@ -38,7 +38,7 @@ final class Dialog {
   }
 
   void conduct(String cluster, Work work) throws Failure, InterruptedException {
-    json.field("cluster", cluster).field("dry_run", arguments.has(CommandTable.DRY_RUN));
+    json.field("cluster", cluster).field("dry_run", arguments.has(CommonOptions.DRY_RUN));
     try {
       work.run();
     } catch (Failure e) {
@@ -56,7 +56,7 @@ final class Dialog {
   /** Shows the plan, and returns false for a dry run. It fails if the administrator declines. */
   boolean agree(String question, List<String> steps) throws Failure {
     plan.addAll(steps);
-    boolean dryRun = arguments.has(CommandTable.DRY_RUN);
+    boolean dryRun = arguments.has(CommonOptions.DRY_RUN);
     PrintStream stream = arguments.json() ? terminal.err() : terminal.out();
     stream.println("Plan:");
     steps.forEach(step -> stream.println("  - " + Output.printable(step)));
@@ -109,12 +109,11 @@ final class Dialog {
    */
   BackupPolicy policy(@Nullable BackupPolicy stored, String cluster) throws Failure {
     BackupPolicy base = stored;
-    boolean directory = arguments.has(OperationSyntax.REPOSITORY);
-    if (directory && arguments.has(OperationSyntax.PGBACKREST_CONFIG)) {
+    boolean directory = arguments.has(CommonOptions.REPOSITORY);
+    if (directory && arguments.has(CommonOptions.PGBACKREST_CONFIG)) {
       throw usage("--repository and --pgbackrest-config exclude each other");
-    } else if (directory || arguments.has(OperationSyntax.PGBACKREST_CONFIG)) {
-      String path =
-          path(directory ? OperationSyntax.REPOSITORY : OperationSyntax.PGBACKREST_CONFIG);
+    } else if (directory || arguments.has(CommonOptions.PGBACKREST_CONFIG)) {
+      String path = path(directory ? CommonOptions.REPOSITORY : CommonOptions.PGBACKREST_CONFIG);
       if (base == null || !base.path().equals(path)) {
         base =
             new BackupPolicy(
@@ -131,9 +130,9 @@ final class Dialog {
           "Run rale-pg backup enable --repository DIRECTORY. To list or restore the backups of"
               + " another cluster, name their --repository.");
     }
-    String stanza = value(OperationSyntax.STANZA, base.stanza());
+    String stanza = value(CommonOptions.STANZA, base.stanza());
     String at =
-        value(OperationSyntax.AT, base.dailyAt() == null ? "never" : base.dailyAt().toString());
+        value(BackupCommand.AT, base.dailyAt() == null ? "never" : base.dailyAt().toString());
     if (!Text.isName(stanza)) {
       throw usage("--stanza needs a name of letters, digits, _ and -");
     } else if (!at.matches("(?i)never|([01]?[0-9]|2[0-3]):[0-5][0-9]")) {
@@ -144,10 +143,10 @@ final class Dialog {
         base.path(),
         stanza,
         at.contains(":") ? LocalTime.parse(at.length() == 4 ? "0" + at : at) : null,
-        arguments.has(OperationSyntax.KEEP) ? number(OperationSyntax.KEEP) : base.keep());
+        arguments.has(BackupCommand.KEEP) ? number(BackupCommand.KEEP) : base.keep());
   }
 
   Failure usage(String message) {
-    return Arguments.usage(arguments.verb(), message);
+    return arguments.usage(message);
   }
 }

@@ -1,33 +1,102 @@
 package org.rale.pg.cli;
 
+import static org.rale.pg.cli.CommonOptions.DRY_RUN;
+import static org.rale.pg.cli.CommonOptions.OUTPUT;
+import static org.rale.pg.cli.CommonOptions.RALED_CONFIG;
+import static org.rale.pg.cli.CommonOptions.YES;
+
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.rale.pg.config.Setting;
-import org.rale.pg.setup.Release;
 import org.rale.pg.setup.Setup;
-import org.rale.pg.setup.SetupListener;
-import org.rale.pg.setup.Summary;
-import org.rale.pg.setup.TakeoverPlan;
-import org.rale.protocol.JsonLine;
 import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.syntax.Option;
+import org.rale.ralectrl.syntax.Syntax;
 import org.rale.ralectrl.syntax.ValueParser;
 
-/** The command setup: checks its options, and prints its progress and result. */
-public final class SetupCommand implements SetupListener {
-  private final Arguments arguments;
-  private final Terminal terminal;
-  private final List<String> changes = new ArrayList<>();
-  private final Set<String> warnings = new LinkedHashSet<>();
-  private String progress = "";
+/** Makes this machine a database server. */
+public final class SetupCommand implements Subcommand {
+  private static final Option ADOPT =
+      Option.text("DIRECTORY", "The data directory of an existing database.", "--adopt");
+  private static final Option SUPERUSER =
+      Option.text("ROLE", "With --adopt: that database's superuser (postgres).", "--superuser");
+  private static final Option REPLACE =
+      Option.flag("With --adopt: replace the cluster's database with that one.", "--replace");
+  private static final Option FROM_PATRONI =
+      Option.text("FILE", "Take over from the Patroni with this configuration.", "--from-patroni");
+  private static final Option CERTIFICATES =
+      Option.text(
+          "DIRECTORY",
+          "The certificates to use if raled lacks its authority's key.",
+          "--certificates");
+  private static final Option PASSFILE =
+      Option.text(
+          "FILE",
+          "Replicate with the password in this libpq file, not with certificates.",
+          "--passfile");
 
-  private SetupCommand(Arguments arguments, Terminal terminal) {
-    this.arguments = arguments;
-    this.terminal = terminal;
+  @Override
+  public Syntax syntax() {
+    return Subcommand.describe(
+        "setup [--yes] [--adopt DIRECTORY] [OPTIONS]",
+        "make this machine a database server",
+        "Run it after ralectrl INIT or JOIN. The first server creates or adopts the database,"
+            + " and the others clone it. It asks before it stops a PostgreSQL server, and can"
+            + " be repeated.",
+        YES,
+        ADOPT,
+        REPLACE,
+        OUTPUT,
+        Option.flag(
+            "Stop a local database that has data, and use its port. Its files are kept.",
+            "--ignore-local"),
+        Option.flag(
+            "Set up the first server even if another cluster of raled claims this machine.",
+            "--ignore-other-cluster"),
+        FROM_PATRONI,
+        DRY_RUN,
+        Option.flag(
+            "Adopt a database even if its commits become less safe.", "--allow-weaker-durability"),
+        RALED_CONFIG,
+        Option.text("NAME", "The database cluster (main).", "--cluster"),
+        Option.text("NODE", "This server's name (that of its raled).", "--node"),
+        Option.text(
+            "ADDRESS", "Where the others reach this server (its raled's address).", "--host"),
+        Option.text("NUMBER", "PostgreSQL's port (5432).", "--port"),
+        SUPERUSER,
+        Option.text(
+            "DIRECTORY", "Where to keep keys and data (/var/lib/postgresql/rale).", "--directory"),
+        Option.text(
+            "DIRECTORY",
+            "PostgreSQL's programs (the cluster's version, or the newest).",
+            "--bin-directory"),
+        CERTIFICATES,
+        PASSFILE);
+  }
+
+  @Override
+  public void check(Arguments arguments) throws Failure {
+    if (arguments.has(REPLACE) && !arguments.has(ADOPT)) {
+      throw arguments.usage("--replace needs --adopt DIRECTORY");
+    }
+    if (arguments.has(DRY_RUN) && !arguments.has(FROM_PATRONI)) {
+      throw arguments.usage("--dry-run needs --from-patroni FILE");
+    }
+    if (arguments.has(SUPERUSER) && !arguments.has(ADOPT) && !arguments.has(FROM_PATRONI)) {
+      throw arguments.usage("--superuser needs --adopt DIRECTORY");
+    }
+    for (Option option : List.of(ADOPT, PASSFILE, CERTIFICATES)) {
+      if (arguments.has(FROM_PATRONI) && arguments.has(option)) {
+        throw arguments.usage("--from-patroni and " + option.name() + " exclude each other");
+      }
+    }
+  }
+
+  @Override
+  public boolean needsSettings() {
+    return false;
   }
 
   /**
@@ -35,43 +104,19 @@ public final class SetupCommand implements SetupListener {
    *
    * @param scripts the directory with the launcher of rale-pg
    */
-  public static void run(Arguments arguments, Terminal terminal, Path scripts)
+  public void execute(Arguments arguments, Terminal terminal, Path scripts)
       throws Failure, InterruptedException {
-    SetupCommand command = new SetupCommand(arguments, terminal);
+    SetupOutput output = new SetupOutput(arguments, terminal);
     try {
-      if (arguments.has(CommandTable.DRY_RUN)) {
-        command.print(Setup.planTakeover(arguments.config(), options(arguments), command, scripts));
-        return;
+      if (arguments.has(DRY_RUN)) {
+        output.print(Setup.planTakeover(arguments.config(), options(arguments), output, scripts));
+      } else {
+        output.print(Setup.run(arguments.config(), options(arguments), output, scripts));
       }
-      Summary summary = Setup.run(arguments.config(), options(arguments), command, scripts);
-      terminal
-          .out()
-          .print(arguments.json() ? summary.addTo(command.json()).end() + "\n" : summary.text());
     } catch (Failure e) {
-      if (arguments.json()) {
-        terminal.out().println(command.json().field("error", e.sentence()).end());
-      }
+      output.print(e);
       throw e;
     }
-  }
-
-  /** Runs the command release, which reports its steps in the same way. */
-  public static void release(Arguments arguments, Terminal terminal)
-      throws Failure, InterruptedException {
-    terminal
-        .out()
-        .print(
-            Release.run(
-                arguments.config(), arguments.yes(), new SetupCommand(arguments, terminal)));
-  }
-
-  private void print(TakeoverPlan plan) {
-    terminal
-        .out()
-        .print(
-            arguments.json()
-                ? plan.addTo(json()).end() + "\n"
-                : plan.text() + "Nothing was changed.\n");
   }
 
   /** Returns the options with absolute paths, and with other values in their standard spelling. */
@@ -100,40 +145,5 @@ public final class SetupCommand implements SetupListener {
       options.put(name, value.toString());
     }
     return options;
-  }
-
-  @Override
-  public void changed(String what) {
-    changes.add(what);
-    if (!arguments.json()) {
-      terminal.out().println(what);
-    }
-  }
-
-  @Override
-  public void warn(String warning) {
-    if (warnings.add(warning) && !arguments.json()) {
-      terminal.note("warning: " + warning);
-    }
-  }
-
-  @Override
-  public void waiting(String text) {
-    if (!text.equals(progress)) {
-      progress = text;
-      terminal.note(text);
-    }
-  }
-
-  @Override
-  public void confirm(String question) throws Failure {
-    terminal.confirm(question);
-  }
-
-  private JsonLine json() {
-    return JsonLine.object()
-        .field("changed", !changes.isEmpty())
-        .strings("changes", changes)
-        .strings("warnings", List.copyOf(warnings));
   }
 }

@@ -1,5 +1,7 @@
 package org.rale.pg.cli;
 
+import static org.rale.pg.cli.CommonOptions.RALED_CONFIG;
+
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -8,32 +10,52 @@ import org.rale.pg.admin.SharedNamesChange;
 import org.rale.pg.clients.Connection;
 import org.rale.pg.config.ClientSettings;
 import org.rale.postgres.SharedNames;
+import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.syntax.Syntax;
 import org.rale.ralectrl.syntax.ValueParser;
 import org.rale.tls.Certificates;
 
-/** The command shared-names: shows or changes the names that all servers' certificates have. */
-record SharedNamesCommand(
-    Arguments arguments,
-    Terminal terminal,
-    ClientSettings settings,
-    ClusterAdmin.Listener listener) {
+/** Shows or changes the names that all servers' certificates have. */
+final class SharedNamesCommand extends ClusterCommand {
 
-  void run(ClusterAdmin admin) throws Failure, InterruptedException {
-    List<String> words = arguments.operands();
+  @Override
+  public Syntax syntax() {
+    return new Syntax(
+        "shared-names",
+        "show or set the names in all servers' certificates",
+        List.of("rale-pg shared-names [set NAME... | reset]"),
+        List.of(
+            "Show or replace the host names and addresses that the certificate of every"
+                + " server has beside its own, such as a proxy's. A change waits until each"
+                + " running server presents them. It needs an administrator: run it as root"
+                + " on a database server."),
+        new Syntax.Positions("ACTION", "show, set NAME..., or reset."),
+        List.of(RALED_CONFIG));
+  }
+
+  @Override
+  int run(CommandContext context, ClusterAdmin admin) throws Failure, InterruptedException {
+    List<String> words = context.arguments().operands();
     String action = words.isEmpty() ? "show" : words.get(0).toLowerCase(Locale.ROOT);
     if (action.equals("show") && words.size() <= 1) {
-      admin.configuration().sharedNames().names().forEach(terminal.out()::println);
+      admin.configuration().sharedNames().names().forEach(context.out()::println);
     } else if (action.equals("set")
         ? words.size() > 1
         : action.equals("reset") && words.size() == 1) {
-      change(admin, parse(words.subList(1, words.size())));
+      change(context, admin, parse(context.arguments(), words.subList(1, words.size())));
     } else {
-      throw Arguments.usage(arguments.verb(), "shared-names takes show, set NAME... or reset");
+      throw context.arguments().usage("shared-names takes show, set NAME... or reset");
     }
+    return ExitCode.DONE;
   }
 
-  private SharedNames parse(List<String> words) throws Failure {
+  @Override
+  boolean connectsAsAgent() {
+    return true;
+  }
+
+  private static SharedNames parse(Arguments arguments, List<String> words) throws Failure {
     List<String> names =
         words.stream()
             .map(word -> Certificates.canonical(word.replaceFirst("^\\[(.*)]$", "$1")))
@@ -49,27 +71,28 @@ record SharedNamesCommand(
       }
     }
     if (names.size() > SharedNames.MAX_NAMES) {
-      throw Arguments.usage(
-          arguments.verb(), "a cluster can have at most " + SharedNames.MAX_NAMES + " names");
+      throw arguments.usage("a cluster can have at most " + SharedNames.MAX_NAMES + " names");
     }
     return new SharedNames(names);
   }
 
-  private void change(ClusterAdmin admin, SharedNames next) throws Failure, InterruptedException {
-    Path authority = Connection.authority(settings.ofServer());
+  private static void change(CommandContext context, ClusterAdmin admin, SharedNames next)
+      throws Failure, InterruptedException {
+    Path authority = Connection.authority(context.settings().ofServer());
     if (authority == null) {
       throw Failure.failed(
           "PostgreSQL has no certificate from RALE in this cluster",
           "Have the names added by whoever issues its certificates.");
     }
-    ClientSettings privileged = Administrator.settings(arguments, settings, admin, true);
-    try (ClusterAdmin used = new ClusterAdmin(privileged, listener)) {
+    ClientSettings privileged =
+        Administrator.settings(context.arguments(), context.settings(), admin, true);
+    try (ClusterAdmin used = new ClusterAdmin(privileged, context)) {
       List<String> verified = SharedNamesChange.run(used, next, authority);
       if (next.names().isEmpty() || verified.isEmpty()) {
-        terminal.out().println("stored; each raled replaces its server's certificate within 10 s");
+        context.out().println("stored; each raled replaces its server's certificate within 10 s");
       } else {
         for (String server : verified) {
-          terminal.out().println(server + " presents " + String.join(", ", next.names()));
+          context.out().println(server + " presents " + String.join(", ", next.names()));
         }
       }
     }

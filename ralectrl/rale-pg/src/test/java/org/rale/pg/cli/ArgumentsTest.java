@@ -52,6 +52,15 @@ class ArgumentsTest {
           failover --to pg2 --force | --force is for switchover
           status --port 5433 | --port is for setup
           forget | forget needs --node
+          restart --all --node pg2 | not both
+          restart --switchover | --switchover needs --all
+          config set a=b --switchover | --switchover needs --restart
+          restore | restore needs either --to or --cancel
+          upgrade --to 18 --cancel | upgrade needs either --to or --cancel
+          setup --replace | --replace needs --adopt
+          setup --superuser admin | --superuser needs --adopt
+          setup --dry-run | --dry-run needs --from-patroni
+          setup --from-patroni a --passfile b | --from-patroni and --passfile exclude each other
           """)
   void badUsageExitsWithTwo(String line, String message) {
     assertThatThrownBy(() -> parse(line))

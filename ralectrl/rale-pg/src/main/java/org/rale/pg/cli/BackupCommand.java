@@ -1,0 +1,107 @@
+package org.rale.pg.cli;
+
+import static org.rale.pg.cli.CommonOptions.PGBACKREST_CONFIG;
+import static org.rale.pg.cli.CommonOptions.REPOSITORY;
+import static org.rale.pg.cli.CommonOptions.STANZA;
+
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import org.rale.pg.admin.ClusterAdmin;
+import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.syntax.Option;
+import org.rale.ralectrl.syntax.ProgramSyntax;
+import org.rale.ralectrl.syntax.Syntax;
+
+/** Enables, takes, lists or proves backups. */
+final class BackupCommand extends OperationCommand {
+  static final Option AT =
+      Option.text(
+          "HH:MM|never", "For enable: the time of the daily backup, in UTC (02:00).", "--at");
+  static final Option KEEP =
+      Option.text(
+          "NUMBER",
+          "For enable: the full backups to keep (2, or as pgbackrest.conf says).",
+          "--keep");
+  static final Option FULL =
+      Option.flag("For take: copy everything, even if a recent full backup exists.", "--full");
+
+  private static final List<String> ACTIONS =
+      List.of("list", "enable", "take", "verify", "disable");
+
+  /** The options that only some actions have. */
+  private static final Map<String, List<String>> RESTRICTED =
+      Map.of(
+          "--repository",
+          List.of("enable", "list", "verify"),
+          "--pgbackrest-config",
+          List.of("enable", "list", "verify"),
+          "--stanza",
+          List.of("enable", "list", "verify"),
+          "--at",
+          List.of("enable"),
+          "--keep",
+          List.of("enable"),
+          "--force",
+          List.of("enable"),
+          "--full",
+          List.of("take"),
+          "--node",
+          List.of("verify"));
+
+  @Override
+  public Syntax syntax() {
+    return new Syntax(
+        "backup",
+        "enable, take, list or prove backups",
+        List.of("rale-pg backup ACTION [OPTIONS]"),
+        List.of(
+            "Manage the backups and the WAL archive with pgBackRest. Once they are enabled, the"
+                + " primary's agent takes a backup every day. verify restores one into a scratch"
+                + " directory. See BACKUP.md."
+                + ADMINISTRATOR),
+        new Syntax.Positions("ACTION", "list, enable, take, verify [LABEL], or disable."),
+        options(
+            REPOSITORY,
+            PGBACKREST_CONFIG,
+            STANZA,
+            AT,
+            KEEP,
+            FULL,
+            Option.text("NODE", "For verify: the server that does the work (a standby).", "--node"),
+            Option.flag("For enable: replace another archive_command.", "--force")));
+  }
+
+  @Override
+  boolean writes(Dialog dialog) throws Failure {
+    return !action(dialog).equals("list");
+  }
+
+  @Override
+  void operate(Dialog dialog, CommandContext context, ClusterAdmin admin)
+      throws Failure, InterruptedException {
+    new BackupActions(dialog, admin, context.settings(), context).run(action(dialog));
+  }
+
+  /** Checks the command line, and returns its action. */
+  private static String action(Dialog dialog) throws Failure {
+    List<String> words = dialog.arguments.operands();
+    String action = words.isEmpty() ? "list" : words.get(0).toLowerCase(Locale.ROOT);
+    if (!ACTIONS.contains(action)) {
+      throw Failure.usage(
+          "backup has no action \"" + action + "\"",
+          ProgramSyntax.suggestion(action, ACTIONS)
+              + "The actions are "
+              + String.join(", ", ACTIONS)
+              + ".");
+    } else if (words.size() > (action.equals("verify") ? 2 : 1)) {
+      throw dialog.usage("backup " + action + " has too many arguments");
+    }
+    for (String option : dialog.arguments.options().keySet()) {
+      if (!RESTRICTED.getOrDefault(option, ACTIONS).contains(action)) {
+        throw dialog.usage(option + " is not for backup " + action);
+      }
+    }
+    return action;
+  }
+}

@@ -1,0 +1,62 @@
+package org.rale.pg.cli;
+
+import static org.rale.pg.cli.CommonOptions.DRY_RUN;
+import static org.rale.pg.cli.CommonOptions.FORCE;
+import static org.rale.pg.cli.CommonOptions.OUTPUT;
+import static org.rale.pg.cli.CommonOptions.RALED_CONFIG;
+import static org.rale.pg.cli.CommonOptions.SWITCHOVER;
+import static org.rale.pg.cli.CommonOptions.YES;
+
+import java.util.List;
+import org.rale.pg.admin.ClusterAdmin;
+import org.rale.ralectrl.output.ExitCode;
+import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.syntax.Option;
+import org.rale.ralectrl.syntax.Syntax;
+
+/** Shows or changes the shared configuration. */
+final class ConfigCommand extends ClusterCommand {
+  static final Option RESTART =
+      Option.flag("Restart the servers one by one if a setting needs that.", "--restart");
+
+  @Override
+  public Syntax syntax() {
+    return new Syntax(
+        "config",
+        "show or change the shared settings and rules",
+        List.of("rale-pg config ACTION [OPTIONS]"),
+        List.of(
+            "Show or change the PostgreSQL settings and access rules that all servers share."
+                + " A change is shown first, and made only if every running server could"
+                + " start with it. It needs an administrator: run it as root on a node."),
+        new Syntax.Positions(
+            "ACTION",
+            "show [VERSION], set NAME=VALUE..., reset NAME..., edit, apply FILE|-, import,"
+                + " history, or rollback [VERSION]."),
+        List.of(YES, DRY_RUN, RESTART, SWITCHOVER, FORCE, OUTPUT, RALED_CONFIG));
+  }
+
+  @Override
+  public void check(Arguments arguments) throws Failure {
+    if (arguments.has(SWITCHOVER) && !arguments.has(RESTART)) {
+      throw arguments.usage("--switchover needs --restart");
+    }
+  }
+
+  @Override
+  int run(CommandContext context, ClusterAdmin admin) throws Failure, InterruptedException {
+    new ConfigActions(
+            context.arguments(),
+            context.terminal(),
+            context.settings(),
+            context,
+            ConfigCompletion.Overrides.WARN)
+        .run(admin);
+    return ExitCode.DONE;
+  }
+
+  @Override
+  boolean connectsAsAgent() {
+    return true;
+  }
+}

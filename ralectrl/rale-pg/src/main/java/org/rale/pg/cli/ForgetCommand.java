@@ -1,0 +1,35 @@
+package org.rale.pg.cli;
+
+import static org.rale.pg.cli.CommonOptions.NODE;
+
+import org.rale.pg.admin.ClusterAdmin;
+import org.rale.ralectrl.output.ExitCode;
+import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.syntax.Syntax;
+
+/** Drops a stopped server from the cluster. */
+final class ForgetCommand extends ClusterCommand {
+
+  @Override
+  public Syntax syntax() {
+    return Subcommand.describe(
+        "forget --node NODE",
+        "stop reporting a removed server as missing",
+        "Stop its agent first.",
+        NODE);
+  }
+
+  @Override
+  public void check(Arguments arguments) throws Failure {
+    if (!arguments.has(NODE)) {
+      throw arguments.usage("forget needs --node NODE");
+    }
+  }
+
+  @Override
+  int run(CommandContext context, ClusterAdmin admin) throws Failure {
+    admin.forget(context.arguments().node());
+    context.out().println(context.arguments().node() + " is no longer part of the cluster");
+    return ExitCode.DONE;
+  }
+}

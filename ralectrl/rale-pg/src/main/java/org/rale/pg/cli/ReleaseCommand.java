@@ -1,0 +1,31 @@
+package org.rale.pg.cli;
+
+import static org.rale.pg.cli.CommonOptions.YES;
+
+import org.rale.pg.setup.Release;
+import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.syntax.Syntax;
+
+/** Leaves the local PostgreSQL running without rale-pg. */
+public final class ReleaseCommand implements Subcommand {
+
+  @Override
+  public Syntax syntax() {
+    return Subcommand.describe(
+        "release [--yes]",
+        "leave rale-pg, and keep plain replication",
+        "Run it on each standby, and then on the primary. It restarts PostgreSQL without the"
+            + " agent.",
+        YES);
+  }
+
+  @Override
+  public boolean needsSettings() {
+    return false;
+  }
+
+  public void execute(Arguments arguments, Terminal terminal) throws Failure, InterruptedException {
+    SetupOutput output = new SetupOutput(arguments, terminal);
+    terminal.out().print(Release.run(arguments.config(), arguments.yes(), output));
+  }
+}

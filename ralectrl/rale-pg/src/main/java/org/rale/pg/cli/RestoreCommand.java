@@ -1,0 +1,63 @@
+package org.rale.pg.cli;
+
+import static org.rale.pg.cli.CommonOptions.CANCEL;
+import static org.rale.pg.cli.CommonOptions.PGBACKREST_CONFIG;
+import static org.rale.pg.cli.CommonOptions.REPOSITORY;
+import static org.rale.pg.cli.CommonOptions.STANZA;
+import static org.rale.pg.cli.CommonOptions.TO;
+
+import java.util.List;
+import org.rale.pg.admin.ClusterAdmin;
+import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.syntax.Option;
+import org.rale.ralectrl.syntax.Syntax;
+
+/** Takes the database back to a point in time. */
+final class RestoreCommand extends OperationCommand {
+  static final Option TIMELINE =
+      Option.text("NUMBER", "The timeline to follow (the one in use at that time).", "--timeline");
+  static final Option KEEP_SETTINGS =
+      Option.flag(
+          "Use this cluster's settings and access rules for another cluster's backup.",
+          "--keep-settings");
+
+  @Override
+  public Syntax syntax() {
+    return new Syntax(
+        "restore",
+        "take the cluster back to a point in time",
+        List.of("rale-pg restore --to TIME|latest [OPTIONS]"),
+        List.of(
+            "Restore the database on all servers. The backup is recovered beside the running"
+                + " database, which stops only when the target has been reached. Every server keeps"
+                + " its previous data. On new machines, run rale-pg setup first, and name the"
+                + " --repository. See BACKUP.md."
+                + ADMINISTRATOR),
+        null,
+        options(
+            Option.text(
+                "TIME|latest",
+                "A time such as '2027-03-01 14:30:00+01', or the end of the archive.",
+                "--to"),
+            TIMELINE,
+            REPOSITORY,
+            PGBACKREST_CONFIG,
+            STANZA,
+            KEEP_SETTINGS,
+            CANCEL));
+  }
+
+  @Override
+  public void check(Arguments arguments) throws Failure {
+    if (arguments.has(TO) == arguments.has(CANCEL)) {
+      throw arguments.usage("restore needs either --to or --cancel");
+    }
+  }
+
+  @Override
+  void operate(Dialog dialog, CommandContext context, ClusterAdmin admin)
+      throws Failure, InterruptedException {
+    CutoverDialog cutover = new CutoverDialog(dialog, admin, context.settings().cluster());
+    cutover.run(cutover::restore);
+  }
+}

@@ -1,0 +1,37 @@
+package org.rale.pg.cli;
+
+import static org.rale.pg.cli.CommonOptions.OUTPUT;
+
+import org.rale.pg.admin.ClusterAdmin;
+import org.rale.postgres.ClusterState;
+import org.rale.ralectrl.output.ExitCode;
+import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.syntax.Syntax;
+
+/** Shows the servers and their problems. */
+final class StatusCommand extends ClusterCommand {
+  private static final int NO_PRIMARY = 3;
+
+  @Override
+  public Syntax syntax() {
+    return Subcommand.describe(
+        "status [--output json]",
+        "show the primary, the standbys and any problems",
+        "Exits with 0 if a primary answers, 3 if none does, and 1 if no raled answers.",
+        OUTPUT);
+  }
+
+  @Override
+  int run(CommandContext context, ClusterAdmin admin) throws Failure {
+    ClusterState state = admin.state();
+    StatusOutput output =
+        new StatusOutput(
+            context.settings().cluster(),
+            state,
+            admin.serverSettings(state),
+            admin.configurationReports(state),
+            admin.zoneObstacles(state));
+    context.out().print(context.arguments().json() ? output.json() : output.text());
+    return state.hasPrimary() ? ExitCode.DONE : NO_PRIMARY;
+  }
+}

@@ -1,0 +1,44 @@
+package org.rale.pg.cli;
+
+import static org.rale.pg.cli.CommonOptions.FORCE;
+import static org.rale.pg.cli.CommonOptions.TO;
+
+import java.util.stream.Stream;
+import org.rale.pg.admin.ClusterAdmin;
+import org.rale.postgres.Diagnosis;
+import org.rale.postgres.ProblemCode;
+import org.rale.postgres.SwitchoverRequest;
+import org.rale.ralectrl.output.ExitCode;
+import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.syntax.Syntax;
+
+/** Asks the primary to hand over to a standby. */
+final class SwitchoverCommand extends ClusterCommand {
+
+  @Override
+  public Syntax syntax() {
+    return Subcommand.describe(
+        "switchover [--to NODE] [--force]",
+        "change the primary without losing a commit",
+        "By default, the agent chooses by zone, health and priority.",
+        TO,
+        FORCE);
+  }
+
+  @Override
+  int run(CommandContext context, ClusterAdmin admin) throws Failure, InterruptedException {
+    String standby =
+        context.arguments().to().equals(SwitchoverRequest.ANY) ? "" : context.arguments().to();
+    // Even an accepted warning names something that is about to stop working.
+    Diagnosis diagnosis = Diagnosis.of(admin.state());
+    Stream.concat(diagnosis.problems().stream(), diagnosis.accepted().stream())
+        .filter(
+            each ->
+                each.code() == ProblemCode.SLOT_LOST_AT_FAILOVER
+                    || each.code() == ProblemCode.AGENT_SETTING_DIFFERS)
+        .forEach(each -> context.note("warning: " + each.summary()));
+    new ServerRequests(admin, context.out()::println)
+        .switchOver(standby, context.arguments().force());
+    return ExitCode.DONE;
+  }
+}

@@ -1,0 +1,48 @@
+package org.rale.pg.cli;
+
+import static org.rale.pg.cli.CommonOptions.CANCEL;
+import static org.rale.pg.cli.CommonOptions.TO;
+
+import java.util.List;
+import org.rale.pg.admin.ClusterAdmin;
+import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.syntax.Option;
+import org.rale.ralectrl.syntax.Syntax;
+
+/** Moves the database to a new major version. */
+final class UpgradeCommand extends OperationCommand {
+
+  @Override
+  public Syntax syntax() {
+    return new Syntax(
+        "upgrade",
+        "move the cluster to a new major version",
+        List.of("rale-pg upgrade --to VERSION|DIRECTORY"),
+        List.of(
+            "Upgrade PostgreSQL with pg_upgrade. Every server is checked, and the upgrade is"
+                + " rehearsed, while the database runs. If it fails, the old version returns by"
+                + " itself. See UPGRADE.md."
+                + ADMINISTRATOR),
+        null,
+        options(
+            Option.text(
+                "VERSION|DIRECTORY",
+                "The new version, or the directory of its programs on every server.",
+                "--to"),
+            CANCEL));
+  }
+
+  @Override
+  public void check(Arguments arguments) throws Failure {
+    if (arguments.has(TO) == arguments.has(CANCEL)) {
+      throw arguments.usage("upgrade needs either --to or --cancel");
+    }
+  }
+
+  @Override
+  void operate(Dialog dialog, CommandContext context, ClusterAdmin admin)
+      throws Failure, InterruptedException {
+    CutoverDialog cutover = new CutoverDialog(dialog, admin, context.settings().cluster());
+    cutover.run(cutover::upgrade);
+  }
+}
