@@ -14,6 +14,7 @@ import org.rale.postgres.ConfigurationReport;
 import org.rale.postgres.Member;
 import org.rale.postgres.Order;
 import org.rale.postgres.SharedConfiguration;
+import org.rale.postgres.TypedOrder;
 import org.rale.ralectrl.client.Deadline;
 import org.rale.ralectrl.output.Failure;
 
@@ -69,17 +70,15 @@ public final class Orders implements AutoCloseable {
     return state.holder();
   }
 
-  public Order.Reply run(Order.Task task, String server, Map<String, String> arguments)
-      throws Failure, InterruptedException {
-    return Objects.requireNonNull(run(task, List.of(server), arguments).get(server));
+  public Order.Reply run(TypedOrder order, String server) throws Failure, InterruptedException {
+    return Objects.requireNonNull(run(order, List.of(server)).get(server));
   }
 
   /** Returns the replies by server when all have succeeded, and fails as soon as one has not. */
-  public Map<String, Order.Reply> run(
-      Order.Task task, List<String> servers, Map<String, String> arguments)
+  public Map<String, Order.Reply> run(TypedOrder order, List<String> servers)
       throws Failure, InterruptedException {
     requireObedient(servers);
-    submit(new Order(id, task, servers, arguments));
+    submit(order.toOrder(id, servers));
     Deadline firstReply = Deadline.in(FIRST_REPLY);
     Map<String, Order.Reply> done = new TreeMap<>();
     while (done.size() < servers.size()) {

@@ -13,6 +13,7 @@ import org.rale.postgres.Key;
 import org.rale.postgres.Member;
 import org.rale.postgres.Order;
 import org.rale.postgres.Text;
+import org.rale.postgres.TypedOrder;
 import org.rale.ralectrl.output.Failure;
 
 /** Carries out the actions of the {@link BackupCommand}. */
@@ -39,10 +40,9 @@ record BackupActions(
     ClusterState state = admin.state();
     List<String> servers = Orders.allServers(state);
     String primary = Orders.primary(state);
-    Map<String, String> arguments = Map.of("policy", policy.encode());
     Collection<Order.Reply> checks;
     try (Orders orders = new Orders(admin, dialog::warn)) {
-      checks = orders.run(Order.Task.CHECK_REPOSITORY, servers, arguments).values();
+      checks = orders.run(new TypedOrder.CheckRepository(policy), servers).values();
     }
     if (checks.stream().anyMatch(each -> each.text("replaces").equals("true"))
         && !dialog.arguments.force()) {
@@ -87,19 +87,21 @@ record BackupActions(
       return;
     }
     try (Orders orders = new Orders(admin, dialog::warn)) {
-      orders.run(Order.Task.CREATE_STANZA, primary, arguments);
-      orders.run(Order.Task.CHECK_STANZA, servers, arguments);
+      orders.run(new TypedOrder.CreateStanza(policy), primary);
+      orders.run(new TypedOrder.CheckStanza(policy), servers);
     }
     configure(change);
     try (Orders orders = new Orders(admin, dialog::warn)) {
       // The agent's timer waits while there is an order.
-      orders.run(Order.Task.CHECK_STANZA, primary, arguments);
+      orders.run(new TypedOrder.CheckStanza(policy), primary);
       admin.configuration().setBackupPolicy(policy);
       if (!backedUp) {
         report(
             dialog,
             admin,
-            orders.run(Order.Task.TAKE_BACKUP, Orders.primary(admin.state()), arguments));
+            orders.run(
+                new TypedOrder.TakeBackup(policy, /* full= */ false),
+                Orders.primary(admin.state())));
       }
     }
     dialog.say("Backups are enabled. To prove one, run rale-pg backup verify.");
@@ -150,13 +152,8 @@ record BackupActions(
             dialog,
             admin,
             orders.run(
-                Order.Task.TAKE_BACKUP,
-                primary,
-                Map.of(
-                    "policy",
-                    policy.encode(),
-                    "full",
-                    Boolean.toString(dialog.arguments.has(BackupCommand.FULL)))));
+                new TypedOrder.TakeBackup(policy, dialog.arguments.has(BackupCommand.FULL)),
+                primary));
       }
     }
   }
@@ -186,11 +183,7 @@ record BackupActions(
     String label = words.size() > 1 ? words.get(1) : "";
     Order.Reply reply;
     try (Orders orders = new Orders(admin, dialog::warn)) {
-      reply =
-          orders.run(
-              Order.Task.VERIFY_BACKUP,
-              server,
-              Map.of("policy", policy.encode(), "backup", label, "dry-run", "true"));
+      reply = orders.run(new TypedOrder.VerifyBackup(policy, label, /* dryRun= */ true), server);
     }
     if (dialog.agree(
         "Verify the backup?",
@@ -199,11 +192,7 @@ record BackupActions(
                 .formatted(server, reply.text("backup"), Text.size(reply.number("bytes"))),
             "Replay the archived WAL there, open the database, and delete it again."))) {
       try (Orders orders = new Orders(admin, dialog::warn)) {
-        reply =
-            orders.run(
-                Order.Task.VERIFY_BACKUP,
-                server,
-                Map.of("policy", policy.encode(), "backup", label));
+        reply = orders.run(new TypedOrder.VerifyBackup(policy, label, /* dryRun= */ false), server);
       }
       dialog
           .json

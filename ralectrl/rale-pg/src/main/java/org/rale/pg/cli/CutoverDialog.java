@@ -3,13 +3,11 @@ package org.rale.pg.cli;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.ZoneId;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -21,6 +19,7 @@ import org.rale.postgres.ClusterState;
 import org.rale.postgres.Cutover;
 import org.rale.postgres.Order;
 import org.rale.postgres.Text;
+import org.rale.postgres.TypedOrder;
 import org.rale.ralectrl.output.Failure;
 
 /** The steps of restore and upgrade: check, ask, prepare, cut over, and wait for the standbys. */
@@ -95,22 +94,10 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
     List<String> servers = Orders.allServers(state);
     String leader = CutoverControl.leader(state);
     boolean keepsSettings = dialog.arguments.has(RestoreCommand.KEEP_SETTINGS);
-    Map<String, String> arguments =
-        new TreeMap<>(
-            Map.of(
-                "leader",
-                leader,
-                "policy",
-                policy.encode(),
-                "timeline",
-                Long.toString(dialog.number(RestoreCommand.TIMELINE)),
-                "keep-settings",
-                Boolean.toString(keepsSettings)));
-    target.ifPresent(
-        time ->
-            arguments.put("micros", Long.toString(ChronoUnit.MICROS.between(Instant.EPOCH, time))));
-    Order.Reply found =
-        Objects.requireNonNull(check(Order.Task.CHECK_RESTORE, servers, arguments).get(leader));
+    var restore =
+        new TypedOrder.CheckRestore(
+            leader, policy, target, dialog.number(RestoreCommand.TIMELINE), keepsSettings);
+    Order.Reply found = Objects.requireNonNull(check(restore, servers).get(leader));
     boolean own = found.text("system").equals(state.system());
     if (!own && stored != null) {
       throw Failure.failed(
@@ -146,9 +133,10 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
     try (Orders orders = new Orders(admin, dialog::warn)) {
       CutoverControl control = new CutoverControl(orders);
       long reserved = control.reserveTimeline(found.number("highest"));
-      arguments.put("reserved", Long.toString(reserved));
-      arguments.put("timeline", found.text("timeline"));
-      prepare(orders, Order.Task.PREPARE_RESTORE, servers, arguments);
+      prepare(
+          orders,
+          new TypedOrder.PrepareRestore(restore.along(found.number("timeline")), reserved),
+          servers);
       complete(
           orders,
           control.begin(
@@ -194,16 +182,11 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
     CutoverControl.leader(state);
     CutoverControl.requireStreaming(state);
     String primary = Orders.primary(state);
-    String policy = policy();
-    Map<String, String> arguments =
-        Map.of(
-            "leader",
-            primary,
-            "policy",
-            policy,
-            "to",
-            Text.number(given) > 0 ? given : dialog.path(CommonOptions.TO));
-    Map<String, Order.Reply> replies = check(Order.Task.CHECK_UPGRADE, servers, arguments);
+    Optional<BackupPolicy> policy = policy();
+    var upgrade =
+        new TypedOrder.CheckUpgrade(
+            primary, policy, Text.number(given) > 0 ? given : dialog.path(CommonOptions.TO));
+    Map<String, Order.Reply> replies = check(upgrade, servers);
     Order.Reply found = Objects.requireNonNull(replies.get(primary));
     if (replies.values().stream()
         .anyMatch(
@@ -244,32 +227,29 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
       return;
     }
     try (Orders orders = new Orders(admin, dialog::warn)) {
-      prepare(orders, Order.Task.PREPARE_UPGRADE, servers, arguments);
+      prepare(orders, new TypedOrder.PrepareUpgrade(upgrade), servers);
       complete(
           orders,
           new CutoverControl(orders).begin(state, Cutover.Kind.UPGRADE, fingerprint(), 0, pauses));
     }
   }
 
-  private String policy() throws Failure {
-    BackupPolicy policy = admin.configuration().instructions().policy();
-    return policy == null ? "" : policy.encode();
+  private Optional<BackupPolicy> policy() throws Failure {
+    return Optional.ofNullable(admin.configuration().instructions().policy());
   }
 
   /** No order is held while the administrator reads the plan. */
-  private Map<String, Order.Reply> check(
-      Order.Task task, List<String> servers, Map<String, String> arguments)
+  private Map<String, Order.Reply> check(TypedOrder order, List<String> servers)
       throws Failure, InterruptedException {
     try (Orders orders = new Orders(admin, dialog::warn)) {
-      return prepare(orders, task, servers, arguments);
+      return prepare(orders, order, servers);
     }
   }
 
   private static Map<String, Order.Reply> prepare(
-      Orders orders, Order.Task task, List<String> servers, Map<String, String> arguments)
-      throws Failure, InterruptedException {
+      Orders orders, TypedOrder order, List<String> servers) throws Failure, InterruptedException {
     try {
-      return orders.run(task, servers, arguments);
+      return orders.run(order, servers);
     } catch (Failure e) {
       throw Failure.failed(
           e.text(),
@@ -285,8 +265,7 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
     dialog.say("The %s database runs on %s.".formatted(upgrade ? "upgraded" : "restored", primary));
     try {
       if (upgrade) {
-        Order.Reply reply =
-            orders.run(Order.Task.FINISH_UPGRADE, primary, Map.of("policy", policy()));
+        Order.Reply reply = orders.run(new TypedOrder.FinishUpgrade(policy()), primary);
         if (!reply.text("backup").isEmpty()) {
           BackupActions.report(dialog, admin, reply);
         }
