@@ -191,7 +191,7 @@ final class PowerLossTest {
       }
       run.storage.powerLoss(Survival.SOME);
       for (int i = 0; i < 10; i++) {
-        run.storage.losePowerAt(1 + random.nextInt(13));
+        run.storage.losePowerAt(1 + random.nextInt(14));
         try {
           cuts += run.open().cutBytes() > 0 ? 1 : 0;
         } catch (PowerLoss e) {
