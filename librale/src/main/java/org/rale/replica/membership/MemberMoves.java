@@ -322,7 +322,7 @@ public final class MemberMoves {
             moved,
             ErrorCode.TIMEOUT,
             missing,
-            "check that every member can connect to TCP port %s of %s, or correct node_ip there"
+            "check that every member can connect to TCP port %s of %s"
                 .formatted(moved.dstorePort(), moved.host()));
   }
 
