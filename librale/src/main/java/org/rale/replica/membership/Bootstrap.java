@@ -273,7 +273,7 @@ public final class Bootstrap {
           "node "
               + other
               + " already belongs to a cluster, and this node's cluster.db is new: refusing to"
-              + " create a second cluster. Unless an ADD of this node is in progress, REMOVE "
+              + " create a second cluster. REMOVE "
               + context.nodeId()
               + " there and ADD it again");
     }

@@ -27,20 +27,19 @@ class CopiedDataDirectoryIT {
       Until.holds("node 2 is back", () -> original.says("leader_id", "" + leader.id));
 
       copy.start();
-      Until.holds(
-          "the copy knows",
-          () -> copy.log().contains("another process runs as node 2 with the same"));
-
+      Until.holds("the copy knows", () -> copy.log().contains("is superseded"));
       assertThat(original.ask("PUT k v")).isEqualTo("OK: v");
-      assertThat(copy.ask("GET k LOCAL")).isEqualTo("ERROR: key not found: k");
-      assertThat(copy.status()).containsEntry("state", "no_leader").containsEntry("term", term);
-
-      // With the original gone, the copy connects, and is found to lack what node 2 acknowledged.
-      original.kill9();
-      Until.holds(
-          "the leader refuses an old copy",
-          () -> leader.log().contains("an old copy of its cluster.db was put back"));
+      assertThat(copy.ask("GET k LOCAL")).contains("another process runs as node 2", "--rejoin");
+      assertThat(copy.status()).containsEntry("state", "superseded").containsEntry("term", term);
       assertThat(leader.status()).containsEntry("term", term);
+
+      Until.holds("it is marked", () -> Files.exists(copy.data().resolve("cluster.db.moves")));
+      original.kill9();
+      copy.kill9();
+      copy.start();
+      assertThat(copy.status()).containsEntry("state", "superseded");
+      original.start();
+      Until.holds("the original serves", () -> original.ask("GET k").equals("OK: v"));
     }
   }
 }
