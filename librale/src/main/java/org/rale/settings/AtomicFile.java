@@ -31,11 +31,31 @@ public final class AtomicFile {
       throws IOException {
     Path directory = file.resolveSibling("");
     Path next = Files.createTempFile(directory, ".", ".new");
-    try (FileChannel channel = FileChannel.open(next, StandardOpenOption.WRITE)) {
-      ByteBuffer bytes = ByteBuffer.wrap(content);
-      while (bytes.hasRemaining()) {
-        channel.write(bytes);
-      }
+    try {
+      write(next, content, permissions, ownership);
+      Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+    } finally {
+      Files.deleteIfExists(next);
+    }
+    syncDirectory(directory);
+  }
+
+  /**
+   * The first step of {@link #replace}: writes and syncs the file that is then renamed. It gets its
+   * permissions before its content.
+   */
+  public static void write(
+      Path next,
+      byte[] content,
+      Set<PosixFilePermission> permissions,
+      @Nullable PosixFileAttributes ownership)
+      throws IOException {
+    try (FileChannel channel =
+        FileChannel.open(
+            next,
+            StandardOpenOption.CREATE,
+            StandardOpenOption.TRUNCATE_EXISTING,
+            StandardOpenOption.WRITE)) {
       PosixFileAttributeView view =
           Files.getFileAttributeView(next, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS);
       if (ownership != null) {
@@ -43,12 +63,12 @@ public final class AtomicFile {
         view.setGroup(ownership.group());
       }
       view.setPermissions(permissions);
+      ByteBuffer bytes = ByteBuffer.wrap(content);
+      while (bytes.hasRemaining()) {
+        channel.write(bytes);
+      }
       channel.force(true);
-      Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
-    } finally {
-      Files.deleteIfExists(next);
     }
-    syncDirectory(directory);
   }
 
   /** Makes the creation, renaming and deletion of a directory's files durable. */

@@ -92,6 +92,7 @@ final class ArchitectureTest {
       List.of(
           new Layer("org.rale.bytes", Set.of(), PURE),
           new Layer("org.rale.owner", Set.of(), ANYTHING),
+          new Layer("org.rale.proc", Set.of(), PURE_AND_FILES),
           new Layer("org.rale.settings", Set.of("owner"), PURE_AND_FILES_AND_PATTERNS),
           new Layer("org.rale.tls", Set.of("settings"), ANYTHING),
           new Layer(

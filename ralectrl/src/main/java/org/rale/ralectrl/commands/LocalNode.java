@@ -1,13 +1,13 @@
 package org.rale.ralectrl.commands;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.rale.proc.ProcessStatus;
 import org.rale.ralectrl.client.ClusterClient;
 import org.rale.ralectrl.client.ConnectionSecurity;
 import org.rale.ralectrl.client.Deadline;
@@ -118,10 +118,9 @@ record LocalNode(ServerAddress.Unix socket, int id, long pid) {
       return false;
     }
     try {
-      return !Files.readString(Path.of("/proc/" + pid + "/stat"), StandardCharsets.ISO_8859_1)
-          .contains(") Z ");
+      return !ProcessStatus.read(pid).zombie();
     } catch (IOException e) {
-      // There is no /proc, or the process has just ended, which the next call notices.
+      // The next call tries again.
       return true;
     }
   }

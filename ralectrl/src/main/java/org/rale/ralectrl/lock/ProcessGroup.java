@@ -2,7 +2,6 @@ package org.rale.ralectrl.lock;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -16,6 +15,7 @@ import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.rale.proc.ProcessStatus;
 import org.rale.ralectrl.os.Subprocess;
 
 /**
@@ -89,8 +89,10 @@ final class ProcessGroup {
    * process.
    */
   private static void awaitOwnGroup(Process process) throws IOException {
-    Path stat = PROC.resolve(Long.toString(process.pid())).resolve("stat");
-    while (process.isAlive() && Files.exists(stat) && !isMember(stat, process.pid())) {
+    ProcessStatus status;
+    while (process.isAlive()
+        && (status = ProcessStatus.read(process.pid())).alive()
+        && status.group() != process.pid()) {
       LockSupport.parkNanos(PAUSE_NANOS / 5);
     }
   }
@@ -219,8 +221,10 @@ final class ProcessGroup {
     long group = first.pid();
     try (DirectoryStream<Path> processes = Files.newDirectoryStream(PROC, "[0-9]*")) {
       for (Path process : processes) {
-        if (isMember(process.resolve("stat"), group)) {
-          members.add(Long.parseLong(process.getFileName().toString()));
+        long pid = Long.parseLong(process.getFileName().toString());
+        ProcessStatus status = ProcessStatus.read(pid);
+        if (status.alive() && status.group() == group) {
+          members.add(pid);
         }
       }
     } catch (NoSuchFileException | NotDirectoryException e) {
@@ -229,31 +233,6 @@ final class ProcessGroup {
       throw e.getCause();
     }
     return members;
-  }
-
-  /**
-   * Returns whether the process belongs to the group and is not a zombie.
-   *
-   * @param stat its file in /proc: {@code pid (name) state ppid pgrp ...}, where the name may
-   *     contain anything
-   */
-  private static boolean isMember(Path stat, long group) throws IOException {
-    try {
-      String text = Files.readString(stat, StandardCharsets.ISO_8859_1);
-      String[] afterName = text.substring(text.lastIndexOf(')') + 1).trim().split(" ", 4);
-      String state = afterName[0];
-      return afterName[2].equals(Long.toString(group)) && !state.equals("Z") && !state.equals("X");
-    } catch (NoSuchFileException | AccessDeniedException e) {
-      // The process has ended meanwhile, or belongs to another user and is hidden.
-      return false;
-    } catch (IOException e) {
-      // A process may exit while its file is being read. Other causes, such as too many open files,
-      // are errors.
-      if (Files.exists(stat)) {
-        throw e;
-      }
-      return false;
-    }
   }
 
   /**

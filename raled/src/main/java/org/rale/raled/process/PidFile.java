@@ -27,6 +27,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.StreamSupport;
+import org.rale.proc.ProcessStatus;
 import org.rale.raled.io.FileErrors;
 
 /**
@@ -254,7 +255,7 @@ public final class PidFile {
       if (Files.readAllBytes(entry.resolve("cmdline")).length > 0) {
         return false;
       }
-      if (!Files.readString(entry.resolve("stat"), StandardCharsets.ISO_8859_1).contains(") Z ")) {
+      if (ProcessStatus.read(process.pid()).alive()) {
         process.onExit().get(EXIT_TIMEOUT_SECONDS, TimeUnit.SECONDS);
       }
       return true;

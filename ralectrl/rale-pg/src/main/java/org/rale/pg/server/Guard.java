@@ -22,6 +22,7 @@ import org.rale.pg.server.host.Processes;
 import org.rale.pg.server.host.Runner;
 import org.rale.postgres.Problem;
 import org.rale.postgres.Text;
+import org.rale.proc.ProcessStatus;
 
 /**
  * The agent's side of scripts/postgresql/guard, which documents the files that they share. It is
@@ -374,7 +375,7 @@ final class Guard {
   }
 
   private boolean isAlive() {
-    Processes.Status status = Processes.status(pid);
+    ProcessStatus status = Processes.status(pid);
     return status.alive() && status.started() == started;
   }
 

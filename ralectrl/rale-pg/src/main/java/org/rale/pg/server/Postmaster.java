@@ -17,6 +17,7 @@ import org.rale.pg.server.host.WalDirectory;
 import org.rale.pg.server.session.SqlSession;
 import org.rale.postgres.Address;
 import org.rale.postgres.Text;
+import org.rale.proc.ProcessStatus;
 
 /** One run of the postmaster below a guard, as /proc and postmaster.pid show it. */
 final class Postmaster {
@@ -155,7 +156,7 @@ final class Postmaster {
     return stopWanted || status.equals("stopping");
   }
 
-  /** Returns the state of the process, as in {@link Processes.Status}. */
+  /** Returns the state of the process, as in {@link org.rale.proc.ProcessStatus}. */
   char state() {
     return Processes.status(pid).state();
   }
@@ -210,7 +211,7 @@ final class Postmaster {
 
   /** Looks for progress of the startup process. Retries cost it too little to count. */
   void measureRecovery() {
-    Processes.Status process = Processes.status(startup);
+    ProcessStatus process = Processes.status(startup);
     if (!process.alive()) {
       return;
     }

@@ -11,6 +11,7 @@ import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.Processes;
+import org.rale.proc.ProcessStatus;
 import org.slf4j.Logger;
 
 /**
@@ -24,7 +25,7 @@ public final class ServerInCare {
   private final Host host;
   private final Guard guard;
   private final long self = ProcessHandle.current().pid();
-  private final Processes.Status own = Processes.status(self);
+  private final ProcessStatus own = Processes.status(self);
   private final Interval search = new Interval(500);
   private long agent = own.parent();
   private long agentSeenAt;

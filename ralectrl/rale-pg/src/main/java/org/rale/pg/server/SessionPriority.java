@@ -81,7 +81,7 @@ final class SessionPriority implements Runnable {
 
   /** Autogroups override the nice value, except within the control group of the systemd unit. */
   private static boolean outranksSessions() {
-    return Processes.niceness(ProcessHandle.current().pid()) < 0
+    return Processes.status(ProcessHandle.current().pid()).niceness() < 0
         && (System.getenv("INVOCATION_ID") != null
             || Disk.readNumber(Path.of("/proc/sys/kernel/sched_autogroup_enabled")) != 1);
   }

@@ -55,13 +55,6 @@ public final class Isolation {
     return options;
   }
 
-  /** Returns whether the postmaster of this directory accepts writes. */
-  public static boolean isReady(Process postmaster, Path directory) {
-    List<String> lines =
-        Disk.read(directory.resolve("postmaster.pid")).lines().map(String::strip).toList();
-    return lines.contains("ready") && lines.get(0).equals(Long.toString(postmaster.pid()));
-  }
-
   /**
    * Removes the secrets of these files from a message, so that it can be published in the store.
    */

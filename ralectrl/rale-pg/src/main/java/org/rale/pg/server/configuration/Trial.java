@@ -12,7 +12,6 @@ import org.rale.pg.others.ServerConfiguration;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.OperationException;
-import org.rale.pg.server.host.Processes;
 import org.rale.pg.server.host.Runner;
 import org.rale.pg.server.session.Passfile;
 
@@ -135,32 +134,16 @@ final class Trial {
   /** Returns why the start or the login failed. */
   private Optional<String> start(Goal goal, Path hba, Path ident)
       throws IOException, OperationException {
-    List<String> command = new ArrayList<>(List.of("setpriv", "--pdeathsig", "QUIT"));
-    command.addAll(List.of(host.program("postgres"), "-D", directory.toString()));
+    List<String> command = IsolatedPostmaster.command(host, directory);
     command.addAll(List.of("-c", "hba_file=" + hba, "-c", "ident_file=" + ident));
     options(goal).forEach(option -> command.addAll(List.of("-c", option)));
     Path log = directory.resolve("trial.log");
-    Process postmaster =
-        host.process(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
-    try {
-      boolean ended =
-          Processes.await(
-              LIMIT_SECONDS * 1000L,
-              20,
-              () ->
-                  !postmaster.isAlive()
-                      || Isolation.isReady(postmaster, directory)
-                      || runner.cancelled());
-      if (!ended || runner.cancelled()) {
+    try (IsolatedPostmaster postmaster =
+        new IsolatedPostmaster(host.process(command), runner, directory, log)) {
+      if (!postmaster.awaitStart(LIMIT_SECONDS * 1000L, segment -> {}) || runner.cancelled()) {
         throw new OperationException("a trial start of PostgreSQL did not finish");
       }
-      return postmaster.isAlive() ? logIn(goal) : Optional.of(explain(Disk.read(log)));
-    } finally {
-      // Unlike SIGKILL, an immediate shutdown releases the shared memory.
-      if (postmaster.isAlive()) {
-        Processes.signal("QUIT", List.of(postmaster.pid()));
-      }
-      Processes.await(10_000, 10, () -> !postmaster.isAlive());
+      return postmaster.hasEnded() ? Optional.of(explain(Disk.read(log))) : logIn(goal);
     }
   }
 

@@ -7,6 +7,7 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileSystemException;
@@ -22,6 +23,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import org.rale.postgres.Text;
+import org.rale.settings.AtomicFile;
 
 /**
  * File operations. None follows a symbolic link into a tree that it copies or deletes. Jobs change
@@ -85,14 +87,18 @@ public final class Disk {
     Path next = temporary(file);
     try {
       DiskStep.announce(DiskStep.Kind.WRITE, next);
-      Files.write(next, new byte[0]);
-      Files.setPosixFilePermissions(
+      AtomicFile.write(
           next,
+          content,
           Files.exists(file)
               ? Files.getPosixFilePermissions(file)
-              : PosixFilePermissions.fromString("rw-------"));
-      Files.write(next, content);
-      sync(next);
+              : PosixFilePermissions.fromString("rw-------"),
+          null);
+      DiskStep.announce(DiskStep.Kind.SYNC, next);
+      if (!Files.isWritable(next)) {
+        // The administrator has made the file read-only.
+        throw new AccessDeniedException(file.toString());
+      }
       rename(next, file);
     } catch (IOException e) {
       deleteEntry(next);

@@ -16,6 +16,7 @@ import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.rale.postgres.Text;
+import org.rale.proc.ProcessStatus;
 
 /** Looks at processes through /proc, and signals them. */
 public final class Processes {
@@ -29,29 +30,13 @@ public final class Processes {
 
   private Processes() {}
 
-  /**
-   * A part of /proc/PID/stat.
-   *
-   * @param state such as S for sleeping; X if the process does not exist
-   * @param cpuTicks user and system time, in hundredths of a second
-   * @param started tells the process from a later one with the same ID
-   */
-  public record Status(char state, long parent, long cpuTicks, long started) {
-    public boolean alive() {
-      return state != 'X' && state != 'Z';
+  /** A process whose status can't be read counts as absent. */
+  public static ProcessStatus status(long pid) {
+    try {
+      return ProcessStatus.read(pid);
+    } catch (IOException e) {
+      return ProcessStatus.ABSENT;
     }
-  }
-
-  public static Status status(long pid) {
-    String[] fields = statFields(pid);
-    if (fields.length < 21) {
-      return new Status('X', 0, 0, 0);
-    }
-    return new Status(
-        fields[0].charAt(0),
-        Text.number(fields[1]),
-        Text.number(fields[11]) + Text.number(fields[12]),
-        Text.number(fields[19]));
   }
 
   /**
@@ -78,17 +63,6 @@ public final class Processes {
     } catch (IOException e) {
       return false;
     }
-  }
-
-  /** Returns the nice value, from -20 to 19; 0 if the process does not exist. */
-  public static int niceness(long pid) {
-    String[] fields = statFields(pid);
-    return fields.length < 21 ? 0 : Integer.parseInt(fields[16]);
-  }
-
-  private static String[] statFields(long pid) {
-    String stat = read(pid, "stat");
-    return stat.substring(stat.lastIndexOf(')') + 1).strip().split(" ", 21);
   }
 
   /** Returns the arguments, separated by blanks. PostgreSQL's processes have their titles there. */

@@ -2,7 +2,6 @@ package org.rale.pg.server.jobs;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -11,11 +10,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.others.ServerConfiguration;
+import org.rale.pg.server.configuration.IsolatedPostmaster;
 import org.rale.pg.server.configuration.Isolation;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.OperationException;
-import org.rale.pg.server.host.Processes;
 import org.rale.pg.server.session.SqlSession;
 
 /**
@@ -24,17 +23,15 @@ import org.rale.pg.server.session.SqlSession;
  */
 public final class PrivateServer implements AutoCloseable {
   private static final String PORT = "50432";
-  private static final long UNLIMITED_MS = Duration.ofDays(365).toMillis();
   private static final Pattern COMPLAINT =
       Pattern.compile(
           "(?:FATAL|PANIC|ERROR): .*|(?:unrecognized|invalid value for) (?:configuration"
               + " )?parameter .*");
 
   private final Tools tools;
-  private final Path directory;
   private final Path configured;
   private final Path log;
-  private final Process postmaster;
+  private final IsolatedPostmaster postmaster;
 
   /**
    * @param configured the directory whose postgresql.conf it reads
@@ -42,26 +39,13 @@ public final class PrivateServer implements AutoCloseable {
   private PrivateServer(Tools tools, Path directory, Path configured, List<String> arguments)
       throws IOException {
     this.tools = tools;
-    this.directory = directory;
     this.configured = configured;
     Host host = tools.host();
     log = logFile(host);
-    List<String> command =
-        new ArrayList<>(
-            List.of(
-                "setpriv",
-                "--pdeathsig",
-                "QUIT",
-                host.program("postgres"),
-                "-D",
-                directory.toString(),
-                "-p",
-                PORT,
-                "-k",
-                sockets(host).toString()));
+    List<String> command = IsolatedPostmaster.command(host, directory);
+    command.addAll(List.of("-p", PORT, "-k", sockets(host).toString()));
     command.addAll(arguments);
-    postmaster =
-        tools.process(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
+    postmaster = new IsolatedPostmaster(tools.process(command), tools.runner(), directory, log);
   }
 
   /**
@@ -148,19 +132,8 @@ public final class PrivateServer implements AutoCloseable {
    * @param recovering gets the name of the WAL segment that is being replayed
    */
   public void awaitReady(Consumer<String> recovering) throws OperationException {
-    Processes.await(
-        UNLIMITED_MS,
-        50,
-        () -> {
-          for (long child : Processes.children(postmaster.pid())) {
-            String[] title = Processes.commandLine(child).split(" recovering ", 2);
-            if (title.length == 2) {
-              recovering.accept(title[1].strip());
-            }
-          }
-          return hasEnded() || Isolation.isReady(postmaster, directory);
-        });
-    if (hasEnded()) {
+    postmaster.awaitStart(Long.MAX_VALUE, recovering);
+    if (postmaster.hasEnded()) {
       throw failure();
     }
   }
@@ -186,17 +159,9 @@ public final class PrivateServer implements AutoCloseable {
 
   /** Shuts it down cleanly. */
   public void stop() throws OperationException {
-    // On a busy machine the signal may not be sent, and the next wait has no limit.
-    Processes.await(
-        UNLIMITED_MS, 10, () -> hasEnded() || Processes.signal("INT", List.of(postmaster.pid())));
-    Processes.await(UNLIMITED_MS, 10, this::hasEnded);
-    if (postmaster.isAlive() || postmaster.exitValue() != 0) {
+    if (!postmaster.stop()) {
       throw failure();
     }
-  }
-
-  private boolean hasEnded() {
-    return !postmaster.isAlive() || tools.runner().cancelled();
   }
 
   private OperationException failure() {
@@ -221,7 +186,6 @@ public final class PrivateServer implements AutoCloseable {
 
   @Override
   public void close() {
-    Processes.killPostgres(directory);
-    postmaster.destroyForcibly();
+    postmaster.close();
   }
 }

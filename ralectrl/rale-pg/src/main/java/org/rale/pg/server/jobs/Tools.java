@@ -21,7 +21,7 @@ public record Tools(Host host, Runner runner) {
 
   /** Prepares a process that has the agent's password, but not its raised priority. */
   public ProcessBuilder process(List<String> command) {
-    int raised = Math.max(0, -Processes.niceness(ProcessHandle.current().pid()));
+    int raised = Math.max(0, -Processes.status(ProcessHandle.current().pid()).niceness());
     List<String> words = new ArrayList<>(List.of("nice", "-n", Integer.toString(raised)));
     words.addAll(command);
     ProcessBuilder builder = host.process(words).directory(new File("/"));

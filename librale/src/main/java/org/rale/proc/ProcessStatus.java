@@ -1,0 +1,66 @@
+package org.rale.proc;
+
+import java.io.File;
+import java.io.FileInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+
+/**
+ * A part of /proc/PID/stat.
+ *
+ * @param state such as S for sleeping; X if the process does not exist
+ * @param group the ID of its process group
+ * @param cpuTicks user and system time, in hundredths of a second
+ * @param niceness from -20 to 19
+ * @param started tells the process from a later one with the same ID
+ */
+public record ProcessStatus(
+    char state, long parent, long group, long cpuTicks, int niceness, long started) {
+  /** The status of a process that does not exist, or is hidden from this user. */
+  public static final ProcessStatus ABSENT = new ProcessStatus('X', 0, 0, 0, 0, 0);
+
+  /** The fields up to the start time end well before this. */
+  private static final int MAX_BYTES = 512;
+
+  /**
+   * @throws IOException if the process exists but its file can't be read, as with too many open
+   *     files
+   */
+  public static ProcessStatus read(long pid) throws IOException {
+    File file = new File("/proc/" + pid + "/stat");
+    try (InputStream in = new FileInputStream(file)) {
+      return parse(new String(in.readNBytes(MAX_BYTES), StandardCharsets.ISO_8859_1));
+    } catch (IOException e) {
+      if (file.canRead()) {
+        throw e;
+      }
+      return ABSENT;
+    }
+  }
+
+  static ProcessStatus parse(String stat) {
+    // The name before these fields may contain anything.
+    String[] fields = stat.substring(stat.lastIndexOf(')') + 1).strip().split(" ", 21);
+    if (fields.length < 21) {
+      return ABSENT;
+    }
+    return new ProcessStatus(
+        fields[0].charAt(0),
+        Long.parseLong(fields[1]),
+        Long.parseLong(fields[2]),
+        Long.parseLong(fields[11]) + Long.parseLong(fields[12]),
+        Integer.parseInt(fields[16]),
+        Long.parseLong(fields[19]));
+  }
+
+  /** Returns whether the process exists, and is not a zombie. */
+  public boolean alive() {
+    return state != 'X' && !zombie();
+  }
+
+  /** Returns whether it has ended, and waits for its parent to reap it, which may never happen. */
+  public boolean zombie() {
+    return state == 'Z';
+  }
+}

@@ -1,0 +1,5 @@
+/** What Linux tells about a process. This package is not part of the library's API. */
+@NullMarked
+package org.rale.proc;
+
+import org.jspecify.annotations.NullMarked;
