@@ -20,6 +20,11 @@ public record Problem(
     return new Problem(code, code.severity(), "", message, hint);
   }
 
+  /** Reports that a part of the agent's routine work has failed. */
+  public static Problem taskFailed(String purpose, String reason) {
+    return Problem.of(ProblemCode.TASK_FAILED, "could not " + purpose + ": " + reason);
+  }
+
   /** Returns a copy with this server as its subject. */
   public Problem about(String server) {
     return new Problem(code, severity, server, message, hint);

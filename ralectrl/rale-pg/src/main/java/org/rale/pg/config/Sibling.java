@@ -1,6 +1,10 @@
 package org.rale.pg.config;
 
 import java.nio.file.Path;
+import java.time.LocalDateTime;
+import java.time.ZoneId;
+import java.time.format.DateTimeFormatter;
+import java.util.Locale;
 
 /**
  * Every name that rale-pg uses beside the data directory. They are stored, so none may change, and
@@ -61,5 +65,11 @@ public enum Sibling {
 
   public Path of(Path dataDirectory, String ending) {
     return Path.of(dataDirectory + suffix + ending);
+  }
+
+  /** Returns the local time as YYYYMMDD-HHMMSS, for the name of a directory. */
+  public static String timestamp() {
+    return DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss", Locale.ROOT)
+        .format(LocalDateTime.now(ZoneId.systemDefault()));
   }
 }

@@ -113,9 +113,13 @@ final class Slots {
     return (interval.due() || changed) && !cluster.servers().isEmpty();
   }
 
-  void maintain(Monitor monitor, Report report, ClusterState cluster, Configuration configuration)
+  void maintain(
+      SqlSession session,
+      Postmaster postmaster,
+      Report report,
+      ClusterState cluster,
+      Configuration configuration)
       throws IOException, SQLException {
-    SqlSession session = monitor.session().get();
     boolean primary = report.server() instanceof Server.Primary;
     settings.read(session, configuration.loadedAt());
     SlotFacts facts = SlotFacts.read(session);
@@ -199,7 +203,7 @@ final class Slots {
       checkCopies(session, rows, logical);
     }
     if (settings.update(primary, logical, foreign == 0, usable, cluster)) {
-      monitor.postmaster().reload();
+      postmaster.reload();
     }
   }
 
@@ -308,12 +312,12 @@ final class Slots {
                 "raise max_replication_slots, or set slot_size to 0");
       }
     } catch (SQLException e) {
-      if (SqlMaintenance.endsSession(e) || SqlSession.isLocked(e)) {
+      if (SqlSession.endsSession(e) || SqlSession.isLocked(e)) {
         throw e;
       }
       // A standby may have connected since the slots were listed.
       if (!(step instanceof SlotPlan.Advance && "55006".equals(e.getSQLState()))) {
-        warning = SqlMaintenance.taskFailed("maintain a replication slot", SqlSession.describe(e));
+        warning = Problem.taskFailed("maintain a replication slot", SqlSession.describe(e));
       }
     }
   }
@@ -325,7 +329,7 @@ final class Slots {
       requester.query("checkpoint");
     } catch (SQLException e) {
       if (!SqlSession.isTimeout(e)) {
-        warning = SqlMaintenance.taskFailed("request a checkpoint", SqlSession.describe(e));
+        warning = Problem.taskFailed("request a checkpoint", SqlSession.describe(e));
       }
     }
   }

@@ -193,7 +193,7 @@ final class SqlMaintenance {
     if (slots.isDue(report, cluster, configuration)) {
       attempt(
           "maintain the replication slots",
-          session -> slots.maintain(monitor, report, cluster, configuration));
+          session -> slots.maintain(session, monitor.postmaster(), report, cluster, configuration));
       warn("own slots", slots.warning());
     }
     if (checkInterval.due() || !configuration.loadedAt().equals(reportedLoad)) {
@@ -234,7 +234,7 @@ final class SqlMaintenance {
     } catch (IOException e) {
       warn(
           "primary_slot_name",
-          taskFailed("set primary_slot_name", OperationException.of(e).text()));
+          Problem.taskFailed("set primary_slot_name", OperationException.of(e).text()));
     }
   }
 
@@ -375,18 +375,14 @@ final class SqlMaintenance {
       task.run(monitor.session().get());
       warnings.remove(purpose);
     } catch (IOException e) {
-      warn(purpose, taskFailed(purpose, OperationException.of(e).text()));
+      warn(purpose, Problem.taskFailed(purpose, OperationException.of(e).text()));
     } catch (SQLException e) {
-      if (endsSession(e)) {
+      if (SqlSession.endsSession(e)) {
         monitor.session().close();
       } else if (!SqlSession.isLocked(e)) {
-        warn(purpose, taskFailed(purpose, SqlSession.describe(e)));
+        warn(purpose, Problem.taskFailed(purpose, SqlSession.describe(e)));
       }
     }
-  }
-
-  static boolean endsSession(SQLException e) {
-    return String.valueOf(e.getSQLState()).matches("08...|57P..|40001");
   }
 
   /** Sets the warning on a topic, and logs it if it is new. Null clears it. */
@@ -396,9 +392,5 @@ final class SqlMaintenance {
     } else if (warnings.put(topic, warning) == null) {
       host.log().warn(warning.text());
     }
-  }
-
-  static Problem taskFailed(String purpose, String reason) {
-    return Problem.of(ProblemCode.TASK_FAILED, "could not " + purpose + ": " + reason);
   }
 }

@@ -12,6 +12,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.rules.Data;
@@ -21,6 +22,9 @@ import org.rale.pg.rules.Data;
  * it, where pg_rewind and pg_basebackup don't copy or remove them. It is thread-safe.
  */
 public final class DataDirectory {
+  /** The deepest files are pg_tblspc/OID/VERSION/DATABASE/RELATION. */
+  private static final int MAX_DEPTH = 5;
+
   /** The file that marks a directory as replaced by a clone, and so as rale-pg's to remove. */
   public static final String REPLACED_MARK = "rale-pg.replaced";
 
@@ -302,5 +306,18 @@ public final class DataDirectory {
     } catch (NoSuchFileException e) {
       return new byte[0];
     }
+  }
+
+  /** Returns the size of a data directory with its tablespaces and WAL, in bytes. */
+  public static long sizeOf(File directory) {
+    return sizeOf(directory, MAX_DEPTH);
+  }
+
+  /** Follows links, and ignores the files that vanish meanwhile. */
+  private static long sizeOf(File file, int depth) {
+    File[] entries = depth == 0 ? null : file.listFiles();
+    return entries == null
+        ? file.length()
+        : Stream.of(entries).mapToLong(entry -> sizeOf(entry, depth - 1)).sum();
   }
 }

@@ -8,6 +8,9 @@ import java.util.function.LongSupplier;
 
 /** Ends a task that has stopped advancing, however long it has run before. */
 public final class StallWatch {
+  /** For how long local work may stand still. One sync of a large file can take minutes. */
+  public static final Duration LOCAL_PATIENCE = Duration.ofMinutes(10);
+
   private static final Duration INTERVAL = Duration.ofSeconds(1);
 
   /** A gauge that is costly to read is read less often. */

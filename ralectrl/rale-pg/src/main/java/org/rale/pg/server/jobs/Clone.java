@@ -1,6 +1,5 @@
 package org.rale.pg.server.jobs;
 
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -9,7 +8,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.rules.Job;
 import org.rale.pg.server.host.AutoConf;
@@ -29,9 +27,6 @@ import org.rale.postgres.Text;
 final class Clone {
   /** A clone may wait for work that can't be seen here, such as a checkpoint or a snapshot. */
   private static final Duration PATIENCE = Duration.ofDays(1);
-
-  /** The deepest files are pg_tblspc/OID/VERSION/DATABASE/RELATION. */
-  private static final int MAX_DEPTH = 5;
 
   private final Host host;
   private final Runner runner;
@@ -213,21 +208,9 @@ final class Clone {
 
   /** Reports and returns how much clone_command has copied. */
   private long measure(Path target) {
-    long bytes = sizeOf(target.toFile());
+    long bytes = DataDirectory.sizeOf(target.toFile());
     progress.accept(new Progress(Progress.Task.CLONE, bytes, Text.UNKNOWN));
     return bytes;
-  }
-
-  static long sizeOf(File directory) {
-    return sizeOf(directory, MAX_DEPTH);
-  }
-
-  /** Follows links, and ignores the files that vanish meanwhile. */
-  private static long sizeOf(File file, int depth) {
-    File[] entries = depth == 0 ? null : file.listFiles();
-    return entries == null
-        ? file.length()
-        : Stream.of(entries).mapToLong(entry -> sizeOf(entry, depth - 1)).sum();
   }
 
   private void logBegin() {

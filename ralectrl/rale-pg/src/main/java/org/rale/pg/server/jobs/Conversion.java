@@ -133,7 +133,7 @@ final class Conversion {
     if (!Files.exists(installing)) {
       Disk.replace(
           installing,
-          (upgrade ? staging.superseded() : Sibling.KEPT.of(data.path(), Divergence.timestamp()))
+          (upgrade ? staging.superseded() : Sibling.KEPT.of(data.path(), Sibling.timestamp()))
               .toString());
     }
     if (upgrade) {

@@ -14,6 +14,7 @@ import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.Processes;
 import org.rale.pg.server.host.Runner;
+import org.rale.pg.server.host.StallWatch;
 import org.rale.pg.server.host.WalDirectory;
 import org.rale.postgres.Progress;
 import org.rale.postgres.Text;
@@ -82,7 +83,7 @@ final class CrashRecovery {
       Disk.deleteEntry(data.file("standby.signal"));
       output =
           runner.runWhileAdvancing(
-              JobRun.PATIENCE, this::measure, host.process(command), line -> true);
+              StallWatch.LOCAL_PATIENCE, this::measure, host.process(command), line -> true);
     } finally {
       Processes.killPostgres(data.path());
       data.leaveStandbySignal();

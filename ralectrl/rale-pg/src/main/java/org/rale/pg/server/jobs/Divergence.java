@@ -4,13 +4,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.LocalDateTime;
-import java.time.ZoneId;
-import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.regex.Pattern;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.rules.Data;
@@ -44,12 +40,6 @@ final class Divergence {
     this.runner = runner;
     this.local = local;
     this.wal = new WalDirectory(host.data().file("pg_wal"));
-  }
-
-  /** Returns the local time as YYYYMMDD-HHMMSS, for the name of a directory. */
-  static String timestamp() {
-    return DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss", Locale.ROOT)
-        .format(LocalDateTime.now(ZoneId.systemDefault()));
   }
 
   /** See {@link Job.Result.Inspected#commits}. */
@@ -117,7 +107,7 @@ final class Divergence {
       Disk.copyInto(wal.file(name), partial);
     }
     Disk.replace(partial.resolve(NOTE), note);
-    Path copy = parent.resolve(timeline + "-" + timestamp());
+    Path copy = parent.resolve(timeline + "-" + Sibling.timestamp());
     Disk.rename(partial, copy);
     host.log()
         .warn(

@@ -5,7 +5,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.function.Consumer;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Job;
@@ -27,8 +26,6 @@ import org.rale.postgres.Progress;
  * itself yields {@link Job.Result.Failed}.
  */
 public final class JobRun {
-  /** For how long local work may stand still. One sync of a large file can take minutes. */
-  static final Duration PATIENCE = Duration.ofMinutes(10);
 
   private static final String CHECKPOINTER =
       "select min(pid) from pg_stat_get_activity(null) where backend_type = 'checkpointer'";
@@ -120,7 +117,7 @@ public final class JobRun {
   }
 
   private Job.Result checkpoint(int count) {
-    StallWatch watch = new StallWatch(PATIENCE);
+    StallWatch watch = new StallWatch(StallWatch.LOCAL_PATIENCE);
     try (SqlSession session = SqlSession.open(host, SqlSession.DATABASE)) {
       runner.onCancel(session::abort);
       long checkpointer = session.row(CHECKPOINTER).number();

@@ -121,7 +121,7 @@ public final class Replacement {
   synchronized void finish(boolean keep) throws IOException, OperationException {
     requireSwappable(keep);
     Path kept =
-        keep && data.hasDatabase() ? Sibling.KEPT.of(data.path(), Divergence.timestamp()) : null;
+        keep && data.hasDatabase() ? Sibling.KEPT.of(data.path(), Sibling.timestamp()) : null;
     try {
       vacate(kept);
       Disk.rename(fresh, data.path());

@@ -21,6 +21,7 @@ import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.Processes;
 import org.rale.pg.server.host.Runner;
 import org.rale.pg.server.host.Segments;
+import org.rale.pg.server.host.StallWatch;
 import org.rale.postgres.LsnRanges;
 import org.rale.postgres.Progress;
 
@@ -198,7 +199,7 @@ final class Rewind {
           };
       Runner.Output output =
           runner.runWhileAdvancing(
-              JobRun.PATIENCE,
+              StallWatch.LOCAL_PATIENCE,
               Processes::activity,
               program,
               CopyProgress.reader(Progress.Task.REWIND, progress, messages));

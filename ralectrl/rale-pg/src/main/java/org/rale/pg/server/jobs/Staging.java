@@ -122,7 +122,9 @@ public final class Staging {
       measured.add(
           new Room.Tablespace(
               measure(each.getValue()),
-              present.exists() ? OptionalLong.of(Clone.sizeOf(present)) : OptionalLong.empty()));
+              present.exists()
+                  ? OptionalLong.of(DataDirectory.sizeOf(present))
+                  : OptionalLong.empty()));
     }
     Room.require(bytes, measure(Disk.parent(root)), measured);
   }

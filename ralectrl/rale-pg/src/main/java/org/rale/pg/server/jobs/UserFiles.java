@@ -188,7 +188,7 @@ public final class UserFiles {
         restore(entry, place, links);
         Disk.deleteEntry(entry);
       } else if (holdsDatabase(place, links)) {
-        Disk.rename(entry, Disk.withSuffix(place, ".kept-" + Divergence.timestamp()));
+        Disk.rename(entry, Disk.withSuffix(place, ".kept-" + Sibling.timestamp()));
       } else {
         Disk.delete(place);
         if (!tryRename(entry, place)) {

@@ -38,7 +38,7 @@ final class Restore {
       DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss.SSSSSS'+00'", Locale.ROOT)
           .withZone(ZoneOffset.UTC);
 
-  private final OrderRun run;
+  private final OrderContext run;
   private final Host host;
   private final Staging staging;
   private final Path directory;
@@ -47,24 +47,24 @@ final class Restore {
 
   private final RestorePlan.Target target;
 
-  private Restore(OrderRun run, BackupPolicy policy, RestorePlan.Target target) {
+  private Restore(OrderContext run, BackupPolicy policy, RestorePlan.Target target) {
     this.policy = policy;
     this.target = target;
     this.run = run;
-    host = run.host;
-    staging = run.staging;
+    host = run.host();
+    staging = run.staging();
     directory = staging.database();
-    repository = Repository.of(run.tools, policy);
+    repository = Repository.of(run.tools(), policy);
   }
 
-  static Restore of(OrderRun run, TypedOrder.CheckRestore order) {
+  static Restore of(OrderContext run, TypedOrder.CheckRestore order) {
     return new Restore(
         run,
         order.policy(),
         new RestorePlan.Target(order.time().orElse(Instant.MAX), "", order.timeline()));
   }
 
-  static Restore of(OrderRun run, TypedOrder.VerifyBackup order) {
+  static Restore of(OrderContext run, TypedOrder.VerifyBackup order) {
     return new Restore(run, order.policy(), new RestorePlan.Target(Instant.MAX, order.label(), 0));
   }
 
@@ -106,11 +106,11 @@ final class Restore {
             "another server has begun a timeline in the archive meanwhile: try again");
       }
       // Without archive_mode, a checkpoint would remove WAL that has yet to be archived.
-      PrivateServer.tryStart(run.tools, directory, configured, "archive_mode=on");
+      PrivateServer.tryStart(run.tools(), directory, configured, "archive_mode=on");
     }
     staging.complete(
         new Staging.Plan(
-            run.order.id(), Cutover.Kind.RESTORE, host.programs(), plan.current(), ownSettings));
+            run.order().id(), Cutover.Kind.RESTORE, host.programs(), plan.current(), ownSettings));
   }
 
   void verify(boolean dryRun) throws IOException, OperationException {
@@ -135,12 +135,12 @@ final class Restore {
   }
 
   private boolean isOwn(RestorePlan plan) {
-    return plan.backup().database().system().equals(run.cluster.system());
+    return plan.backup().database().system().equals(run.cluster().system());
   }
 
   /** Recovery knows that it has reached a time only when it finds a later commit. */
   private void archiveLatestWal() throws IOException, OperationException {
-    if (run.cluster.hasPrimary() && repository.catalog().belongsTo(run.cluster.system())) {
+    if (run.cluster().hasPrimary() && repository.catalog().belongsTo(run.cluster().system())) {
       run.progress("archiving the latest WAL");
       try {
         run.query(SqlSession.DATABASE, "select pg_current_xact_id()");
@@ -159,7 +159,8 @@ final class Restore {
           "%s has no backup in the stanza %s: check that the repository is reachable from this server"
               .formatted(policy.path(), policy.stanza()));
     }
-    RestorePlan plan = RestorePlan.choose(target, catalog, repository, run.cluster, host.version());
+    RestorePlan plan =
+        RestorePlan.choose(target, catalog, repository, run.cluster(), host.version());
     run.found("backup", plan.backup().label());
     run.found("bytes", plan.backup().bytes());
     run.found("timeline", plan.lineage().timeline());
@@ -237,7 +238,7 @@ final class Restore {
     Disk.unmark(directory.resolve("standby.signal"));
     Disk.mark(directory.resolve("recovery.signal"));
     try (PrivateServer server =
-        PrivateServer.start(run.tools, directory, configured, recoverySettings(plan))) {
+        PrivateServer.start(run.tools(), directory, configured, recoverySettings(plan))) {
       server.awaitReady(segment -> run.progress("replaying the WAL segment " + segment));
       server.query("select count(*) from pg_class");
       server.stop();

@@ -68,7 +68,7 @@ final class Upgrade {
         where oid < 16384 and relkind = 'r' and relname <> 'pg_largeobject'
       """;
 
-  private final OrderRun run;
+  private final OrderContext run;
   private final Host host;
   private final Staging staging;
   private final Tools after;
@@ -76,13 +76,13 @@ final class Upgrade {
   private final boolean leads;
   private final boolean backsUp;
 
-  Upgrade(OrderRun run, TypedOrder.CheckUpgrade order) throws IOException, OperationException {
+  Upgrade(OrderContext run, TypedOrder.CheckUpgrade order) throws IOException, OperationException {
     this.run = run;
     leads = run.isLocal(order.leader());
     backsUp = order.policy().isPresent();
-    host = run.host;
-    staging = run.staging;
-    after = run.tools.withPrograms(findPrograms(order.to()));
+    host = run.host();
+    staging = run.staging();
+    after = run.tools().withPrograms(findPrograms(order.to()));
     version = after.host().version();
   }
 
@@ -136,7 +136,7 @@ final class Upgrade {
         Path copy = copySchema();
         run.progress("rehearsing pg_upgrade on a copy of the schema");
         long began = System.nanoTime();
-        new PgUpgrade(run.tools, after).link(copy, staging.database());
+        new PgUpgrade(run.tools(), after).link(copy, staging.database());
         run.found("seconds", Duration.ofNanos(System.nanoTime() - began).toSeconds() + 1);
       }
     } finally {
@@ -156,7 +156,7 @@ final class Upgrade {
     }
     staging.complete(
         new Staging.Plan(
-            run.order.id(),
+            run.order().id(),
             Cutover.Kind.UPGRADE,
             after.host().programs(),
             0,
@@ -164,11 +164,11 @@ final class Upgrade {
   }
 
   /** On the upgraded primary, refreshes the statistics, and takes a backup if those are enabled. */
-  static void finish(OrderRun run, Optional<BackupPolicy> policy)
+  static void finish(OrderContext run, Optional<BackupPolicy> policy)
       throws IOException, OperationException {
     if (policy.isPresent()) {
       // No WAL is archived before the stanza knows the new database.
-      BackupTimer.ownCatalog(Repository.of(run.tools, policy.get()), run.cluster);
+      BackupTimer.ownCatalog(Repository.of(run.tools(), policy.get()), run.cluster());
     }
     run.progress("refreshing the statistics");
     List<String> command =
@@ -177,17 +177,18 @@ final class Upgrade {
                 "env",
                 "PGOPTIONS=-c statement_timeout=0 -c lock_timeout=0 -c synchronous_commit=local"));
     command.addAll(
-        run.tools.client(
-            "vacuumdb",
-            "--all",
-            "--quiet",
-            run.host.version() >= 18 ? "--analyze-only" : "--analyze-in-stages"));
-    Runner.Output output = run.tools.run(run.tools.process(command));
+        run.tools()
+            .client(
+                "vacuumdb",
+                "--all",
+                "--quiet",
+                run.host().version() >= 18 ? "--analyze-only" : "--analyze-in-stages"));
+    Runner.Output output = run.tools().run(run.tools().process(command));
     if (!output.succeeded()) {
       throw new OperationException("vacuumdb failed: " + output.error());
     }
     if (policy.isPresent()) {
-      run.takeBackup(policy.get(), /* full= */ false);
+      new BackupOrders(run).takeBackup(policy.get(), /* full= */ false);
     }
   }
 
@@ -239,7 +240,7 @@ final class Upgrade {
         needs.getOrDefault("extension", Set.of()), needs.getOrDefault("library", Set.of()));
     checkArchiver();
     if (leads) {
-      new PgUpgrade(run.tools, after).check(directory);
+      new PgUpgrade(run.tools(), after).check(directory);
     }
   }
 
@@ -340,7 +341,7 @@ final class Upgrade {
     }
     try {
       Repository.of(
-              run.tools,
+              run.tools(),
               new BackupPolicy(
                   BackupPolicy.Location.DIRECTORY,
                   staging.file("repository").toString(),
@@ -385,7 +386,7 @@ final class Upgrade {
                           + row.text()
                           + " will be disabled, and lose its position"));
     }
-    if (!backsUp && run.cluster.has(Key.ARCHIVE_BACKLOG)) {
+    if (!backsUp && run.cluster().has(Key.ARCHIVE_BACKLOG)) {
       run.warn(
           "your backup tool must be told of the new database afterwards, as with pgbackrest"
               + " stanza-upgrade, and take a new backup");
@@ -399,21 +400,23 @@ final class Upgrade {
   private Path copySchema() throws IOException, OperationException, SQLException {
     run.progress("copying the schema");
     Path dump = staging.file("schema.sql");
-    run.tools.require(
-        run.tools.client(
-            "pg_dumpall",
-            "--schema-only",
-            "--no-tablespaces",
-            "--no-role-passwords",
-            "--no-subscriptions",
-            "--no-sync",
-            "--file=" + dump));
+    run.tools()
+        .require(
+            run.tools()
+                .client(
+                    "pg_dumpall",
+                    "--schema-only",
+                    "--no-tablespaces",
+                    "--no-role-passwords",
+                    "--no-subscriptions",
+                    "--no-sync",
+                    "--file=" + dump));
     Path copy = staging.file("schema");
-    initdb(run.tools, copy);
-    try (PrivateServer server = start(run.tools, copy)) {
+    initdb(run.tools(), copy);
+    try (PrivateServer server = start(run.tools(), copy)) {
       server.awaitReady(segment -> {});
       // The dump also creates the superuser, which exists.
-      run.tools.require(server.psql("--set=VERBOSITY=verbose", "--file=" + dump)).stream()
+      run.tools().require(server.psql("--set=VERBOSITY=verbose", "--file=" + dump)).stream()
           .filter(
               line -> line.contains(" ERROR:  ") && !line.contains(" ERROR:  " + DUPLICATE_OBJECT))
           .limit(3)

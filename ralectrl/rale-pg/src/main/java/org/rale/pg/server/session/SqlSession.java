@@ -211,4 +211,9 @@ public final class SqlSession implements AutoCloseable {
     }
     return rows;
   }
+
+  /** Returns whether the session is unusable after this error. */
+  public static boolean endsSession(SQLException e) {
+    return String.valueOf(e.getSQLState()).matches("08...|57P..|40001");
+  }
 }
