@@ -31,11 +31,12 @@ final class ArchitectureTest {
           List.of("ralectrl.client"),
           List.of("ralectrl.config"),
           List.of("pg.config"),
-          List.of("pg.server.host", "pg.store"),
-          List.of("pg.server.session", "pg.others"),
-          List.of("pg.server.configuration"),
-          List.of("pg.server.jobs"),
-          List.of("pg.server.archive", "pg.server.operations"),
+          List.of("pg.host", "pg.store"),
+          List.of("pg.server.session", "pg.managers"),
+          List.of("pg.server.configuration", "pg.server.fencing", "pg.server.poolers"),
+          List.of("pg.server.data", "pg.server.archive", "pg.server.slots", "pg.server.reload"),
+          List.of("pg.server.rejoin", "pg.server.backup"),
+          List.of("pg.server.upgrade"),
           List.of("pg.server"),
           List.of("pg.admin", "pg.clients"),
           List.of("pg.setup", "ralectrl.setup"),
@@ -107,7 +108,13 @@ final class ArchitectureTest {
   static final ArchRule jobsRenameAndDeleteOnlyThroughDisk =
       noClasses()
           .that()
-          .resideInAnyPackage("org.rale.pg.server.jobs", "org.rale.pg.server.operations")
+          .resideInAnyPackage(
+              "org.rale.pg.server.data",
+              "org.rale.pg.server.rejoin",
+              "org.rale.pg.server.backup",
+              "org.rale.pg.server.upgrade")
+          .or()
+          .haveNameMatching(".*\\.(JobRun|Conversion|UnarchivedWal)")
           .should()
           .accessTargetWhere(
               DescribedPredicate.describe(

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
 import org.rale.pg.config.Settings;
 import org.rale.pg.config.StoreSettings;
-import org.rale.pg.server.SharedFiles;
+import org.rale.pg.server.configuration.SharedFiles;
 import org.rale.pg.store.ClusterStore;
 import org.rale.pg.store.ConfigurationStore;
 import org.rale.pg.store.StoreChannel;

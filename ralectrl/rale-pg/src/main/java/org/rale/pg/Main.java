@@ -15,7 +15,7 @@ import org.rale.pg.cli.RunCommand;
 import org.rale.pg.cli.SetupCommand;
 import org.rale.pg.cli.Subcommand;
 import org.rale.pg.cli.Terminal;
-import org.rale.pg.server.CaretakerProcess;
+import org.rale.pg.server.fencing.CaretakerProcess;
 import org.rale.ralectrl.os.Preloader;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;

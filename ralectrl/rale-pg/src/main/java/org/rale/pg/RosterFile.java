@@ -6,8 +6,8 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.rale.pg.config.Sibling;
-import org.rale.pg.server.host.Disk;
-import org.rale.pg.server.host.OperationException;
+import org.rale.pg.host.Disk;
+import org.rale.pg.host.OperationException;
 import org.rale.postgres.Roster;
 import org.slf4j.Logger;
 

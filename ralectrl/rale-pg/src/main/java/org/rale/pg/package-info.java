@@ -13,7 +13,9 @@
  *   <li>{@code cli}, {@code health}: read a command or request, and print the result
  *   <li>{@code admin}, {@code setup}: an administrator's operations, and the preparation of a
  *       machine
- *   <li>{@code server}, {@code others}, {@code store}: PostgreSQL, other managers of it, and raled
+ *   <li>{@code server}, {@code managers}, {@code store}: PostgreSQL, other managers of it, and
+ *       raled
+ *   <li>{@code host}: the local files, processes and programs
  *   <li>{@code config}: rale-pg.conf
  *   <li>{@code rules}: the agent's decisions
  * </ul>

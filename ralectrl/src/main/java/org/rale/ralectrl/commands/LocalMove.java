@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.config.SettingsFile;
-import org.rale.pg.server.host.Disk;
+import org.rale.pg.host.Disk;
 import org.rale.ralectrl.config.ClientDefaults;
 import org.rale.ralectrl.config.ConfigFile;
 import org.rale.ralectrl.output.Failure;

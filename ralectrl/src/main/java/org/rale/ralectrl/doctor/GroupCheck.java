@@ -3,7 +3,7 @@ package org.rale.ralectrl.doctor;
 import java.nio.file.Path;
 import java.util.List;
 import org.rale.pg.config.Settings;
-import org.rale.pg.server.host.Disk;
+import org.rale.pg.host.Disk;
 
 /** Checks on this machine that PostgreSQL's superusers can't administer the store. */
 final class GroupCheck {

@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.rale.pg.others.ServerConfiguration;
+import org.rale.pg.managers.ServerConfiguration;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Inventory;
 import org.rale.postgres.Member;

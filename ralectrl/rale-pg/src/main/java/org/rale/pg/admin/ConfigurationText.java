@@ -13,7 +13,7 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.rale.pg.config.Settings;
-import org.rale.pg.others.ServerConfiguration;
+import org.rale.pg.managers.ServerConfiguration;
 import org.rale.pg.server.configuration.SharedBlock;
 import org.rale.postgres.SharedConfiguration;
 import org.rale.ralectrl.output.Failure;

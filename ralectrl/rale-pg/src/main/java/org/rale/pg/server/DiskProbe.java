@@ -21,10 +21,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
 import org.rale.pg.config.Sibling;
+import org.rale.pg.host.Disk;
+import org.rale.pg.host.OperationException;
 import org.rale.pg.rules.Action;
 import org.rale.pg.rules.Input;
-import org.rale.pg.server.host.Disk;
-import org.rale.pg.server.host.OperationException;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
 

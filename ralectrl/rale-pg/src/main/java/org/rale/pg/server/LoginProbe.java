@@ -4,9 +4,12 @@ import java.nio.file.Files;
 import java.sql.SQLException;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.server.host.Disk;
-import org.rale.pg.server.host.Host;
-import org.rale.pg.server.host.Processes;
+import org.rale.pg.host.Disk;
+import org.rale.pg.host.Host;
+import org.rale.pg.host.Interval;
+import org.rale.pg.host.Processes;
+import org.rale.pg.host.Uptime;
+import org.rale.pg.server.fencing.Postmaster;
 import org.rale.pg.server.session.SqlSession;
 
 /**

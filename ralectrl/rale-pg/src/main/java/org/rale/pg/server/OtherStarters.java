@@ -10,15 +10,15 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.others.DebianCluster;
-import org.rale.pg.others.Managers;
-import org.rale.pg.others.Program;
-import org.rale.pg.server.host.DataDirectory;
-import org.rale.pg.server.host.Disk;
-import org.rale.pg.server.host.Host;
-import org.rale.pg.server.host.OperationException;
-import org.rale.pg.server.host.Processes;
-import org.rale.pg.server.host.Runner;
+import org.rale.pg.host.DataDirectory;
+import org.rale.pg.host.Disk;
+import org.rale.pg.host.Host;
+import org.rale.pg.host.OperationException;
+import org.rale.pg.host.Processes;
+import org.rale.pg.host.Runner;
+import org.rale.pg.managers.DebianCluster;
+import org.rale.pg.managers.Managers;
+import org.rale.pg.managers.Program;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
 import org.rale.postgres.Problem;
@@ -72,7 +72,7 @@ final class OtherStarters {
     return new Managers(data, host.settings().file());
   }
 
-  /** {@link Locks} keeps other agents away, and waits for one that is about to end. */
+  /** {@code Locks} keeps other agents away, and waits for one that is about to end. */
   private static List<String> problems(List<Managers.Manager> managers) {
     return managers.stream()
         .filter(each -> each.program() != Program.RALE_PG)

@@ -4,7 +4,9 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.server.host.Host;
+import org.rale.pg.host.Host;
+import org.rale.pg.host.Interval;
+import org.rale.pg.server.fencing.Postmaster;
 import org.rale.pg.server.session.Row;
 import org.rale.pg.server.session.SqlSession;
 

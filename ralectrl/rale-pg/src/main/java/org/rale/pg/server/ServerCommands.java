@@ -3,11 +3,13 @@ package org.rale.pg.server;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.List;
+import org.rale.pg.host.Host;
+import org.rale.pg.host.OperationException;
+import org.rale.pg.host.Processes;
+import org.rale.pg.host.WalDirectory;
 import org.rale.pg.rules.Server;
-import org.rale.pg.server.host.Host;
-import org.rale.pg.server.host.OperationException;
-import org.rale.pg.server.host.Processes;
-import org.rale.pg.server.host.WalDirectory;
+import org.rale.pg.server.fencing.Guard;
+import org.rale.pg.server.fencing.Postmaster;
 import org.rale.pg.server.session.SqlSession;
 
 /** Carries out the commands that act on a running server. Only the poll thread uses it. */

@@ -8,8 +8,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.regex.Pattern;
 import org.rale.pg.config.Sibling;
-import org.rale.pg.server.host.Disk;
-import org.rale.pg.server.host.Host;
+import org.rale.pg.host.Disk;
+import org.rale.pg.host.Host;
 
 /** The file that receives PostgreSQL's standard error. */
 final class ServerLog {

@@ -15,9 +15,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongFunction;
 import java.util.regex.Pattern;
-import org.rale.pg.server.host.Disk;
-import org.rale.pg.server.host.Host;
-import org.rale.pg.server.host.Processes;
+import org.rale.pg.host.Disk;
+import org.rale.pg.host.Host;
+import org.rale.pg.host.Interval;
+import org.rale.pg.host.Processes;
+import org.rale.pg.server.fencing.Guard;
 import org.rale.postgres.Member;
 
 /**

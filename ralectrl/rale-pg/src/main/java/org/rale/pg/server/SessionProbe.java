@@ -4,9 +4,11 @@ import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.Executor;
+import org.rale.pg.host.Host;
+import org.rale.pg.host.Interval;
+import org.rale.pg.host.Uptime;
 import org.rale.pg.rules.Server;
 import org.rale.pg.rules.Sessions;
-import org.rale.pg.server.host.Host;
 import org.rale.pg.server.session.Row;
 
 /** Finds the {@link Sessions} of one run of PostgreSQL. Only the poll thread uses it. */

@@ -9,11 +9,11 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
+import org.rale.pg.host.Disk;
+import org.rale.pg.host.Host;
+import org.rale.pg.host.OperationException;
+import org.rale.pg.host.Processes;
 import org.rale.pg.rules.Command;
-import org.rale.pg.server.host.Disk;
-import org.rale.pg.server.host.Host;
-import org.rale.pg.server.host.OperationException;
-import org.rale.pg.server.host.Processes;
 import org.rale.pg.server.session.DiscardingReceiver;
 import org.rale.pg.server.session.LocalLogin;
 

@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rale.owner.Root;
-import org.rale.pg.server.host.Disk;
+import org.rale.pg.host.Disk;
 import org.rale.pg.store.ClusterStore;
 import org.rale.postgres.Text;
 import org.rale.ralectrl.os.Subprocess;

@@ -9,7 +9,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.config.Settings;
-import org.rale.pg.others.ServerConfiguration;
+import org.rale.pg.managers.ServerConfiguration;
 import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Policy;
 import org.rale.postgres.ClusterState;

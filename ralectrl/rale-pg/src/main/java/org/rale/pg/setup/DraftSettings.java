@@ -15,7 +15,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.config.Settings;
 import org.rale.pg.config.SettingsFile;
-import org.rale.pg.server.host.Disk;
+import org.rale.pg.host.Disk;
 import org.rale.postgres.Address;
 import org.rale.ralectrl.output.Failure;
 import org.rale.request.NodeInfo;

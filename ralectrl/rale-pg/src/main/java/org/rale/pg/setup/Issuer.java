@@ -5,7 +5,7 @@ import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.stream.Stream;
-import org.rale.pg.server.host.Disk;
+import org.rale.pg.host.Disk;
 import org.rale.pg.store.ConfigurationStore;
 import org.rale.postgres.SharedNames;
 import org.rale.ralectrl.output.Failure;

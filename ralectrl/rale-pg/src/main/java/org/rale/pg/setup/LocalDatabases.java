@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.server.host.Disk;
+import org.rale.pg.host.Disk;
 import org.rale.postgres.Text;
 import org.rale.ralectrl.output.Failure;
 

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
-import org.rale.pg.server.host.Disk;
+import org.rale.pg.host.Disk;
 import org.rale.pg.store.ClusterStore;
 import org.rale.pg.store.ConfigurationStore;
 import org.rale.postgres.Text;

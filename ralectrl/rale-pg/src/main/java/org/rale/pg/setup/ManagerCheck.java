@@ -6,9 +6,9 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.rale.pg.others.Managers;
-import org.rale.pg.others.Program;
-import org.rale.pg.server.host.Processes;
+import org.rale.pg.host.Processes;
+import org.rale.pg.managers.Managers;
+import org.rale.pg.managers.Program;
 import org.rale.postgres.Text;
 import org.rale.ralectrl.output.Failure;
 

@@ -16,8 +16,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.rale.pg.config.Settings;
-import org.rale.pg.others.ServerConfiguration;
-import org.rale.pg.server.host.Disk;
+import org.rale.pg.host.Disk;
+import org.rale.pg.managers.ServerConfiguration;
 import org.rale.ralectrl.os.Subprocess;
 import org.rale.ralectrl.tls.TlsFiles;
 

@@ -7,7 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.rale.pg.server.host.Disk;
+import org.rale.pg.host.Disk;
 
 class DiskProbeTest {
   @TempDir Path home;

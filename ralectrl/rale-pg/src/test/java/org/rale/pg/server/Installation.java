@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import org.rale.pg.server.host.Host;
-import org.rale.pg.server.host.Runner;
-import org.rale.pg.server.jobs.Tools;
+import org.rale.pg.host.Host;
+import org.rale.pg.host.Runner;
+import org.rale.pg.server.session.Tools;
 
 /** A version of PostgreSQL that was given to scripts/lab/jobs. */
 public enum Installation {

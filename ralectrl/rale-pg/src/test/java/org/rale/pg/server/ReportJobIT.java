@@ -6,6 +6,8 @@ import org.junit.jupiter.api.Test;
 import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Policy;
 import org.rale.pg.rules.Server;
+import org.rale.pg.server.configuration.Configuration;
+import org.rale.pg.server.reload.ReloadOutcome;
 import org.rale.pg.server.session.SqlSession;
 import org.rale.postgres.ProblemCode;
 

@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Files;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.rale.pg.host.Runner;
 import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Server;
-import org.rale.pg.server.host.Runner;
-import org.rale.pg.server.jobs.PrivateServer;
-import org.rale.pg.server.jobs.Tools;
+import org.rale.pg.server.data.PrivateServer;
+import org.rale.pg.server.session.Tools;
 import org.slf4j.helpers.NOPLogger;
 
 @JobTests

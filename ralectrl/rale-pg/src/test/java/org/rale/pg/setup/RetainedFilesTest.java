@@ -12,8 +12,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rale.pg.config.Settings;
 import org.rale.pg.config.SettingsFile;
-import org.rale.pg.others.ServerConfiguration;
-import org.rale.pg.server.host.Disk;
+import org.rale.pg.host.Disk;
+import org.rale.pg.managers.ServerConfiguration;
 
 class RetainedFilesTest implements SetupListener {
   @TempDir Path home;

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.rale.pg.others.DebianCluster;
+import org.rale.pg.managers.DebianCluster;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Entry;
 import org.rale.ralectrl.output.Failure;

@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.rale.pg.server.host.Processes;
+import org.rale.pg.host.Processes;
 
 /** After a boot, the process ID in a file may be anyone's. */
 class StaleProcessIdTest {

@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import org.rale.pg.server.host.WalDirectory;
+import org.rale.pg.host.WalDirectory;
 import org.slf4j.Logger;
 
 /**

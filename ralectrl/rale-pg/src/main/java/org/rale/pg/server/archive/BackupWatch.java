@@ -1,9 +1,9 @@
 package org.rale.pg.server.archive;
 
 import java.util.List;
-import org.rale.pg.server.host.Disk;
-import org.rale.pg.server.host.WalDirectory;
-import org.rale.pg.server.jobs.Source;
+import org.rale.pg.host.Disk;
+import org.rale.pg.host.WalDirectory;
+import org.rale.pg.server.session.Source;
 
 /** Notices base backups of a primary, by the history file that each leaves in pg_wal. */
 final class BackupWatch {

@@ -4,10 +4,10 @@ import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.rale.pg.host.Disk;
+import org.rale.pg.host.TimelineHistory;
+import org.rale.pg.host.WalDirectory;
 import org.rale.pg.rules.Report;
-import org.rale.pg.server.host.Disk;
-import org.rale.pg.server.host.TimelineHistory;
-import org.rale.pg.server.host.WalDirectory;
 import org.rale.postgres.Entry;
 import org.rale.postgres.Key;
 

@@ -5,10 +5,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
-import org.rale.pg.server.host.Disk;
-import org.rale.pg.server.host.Host;
-import org.rale.pg.server.host.Processes;
-import org.rale.pg.server.host.Runner;
+import org.rale.pg.host.Disk;
+import org.rale.pg.host.Host;
+import org.rale.pg.host.Processes;
+import org.rale.pg.host.Runner;
 
 /** A postmaster in {@link Isolation}. It ends with the thread that has started it. */
 public final class IsolatedPostmaster implements AutoCloseable {

@@ -5,9 +5,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.rale.pg.others.ServerConfiguration;
-import org.rale.pg.server.host.Disk;
-import org.rale.pg.server.host.Host;
+import org.rale.pg.host.Disk;
+import org.rale.pg.host.Host;
+import org.rale.pg.managers.ServerConfiguration;
 import org.rale.postgres.SharedConfiguration;
 
 /**

@@ -5,8 +5,8 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import org.rale.pg.config.Sibling;
-import org.rale.pg.others.ServerConfiguration;
-import org.rale.pg.server.host.DataDirectory;
+import org.rale.pg.host.DataDirectory;
+import org.rale.pg.managers.ServerConfiguration;
 
 /** Compares the settings with those that {@link ConfigurationKeeper} kept at the last start. */
 public final class LastStart {

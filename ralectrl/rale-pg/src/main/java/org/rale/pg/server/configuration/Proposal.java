@@ -5,11 +5,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import org.rale.pg.others.ServerConfiguration;
-import org.rale.pg.server.host.Disk;
-import org.rale.pg.server.host.Host;
-import org.rale.pg.server.host.OperationException;
-import org.rale.pg.server.host.Runner;
+import org.rale.pg.host.Disk;
+import org.rale.pg.host.Host;
+import org.rale.pg.host.OperationException;
+import org.rale.pg.host.Runner;
+import org.rale.pg.managers.ServerConfiguration;
 
 /**
  * Tests other contents of postgresql.conf and pg_hba.conf. They are written beside the originals

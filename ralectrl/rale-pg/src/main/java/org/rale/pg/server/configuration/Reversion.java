@@ -15,9 +15,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import org.rale.pg.config.Sibling;
-import org.rale.pg.server.host.DataDirectory;
-import org.rale.pg.server.host.Disk;
-import org.rale.pg.server.host.OperationException;
+import org.rale.pg.host.DataDirectory;
+import org.rale.pg.host.Disk;
+import org.rale.pg.host.OperationException;
 
 /**
  * Undoes the edits that keep a configuration from working, and no others. Each file that it changes

@@ -9,11 +9,11 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.UUID;
 import org.rale.pg.config.Sibling;
-import org.rale.pg.server.host.Disk;
-import org.rale.pg.server.host.Host;
-import org.rale.pg.server.host.OperationException;
-import org.rale.pg.server.host.Processes;
-import org.rale.pg.server.host.Runner;
+import org.rale.pg.host.Disk;
+import org.rale.pg.host.Host;
+import org.rale.pg.host.OperationException;
+import org.rale.pg.host.Processes;
+import org.rale.pg.host.Runner;
 import org.rale.pg.server.session.Passfile;
 import org.rale.pg.server.session.SqlSession;
 

@@ -16,10 +16,10 @@ import javax.crypto.Cipher;
 import javax.crypto.Mac;
 import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
-import org.rale.pg.server.host.Disk;
-import org.rale.pg.server.host.Host;
-import org.rale.pg.server.host.OperationException;
-import org.rale.pg.server.host.Runner;
+import org.rale.pg.host.Disk;
+import org.rale.pg.host.Host;
+import org.rale.pg.host.OperationException;
+import org.rale.pg.host.Runner;
 import org.rale.postgres.SharedConfiguration;
 
 /**

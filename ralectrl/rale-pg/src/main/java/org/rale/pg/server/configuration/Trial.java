@@ -8,11 +8,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
-import org.rale.pg.others.ServerConfiguration;
-import org.rale.pg.server.host.Disk;
-import org.rale.pg.server.host.Host;
-import org.rale.pg.server.host.OperationException;
-import org.rale.pg.server.host.Runner;
+import org.rale.pg.host.Disk;
+import org.rale.pg.host.Host;
+import org.rale.pg.host.OperationException;
+import org.rale.pg.host.Runner;
+import org.rale.pg.managers.ServerConfiguration;
 import org.rale.pg.server.session.Passfile;
 
 /**

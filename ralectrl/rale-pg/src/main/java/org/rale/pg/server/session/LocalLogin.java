@@ -8,7 +8,7 @@ import java.sql.SQLException;
 import java.util.Objects;
 import java.util.Properties;
 import org.postgresql.Driver;
-import org.rale.pg.server.host.Host;
+import org.rale.pg.host.Host;
 
 /**
  * How the superuser logs in to the local server.

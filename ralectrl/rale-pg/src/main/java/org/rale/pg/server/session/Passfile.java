@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.rale.pg.config.Settings;
-import org.rale.pg.server.host.Disk;
+import org.rale.pg.host.Disk;
 
 /** Finds the superuser's password for the local socket, as libpq does. */
 public final class Passfile {

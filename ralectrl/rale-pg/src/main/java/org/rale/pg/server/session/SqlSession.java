@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.Objects;
 import org.postgresql.util.PSQLException;
 import org.postgresql.util.ServerErrorMessage;
-import org.rale.pg.server.host.Host;
+import org.rale.pg.host.Host;
 
 /**
  * A superuser's session with the local server. A statement fails rather than wait for a lock: see

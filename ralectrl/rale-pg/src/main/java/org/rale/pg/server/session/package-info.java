@@ -1,4 +1,7 @@
-/** Sessions with the local PostgreSQL, through pgjdbc and the Unix socket. */
+/**
+ * Connections to PostgreSQL: to the local server through pgjdbc and the Unix socket, and to any
+ * through its client programs.
+ */
 @NullMarked
 package org.rale.pg.server.session;
 

@@ -13,7 +13,6 @@ import org.rale.pg.server.JobTests;
 import org.rale.pg.server.Layout;
 import org.rale.pg.server.TestCluster;
 import org.rale.pg.server.TestServer;
-import org.rale.pg.server.jobs.UnarchivedWal;
 import org.rale.postgres.Key;
 import org.rale.postgres.ProblemCode;
 

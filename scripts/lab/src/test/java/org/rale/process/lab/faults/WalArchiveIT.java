@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.rale.pg.server.host.WalDirectory;
+import org.rale.pg.host.WalDirectory;
 import org.rale.postgres.ArchiveBacklog;
 import org.rale.postgres.ProblemCode;
 import org.rale.process.Until;

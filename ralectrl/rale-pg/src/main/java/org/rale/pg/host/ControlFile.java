@@ -1,0 +1,115 @@
+package org.rale.pg.host;
+
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The contents of global/pg_control.
+ *
+ * @param checkpoint the LSN at which the last checkpoint record begins
+ * @param timeline that of the last checkpoint or of the minimum recovery point, whichever is higher
+ * @param minimalWal whether the server last ran with wal_level = minimal
+ * @param required the least values of the settings that a standby needs for replay
+ * @param segmentSize in bytes
+ * @param pageSize of the WAL, in bytes
+ */
+public record ControlFile(
+    String system,
+    State state,
+    long checkpoint,
+    long timeline,
+    boolean minimalWal,
+    Map<String, Long> required,
+    long segmentSize,
+    int pageSize) {
+  /** The number of bytes that PostgreSQL writes atomically. They hold all fields. */
+  static final int SIZE = 512;
+
+  private static final Map<String, String> REQUIRED_LABELS =
+      Map.of(
+          "max_connections", "max_connections setting",
+          "max_worker_processes", "max_worker_processes setting",
+          "max_wal_senders", "max_wal_senders setting",
+          "max_prepared_transactions", "max_prepared_xacts setting",
+          "max_locks_per_transaction", "max_locks_per_xact setting");
+
+  /** PostgreSQL's DBState, in its order. */
+  public enum State {
+    STARTING_UP,
+    SHUT_DOWN,
+    SHUT_DOWN_IN_RECOVERY,
+    SHUTTING_DOWN,
+    IN_CRASH_RECOVERY,
+    IN_ARCHIVE_RECOVERY,
+    IN_PRODUCTION;
+
+    public boolean isStandby() {
+      return this == SHUT_DOWN_IN_RECOVERY || this == IN_ARCHIVE_RECOVERY;
+    }
+  }
+
+  /**
+   * Parses the first fields of the file, which are at the same offsets since PostgreSQL 11. The
+   * others get their defaults. Returns null if the bytes are not a control file.
+   */
+  static @Nullable ControlFile parseHeader(byte[] bytes) {
+    ByteBuffer header = ByteBuffer.wrap(bytes).order(ByteOrder.nativeOrder());
+    if (bytes.length < SIZE || header.getLong(0) == 0) {
+      return null;
+    }
+    int state = header.getInt(16);
+    if (state < 0 || state >= State.values().length) {
+      return null;
+    }
+    return new ControlFile(
+        Long.toUnsignedString(header.getLong(0)),
+        State.values()[state],
+        header.getLong(32),
+        Integer.toUnsignedLong(header.getInt(48)),
+        false,
+        Map.of(),
+        16 << 20,
+        8 << 10);
+  }
+
+  /** Parses the output of pg_controldata; returns null if that reports a damaged file. */
+  static @Nullable ControlFile parse(List<String> lines) {
+    Map<String, String> fields = new HashMap<>();
+    for (String line : lines) {
+      if (line.toLowerCase(Locale.ROOT).contains("warning: ")) {
+        return null;
+      }
+      int colon = line.indexOf(':');
+      if (colon > 0) {
+        fields.put(line.substring(0, colon), line.substring(colon + 1).strip());
+      }
+    }
+    Function<String, String> field = label -> fields.getOrDefault(label, "");
+    try {
+      Map<String, Long> required = new TreeMap<>();
+      REQUIRED_LABELS.forEach(
+          (name, label) -> required.put(name, Long.valueOf(field.apply(label))));
+      return new ControlFile(
+          field.apply("Database system identifier"),
+          State.valueOf(
+              field.apply("Database cluster state").toUpperCase(Locale.ROOT).replace(' ', '_')),
+          TimelineHistory.parseLsn(field.apply("Latest checkpoint location")),
+          Math.max(
+              Long.parseLong(field.apply("Latest checkpoint's TimeLineID")),
+              Long.parseLong(field.apply("Min recovery ending loc's timeline"))),
+          field.apply("wal_level setting").equals("minimal"),
+          required,
+          Long.parseLong(field.apply("Bytes per WAL segment")),
+          Integer.parseInt(field.apply("WAL block size")));
+    } catch (IllegalArgumentException e) {
+      return null;
+    }
+  }
+}

@@ -1,0 +1,82 @@
+package org.rale.pg.host;
+
+import java.io.IOException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.rale.pg.config.Settings;
+import org.rale.pg.config.Sibling;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
+
+/**
+ * A request of {@code rale-pg reinit}. It is the empty file DATA.reinit, which stays until the data
+ * have been replaced. Releases up to 0.4 know only a file in the state directory, which a reboot
+ * removes, so the command also leaves that one, and the agent converts it.
+ */
+public final class ReinitRequest {
+  private final Path data;
+  private final Path durable;
+  private final Path temporary;
+
+  public ReinitRequest(Settings settings) {
+    data = settings.dataDirectory();
+    durable = Sibling.REINIT.of(data);
+    temporary = settings.stateDirectory().resolve("reinit");
+  }
+
+  /** Makes the request. If that fails, no new request is left behind. */
+  public void submit() throws IOException {
+    // A server without a data directory is cloned in any case.
+    boolean created = !Files.notExists(data) && create(durable);
+    try {
+      create(temporary);
+    } catch (IOException e) {
+      if (created) {
+        Disk.unmark(durable);
+      }
+      throw e;
+    }
+  }
+
+  /** Returns whether a request is pending, and makes that of an earlier release durable. */
+  public boolean poll() {
+    if (!temporary.toFile().exists()) {
+      return durable.toFile().exists();
+    }
+    try {
+      Disk.mark(durable);
+      Disk.deleteEntry(temporary);
+    } catch (IOException e) {
+      // The request is still there, and the next poll tries again.
+    }
+    return true;
+  }
+
+  public void complete() throws IOException {
+    Disk.deleteEntry(temporary);
+    Disk.unmark(durable);
+  }
+
+  /** Describes a pending request. */
+  public Problem warning(boolean primary) {
+    return Problem.of(
+        ProblemCode.REINIT_PENDING,
+        "rale-pg reinit was run on this server, but its data have not been replaced yet",
+        (primary ? "run rale-pg switchover" : "wait for the clone")
+            + ", or remove "
+            + durable
+            + " to keep the data");
+  }
+
+  /** Returns false if the file exists. Root may be the caller, so a link is not followed. */
+  private static boolean create(Path file) throws IOException {
+    try {
+      Files.createFile(file);
+    } catch (FileAlreadyExistsException e) {
+      return false;
+    }
+    Disk.sync(Disk.parent(file));
+    return true;
+  }
+}

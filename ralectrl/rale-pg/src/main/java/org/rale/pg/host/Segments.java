@@ -1,0 +1,73 @@
+package org.rale.pg.host;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.List;
+import org.rale.pg.rules.Wal;
+import org.rale.postgres.LsnRanges;
+
+/**
+ * The segment files that recovery reads along one history. A segment in which a timeline begins
+ * belongs to that timeline, because its file starts with a copy of the parent's WAL.
+ *
+ * @param size wal_segment_size, in bytes
+ */
+public record Segments(Wal wal, long size) {
+  /** Returns the start of the segment that contains an LSN. */
+  public long floor(long lsn) {
+    return lsn - lsn % size;
+  }
+
+  /** Returns the start of the first segment of the last timeline. */
+  public long begin() {
+    return wal.forks().isEmpty() ? 0 : floor(wal.forks().get(wal.forks().size() - 1).lsn());
+  }
+
+  /** Returns the start of the segment that is not complete yet. */
+  public long end() {
+    return floor(wal.end().lsn());
+  }
+
+  public String nameAt(long lsn) {
+    long timeline =
+        wal.forks().stream()
+            .filter(fork -> lsn < floor(fork.lsn()))
+            .findFirst()
+            .orElse(wal.end())
+            .timeline();
+    return WalDirectory.segmentAt(timeline, lsn, size);
+  }
+
+  public long startOf(String name) {
+    return WalDirectory.startOf(name, size);
+  }
+
+  /** Returns those of the names that are complete segments of this history within the ranges. */
+  public List<String> select(Collection<String> names, LsnRanges ranges) {
+    LsnRanges complete = ranges.minus(end(), LsnRanges.OPEN);
+    return names.stream()
+        .filter(WalDirectory::isSegment)
+        .filter(name -> complete.contains(startOf(name)) && name.equals(nameAt(startOf(name))))
+        .sorted()
+        .toList();
+  }
+
+  /** Returns whether a file has the size and the header of this segment of this database system. */
+  public boolean matches(Path file, String name, String system) {
+    try (InputStream in = Files.newInputStream(file)) {
+      // XLogLongPageHeaderData has xlp_pageaddr at offset 8, and xlp_sysid at 24.
+      ByteBuffer header = ByteBuffer.wrap(in.readNBytes(32)).order(ByteOrder.nativeOrder());
+      return header.limit() == 32
+          && Files.size(file) == size
+          && header.getLong(8) == startOf(name)
+          && Long.toUnsignedString(header.getLong(24)).equals(system);
+    } catch (IOException e) {
+      return false;
+    }
+  }
+}

@@ -1,0 +1,92 @@
+package org.rale.pg.host;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.rale.postgres.Position;
+
+/** The history files of timelines. */
+public final class TimelineHistory {
+  /**
+   * The contents of a file that only keeps a number from being used. A promotion takes the first
+   * number without a file, and recovery stops looking at the first gap.
+   */
+  public static final String KEPT_FREE = "# kept free\n";
+
+  private static final Pattern ENTRY =
+      Pattern.compile("(?m)^[ \\t]*(\\d{1,10})[ \\t]+(\\p{XDigit}{1,8}/\\p{XDigit}{1,8})");
+
+  private static final Pattern RESTORE =
+      Pattern.compile("(?m)^# rale-pg restore 1: left timeline (\\d{1,10}) at (\\d{1,15})");
+
+  /**
+   * The timeline that was in use until a restore. PostgreSQL copies the comment into all later
+   * files, so it reaches the archive.
+   */
+  public record Restore(long formerTimeline, Instant at) {
+    public String comment() {
+      return "# rale-pg restore 1: left timeline "
+          + formerTimeline
+          + " at "
+          + at.toEpochMilli()
+          + "\n";
+    }
+  }
+
+  private TimelineHistory() {}
+
+  public static Optional<Restore> lastRestore(String text) {
+    return RESTORE
+        .matcher(text)
+        .results()
+        .reduce((earlier, later) -> later)
+        .map(
+            found ->
+                new Restore(
+                    Long.parseLong(found.group(1)),
+                    Instant.ofEpochMilli(Long.parseLong(found.group(2)))));
+  }
+
+  public static String fileName(long timeline) {
+    return "%08X.history".formatted(timeline);
+  }
+
+  /** Returns where each ancestor ended, the oldest first; none if the number was kept free. */
+  public static List<Position> parse(String text) {
+    List<Position> forks = new ArrayList<>();
+    for (Matcher entry = ENTRY.matcher(text); entry.find(); ) {
+      forks.add(new Position(Long.parseLong(entry.group(1)), parseLsn(entry.group(2))));
+    }
+    // A recovery names its target timeline as the parent, even if it stopped before that one began.
+    for (int index = forks.size() - 2; index >= 0; index--) {
+      Position fork = forks.get(index);
+      forks.set(
+          index, new Position(fork.timeline(), Math.min(fork.lsn(), forks.get(index + 1).lsn())));
+    }
+    return List.copyOf(forks);
+  }
+
+  /** Derives the file of a lower timeline from the text of a later one. */
+  public static String derive(String text, long timeline) {
+    for (Matcher entry = ENTRY.matcher(text); entry.find(); ) {
+      if (Long.parseLong(entry.group(1)) == timeline) {
+        return text.substring(0, entry.start());
+      }
+    }
+    return KEPT_FREE;
+  }
+
+  /**
+   * Parses an LSN such as {@code 0/3000148}.
+   *
+   * @throws NumberFormatException if it is malformed
+   */
+  public static long parseLsn(String text) {
+    int slash = text.indexOf('/');
+    return Long.parseLong(text.substring(0, Math.max(0, slash)), 16) << 32
+        | Long.parseLong(text.substring(slash + 1), 16);
+  }
+}

@@ -1,0 +1,184 @@
+package org.rale.pg.server;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.sql.SQLException;
+import java.util.function.Consumer;
+import org.rale.pg.host.Disk;
+import org.rale.pg.host.Host;
+import org.rale.pg.host.OperationException;
+import org.rale.pg.host.Processes;
+import org.rale.pg.host.ReinitRequest;
+import org.rale.pg.host.Runner;
+import org.rale.pg.host.StallWatch;
+import org.rale.pg.rules.Data;
+import org.rale.pg.rules.Job;
+import org.rale.pg.server.archive.UnarchivedWal;
+import org.rale.pg.server.configuration.ConfigurationKeeper;
+import org.rale.pg.server.data.Replacement;
+import org.rale.pg.server.data.Staging;
+import org.rale.pg.server.rejoin.Clone;
+import org.rale.pg.server.rejoin.Divergence;
+import org.rale.pg.server.rejoin.Rewind;
+import org.rale.pg.server.session.Source;
+import org.rale.pg.server.session.SqlSession;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Cutover;
+import org.rale.postgres.Progress;
+
+/**
+ * One run of a job. A {@link OperationException} refuses the job; only the failure of the work
+ * itself yields {@link Job.Result.Failed}.
+ */
+public final class JobRun {
+
+  private static final String CHECKPOINTER =
+      "select min(pid) from pg_stat_get_activity(null) where backend_type = 'checkpointer'";
+
+  private final Host host;
+  private final Replacement replacement;
+  private final ConfigurationKeeper configuration;
+  private final Runner runner;
+  private final Consumer<Progress> progress;
+
+  /**
+   * @param progress is called on any thread
+   */
+  public JobRun(
+      Host host,
+      Replacement replacement,
+      ConfigurationKeeper configuration,
+      Consumer<Progress> progress) {
+    this.progress = progress;
+    this.configuration = configuration;
+    this.host = host;
+    this.replacement = replacement;
+    this.runner = new Runner(host);
+  }
+
+  /**
+   * Runs the job on the calling thread.
+   *
+   * @param local the data as last reported
+   */
+  public Job.Result run(Job job, Data local, ClusterState cluster) {
+    Job.Result result;
+    try {
+      if (job.changesData() && !Processes.killPostgres(host.data().path())) {
+        throw new OperationException("could not kill PostgreSQL's processes: check the disk");
+      }
+      result = dispatch(job, local, cluster);
+    } catch (OperationException e) {
+      result = new Job.Result.Refused(e.text());
+    } catch (IOException e) {
+      result = new Job.Result.Refused(OperationException.of(e).text());
+    }
+    boolean failed = result instanceof Job.Result.Refused || result instanceof Job.Result.Failed;
+    return failed && runner.cancelled() ? new Job.Result.Refused("it was cancelled") : result;
+  }
+
+  /** Ends the job early. Any thread may call it. */
+  public void cancel() {
+    runner.cancel();
+  }
+
+  private Job.Result dispatch(Job job, Data local, ClusterState cluster)
+      throws IOException, OperationException {
+    Divergence divergence = new Divergence(host, runner, local);
+    if (job instanceof Job.Checkpoint checkpoint) {
+      return checkpoint(checkpoint.count());
+    } else if (job instanceof Job.TrialStart) {
+      return configuration
+          .testForRestart(runner)
+          .<Job.Result>map(problem -> new Job.Result.Failed(problem.text()))
+          .orElse(new Job.Result.Done());
+    } else if (job instanceof Job.Inspect inspect) {
+      Source.Facts facts = new Source(host, runner, inspect.source()).inspect();
+      return new Job.Result.Inspected(facts.wal(), facts.oldest(), divergence.hasCommits(facts));
+    } else if (job instanceof Job.Rewind rewind) {
+      // pg_rewind may have to run crash recovery, which reads the configuration.
+      configuration.ensureLoadable();
+      host.data().restrictPermissions();
+      return new Rewind(host, runner, rewind, progress)
+          .run(local, divergence, new UnarchivedWal(host, local, cluster));
+    } else if (job instanceof Job.Clone clone) {
+      Staging.Plan plan = new Staging(host).awaitingClone(cluster);
+      boolean upgrades = plan != null && plan.kind() == Cutover.Kind.UPGRADE;
+      try {
+        if (plan != null && upgrades) {
+          Conversion.adoptPrograms(host, plan.programs());
+        }
+        return new Clone(host, runner, replacement, clone, progress)
+            .run(divergence, new UnarchivedWal(host, local, cluster));
+      } finally {
+        if (upgrades) {
+          host.usePrograms(host.settings().programs());
+        }
+      }
+    } else if (job instanceof Job.OfCutover step) {
+      return new Conversion(host, runner).run(step);
+    }
+    return initdb();
+  }
+
+  private Job.Result checkpoint(int count) {
+    StallWatch watch = new StallWatch(StallWatch.LOCAL_PATIENCE);
+    try (SqlSession session = SqlSession.open(host, SqlSession.DATABASE)) {
+      runner.onCancel(session::abort);
+      long checkpointer = session.row(CHECKPOINTER).number();
+      watch.start(() -> Processes.activity(checkpointer), session::abort);
+      session.setTimeout(0);
+      for (int done = 0; done < count; done++) {
+        session.query("checkpoint");
+      }
+      return new Job.Result.Done();
+    } catch (SQLException e) {
+      return new Job.Result.Failed(
+          "a checkpoint failed ("
+              + watch.verdict().orElse(SqlSession.describe(e))
+              + "): see PostgreSQL's log");
+    } finally {
+      watch.stop();
+    }
+  }
+
+  private Job.Result initdb() throws IOException, OperationException {
+    Path target = replacement.begin(false);
+    host.log().info("initdb begins");
+    // Without a locale, LC_ALL=C would make the encoding SQL_ASCII.
+    Runner.Output output =
+        runner.run(
+            600,
+            host.program("initdb"),
+            "-D",
+            target.toString(),
+            "--encoding=UTF8",
+            "--locale=C.UTF-8",
+            "--username=" + host.settings().superuser(),
+            "--data-checksums",
+            "--auth-local=peer",
+            "--auth-host=scram-sha-256");
+    if (!output.succeeded()) {
+      return new Job.Result.Failed("initdb failed: " + output.error());
+    }
+    Path hbaFile = host.settings().hbaFile();
+    if (hbaFile != null) {
+      Disk.replace(target.resolve("pg_hba.conf"), Files.readAllBytes(hbaFile));
+    }
+    Path conf = target.resolve("postgresql.conf");
+    Files.writeString(conf, "wal_keep_size = '256MB'\n", StandardOpenOption.APPEND);
+    Disk.sync(conf);
+    if (host.data().hasDatabase()) {
+      throw new OperationException(
+          "a database has appeared in " + host.data().path() + ", and is kept");
+    }
+    // Marks may be left from a directory that an administrator has removed.
+    host.data().markStandby();
+    host.data().markComplete();
+    new ReinitRequest(host.settings()).complete();
+    replacement.finish(false);
+    return new Job.Result.Done();
+  }
+}

@@ -1,0 +1,98 @@
+package org.rale.pg.server;
+
+import java.io.IOException;
+import java.sql.SQLException;
+import org.rale.bytes.MalformedException;
+import org.rale.pg.host.Host;
+import org.rale.pg.host.OperationException;
+import org.rale.pg.server.backup.BackupOrders;
+import org.rale.pg.server.backup.OrderContext;
+import org.rale.pg.server.backup.Restore;
+import org.rale.pg.server.session.SqlSession;
+import org.rale.pg.server.upgrade.Upgrade;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Cutover;
+import org.rale.postgres.Order;
+import org.rale.postgres.TypedOrder;
+
+/** One run of an {@link Order}. Any thread may ask for its reply, or cancel it. */
+public final class OrderRun implements Runnable {
+  private final OrderContext context;
+  private volatile String cancellation = "";
+
+  /**
+   * @param revision that of the order's key
+   */
+  public OrderRun(Host host, Order order, long revision, ClusterState cluster) {
+    context = new OrderContext(host, order, revision, cluster);
+  }
+
+  public Order.Reply reply() {
+    return context.reply();
+  }
+
+  public void cancel(String reason) {
+    cancellation = reason;
+    context.tools().runner().cancel();
+  }
+
+  @Override
+  public void run() {
+    String failure;
+    try {
+      dispatch();
+      context.succeed();
+      return;
+    } catch (OperationException e) {
+      failure = e.text();
+    } catch (IOException e) {
+      failure = OperationException.of(e).text();
+    } catch (SQLException e) {
+      failure = "could not query PostgreSQL (" + SqlSession.describe(e) + "): see rale-pg status";
+    }
+    context.fail(cancellation.isEmpty() ? failure : cancellation);
+  }
+
+  private void dispatch() throws IOException, OperationException, SQLException {
+    ClusterState cluster = context.cluster();
+    if (Cutover.underWay(cluster) != null || context.staging().awaitingClone(cluster) != null) {
+      throw new OperationException(
+          "the last restore or upgrade has not ended here: see rale-pg status");
+    }
+    TypedOrder typed = decode(context.order());
+    BackupOrders backups = new BackupOrders(context);
+    if (typed instanceof TypedOrder.CheckRepository check) {
+      backups.checkRepository(check.policy());
+    } else if (typed instanceof TypedOrder.CreateStanza create) {
+      backups.createStanza(create.policy());
+    } else if (typed instanceof TypedOrder.CheckStanza check) {
+      backups.checkStanza(check.policy());
+    } else if (typed instanceof TypedOrder.TakeBackup backup) {
+      backups.takeBackup(backup.policy(), backup.full());
+    } else if (typed instanceof TypedOrder.VerifyBackup verify) {
+      Restore.of(context, verify).verify(verify.dryRun());
+    } else if (typed instanceof TypedOrder.CheckRestore check) {
+      Restore.of(context, check).check(context.isLocal(check.leader()));
+    } else if (typed instanceof TypedOrder.PrepareRestore prepare) {
+      Restore.of(context, prepare.checked()).prepare(prepare);
+    } else if (typed instanceof TypedOrder.CheckUpgrade check) {
+      new Upgrade(context, check).rehearse();
+    } else if (typed instanceof TypedOrder.PrepareUpgrade prepare) {
+      new Upgrade(context, prepare.checked()).prepare();
+    } else {
+      Upgrade.finish(context, ((TypedOrder.FinishUpgrade) typed).policy());
+    }
+  }
+
+  private static TypedOrder decode(Order order) throws OperationException {
+    if (order.task() == Order.Task.UNKNOWN) {
+      throw new OperationException("the agent does not know this task: upgrade RALE here");
+    }
+    try {
+      return TypedOrder.decode(order);
+    } catch (MalformedException e) {
+      throw new OperationException(
+          "the agent does not understand the order: upgrade RALE here (" + e.getMessage() + ")");
+    }
+  }
+}

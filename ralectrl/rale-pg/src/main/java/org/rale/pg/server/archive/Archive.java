@@ -1,0 +1,190 @@
+package org.rale.pg.server.archive;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import org.rale.pg.host.Disk;
+import org.rale.pg.host.Host;
+import org.rale.pg.host.OperationException;
+import org.rale.pg.host.Processes;
+import org.rale.pg.host.Runner;
+import org.rale.pg.host.TimelineHistory;
+import org.rale.pg.rules.Command;
+import org.rale.pg.rules.Data;
+import org.rale.postgres.ClusterState;
+
+/**
+ * Controls how recovery uses the WAL archive, through scripts/postgresql/restore. It is
+ * thread-safe.
+ */
+public final class Archive {
+  private static final String FATAL_MARK = "restore-fatal";
+  private static final int FETCH_SECONDS = 30;
+  private static final int MAX_SCANNED = 10_000;
+
+  private final Host host;
+  private final Path script;
+  private final AtomicInteger scans = new AtomicInteger();
+  private final AtomicLong highest = new AtomicLong();
+  private String limit = "";
+  private volatile long clusterTimeline = -1;
+  private volatile boolean standbyData;
+  private volatile boolean off;
+
+  public Archive(Host host, Path script) {
+    this.host = host;
+    this.script = script;
+    this.off = Files.exists(host.state("restore-off"));
+    updateLimit();
+  }
+
+  /** Hides history files above the cluster's timeline from recovery. */
+  public void observe(ClusterState cluster) {
+    clusterTimeline = cluster.position().timeline();
+    updateLimit();
+  }
+
+  /** The part of {@link #observe} that reads the data disk, which the main thread must not. */
+  public void observeData() {
+    if (clusterTimeline <= 0) {
+      standbyData = host.data().role(false) == Data.Role.STANDBY;
+      updateLimit();
+    }
+  }
+
+  /** Records the configured restore_command; empty for none. */
+  public void setCommand(String command) throws IOException {
+    Disk.replace(host.state("restore_command"), command);
+  }
+
+  boolean hasCommand() {
+    return host.state("restore_command").toFile().length() > 0;
+  }
+
+  /**
+   * Returns PostgreSQL's restore_command. It has one even if none is configured, because a reload
+   * may add one.
+   */
+  public String wrapper() {
+    return "test -s "
+        + quote(host.state("restore_command"))
+        + " && exec bash "
+        + quote(script)
+        + " "
+        + quote(host.settings().stateDirectory())
+        + " %f %p %r";
+  }
+
+  /** Returns whether restore_command has failed in a way that makes PostgreSQL exit. */
+  public boolean hasFailedFatally() {
+    return Files.exists(host.state(FATAL_MARK));
+  }
+
+  public void forgetFailure() throws IOException {
+    Files.deleteIfExists(host.state(FATAL_MARK));
+  }
+
+  /** See {@link Command.UseArchive}. */
+  public void use(boolean use) throws IOException {
+    if (use) {
+      Files.deleteIfExists(host.state("restore-off"));
+    } else {
+      Disk.overwrite(host.state("restore-off"), "");
+    }
+    off = !use;
+  }
+
+  /** Kills the configured command below this startup process if the archive must not be used. */
+  public void enforce(long startup) {
+    if (!off) {
+      return;
+    }
+    for (long child : Processes.children(startup)) {
+      if (Processes.commandLine(child).startsWith("bash " + script + " ")) {
+        ProcessHandle.of(child)
+            .ifPresent(wrapper -> wrapper.descendants().forEach(ProcessHandle::destroyForcibly));
+      }
+    }
+  }
+
+  /** See {@link Command.ScanArchive}. */
+  public void scan(long from, Executor background, Runnable whenDone) {
+    if (!hasCommand()) {
+      return;
+    }
+    scans.incrementAndGet();
+    background.execute(
+        () -> {
+          try {
+            scan(Math.max(2, from));
+          } catch (IOException e) {
+            host.log()
+                .warn(
+                    "could not search the archive for timelines: "
+                        + OperationException.of(e).text());
+          }
+          scans.decrementAndGet();
+          whenDone.run();
+        });
+  }
+
+  public boolean isScanning() {
+    return scans.get() > 0;
+  }
+
+  /** Returns the highest timeline that a scan has found; 0 if none. */
+  public long highestTimeline() {
+    return highest.get();
+  }
+
+  /** Fetches a file from the archive; returns false if that fails, or if there is no command. */
+  public boolean restore(String name, Path target) throws IOException {
+    List<String> command =
+        List.of(
+            "bash",
+            script.toString(),
+            "--any",
+            host.settings().stateDirectory().toString(),
+            name,
+            target.toString(),
+            "0".repeat(24));
+    ProcessBuilder fetch = host.process(command).directory(host.data().path().toFile());
+    return hasCommand() && new Runner(host).run(FETCH_SECONDS, fetch, line -> true).succeeded();
+  }
+
+  private void scan(long from) throws IOException {
+    Path target = host.state("scanned-" + Thread.currentThread().getId());
+    for (long timeline = from; timeline < from + MAX_SCANNED; timeline++) {
+      boolean fetched = restore(TimelineHistory.fileName(timeline), target);
+      boolean real = !TimelineHistory.parse(Disk.read(target)).isEmpty();
+      if (!Files.deleteIfExists(target) || !fetched) {
+        return;
+      }
+      if (real) {
+        highest.accumulateAndGet(timeline, Math::max);
+      }
+    }
+  }
+
+  private synchronized void updateLimit() {
+    // Before the first primary, only a restored backup has more to find in the archive.
+    String value =
+        clusterTimeline == 0 && standbyData ? "none" : Long.toString(Math.max(0, clusterTimeline));
+    if (!value.equals(limit)) {
+      try {
+        Disk.overwrite(host.state("restore-limit"), value + " ".repeat(19 - value.length()) + "\n");
+        limit = value;
+      } catch (IOException e) {
+        // The earlier limit stays, and the next state of the cluster tries again.
+      }
+    }
+  }
+
+  private static String quote(Path path) {
+    return "'" + path.toString().replace("'", "'\\''").replace("%", "%%") + "'";
+  }
+}

@@ -1,0 +1,139 @@
+package org.rale.pg.server.backup;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.rale.pg.host.DataDirectory;
+import org.rale.pg.host.Disk;
+import org.rale.pg.host.Host;
+import org.rale.pg.host.OperationException;
+import org.rale.pg.host.Runner;
+import org.rale.pg.managers.ServerConfiguration;
+import org.rale.pg.server.session.Tools;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
+import org.rale.postgres.Text;
+
+/**
+ * Finds out whether this server could run archive_command and restore_command, without running
+ * either. It understands pgBackRest and plain copies; of any other command, it only looks for the
+ * programs.
+ */
+public final class ArchiveRehearsal {
+  private static final String PATH_MARKS = "/_.+-";
+
+  private final Host host;
+
+  public ArchiveRehearsal(Host host) {
+    this.host = host;
+  }
+
+  public Optional<Problem> run() throws IOException {
+    ServerConfiguration files = ServerConfiguration.ofData(host.data().path());
+    boolean archives =
+        files.value("archive_mode").matches("(?i)on|always|true|yes|1")
+            && files.value("archive_library").isEmpty();
+    for (String setting :
+        archives ? List.of("archive_command", "restore_command") : List.of("restore_command")) {
+      try {
+        for (List<String> command : commandsOf(files.unescaped(setting))) {
+          rehearse(command, setting.equals("archive_command"));
+        }
+      } catch (OperationException e) {
+        return Optional.of(
+            Problem.of(
+                ProblemCode.ARCHIVE_UNUSABLE,
+                "%s would fail here, so the archive is unusable (%s)".formatted(setting, e.text()),
+                "correct that on this server, and run rale-pg reload"));
+      }
+    }
+    return Optional.empty();
+  }
+
+  /**
+   * Returns the words of each simple command, up to the first one that could change the meaning of
+   * the rest.
+   */
+  static List<List<String>> commandsOf(String line) {
+    String unquoted =
+        Pattern.compile("\"([^\"]*)\"|'([^']*)'")
+            .matcher(line)
+            .replaceAll(
+                quoted -> {
+                  String text = quoted.group().substring(1, quoted.group().length() - 1);
+                  return Text.consistsOf(text, PATH_MARKS + "%") ? text : "?";
+                });
+    // With alternatives, a part that fails proves nothing.
+    return unquoted.contains("||")
+        ? List.of()
+        : Stream.of(unquoted.split("&&|[;|]"))
+            .map(command -> List.of(command.strip().split("\\s+")))
+            .takeWhile(
+                words ->
+                    (Text.consistsOf(words.get(0), PATH_MARKS) || words.get(0).equals("["))
+                        && !words.get(0).matches("\\.|source|export|cd|mkdir|if|case|for|while"))
+            .toList();
+  }
+
+  private void rehearse(List<String> words, boolean writes) throws IOException, OperationException {
+    String program = words.get(0);
+    boolean found =
+        program.contains("/")
+            ? Files.isExecutable(host.data().file(program))
+            : new Runner(host).run(30, "sh", "-c", "command -v \"$0\"", program).succeeded();
+    if (!found) {
+      throw new OperationException("the program " + program + " is not installed");
+    }
+    String name = Disk.name(Path.of(program));
+    String last = words.get(words.size() - 1);
+    if (name.equals("pgbackrest")) {
+      rehearsePgBackRest(words, writes);
+    } else if (writes
+        && (name.equals("cp") || words.contains(">"))
+        && last.matches("/[\\w/.+-]*/%f[\\w.]*")) {
+      requireWritable(Disk.parent(Path.of(last)));
+    }
+  }
+
+  private void rehearsePgBackRest(List<String> words, boolean writes)
+      throws IOException, OperationException {
+    List<String> base = new ArrayList<>(words.subList(0, 1));
+    words.stream()
+        .filter(word -> word.matches("--(no-)?(stanza|config|repo[0-9]).*"))
+        .forEach(base::add);
+    if (base.stream().noneMatch(word -> word.startsWith("--stanza="))
+        || !base.stream()
+            .skip(1)
+            .allMatch(word -> word.matches("--no-[\\w-]+|--[\\w-]+=[\\w/.+@:,-]+"))) {
+      return;
+    }
+    Catalog catalog = new Repository(new Tools(host, new Runner(host)), base).catalog();
+    String system = DataDirectory.system(host.data().path());
+    if (writes ? !catalog.belongsTo(system) : catalog.databases().isEmpty()) {
+      throw new OperationException(
+          "pgBackRest finds no stanza for this database; check its configuration, and that the"
+              + " repository is mounted");
+    }
+    for (String option : base) {
+      if (writes
+          && base.contains("--no-config")
+          && option.startsWith("--repo1-path=")
+          && base.stream().noneMatch(word -> word.matches("--repo1-(type|host)=.*"))) {
+        requireWritable(Path.of(option.split("=", 2)[1], "archive"));
+      }
+    }
+  }
+
+  static void requireWritable(Path directory) throws OperationException {
+    if (!Files.isDirectory(directory) || !Files.isWritable(directory)) {
+      throw new OperationException(
+          "%s is not a directory in which %s can write: mount it, or change its owner"
+              .formatted(directory, Host.user()));
+    }
+  }
+}

@@ -1,0 +1,84 @@
+package org.rale.pg.server.backup;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import org.rale.pg.host.Disk;
+import org.rale.pg.host.Host;
+import org.rale.pg.host.OperationException;
+import org.rale.pg.managers.ServerConfiguration;
+import org.rale.pg.server.session.Tools;
+import org.rale.postgres.BackupPolicy;
+import org.rale.postgres.ClusterState;
+
+/** Carries out the orders of {@code rale-pg backup enable} and {@code backup now}. */
+public final class BackupOrders {
+  private final OrderContext run;
+  private final Host host;
+  private final Tools tools;
+  private final ClusterState cluster;
+
+  public BackupOrders(OrderContext run) {
+    this.run = run;
+    host = run.host();
+    tools = run.tools();
+    cluster = run.cluster();
+  }
+
+  public void checkRepository(BackupPolicy policy) throws IOException, OperationException {
+    Path path = Path.of(policy.path());
+    if (policy.location() == BackupPolicy.Location.DIRECTORY) {
+      ArchiveRehearsal.requireWritable(path);
+      if (host.data().layout().contains(path)) {
+        throw new OperationException(
+            path + " lies inside the data directory: choose one that all servers share");
+      }
+    }
+    if (Disk.read(path).lines().anyMatch(line -> line.matches("\\s*repo1?-host\\s*=.*"))) {
+      throw new OperationException(
+          path
+              + " names a repository host, which takes the backups itself: see \"Backups by hand\""
+              + " in OPERATIONS.md");
+    }
+    Catalog catalog = Repository.of(tools, policy).catalog();
+    if (!catalog.databases().isEmpty() && !catalog.belongsTo(cluster.system())) {
+      throw new OperationException(
+          "the stanza %s has the backups of another database: choose another with --stanza or, after a pg_upgrade by hand, run pgbackrest stanza-upgrade"
+              .formatted(policy.stanza()));
+    }
+    ServerConfiguration files = ServerConfiguration.ofData(host.data().path());
+    String command = files.unescaped("archive_command");
+    if (!files.value("archive_library").isEmpty()) {
+      throw new OperationException(
+          "archive_library is set, so another tool archives the WAL: remove that setting first");
+    }
+    run.found(
+        "replaces",
+        !command.isEmpty()
+            && !command.equals(policy.archiveCommand())
+            && !command.matches("(/usr)?(/bin/)?true"));
+    run.found("timeout", !files.value("archive_timeout").isEmpty());
+  }
+
+  public void createStanza(BackupPolicy policy) throws IOException, OperationException {
+    Repository repository = Repository.of(tools, policy);
+    if (repository.catalog().databases().isEmpty()) {
+      repository.administer("stanza-create");
+    }
+  }
+
+  public void checkStanza(BackupPolicy policy) throws IOException, OperationException {
+    if (!Repository.of(tools, policy).catalog().belongsTo(cluster.system())) {
+      throw new OperationException(
+          "the primary's stanza is not visible through %s: all servers need the same repository, such as an NFS mount"
+              .formatted(policy.path()));
+    }
+  }
+
+  public void takeBackup(BackupPolicy policy, boolean full) throws IOException, OperationException {
+    Repository repository = Repository.of(tools, policy);
+    BackupTimer.ownCatalog(repository, cluster);
+    Catalog.Backup backup = repository.backUp(full, policy.keep(), run::progress);
+    run.found("backup", backup.label());
+    run.found("ended", backup.ended().getEpochSecond());
+  }
+}

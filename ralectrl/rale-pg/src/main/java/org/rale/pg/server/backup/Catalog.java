@@ -1,0 +1,148 @@
+package org.rale.pg.server.backup;
+
+import java.nio.file.Path;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import org.rale.bytes.Bytes;
+import org.rale.bytes.MalformedException;
+import org.rale.pg.host.OperationException;
+import org.rale.pg.host.TimelineHistory;
+import org.rale.pg.host.WalDirectory;
+import org.rale.postgres.Position;
+import org.rale.protocol.JsonObject;
+
+/**
+ * A stanza, as {@code pgbackrest info} describes it.
+ *
+ * @param databases one for each major version, the current one last; none if the stanza does not
+ *     exist
+ * @param backups the oldest first
+ */
+public record Catalog(List<Database> databases, List<Backup> backups) {
+  /** The status codes for a stanza that is in order, is missing, or has no backup. */
+  private static final Set<Long> READABLE = Set.of(0L, 1L, 2L, 3L);
+
+  /**
+   * @param id its number in the stanza
+   */
+  public record Database(long id, String system, String version) {}
+
+  /**
+   * @param type full, diff or incr
+   * @param ended the earliest time to which it can be restored
+   * @param begin where the WAL that it needs begins
+   * @param end where it becomes consistent
+   * @param bytes the size of the database
+   * @param tablespaces their locations by OID, if this backup was asked for by its label
+   */
+  public record Backup(
+      String label,
+      String type,
+      Database database,
+      Instant began,
+      Instant ended,
+      long begin,
+      Position end,
+      long segmentSize,
+      long bytes,
+      Map<String, Path> tablespaces) {}
+
+  public Optional<Database> current() {
+    return databases.stream().reduce((earlier, later) -> later);
+  }
+
+  /** Returns whether the stanza accepts the WAL of this database system. */
+  boolean belongsTo(String system) {
+    return current().filter(each -> each.system().equals(system)).isPresent();
+  }
+
+  static Catalog parse(String output) throws OperationException {
+    try {
+      List<?> stanzas =
+          JsonObject.parse(Bytes.utf8("{\"stanzas\":" + output + "}").shared()).list("stanzas");
+      if (stanzas.size() != 1) {
+        throw new MalformedException(stanzas.size() + " stanzas");
+      }
+      JsonObject stanza = JsonObject.of(stanzas.get(0));
+      for (Object repository : stanza.list("repo")) {
+        JsonObject status = member(JsonObject.of(repository), "status");
+        if (!READABLE.contains(status.number("code"))) {
+          throw new OperationException(
+              "could not read the repository (%s): check that it is reachable"
+                  .formatted(status.text("message").lines().findFirst().orElse("")));
+        }
+      }
+      Map<Long, Database> databases = new TreeMap<>();
+      for (Object each : stanza.list("db")) {
+        JsonObject json = JsonObject.of(each);
+        databases.put(
+            json.number("id"),
+            new Database(
+                json.number("id"), Long.toString(json.number("system-id")), json.text("version")));
+      }
+      List<Backup> backups = new ArrayList<>();
+      for (Object each : stanza.list("backup")) {
+        JsonObject json = JsonObject.of(each);
+        Database database = databases.get(member(json, "database").number("id"));
+        // A backup of a stopped server has no positions, and neither has one by a release before
+        // 2.38.
+        if (database != null && json.has("lsn")) {
+          backups.add(backup(json, database));
+        }
+      }
+      return new Catalog(List.copyOf(databases.values()), backups);
+    } catch (MalformedException | IllegalArgumentException | DateTimeException e) {
+      throw new OperationException(
+          "could not understand pgbackrest info (%s): rale-pg needs pgBackRest 2.38 or later"
+              .formatted(e.getMessage()));
+    }
+  }
+
+  private static Backup backup(JsonObject json, Database database) throws MalformedException {
+    String first = member(json, "archive").text("start");
+    if (!WalDirectory.isSegment(first)) {
+      throw new MalformedException("an invalid name of a WAL segment");
+    }
+    long begin = TimelineHistory.parseLsn(member(json, "lsn").text("start"));
+    long segmentSize =
+        IntStream.concat(IntStream.of(24), IntStream.rangeClosed(20, 30))
+            .mapToLong(bits -> 1L << bits)
+            .filter(size -> WalDirectory.startOf(first, size) == begin - begin % size)
+            .findFirst()
+            .orElseThrow(() -> new MalformedException("a position outside its WAL segment"));
+    Map<String, Path> tablespaces = new TreeMap<>();
+    if (json.members().get("tablespace") instanceof List<?> list) {
+      for (Object each : list) {
+        tablespaces.put(
+            Long.toString(JsonObject.of(each).number("oid")),
+            Path.of(JsonObject.of(each).text("destination")));
+      }
+    }
+    JsonObject times = member(json, "timestamp");
+    // pgBackRest rounds its times down.
+    return new Backup(
+        json.text("label"),
+        json.text("type"),
+        database,
+        Instant.ofEpochSecond(times.number("start")),
+        Instant.ofEpochSecond(times.number("stop") + 1),
+        begin,
+        new Position(
+            WalDirectory.timelineOf(first),
+            TimelineHistory.parseLsn(member(json, "lsn").text("stop"))),
+        segmentSize,
+        member(json, "info").number("size"),
+        tablespaces);
+  }
+
+  private static JsonObject member(JsonObject json, String name) throws MalformedException {
+    return JsonObject.of(json.members().getOrDefault(name, ""));
+  }
+}

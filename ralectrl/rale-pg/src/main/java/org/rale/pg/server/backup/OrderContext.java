@@ -1,0 +1,97 @@
+package org.rale.pg.server.backup;
+
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.rale.pg.host.Host;
+import org.rale.pg.host.Runner;
+import org.rale.pg.server.data.Staging;
+import org.rale.pg.server.session.Row;
+import org.rale.pg.server.session.SqlSession;
+import org.rale.pg.server.session.Tools;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Order;
+
+/**
+ * What the work for one {@link Order} uses, and what it has found. Any thread may ask for its
+ * reply.
+ */
+public final class OrderContext {
+  private final Order order;
+  private final long revision;
+  private final ClusterState cluster;
+  private final Tools tools;
+  private final Map<String, String> facts = new TreeMap<>();
+  private final List<String> warnings = new ArrayList<>();
+  private volatile Order.Reply reply;
+
+  /**
+   * @param revision that of the order's key
+   */
+  public OrderContext(Host host, Order order, long revision, ClusterState cluster) {
+    this.order = order;
+    this.revision = revision;
+    this.cluster = cluster;
+    tools = new Tools(host, new Runner(host));
+    reply = new Order.Reply(revision, Order.Reply.State.RUNNING, "", Map.of(), List.of());
+  }
+
+  public Order order() {
+    return order;
+  }
+
+  public ClusterState cluster() {
+    return cluster;
+  }
+
+  public Tools tools() {
+    return tools;
+  }
+
+  public Host host() {
+    return tools.host();
+  }
+
+  public Staging staging() {
+    return new Staging(host());
+  }
+
+  public Order.Reply reply() {
+    return reply;
+  }
+
+  public void succeed() {
+    reply = new Order.Reply(revision, Order.Reply.State.DONE, "", facts, warnings);
+  }
+
+  public void fail(String reason) {
+    reply = new Order.Reply(revision, Order.Reply.State.FAILED, reason, Map.of(), warnings);
+  }
+
+  public void progress(String activity) {
+    reply = new Order.Reply(revision, Order.Reply.State.RUNNING, activity, Map.of(), List.of());
+  }
+
+  public void found(String name, Object value) {
+    facts.put(name, value.toString());
+  }
+
+  public void warn(String warning) {
+    warnings.add(warning);
+  }
+
+  public boolean isLocal(String server) {
+    return server.equals(host().settings().node());
+  }
+
+  /** Runs a query on the local server. */
+  public List<Row> query(String database, String sql) throws SQLException {
+    try (SqlSession session = SqlSession.openRegular(host(), database)) {
+      tools.runner().onCancel(session::abort);
+      session.setTimeout(0);
+      return session.query("set lock_timeout = '10s'; " + sql);
+    }
+  }
+}

@@ -1,0 +1,116 @@
+package org.rale.pg.server.configuration;
+
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.rale.pg.server.session.Row;
+import org.rale.pg.server.session.SqlSession;
+
+/**
+ * What the agent needs to know of the configuration that PostgreSQL has loaded.
+ *
+ * @param loadedAt the value of {@link #LOADED_AT}
+ * @param pendingRestart includes the limits that the agent had to raise for replay
+ * @param archives whether completed segments are archived
+ * @param hidden the settings that pgjdbc overrides, with the server's values unless those are the
+ *     defaults
+ */
+public record Configuration(
+    String loadedAt,
+    List<String> pendingRestart,
+    boolean archives,
+    boolean cleansArchive,
+    String restoreCommand,
+    Map<String, String> hidden) {
+  /** An expression that changes with each reload. */
+  public static final String LOADED_AT = "extract(epoch from pg_conf_load_time())";
+
+  private static final String FACTS =
+      """
+      select %s as loaded_at,
+        (select string_agg(name, ',') from pg_settings
+          where case when source <> 'command line' then pending_restart else name ~ '^max_' end)
+            as pending_restart,
+        current_setting('archive_mode') <> 'off' and concat(current_setting('archive_command'),
+          current_setting('archive_library', true)) <> ''
+            as archives,
+        current_setting('archive_cleanup_command') <> '' as cleans_archive
+      """
+          .formatted(LOADED_AT);
+
+  /** set_config returns the spelling that reset_val has, and its effect ends with the statement. */
+  private static final String FROM_FILES =
+      """
+      select name, case when name in ('restore_command', 'TimeZone') then setting
+          else set_config(name, setting, true) end as value, boot_val
+        from (select distinct on (s.name) s.name, f.setting, s.boot_val
+          from pg_file_settings f join pg_settings s on lower(s.name) = lower(f.name)
+          where f.error is null and s.name in
+            ('restore_command', 'TimeZone', 'DateStyle', 'client_encoding', 'extra_float_digits')
+          order by s.name, f.seqno desc) s
+      """;
+
+  /**
+   * Agents of all releases must produce the same text, because status compares them. It allows for
+   * the secrets that release 0.4 does not hash.
+   */
+  private static final String REPORT =
+      """
+      select string_agg(name || '=' || case when value ~ '^[A-Za-z0-9_.:/+-]{0,40}$'
+            and (lower(name) !~ '%s' or value ~* '^%s?$') then value
+          else '#' || (hashtextextended(value, 0) & 1048575) end, ' ' order by name)
+        from (select name, case when reset_val !~ '^[1-9][0-9]*$' then reset_val
+              when unit = '8kB' then reset_val::bigint * 8 || 'kB'
+              else reset_val || coalesce(unit, '') end as value
+            from pg_settings
+            where (source in ('configuration file', 'command line') or name = 'lock_timeout'
+                and exists (select from pg_file_settings where lower(name) = 'lock_timeout'))
+              and reset_val is distinct from boot_val
+              and name !~ ('^(listen_addresses|port|cluster_name|hot_standby|unix_socket_.*'
+                || '|.*_file|.*_directory|primary_.*|synchronous_standby_names|recovery_.*'
+                || '|restore_command|log_.*|logging_.*|syslog_.*|lc_messages'
+                || '|update_process_title|wal_(sender|receiver)_timeout)$')
+              and coalesce(current_setting('rale.' || name, true), '') = ''
+              and name not in ('TimeZone', 'DateStyle', 'client_encoding', 'extra_float_digits')
+          union all select 'pg_hba.conf', string_agg((to_jsonb(r)
+              - array['line_number', 'rule_number', 'file_name'])::text, '' order by line_number)
+            from pg_hba_file_rules r
+          %s) s
+      """;
+
+  public static Configuration read(SqlSession session) throws SQLException {
+    Row facts = session.row(FACTS);
+    Map<String, String> hidden = new TreeMap<>();
+    for (Row row : session.query(FROM_FILES)) {
+      if (!row.text("value").equals(row.text("boot_val"))) {
+        hidden.put(row.text("name"), row.text("value"));
+      }
+    }
+    String restoreCommand = Objects.requireNonNullElse(hidden.remove("restore_command"), "");
+    return new Configuration(
+        facts.text("loaded_at"),
+        facts.text("pending_restart").isEmpty()
+            ? List.of()
+            : List.of(facts.text("pending_restart").split(",")),
+        facts.isTrue("archives"),
+        facts.isTrue("cleans_archive"),
+        restoreCommand,
+        hidden);
+  }
+
+  /**
+   * Returns the settings that should be equal on all servers and are not the defaults, and the
+   * rules of pg_hba.conf. A value that is long or may be secret is replaced by a hash.
+   */
+  public String report(SqlSession session) throws SQLException {
+    StringBuilder more = new StringBuilder();
+    hidden.forEach(
+        (name, value) ->
+            more.append(" union all select '" + name + "', " + SqlSession.literal(value)));
+    return session
+        .rowWithServerSettings(REPORT.formatted(Secrets.NAMES, Secrets.HARMLESS, more))
+        .text();
+  }
+}

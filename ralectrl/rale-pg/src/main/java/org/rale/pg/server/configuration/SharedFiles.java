@@ -1,0 +1,316 @@
+package org.rale.pg.server.configuration;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
+import org.rale.pg.config.Sibling;
+import org.rale.pg.host.AutoConf;
+import org.rale.pg.host.Disk;
+import org.rale.pg.host.Host;
+import org.rale.pg.host.Interval;
+import org.rale.pg.host.OperationException;
+import org.rale.pg.host.Processes;
+import org.rale.pg.host.Runner;
+import org.rale.pg.managers.ServerConfiguration;
+import org.rale.pg.server.session.SqlSession;
+import org.rale.postgres.ConfigurationReport;
+import org.rale.postgres.ConfigurationReport.LocalValue;
+import org.rale.postgres.ConfigurationReport.Source;
+import org.rale.postgres.SharedConfiguration;
+
+/**
+ * Keeps the shared configuration in the local server's postgresql.conf and pg_hba.conf. One thread
+ * may use it, and its methods may take seconds.
+ *
+ * <p>If the store loses its versions, the shared lines stay, as the server's own. If it is restored
+ * to an earlier version, the files stay too, and {@code check} warns until you run {@code rale-pg
+ * config import}.
+ */
+public final class SharedFiles {
+  private static final long RELOAD_MS = 5000;
+
+  private final Host host;
+  private final ConfigurationKeeper keeper;
+  private final BooleanSupplier replacingData;
+
+  /** The last version that this agent has written. */
+  private SharedConfiguration written = SharedConfiguration.NONE;
+
+  /** The last version that had secrets, as it is stored and as it is meant. */
+  private SharedConfiguration encrypted = SharedConfiguration.NONE;
+
+  private SharedConfiguration decrypted = SharedConfiguration.NONE;
+
+  /** The pg_hba.conf in which {@link #hiddenRules} were found. */
+  private String examined = "";
+
+  private List<String> hiddenRules = List.of();
+  private boolean reloadDue;
+  private SharedEffect effect = SharedEffect.UNKNOWN;
+
+  /** Each look at the catalogs costs a login, so it is repeated only while they override. */
+  private final Interval effectInterval = new Interval(30_000);
+
+  /** The contents of both files, in Latin-1. */
+  private record Texts(String settings, String rules) {
+    Texts withoutMarkers() {
+      return new Texts(SharedBlock.withoutMarkers(settings), SharedBlock.withoutMarkers(rules));
+    }
+  }
+
+  public SharedFiles(Host host, ConfigurationKeeper keeper, BooleanSupplier replacingData) {
+    this.host = host;
+    this.keeper = keeper;
+    this.replacingData = replacingData;
+  }
+
+  /** Returns why this version would keep the server from starting or committing; empty if not. */
+  public String test(SharedConfiguration shared) {
+    try {
+      Texts texts = with(read(), shared);
+      return keeper.testChange(bytes(texts.settings()), bytes(texts.rules())).orElse("");
+    } catch (IOException e) {
+      return OperationException.of(e).text();
+    } catch (OperationException e) {
+      return e.text();
+    }
+  }
+
+  /**
+   * Makes the files and the running server have this version. Returns why not; empty if they do.
+   */
+  public String apply(SharedConfiguration shared) {
+    try {
+      Texts present = read();
+      Texts wanted = with(present, shared);
+      if (!wanted.equals(present)) {
+        if (shared.equals(written) && keeper.hasReverted()) {
+          return "PostgreSQL did not work with it, so the agent has undone a part of it";
+        }
+        // A server that is about to start should get it now. If the start fails, it is reverted.
+        if (Files.exists(host.socket()) || shared.equals(written)) {
+          requireWorking(wanted);
+        }
+        write(present, wanted);
+        host.log().info("wrote version " + shared.number() + " of the shared configuration");
+      }
+      reloadDue |= !wanted.equals(present) || !shared.equals(written);
+      written = shared;
+      boolean looks = reloadDue || (!effect.overrides().isEmpty() && effectInterval.due());
+      return looks ? bringIntoEffect(shared) : "";
+    } catch (IOException e) {
+      return OperationException.of(e).text();
+    } catch (OperationException e) {
+      return e.text();
+    }
+  }
+
+  /**
+   * Makes the shared lines the server's own, for a store that has no version. Otherwise its first
+   * version would remove them all, without showing that.
+   */
+  public void disown() {
+    try {
+      Texts present = read();
+      Texts own = present.withoutMarkers();
+      if (!own.equals(present)) {
+        write(present, own);
+        host.log()
+            .info("the store has no shared configuration, so its lines are now this server's own");
+      }
+    } catch (IOException | OperationException e) {
+      // The next round tries again.
+    }
+  }
+
+  /** Returns the report of an agent that has got these results. */
+  public ConfigurationReport report(
+      SharedConfiguration shared,
+      ConfigurationReport.Result current,
+      ConfigurationReport.Result proposal) {
+    Set<String> overrides = new TreeSet<>();
+    List<LocalValue> localValues = List.of();
+    int localRules = 0;
+    try {
+      if (current.revision() != 0 && current.error().isEmpty()) {
+        localValues = localValues(decrypt(shared));
+        localValues.forEach(local -> overrides.add(local.name()));
+        overrides.addAll(effect.overrides());
+        String rules =
+            shared.rules().isEmpty()
+                ? ""
+                : new String(bytes(read().rules()), StandardCharsets.UTF_8);
+        String user = host.settings().replicationUser();
+        localRules = SharedBlock.localRules(rules, user).size();
+        if (!rules.equals(examined)) {
+          hiddenRules = HiddenRules.among(AccessRule.in(rules), user);
+          examined = rules;
+        }
+      }
+    } catch (IOException | OperationException e) {
+      // The next call of apply reports the same.
+    }
+    return new ConfigurationReport(
+        current,
+        proposal,
+        effect.pendingRestart(),
+        List.copyOf(overrides),
+        localValues,
+        localRules,
+        hiddenRules,
+        SharedConfiguration.VERSION);
+  }
+
+  /** The sources are tried in the order of their precedence in PostgreSQL. */
+  private List<LocalValue> localValues(SharedConfiguration shared) throws IOException {
+    ServerConfiguration files = keeper.settings();
+    AutoConf altered = host.data().autoConf();
+    Map<String, String> commandLine = SharedEffect.byName(host.settings().serverOptions());
+    List<LocalValue> found = new ArrayList<>();
+    shared
+        .settings()
+        .forEach(
+            (name, wanted) -> {
+              String value = effect.forAllRoles().get(name);
+              Source source = Source.ALTER_ROLE_ALL;
+              if (value == null) {
+                value = commandLine.get(name);
+                source = Source.AGENT;
+              }
+              if (value == null) {
+                // The agent withdraws a value of its own as soon as it has seen the user's.
+                value = altered.isManaged(name) ? wanted : files.unescaped(name);
+                source = altered.get(name) == null ? Source.FILES : Source.ALTER_SYSTEM;
+              }
+              boolean same =
+                  value.equals(wanted) || (value.equals("on") && ServerConfiguration.isOn(wanted));
+              if (!same || source == Source.ALTER_ROLE_ALL) {
+                found.add(new LocalValue(name, Secrets.isSecret(name, value) ? "" : value, source));
+              }
+            });
+    return found;
+  }
+
+  /** Returns whether a job such as a clone or pg_upgrade has the data directory. */
+  public boolean areBeingReplaced() {
+    return replacingData.getAsBoolean();
+  }
+
+  private Texts read() throws IOException, OperationException {
+    if (replacingData.getAsBoolean() || !host.data().hasDatabase()) {
+      throw new OperationException("the server has no database at the moment");
+    }
+    return new Texts(
+        Files.readString(host.data().file("postgresql.conf"), StandardCharsets.ISO_8859_1),
+        Files.readString(keeper.rulesFile(), StandardCharsets.ISO_8859_1));
+  }
+
+  private SharedConfiguration decrypt(SharedConfiguration stored)
+      throws IOException, OperationException {
+    if (!stored.isEncrypted()) {
+      return stored;
+    } else if (!stored.equals(encrypted)) {
+      SharedConfiguration plain = SecretCipher.read(host, new Runner(host)).decrypt(stored);
+      if (plain.isEncrypted() || plain.fault().isPresent()) {
+        throw new OperationException(
+            "its secrets were encrypted for another database, as before pg_upgrade; run rale-pg"
+                + " config import on a server whose files have them");
+      }
+      encrypted = stored;
+      decrypted = plain;
+    }
+    return decrypted;
+  }
+
+  private Texts with(Texts present, SharedConfiguration stored)
+      throws IOException, OperationException {
+    SharedConfiguration shared = decrypt(stored);
+    Texts texts =
+        switch (SharedBlock.succession(present.settings(), shared)) {
+          case FOLLOWS -> present;
+          case UNRELATED -> present.withoutMarkers();
+          case OUTDATED ->
+              throw new OperationException(
+                  "the files have a later version than the store, as after its restore; keep that"
+                      + " with rale-pg config import, or discard it by deleting its block in"
+                      + " postgresql.conf");
+        };
+    return new Texts(
+        SharedBlock.withSettings(texts.settings(), shared),
+        SharedBlock.withRules(texts.rules(), shared, host.settings().replicationUser()));
+  }
+
+  private void requireWorking(Texts texts) throws IOException, OperationException {
+    Optional<String> failure = keeper.testInstead(bytes(texts.settings()), bytes(texts.rules()));
+    if (failure.isPresent()) {
+      throw new OperationException(failure.get());
+    }
+  }
+
+  private void write(Texts present, Texts wanted) throws IOException, OperationException {
+    if (!read().equals(present)) {
+      throw new OperationException("the files were edited during the test");
+    }
+    Path rules = Disk.real(keeper.rulesFile());
+    if (!wanted.rules().equals(present.rules())) {
+      if (!SharedBlock.isIn(present.rules())) {
+        // Unlike the data directory, this place is not copied by a clone.
+        Disk.replace(
+            Sibling.FORMER_HBA.of(
+                host.data().path(), Long.toString(System.currentTimeMillis() / 1000)),
+            bytes(present.rules()));
+      }
+      Disk.replace(rules, bytes(wanted.rules()));
+    }
+    Disk.replace(Disk.real(host.data().file("postgresql.conf")), bytes(wanted.settings()));
+  }
+
+  /**
+   * Reloads if that is due, and returns why the settings are not in effect. A stopped server reads
+   * the files when it starts.
+   */
+  private String bringIntoEffect(SharedConfiguration shared) {
+    if (!Files.exists(host.socket())) {
+      effect = SharedEffect.UNKNOWN;
+      return "";
+    }
+    try (SqlSession session = SqlSession.open(host, SqlSession.DATABASE)) {
+      if (reloadDue) {
+        String before =
+            session.row("select " + Configuration.LOADED_AT + ", pg_reload_conf()").text();
+        if (!Processes.await(RELOAD_MS, 10, () -> hasReloaded(session, before))) {
+          return "PostgreSQL has not reloaded its files";
+        }
+      }
+      effect = SharedEffect.read(session, shared.settings().keySet());
+      reloadDue = !effect.rejected().isEmpty();
+      return reloadDue
+          ? "PostgreSQL has not applied %s; rale-pg reload shows why"
+              .formatted(String.join(", ", effect.rejected()))
+          : "";
+    } catch (SQLException e) {
+      return "could not reload PostgreSQL: " + SqlSession.describe(e);
+    }
+  }
+
+  private static boolean hasReloaded(SqlSession session, String before) {
+    try {
+      return !session.row("select " + Configuration.LOADED_AT).text().equals(before);
+    } catch (SQLException e) {
+      return false;
+    }
+  }
+
+  private static byte[] bytes(String text) {
+    return text.getBytes(StandardCharsets.ISO_8859_1);
+  }
+}

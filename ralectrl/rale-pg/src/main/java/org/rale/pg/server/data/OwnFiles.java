@@ -1,0 +1,93 @@
+package org.rale.pg.server.data;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.rale.pg.config.Sibling;
+import org.rale.pg.host.AutoConf;
+import org.rale.pg.host.DataDirectory;
+import org.rale.pg.host.Disk;
+import org.rale.pg.host.Host;
+
+/**
+ * Preserves the files that belong to this server and not to the database: its configuration and its
+ * certificates. pg_rewind and a clone would replace them by the primary's.
+ */
+public final class OwnFiles {
+  private static final Pattern NAME = Pattern.compile(".*\\.(conf|crt|key|pem)|conf\\.d");
+
+  private final Host host;
+  private final Path saved;
+
+  public OwnFiles(Host host) {
+    this.host = host;
+    this.saved = host.data().beside(Sibling.OWN);
+  }
+
+  /**
+   * Copies them to DATA.own, if they belong to the database with this system identifier, or a
+   * cutover has tested them for it.
+   */
+  public void save(String system) throws IOException {
+    DataDirectory data = host.data();
+    String local = DataDirectory.system(data.path());
+    Staging.Plan plan = new Staging(host).plan();
+    boolean same = !data.hasOtherVersion() && (local.isEmpty() || local.equals(system));
+    if (!data.hasDatabase() || !(same || (plan != null && plan.ownSettings()))) {
+      // Another database's rules would admit its clients, and its archive_command would write to
+      // its archive. Like any new standby, the server starts with the primary's files.
+      discard();
+    } else if (Files.exists(data.file("postgresql.conf"))
+        // After an interrupted rewind, the earlier copy is the right one.
+        && !data.has(Sibling.INCOMPLETE)) {
+      discard();
+      Disk.createPrivate(saved);
+      for (Path file : in(data.path())) {
+        Disk.copyInto(file, saved);
+      }
+      Disk.sync(Disk.parent(saved));
+    }
+  }
+
+  /** Puts them into a directory. A restore_command that clone_command has set is kept. */
+  public void restore(Path directory) throws IOException {
+    if (!Files.exists(saved.resolve("postgresql.conf"))) {
+      return;
+    }
+    AutoConf autoConf = new AutoConf(directory);
+    String restoreCommand = autoConf.get("restore_command");
+    copy(saved, directory);
+    if (restoreCommand != null
+        && !host.settings().cloneCommand().isEmpty()
+        && autoConf.get("restore_command") == null
+        && Disk.read(directory.resolve("postgresql.conf"))
+            .lines()
+            .noneMatch(line -> line.strip().startsWith("restore_command"))) {
+      autoConf.set("restore_command", restoreCommand);
+    }
+  }
+
+  /** Replaces the files of one directory by those of another. */
+  public static void copy(Path source, Path directory) throws IOException {
+    for (Path file : in(directory)) {
+      Disk.delete(file);
+    }
+    for (Path file : in(source)) {
+      Disk.copyInto(file, directory);
+    }
+  }
+
+  public void discard() throws IOException {
+    Disk.delete(saved);
+  }
+
+  static boolean includes(Path entry) {
+    return NAME.matcher(Disk.name(entry)).matches();
+  }
+
+  private static List<Path> in(Path directory) throws IOException {
+    return Disk.list(directory).stream().filter(OwnFiles::includes).toList();
+  }
+}

@@ -1,0 +1,60 @@
+package org.rale.pg.server.data;
+
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import org.rale.pg.host.OperationException;
+import org.rale.postgres.Text;
+
+/** Decides whether a second database fits beside the running one. It is pure. */
+final class Room {
+  /** The free space that the running server keeps for itself. */
+  private static final long RESERVE = 256 << 20;
+
+  /**
+   * @param fileSystem equal for the directories that share their free space
+   * @param free in bytes
+   */
+  record Place(Path directory, Object fileSystem, long free) {}
+
+  /**
+   * @param bytes empty if the server lacks this tablespace, since a backup does not say how large
+   *     each is
+   */
+  record Tablespace(Place place, OptionalLong bytes) {}
+
+  private Room() {}
+
+  /** Fails unless each file system can spare its share of a database of so many bytes. */
+  static void require(long bytes, Place data, List<Tablespace> tablespaces)
+      throws OperationException {
+    Map<Object, Long> shares = new HashMap<>();
+    for (Tablespace each : tablespaces) {
+      Place place = each.place();
+      if (each.bytes().isPresent()) {
+        requireAt(place, shares.merge(place.fileSystem(), each.bytes().getAsLong(), Long::sum));
+      }
+    }
+    // A file system with only tablespaces of unknown size is taken to be filled by them.
+    for (Tablespace each : tablespaces) {
+      shares.putIfAbsent(each.place().fileSystem(), each.place().free() - RESERVE);
+    }
+    shares.remove(data.fileSystem());
+    requireAt(data, Math.max(0, bytes - shares.values().stream().mapToLong(Long::longValue).sum()));
+  }
+
+  /** Returns whether work that has begun must be given up. */
+  static boolean isExhausted(long free) {
+    return free < RESERVE / 2;
+  }
+
+  private static void requireAt(Place place, long bytes) throws OperationException {
+    if (place.free() < bytes + RESERVE) {
+      throw new OperationException(
+          "%s of disk space is needed, but %s has only %s free: free up space, or enlarge that file system"
+              .formatted(Text.size(bytes + RESERVE), place.directory(), Text.size(place.free())));
+    }
+  }
+}

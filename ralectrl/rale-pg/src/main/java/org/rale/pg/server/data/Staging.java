@@ -1,0 +1,285 @@
+package org.rale.pg.server.data;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.config.Sibling;
+import org.rale.pg.host.AutoConf;
+import org.rale.pg.host.DataDirectory;
+import org.rale.pg.host.DataLayout;
+import org.rale.pg.host.Disk;
+import org.rale.pg.host.Host;
+import org.rale.pg.host.OperationException;
+import org.rale.pg.host.Processes;
+import org.rale.pg.rules.Server;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Cutover;
+import org.rale.postgres.Key;
+import org.rale.postgres.Text;
+
+/**
+ * DATA.staging, where a restore or an upgrade builds its database while the server runs. A {@link
+ * Plan} there shows that an administrator has ordered a cutover, and that this server is ready for
+ * it. It is thread-safe.
+ */
+public final class Staging {
+
+  /** Keeps a conversion from beginning while the directory is being discarded. */
+  private static final Object LOCK = new Object();
+
+  private final Host host;
+  private final Path root;
+
+  /**
+   * Shows that rale-pg has created the directory, and has the major version of {@link #database}.
+   */
+  private final Path owner;
+
+  /**
+   * @param formerTimeline the timeline that a restore abandons
+   * @param ownSettings false if the configuration files are those of a backup
+   */
+  public record Plan(
+      String id, Cutover.Kind kind, Path programs, long formerTimeline, boolean ownSettings) {}
+
+  public Staging(Host host) {
+    this.host = host;
+    root = host.data().beside(Sibling.STAGING);
+    owner = file("rale-pg.staging");
+  }
+
+  public Path file(String name) {
+    return root.resolve(name);
+  }
+
+  /** Returns the place of the new data directory. */
+  public Path database() {
+    return file("data");
+  }
+
+  /** Returns the place of the data directory that pg_upgrade has made useless. */
+  public Path superseded() {
+    return file("superseded");
+  }
+
+  public boolean exists() {
+    return Files.exists(owner);
+  }
+
+  /** Starts over with an empty directory, for a database of this major version. */
+  public void begin(int version) throws IOException, OperationException {
+    discard();
+    // A crash may have left nothing but this.
+    Disk.deleteEntry(Disk.temporary(owner));
+    if (!Disk.list(root).isEmpty()) {
+      throw new OperationException(
+          exists()
+              ? "the agent has not concluded the last restore or upgrade: see rale-pg status"
+              : root + " is in the way, and rale-pg did not create it: move it away");
+    }
+    Disk.createPrivate(root);
+    Disk.sync(Disk.parent(root));
+    Disk.replace(owner, Integer.toString(version));
+  }
+
+  /** Fails unless the data directory could be exchanged. */
+  public void requireExchangeable() throws IOException, OperationException {
+    Replacement.requireRenamable(host);
+    new UserFiles(host.data().path()).requireMovable();
+  }
+
+  /** Fails unless the file system of the data can spare so many bytes. */
+  public void requireRoom(long bytes) throws IOException, OperationException {
+    Room.require(bytes, measure(Disk.parent(root)), List.of());
+  }
+
+  private static Room.Place measure(Path directory) throws IOException {
+    FileStore store = Files.getFileStore(directory);
+    return new Room.Place(directory, store, store.getUsableSpace());
+  }
+
+  /**
+   * Fails unless a second database of this size and with these tablespaces finds its directories,
+   * and room in each.
+   */
+  public void requireRoomForCopy(long bytes, Map<String, Path> tablespaces)
+      throws IOException, OperationException {
+    var unused = walLocation();
+    List<Room.Tablespace> measured = new ArrayList<>();
+    for (Map.Entry<String, Path> each : locate(tablespaces).entrySet()) {
+      File present = host.data().file("pg_tblspc").resolve(each.getKey()).toFile();
+      measured.add(
+          new Room.Tablespace(
+              measure(each.getValue()),
+              present.exists()
+                  ? OptionalLong.of(DataDirectory.sizeOf(present))
+                  : OptionalLong.empty()));
+    }
+    Room.require(bytes, measure(Disk.parent(root)), measured);
+  }
+
+  private Optional<Path> walLocation() throws IOException, OperationException {
+    Path own = host.data().file("pg_wal");
+    return Files.isSymbolicLink(own) && Files.exists(own)
+        ? Optional.of(new Locations(host).choose("pg_wal", Disk.real(own)))
+        : Optional.empty();
+  }
+
+  /** Returns whether the work here is about to fill a disk of the running server. */
+  public boolean isShortOfRoom() {
+    try {
+      return exists()
+          && Stream.concat(
+                  Stream.of(root),
+                  new DataLayout(database()).links().stream().map(DataLayout.Link::target))
+              .map(Path::toFile)
+              .anyMatch(place -> Room.isExhausted(place.getUsableSpace()) && place.exists());
+    } catch (IOException e) {
+      return false; // The files are changing.
+    }
+  }
+
+  /**
+   * Returns an empty directory for each tablespace, by OID, on the disk of its present or former
+   * location.
+   */
+  public Map<String, Path> locate(Map<String, Path> tablespaces)
+      throws IOException, OperationException {
+    Locations locations = new Locations(host);
+    Map<String, Path> chosen = new TreeMap<>();
+    for (Map.Entry<String, Path> each : tablespaces.entrySet()) {
+      Path link = host.data().file("pg_tblspc").resolve(each.getKey());
+      chosen.put(
+          each.getKey(),
+          locations.choose(each.getKey(), Files.exists(link) ? Disk.real(link) : each.getValue()));
+    }
+    return chosen;
+  }
+
+  /** Puts the pg_wal of the stopped database on the same disk as the server's. */
+  public void placeWal() throws IOException, OperationException {
+    Path location = walLocation().orElse(null);
+    if (location != null) {
+      Path link = database().resolve("pg_wal");
+      Disk.rename(link, file("wal"));
+      Disk.relink(link, location);
+      for (Path entry : Disk.list(file("wal"))) {
+        Disk.copyInto(entry, location);
+      }
+    }
+  }
+
+  /** Gives a data directory what ALTER SYSTEM has set on the server. */
+  public void copyAlterations(Path directory) throws IOException {
+    Disk.replace(
+        new AutoConf(directory).file(),
+        host.data().autoConf().usersLines().getBytes(StandardCharsets.ISO_8859_1));
+  }
+
+  public void complete(Plan plan) throws IOException {
+    Disk.replace(
+        file("plan"),
+        "version=1 id=%s kind=%s programs=%s timeline=%s own=%s"
+            .formatted(
+                plan.id(),
+                plan.kind().word(),
+                plan.programs(),
+                plan.formerTimeline(),
+                plan.ownSettings()));
+  }
+
+  /** Returns null unless the preparation is complete. */
+  public @Nullable Plan plan() {
+    Map<String, String> fields = Text.fields(Disk.read(file("plan")));
+    if (!"1".equals(fields.get("version"))) {
+      return null;
+    }
+    return new Plan(
+        fields.getOrDefault("id", ""),
+        "upgrade".equals(fields.get("kind")) ? Cutover.Kind.UPGRADE : Cutover.Kind.RESTORE,
+        Path.of(fields.getOrDefault("programs", "")),
+        Text.number(fields.getOrDefault("timeline", "")),
+        "true".equals(fields.get("own")));
+  }
+
+  /**
+   * Returns the plan if its cutover has given the cluster another database system than the local
+   * one.
+   */
+  public @Nullable Plan awaitingClone(ClusterState cluster) {
+    Plan plan = cluster.has(Key.CUTOVER) ? plan() : null;
+    try {
+      return plan != null
+              && Cutover.isCommitted(cluster, plan.id())
+              && !DataDirectory.system(host.data().path()).equals(cluster.system())
+          ? plan
+          : null;
+    } catch (IOException e) {
+      return null;
+    }
+  }
+
+  /** Makes the server {@link Server.Undecided}, and returns the plan of this cutover. */
+  public Plan beginConversion(String id) throws IOException, OperationException {
+    synchronized (LOCK) {
+      Plan plan = plan();
+      if (plan == null || !plan.id().equals(id) || !Files.isDirectory(database())) {
+        throw new OperationException(host.settings().node() + " has not prepared the new database");
+      }
+      Disk.replace(file("converting"), id);
+      return plan;
+    }
+  }
+
+  /**
+   * Returns the ID of the cutover for which the server is {@link Server.Undecided}; otherwise
+   * empty.
+   */
+  public String undecided() {
+    return Disk.read(file("converting"));
+  }
+
+  public void endConversion() throws IOException {
+    Disk.unmark(file("converting"));
+  }
+
+  /**
+   * Removes the directory, and what only it links to, unless the server is undecided. This may take
+   * long.
+   */
+  public void discard() throws IOException {
+    synchronized (LOCK) {
+      if (!exists() || Disk.exists(file("converting"))) {
+        return;
+      }
+      Disk.unmark(file("plan"));
+    }
+    Disk.list(root).stream().filter(Files::isDirectory).forEach(Processes::killPostgres);
+    clearLinked(database(), Disk.read(owner));
+    clearLinked(superseded(), host.directory(superseded()).version());
+    for (Path entry : Disk.list(root)) {
+      if (!entry.equals(owner)) {
+        Disk.delete(entry);
+      }
+    }
+    Disk.delete(root);
+  }
+
+  private void clearLinked(Path directory, String version) throws IOException {
+    if (Files.isDirectory(directory.resolve("pg_tblspc"))) {
+      Disk.createPrivate(directory.resolve("pg_tblspc"));
+    }
+    new LinkedFiles(host, directory).clearLinks(version);
+  }
+}

@@ -1,0 +1,71 @@
+package org.rale.pg.server.fencing;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.rale.pg.host.Disk;
+import org.rale.pg.host.Host;
+import org.rale.pg.host.Processes;
+
+/** Runs on_promote and on_demote in the background, for at most ten seconds. It is thread-safe. */
+public final class RoleHooks {
+  private static final long WAIT_MS = 11_500;
+
+  private final Host host;
+  private final List<Process> running = new ArrayList<>();
+  private long token;
+
+  public RoleHooks(Host host) {
+    this.host = host;
+  }
+
+  public synchronized void promoted(long newToken) {
+    token = newToken;
+    run("on_promote", host.settings().onPromote());
+  }
+
+  synchronized void demoted() {
+    run("on_demote", host.settings().onDemote());
+  }
+
+  /** Tells the guard which on_demote to run. */
+  public void publish() throws IOException {
+    Disk.replace(host.state("on_demote"), host.settings().onDemote());
+  }
+
+  /** Waits for all hooks, including the guard's: a supervisor kills what outlives the agent. */
+  public synchronized void await() {
+    long guards = Disk.readNumber(host.state("hook"));
+    Processes.await(
+        WAIT_MS,
+        20,
+        () ->
+            running.stream().noneMatch(Process::isAlive)
+                && !Guard.isGuard(host.settings(), guards));
+  }
+
+  private void run(String name, String command) {
+    if (command.isEmpty()) {
+      return;
+    }
+    running.removeIf(process -> !process.isAlive());
+    ProcessBuilder builder =
+        host.userProcess(List.of("setsid", "timeout", "-k", "1", "10", "sh", "-c", command));
+    builder.environment().put("RALE_PG_TOKEN", Long.toString(token));
+    try {
+      Process process = builder.start();
+      running.add(process);
+      var unused =
+          process
+              .onExit()
+              .thenRun(
+                  () -> {
+                    if (process.exitValue() != 0) {
+                      host.log().warn(name + " exited with status " + process.exitValue());
+                    }
+                  });
+    } catch (IOException e) {
+      host.log().warn(name + " could not be started: " + e.getMessage());
+    }
+  }
+}

@@ -1,5 +1,0 @@
-/** The files, processes and programs of the local PostgreSQL installation. */
-@NullMarked
-package org.rale.pg.server.host;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,352 @@
+package org.rale.pg.server.poolers;
+
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import org.rale.pg.host.Host;
+import org.rale.pg.host.OperationException;
+import org.rale.pg.host.Uptime;
+import org.rale.pg.rules.Action;
+import org.rale.pg.rules.Input;
+import org.rale.pg.server.poolers.PoolerConsole.Reply;
+import org.rale.pg.server.session.Row;
+import org.rale.pg.server.session.SqlSession;
+import org.rale.postgres.Address;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Key;
+import org.rale.postgres.KnownServer;
+
+/**
+ * Pauses and resumes the PgBouncers of the setting pgbouncers, all at once. One thread at a time
+ * may use it, and its methods may take seconds.
+ *
+ * <p>Nothing tells how many processes share an address. A command is therefore repeated in new
+ * connections, until so many in a row have found it done that another process is unlikely. That
+ * also confirms its effect: PgBouncer refuses PAUSE while it is paused, and RESUME while it is not.
+ */
+public final class PgBouncers {
+  /** PAUSE holds up all clients until the last transaction has ended, but no longer than this. */
+  private static final long DRAIN_MS = 1000;
+
+  private static final long ANSWER_MS = 2000L * PoolerConsole.CONNECT_SECONDS;
+  private static final long RESUME_MS = 60_000;
+
+  /**
+   * Clients wait while a pause is confirmed, and a process that it misses costs them only an error.
+   * With this many connections for each process, that happens less than once in 1,000 pauses.
+   */
+  private static final int PAUSE_CONFIRMATIONS_PER_PROCESS = 7;
+
+  /** These miss one of 16 processes less than once in 10 million times. */
+  private static final int RESUME_CONFIRMATIONS = 256;
+
+  /** For a pooler that gives no sign of several processes, as behind a load balancer. */
+  private static final int LONE_PAUSE_CONFIRMATIONS = 4;
+
+  private static final int LONE_RESUME_CONFIRMATIONS = 24;
+
+  /** Bounds the length of psql's command line. */
+  private static final int MAX_CONNECTIONS_PER_RUN = 32;
+
+  private static final String DATABASES = "SHOW DATABASES";
+  private static final String BACKENDS =
+      "select pid, xact_start < clock_timestamp() - interval '500 ms' as in_long_transaction from"
+          + " pg_stat_get_activity(null)";
+
+  /**
+   * What this agent has paused at an address.
+   *
+   * @param databases empty for the whole pooler
+   */
+  private record Pause(Set<String> databases, boolean severalProcesses) {}
+
+  private interface Step {
+    void run(Address pooler) throws OperationException;
+  }
+
+  private final Host host;
+  private final Executor background;
+  private final Supplier<ClusterState> cluster;
+
+  /** They are resumed even if a reload has removed them from the setting. */
+  private final Map<Address, Pause> paused = new ConcurrentHashMap<>();
+
+  /** Where single databases were paused with success, which a pause of the whole would prevent. */
+  private final Set<Address> notWhollyPaused = ConcurrentHashMap.newKeySet();
+
+  public PgBouncers(Host host, Executor background, Supplier<ClusterState> cluster) {
+    this.host = host;
+    this.background = background;
+    this.cluster = cluster;
+  }
+
+  /** See {@link Action.PausePoolers}. */
+  public Input.PoolersAnswered pause(long notAfter) {
+    notWhollyPaused.clear();
+    Map<Address, PoolerSurvey> surveys = new ConcurrentHashMap<>();
+    String problem =
+        forEach(
+            running(host.settings().pgbouncers()),
+            "reach",
+            pooler -> surveys.put(pooler, survey(pooler)));
+    if (!problem.isEmpty()) {
+      return new Input.PoolersAnswered(
+          problem + "; pgbouncer_user must be among its admin_users, with a password in passfile",
+          /* mayBePaused= */ false);
+    }
+    Map<Address, Pause> plans = new ConcurrentHashMap<>();
+    Set<String> backends = new HashSet<>();
+    Set<String> busy = new HashSet<>();
+    findBackends(backends, busy);
+    for (PoolerSurvey survey : surveys.values()) {
+      Set<String> databases = toPause(survey, backends);
+      List<String> obstacles = survey.backendsOf(databases, busy);
+      if (!obstacles.isEmpty()) {
+        String reason = "process " + obstacles.get(0) + " is in a long transaction";
+        return new Input.PoolersAnswered(
+            describe("pause", survey.pooler(), reason), /* mayBePaused= */ false);
+      }
+      plans.put(survey.pooler(), new Pause(databases, survey.sharesPort()));
+    }
+    if (Uptime.now() > notAfter) {
+      return new Input.PoolersAnswered(
+          "the agent was too slow to pause PgBouncer", /* mayBePaused= */ false);
+    }
+    paused.putAll(plans);
+    return new Input.PoolersAnswered(
+        forEach(
+            plans.keySet(),
+            "pause",
+            pooler ->
+                pause(pooler, Objects.requireNonNull(plans.get(pooler)), notAfter + DRAIN_MS)),
+        /* mayBePaused= */ true);
+  }
+
+  private void findBackends(Set<String> all, Set<String> inLongTransaction) {
+    try (SqlSession session = SqlSession.open(host, SqlSession.DATABASE)) {
+      for (Row row : session.query(BACKENDS)) {
+        all.add(row.text("pid"));
+        if (row.isTrue("in_long_transaction")) {
+          inLongTransaction.add(row.text("pid"));
+        }
+      }
+    } catch (SQLException e) {
+      // The limit on PAUSE protects the other clients too, though less well.
+    }
+  }
+
+  private Set<String> toPause(PoolerSurvey survey, Set<String> backends) {
+    // An agent of release 0.4 can resume only a whole pooler.
+    if (cluster.get().members().stream().anyMatch(each -> each.traits().pauseToleranceMs() == 0)) {
+      return Set.of();
+    }
+    List<String> named = host.settings().pgbouncerDatabases();
+    if (!named.isEmpty()) {
+      return new TreeSet<>(named);
+    }
+    Set<String> found = survey.toPause(servers(), backends);
+    if (!found.isEmpty()) {
+      host.log()
+          .info(
+              "pausing only {} in PgBouncer at {}; if another of its databases leads to this"
+                  + " cluster, name them all in pgbouncer_databases",
+              String.join(", ", found),
+              survey.pooler().display());
+    }
+    return found;
+  }
+
+  private void pause(Address pooler, Pause plan, long notAfter) throws OperationException {
+    boolean whole = plan.databases().isEmpty();
+    List<String> commands = new ArrayList<>(List.of(whole ? "PAUSE" : DATABASES));
+    plan.databases().forEach(name -> commands.add("PAUSE " + quoted(name)));
+    int found = 0;
+    int confirmed = 0;
+    int needed = LONE_PAUSE_CONFIRMATIONS;
+    while (confirmed < needed) {
+      for (List<Reply> replies :
+          console(pooler)
+              .visit(
+                  Math.min(needed - confirmed + (found == 0 ? 1 : 0), MAX_CONNECTIONS_PER_RUN),
+                  commands,
+                  DRAIN_MS,
+                  notAfter,
+                  "a client has kept its connection, which in session pooling it always does, or"
+                      + " the machine is overloaded")) {
+        // A refusal of the first PAUSE is no sign that the transactions have ended.
+        requireAccepted(whole && found > 0 ? List.of() : replies);
+        boolean ran = whole ? replies.get(0).accepted() : shows(replies.get(0), plan, "0");
+        found += ran ? 1 : 0;
+        confirmed = ran ? 0 : confirmed + 1;
+        if (found > 1) {
+          paused.put(pooler, new Pause(plan.databases(), true));
+        }
+      }
+      if (plan.severalProcesses() || found > 1) {
+        needed = PAUSE_CONFIRMATIONS_PER_PROCESS * (found + 1);
+      }
+    }
+    if (!whole) {
+      notWhollyPaused.add(pooler);
+    }
+  }
+
+  /** See {@link Action.ResumePoolers}. */
+  public Input.PoolersAnswered resume() {
+    ClusterState state = cluster.get();
+    if (state.has(Key.POOLERS) && !state.poolersPausedBy().equals(host.settings().node())) {
+      // Another agent has taken this one's pause over, and may have paused the whole pooler.
+      notWhollyPaused.clear();
+    }
+    Set<Address> poolers = new HashSet<>(paused.keySet());
+    poolers.addAll(host.settings().pgbouncers());
+    String problem = forEach(running(poolers), "resume", this::resume);
+    // Another agent may pause the whole pooler before this one resumes again.
+    notWhollyPaused.clear();
+    if (problem.isEmpty()) {
+      paused.clear();
+    }
+    return new Input.PoolersAnswered(problem, /* mayBePaused= */ !problem.isEmpty());
+  }
+
+  /** It ends whatever any agent may have paused for this cluster. */
+  private void resume(Address pooler) throws OperationException {
+    PoolerSurvey survey = survey(pooler);
+    Pause own = paused.getOrDefault(pooler, new Pause(Set.of(), false));
+    List<String> named = host.settings().pgbouncerDatabases();
+    Set<String> databases = new TreeSet<>(named.isEmpty() ? survey.leadingTo(servers()) : named);
+    databases.addAll(own.databases());
+    Pause plan = new Pause(databases, own.severalProcesses() || survey.sharesPort());
+
+    List<String> commands = new ArrayList<>();
+    if (!notWhollyPaused.contains(pooler)) {
+      commands.add("RESUME");
+    }
+    databases.forEach(name -> commands.add("RESUME " + quoted(name)));
+    commands.add(DATABASES);
+    long notAfter = Uptime.now() + RESUME_MS;
+    int found = 0;
+    int confirmed = 0;
+    int needed = plan.severalProcesses() ? RESUME_CONFIRMATIONS : LONE_RESUME_CONFIRMATIONS;
+    while (confirmed < needed) {
+      int connections = Math.min(needed - confirmed + 1, MAX_CONNECTIONS_PER_RUN);
+      for (List<Reply> replies :
+          console(pooler).visit(connections, commands, ANSWER_MS, notAfter, "it timed out")) {
+        List<Reply> resumes = replies.subList(0, replies.size() - 1);
+        if (shows(replies.get(resumes.size()), plan, "1")) {
+          throw new OperationException("a database stays paused: " + resumes.get(0).error());
+        }
+        boolean ran = resumes.stream().anyMatch(Reply::accepted);
+        found += ran ? 1 : 0;
+        confirmed = ran ? 0 : confirmed + 1;
+      }
+      needed = found > 1 ? RESUME_CONFIRMATIONS : needed;
+    }
+  }
+
+  /** Returns whether SHOW DATABASES has this value of "paused" for any database of the pause. */
+  private static boolean shows(Reply databases, Pause pause, String value) {
+    return databases.rows().stream()
+        .anyMatch(
+            row ->
+                pause.databases().contains(row.getOrDefault("name", ""))
+                    && value.equals(row.get("paused")));
+  }
+
+  private PoolerSurvey survey(Address pooler) throws OperationException {
+    List<Reply> replies =
+        console(pooler)
+            .visit(
+                1,
+                List.of("SHOW CONFIG", DATABASES, "SHOW SERVERS"),
+                ANSWER_MS,
+                Uptime.now() + ANSWER_MS,
+                "it timed out")
+            .get(0);
+    requireAccepted(replies);
+    boolean sharesPort =
+        replies.get(0).rows().stream()
+            .anyMatch(row -> "so_reuseport".equals(row.get("key")) && "1".equals(row.get("value")));
+    return new PoolerSurvey(pooler, sharesPort, replies.get(1).rows(), replies.get(2).rows());
+  }
+
+  private static void requireAccepted(List<Reply> replies) throws OperationException {
+    for (Reply reply : replies) {
+      if (!reply.accepted()) {
+        throw new OperationException(reply.error());
+      }
+    }
+  }
+
+  private List<Address> servers() {
+    List<Address> servers = new ArrayList<>(List.of(host.settings().address()));
+    for (KnownServer server : cluster.get().servers()) {
+      if (server.address() != null) {
+        servers.add(server.address());
+      }
+    }
+    return servers;
+  }
+
+  /** A PgBouncer that is not running has no clients, and is not paused when it starts. */
+  private static List<Address> running(Collection<Address> poolers) {
+    return poolers.stream().filter(pooler -> !refusesConnections(pooler)).toList();
+  }
+
+  private static boolean refusesConnections(Address pooler) {
+    try (Socket socket = new Socket()) {
+      socket.connect(
+          new InetSocketAddress(pooler.host(), pooler.port()),
+          PoolerConsole.CONNECT_SECONDS * 1000);
+      return false;
+    } catch (IOException e) {
+      return e instanceof ConnectException;
+    }
+  }
+
+  /** Takes a step at all poolers at once, and returns the first problem; empty if there is none. */
+  private String forEach(Collection<Address> poolers, String verb, Step step) {
+    List<CompletableFuture<String>> results = new ArrayList<>();
+    for (Address pooler : poolers) {
+      results.add(
+          CompletableFuture.supplyAsync(
+              () -> {
+                try {
+                  step.run(pooler);
+                  return "";
+                } catch (OperationException e) {
+                  return describe(verb, pooler, e.text());
+                }
+              },
+              background));
+    }
+    List<String> problems = results.stream().map(CompletableFuture::join).toList();
+    return problems.stream().filter(problem -> !problem.isEmpty()).findFirst().orElse("");
+  }
+
+  private PoolerConsole console(Address pooler) {
+    return new PoolerConsole(host, pooler, background);
+  }
+
+  private static String quoted(String database) {
+    return '"' + database.replace("\"", "\"\"") + '"';
+  }
+
+  private static String describe(String verb, Address pooler, String reason) {
+    return "could not %s PgBouncer at %s (%s)".formatted(verb, pooler.display(), reason);
+  }
+}

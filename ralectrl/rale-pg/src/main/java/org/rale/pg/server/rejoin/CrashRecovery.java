@@ -1,0 +1,128 @@
+package org.rale.pg.server.rejoin;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.function.Consumer;
+import org.rale.pg.host.ControlFile;
+import org.rale.pg.host.DataDirectory;
+import org.rale.pg.host.Disk;
+import org.rale.pg.host.Host;
+import org.rale.pg.host.OperationException;
+import org.rale.pg.host.Processes;
+import org.rale.pg.host.Runner;
+import org.rale.pg.host.StallWatch;
+import org.rale.pg.host.WalDirectory;
+import org.rale.pg.rules.Data;
+import org.rale.postgres.Progress;
+import org.rale.postgres.Text;
+
+/**
+ * Brings a crashed primary to the clean shutdown that pg_rewind requires. pg_rewind would do that
+ * itself, but the checkpoints of its recovery remove the very WAL that it reads next.
+ */
+final class CrashRecovery {
+  /** The most that every platform accepts. */
+  private static final String ALL_WAL = "2047GB";
+
+  /** Less than this may be only messages. */
+  private static final long CHECKPOINT_BYTES = 1 << 20;
+
+  private final Host host;
+  private final Runner runner;
+  private final Consumer<Progress> progress;
+  private final ControlFile control;
+  private final long end;
+
+  // Where replay began, and what it had written when last seen. Only the runner's watch uses them.
+  private long first;
+  private long writtenByReplay;
+
+  /**
+   * @param end where the local WAL ends
+   */
+  CrashRecovery(Host host, Runner runner, Consumer<Progress> progress, long end)
+      throws IOException, OperationException {
+    this.host = host;
+    this.runner = runner;
+    this.progress = progress;
+    this.control = host.data().control();
+    this.end = end;
+    this.first = control.checkpoint();
+  }
+
+  /**
+   * Returns why recovery failed; empty if it succeeded or was not needed. It may be interrupted.
+   */
+  String run() throws IOException, OperationException {
+    DataDirectory data = host.data();
+    // A standby would write WAL on a timeline that belongs to another server.
+    if (!data.wasWritten(control) || control.state() == ControlFile.State.SHUT_DOWN) {
+      return "";
+    }
+    if (data.role(control) == Data.Role.PRIMARY) {
+      // The checkpoint of this recovery must not look like a promotion by hand.
+      data.markPrimary();
+    }
+    List<String> command =
+        List.of(
+            host.program("postgres"),
+            "--single",
+            "-D",
+            data.path().toString(),
+            "--wal_keep_size=" + ALL_WAL,
+            "--recovery_init_sync_method=syncfs",
+            "--log_destination=stderr",
+            "template1");
+    progress.accept(Progress.begun(Progress.Task.CRASH_RECOVERY));
+    Runner.Output output;
+    try {
+      // Single-user mode refuses to run as a standby.
+      Disk.deleteEntry(data.file("standby.signal"));
+      output =
+          runner.runWhileAdvancing(
+              StallWatch.LOCAL_PATIENCE, this::measure, host.process(command), line -> true);
+    } finally {
+      Processes.killPostgres(data.path());
+      data.leaveStandbySignal();
+    }
+    // The exit code also tells of the session after the recovery, which is of no interest.
+    if (data.control().state() == ControlFile.State.SHUT_DOWN) {
+      return "";
+    }
+    output.lines().forEach(host.log()::info);
+    return "the crash recovery before pg_rewind failed: " + output.error();
+  }
+
+  /** Reports the replay, and then the checkpoint that ends it. */
+  private long measure(long pid) {
+    long lsn = openSegment(pid).orElse(end);
+    long written = Processes.io(pid, "wchar");
+    if (lsn + control.segmentSize() <= end) {
+      first = Math.min(first, lsn);
+      writtenByReplay = written;
+      progress.accept(new Progress(Progress.Task.CRASH_RECOVERY, lsn - first, end - first));
+    } else if (written - writtenByReplay >= CHECKPOINT_BYTES) {
+      progress.accept(
+          new Progress(Progress.Task.CHECKPOINT, written - writtenByReplay, Text.UNKNOWN));
+    }
+    return Processes.activity(pid);
+  }
+
+  /** Single-user mode tells its position only by the segment that it has open. */
+  private OptionalLong openSegment(long pid) {
+    try {
+      for (Path descriptor : Disk.list(Path.of("/proc/" + pid + "/fd"))) {
+        String name = Disk.name(Files.readSymbolicLink(descriptor));
+        if (WalDirectory.isSegment(name)) {
+          return OptionalLong.of(WalDirectory.startOf(name, control.segmentSize()));
+        }
+      }
+    } catch (IOException e) {
+      // It has just closed a file.
+    }
+    return OptionalLong.empty();
+  }
+}

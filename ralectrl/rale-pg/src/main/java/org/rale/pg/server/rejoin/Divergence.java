@@ -1,0 +1,175 @@
+package org.rale.pg.server.rejoin;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.rale.pg.config.Sibling;
+import org.rale.pg.host.ControlFile;
+import org.rale.pg.host.Disk;
+import org.rale.pg.host.Host;
+import org.rale.pg.host.OperationException;
+import org.rale.pg.host.Processes;
+import org.rale.pg.host.Runner;
+import org.rale.pg.host.TimelineHistory;
+import org.rale.pg.host.WalDirectory;
+import org.rale.pg.rules.Data;
+import org.rale.pg.rules.Job;
+import org.rale.pg.server.session.Source;
+import org.rale.postgres.Position;
+import org.rale.postgres.Text;
+
+/** The local WAL that the primary lacks. */
+public final class Divergence {
+  private static final int COPIES_KEPT = 10;
+  private static final String NOTE = "README";
+  private static final Pattern COPY_NAME = Pattern.compile("\\d+-\\d{8}-\\d{6}");
+  private static final Pattern END_OF_WAL =
+      Pattern.compile("error in WAL record at|could not find a valid record|could not find file");
+
+  private final Host host;
+  private final Runner runner;
+  private final Data local;
+  private final WalDirectory wal;
+
+  public Divergence(Host host, Runner runner, Data local) {
+    this.host = host;
+    this.runner = runner;
+    this.local = local;
+    this.wal = new WalDirectory(host.data().file("pg_wal"));
+  }
+
+  /** See {@link Job.Result.Inspected#commits}. */
+  public boolean hasCommits(Source.Facts primary) throws IOException, OperationException {
+    if (local.system().isEmpty()) {
+      return false;
+    }
+    if (!local.system().equals(primary.system())) {
+      return true;
+    }
+    long timeline = local.wal().end().timeline();
+    List<Position> forks = local.wal().forks();
+    Position fork = local.wal().forkFrom(primary.wal());
+    if (local.role() == Data.Role.UNMANAGED && primary.wal().endOn(timeline) > 0) {
+      // The same number may stand for two different timelines.
+      Position begin = forks.isEmpty() ? Position.ZERO : forks.get(forks.size() - 1);
+      return hasCommitsAfter(begin.isAfter(fork) ? fork : begin);
+    }
+    return hasCommitsAfter(fork);
+  }
+
+  /** Copies the WAL from the fork on to DATA.wal-kept, if it contains commits. */
+  void keepCommits(Position fork) throws IOException, OperationException {
+    if (local.system().isEmpty()
+        || local.role() == Data.Role.HALF_REWOUND
+        || !hasCommitsAfter(fork)) {
+      return;
+    }
+    Path parent = host.data().beside(Sibling.KEPT_WAL);
+    long timeline = local.wal().end().timeline();
+    String note =
+        "WAL of timeline %s of database system %s. The primary lacked its commits after %s.\n"
+            .formatted(timeline, local.system(), fork);
+    List<Path> copies = new ArrayList<>(Disk.list(parent));
+    copies.removeIf(copy -> !COPY_NAME.matcher(Disk.name(copy)).matches());
+    if (copies.stream().anyMatch(copy -> Disk.read(copy.resolve(NOTE)).equals(note))) {
+      return; // An earlier attempt has copied it.
+    }
+    ControlFile control = host.data().control();
+    long size = control.segmentSize();
+    List<String> names = new ArrayList<>(wal.writtenSegments(control));
+    names.removeIf(
+        name ->
+            WalDirectory.timelineOf(name) < fork.timeline()
+                || WalDirectory.startOf(name, size) + size <= fork.lsn());
+    if (names.isEmpty()) {
+      return;
+    }
+    Path partial = parent.resolve("partial");
+    Disk.delete(partial);
+    Disk.createPrivate(parent);
+    if (parent.toFile().getUsableSpace() < (names.size() + 1) * size) {
+      throw new OperationException(
+          "%s of WAL with commits that the primary lacks must be copied to %s first: free up disk space"
+              .formatted(Text.size(names.size() * size), parent));
+    }
+    Disk.createPrivate(partial);
+    if (Files.exists(wal.file(TimelineHistory.fileName(timeline)))) {
+      names.add(TimelineHistory.fileName(timeline));
+    }
+    for (String name : names) {
+      if (runner.cancelled()) {
+        throw new OperationException("it was cancelled");
+      }
+      Disk.copyInto(wal.file(name), partial);
+    }
+    Disk.replace(partial.resolve(NOTE), note);
+    Path copy = parent.resolve(timeline + "-" + Sibling.timestamp());
+    Disk.rename(partial, copy);
+    host.log()
+        .warn(
+            "the WAL after " + fork + " may have commits that the primary lacks: kept in " + copy);
+    copies.sort(Comparator.comparing(each -> Disk.name(each).split("-", 2)[1]));
+    for (Path old : copies.subList(0, Math.max(0, copies.size() + 1 - COPIES_KEPT))) {
+      Disk.delete(old);
+    }
+  }
+
+  private boolean hasCommitsAfter(Position fork) throws IOException, OperationException {
+    if (fork.lsn() == Long.MAX_VALUE) {
+      return false;
+    }
+    if (fork.timeline() == 0 || host.data().hasOtherVersion()) {
+      return true;
+    }
+    ControlFile control = host.data().control();
+    long from = fork.lsn();
+    for (Position ancestor : local.wal().forks()) {
+      if (ancestor.timeline() >= fork.timeline() && ancestor.lsn() > from) {
+        if (hasCommits(ancestor.timeline(), from, ancestor.lsn() - 1, control)) {
+          return true;
+        }
+        from = ancestor.lsn();
+      }
+    }
+    Position end = local.wal().end();
+    long last = Math.max(end.lsn(), wal.lastPage(end.timeline(), control));
+    long lastByte = last - last % control.pageSize() + control.pageSize() - 1;
+    return from <= lastByte && hasCommits(end.timeline(), from, lastByte, control);
+  }
+
+  /** Reads a timeline from one LSN to its end, and returns true if in doubt. */
+  private boolean hasCommits(long timeline, long from, long lastByte, ControlFile control)
+      throws IOException {
+    long size = control.segmentSize();
+    for (long lsn = from - from % size; lsn <= lastByte; lsn += size) {
+      if (!Files.exists(wal.file(WalDirectory.segmentAt(timeline, lsn, size)))) {
+        return true;
+      }
+    }
+    List<String> command =
+        List.of(
+            host.program("pg_waldump"),
+            "--path=" + wal.file(""),
+            "--timeline=" + timeline,
+            "--start=" + Position.format(from),
+            "--rmgr=Transaction");
+    Runner.Output output =
+        runner.runWhileAdvancing(
+            Duration.ofMinutes(2),
+            Processes::activity,
+            host.process(command),
+            line -> !isCommit(line));
+    return isCommit(output.last())
+        || !(output.succeeded()
+            || (output.code() == 1 && END_OF_WAL.matcher(output.error()).find()));
+  }
+
+  private static boolean isCommit(String line) {
+    return line.contains("desc: COMMIT") || line.contains("desc: PREPARE");
+  }
+}

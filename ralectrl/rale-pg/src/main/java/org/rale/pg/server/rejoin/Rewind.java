@@ -1,0 +1,222 @@
+package org.rale.pg.server.rejoin;
+
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.rale.pg.config.Sibling;
+import org.rale.pg.host.DataDirectory;
+import org.rale.pg.host.DataLayout;
+import org.rale.pg.host.Disk;
+import org.rale.pg.host.Host;
+import org.rale.pg.host.OperationException;
+import org.rale.pg.host.Processes;
+import org.rale.pg.host.Runner;
+import org.rale.pg.host.Segments;
+import org.rale.pg.host.StallWatch;
+import org.rale.pg.rules.Data;
+import org.rale.pg.rules.Job;
+import org.rale.pg.server.archive.UnarchivedWal;
+import org.rale.pg.server.data.Locations;
+import org.rale.pg.server.data.OwnFiles;
+import org.rale.pg.server.data.Replacement;
+import org.rale.pg.server.data.UserFiles;
+import org.rale.pg.server.session.Source;
+import org.rale.postgres.LsnRanges;
+import org.rale.postgres.Progress;
+
+/** Carries out a {@link Job.Rewind}. */
+public final class Rewind {
+
+  /** Smaller files stay in place, because pg_rewind may need a key or an included file. */
+  private static final long MAX_COPIED_BYTES = 1 << 20;
+
+  private final Host host;
+  private final Runner runner;
+  private final Job.Rewind job;
+  private final Source source;
+  private final Consumer<Progress> progress;
+  private final List<Path> fetchedFiles = new ArrayList<>();
+  private boolean changing;
+
+  public Rewind(Host host, Runner runner, Job.Rewind job, Consumer<Progress> progress) {
+    this.progress = progress;
+    this.host = host;
+    this.runner = runner;
+    this.job = job;
+    this.source = new Source(host, runner, job.source());
+  }
+
+  public Job.Result run(Data local, Divergence divergence, UnarchivedWal unarchived)
+      throws IOException, OperationException {
+    DataDirectory data = host.data();
+    if (data.has(Sibling.INCOMPLETE)) {
+      return new Job.Result.Failed(
+          "an earlier pg_rewind was interrupted: this server must be cloned");
+    }
+    Source.Facts primary = source.inspectForCopy();
+    UserFiles userFiles = new UserFiles(data.path());
+    userFiles.requireMovable();
+    List<Path> endangered = userFiles.besideLinkedFiles();
+    if (!endangered.isEmpty()) {
+      return new Job.Result.Failed(
+          "pg_rewind would delete "
+              + endangered.get(0)
+              + ": move it away, or wait for a clone, which keeps it");
+    }
+    divergence.keepCommits(job.fork());
+    unarchived.save(primary, data.path());
+    OwnFiles own = new OwnFiles(host);
+    own.save(primary.system());
+    host.log().info("rewind of " + job.source() + " begins");
+    moveInnerTablespaces();
+    data.removeLockFiles();
+    String failure = new CrashRecovery(host, runner, progress, local.wal().end().lsn()).run();
+    if (!failure.isEmpty()) {
+      return new Job.Result.Failed(failure);
+    }
+    Runner.Output output;
+    try {
+      userFiles.setAside(MAX_COPIED_BYTES);
+      output = rewind(/* useArchive= */ false);
+      // The archive comes last, because it may be slow or out of order.
+      if (mayRetry() && fetchWal(primary)) {
+        output = rewind(/* useArchive= */ false);
+      }
+      if (mayRetry() && !host.configured("restore_command", "").isEmpty()) {
+        output = rewind(/* useArchive= */ true);
+      }
+    } finally {
+      userFiles.putBack();
+    }
+
+    if (!output.succeeded()) {
+      // A clone may need their space.
+      for (Path file : fetchedFiles) {
+        Disk.deleteEntry(file);
+      }
+      if (!changing) {
+        // If the primary has gone away, the data directory is not at fault.
+        source.inspect();
+      }
+      return new Job.Result.Failed("pg_rewind failed: " + CopyProgress.error(output));
+    }
+    String missing = data.layout().missingPart();
+    if (!missing.isEmpty()) {
+      return new Job.Result.Failed(
+          "after pg_rewind, " + missing + " is missing: this server must be cloned");
+    }
+    own.restore(data.path());
+    data.markCopied();
+    own.discard();
+    host.log().info("rewound to the primary");
+    return new Job.Result.Done();
+  }
+
+  /** pg_rewind deletes each file that the primary lacks at that path, even one of a tablespace. */
+  private void moveInnerTablespaces() throws IOException, OperationException {
+    DataDirectory data = host.data();
+    Locations locations = new Locations(host);
+    Map<DataLayout.Link, Path> outside = locations.outsideOf(data.layout());
+    if (!outside.isEmpty()) {
+      Replacement.requireRenamable(host);
+      data.markIncomplete();
+      locations.move(outside);
+      data.markComplete();
+    }
+  }
+
+  private boolean mayRetry() {
+    return !changing && !runner.cancelled();
+  }
+
+  /**
+   * pg_rewind reads the local WAL back to the last checkpoint before the fork. A later checkpoint
+   * removes that WAL here, but the primary's slot for this server retains it.
+   *
+   * @return whether any segment was fetched
+   */
+  private boolean fetchWal(Source.Facts primary) throws IOException {
+    Path wal = host.data().file("pg_wal");
+    // PostgreSQL and pg_rewind both remove a leftover with such a name.
+    Path partial = wal.resolve("xlogtemp.0");
+    Segments segments = new Segments(primary.wal(), primary.segmentSize());
+    LsnRanges shared = LsnRanges.ALL.minus(segments.floor(job.fork().lsn()), LsnRanges.OPEN);
+    int fetched = 0;
+    try {
+      List<String> names =
+          segments.select(source.listSegments("pg_wal"), shared).stream()
+              .filter(name -> !Files.exists(wal.resolve(name)))
+              .sorted(Comparator.reverseOrder())
+              .limit(wal.toFile().getUsableSpace() / 2 / segments.size())
+              .toList();
+      for (String name : names) {
+        progress.accept(
+            new Progress(
+                Progress.Task.WAL_FETCH,
+                fetched * segments.size(),
+                names.size() * segments.size()));
+        source.download("pg_wal/" + name, segments.size(), partial);
+        if (!segments.matches(partial, name, primary.system())) {
+          throw source.unexpected();
+        }
+        Disk.sync(partial);
+        Disk.rename(partial, wal.resolve(name));
+        fetchedFiles.add(wal.resolve(name));
+        fetched++;
+      }
+    } catch (OperationException e) {
+      host.log().warn("could not fetch WAL for pg_rewind: " + e.text());
+    } finally {
+      Disk.deleteEntry(partial);
+    }
+    return fetched > 0;
+  }
+
+  private Runner.Output rewind(boolean useArchive) throws IOException, OperationException {
+    DataDirectory data = host.data();
+    List<String> command = new ArrayList<>();
+    command.addAll(List.of(host.program("pg_rewind"), "-D", data.path().toString()));
+    command.add("--source-server=" + source.queryConninfo());
+    command.addAll(List.of("--no-ensure-shutdown", "--progress"));
+    if (useArchive) {
+      command.add("--restore-target-wal");
+    }
+    // restore_command expects to run in the data directory.
+    ProcessBuilder program = host.process(command).directory(data.path().toFile());
+    progress.accept(Progress.begun(Progress.Task.REWIND));
+    data.markIncomplete();
+
+    // A PrintStream ignores errors: a full disk must not hide what pg_rewind has done.
+    try (PrintStream log =
+        new PrintStream(host.state("rewind.log").toFile(), StandardCharsets.UTF_8)) {
+      Consumer<String> messages =
+          line -> {
+            // pg_rewind prints this before it changes any file.
+            changing |= line.contains("rewinding from");
+            log.println(line);
+            host.log().info(line);
+          };
+      Runner.Output output =
+          runner.runWhileAdvancing(
+              StallWatch.LOCAL_PATIENCE,
+              Processes::activity,
+              program,
+              CopyProgress.reader(Progress.Task.REWIND, progress, messages));
+      changing |= output.succeeded();
+      return output;
+    } finally {
+
+      data.leaveStandbySignal();
+      if (!changing) {
+        data.markComplete();
+      }
+    }
+  }
+}

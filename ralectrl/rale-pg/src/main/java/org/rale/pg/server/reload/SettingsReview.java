@@ -1,0 +1,93 @@
+package org.rale.pg.server.reload;
+
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import org.rale.pg.config.Settings;
+import org.rale.pg.host.Host;
+import org.rale.pg.rules.Policy;
+import org.rale.pg.server.session.Logins;
+import org.rale.pg.store.ClusterStore;
+import org.rale.pg.store.StoreChannel;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Member;
+import org.rale.postgres.Problem;
+import org.rale.postgres.Update;
+import org.rale.ralectrl.output.Failure;
+
+/**
+ * Finds the changes of rale-pg.conf that would stop writes, at once or at the next failover. What
+ * does not work with the present settings either is no objection, since the change may be a step of
+ * its repair.
+ */
+record SettingsReview(Host host, ClusterState cluster) {
+  /** No such key exists, so deleting it only proves the right to write. */
+  private static final String PROBE = "no-such-key";
+
+  /** Returns why the settings must not take effect, if there is a reason. It may take seconds. */
+  Optional<String> objection(Settings next) {
+    return toPolicy(host.settings().policy(), next.policy(), cluster)
+        .or(() -> toStore(next))
+        .or(() -> toLogins(next));
+  }
+
+  /** All servers are meant to have the same mode, so a standby judges by its own. */
+  static Optional<String> toPolicy(Policy present, Policy next, ClusterState cluster) {
+    boolean hasOtherStandby =
+        cluster.members().stream()
+            .anyMatch(
+                member ->
+                    member.streaming() && member.mayLead() && !member.name().equals(next.node()));
+    if (next.mode() != Policy.Mode.STRICT || hasOtherStandby || !cluster.hasPrimary()) {
+      return Optional.empty();
+    } else if (cluster.holder().equals(next.node())) {
+      return present.mode() == Policy.Mode.STRICT
+          ? Optional.empty()
+          : Optional.of(
+              "with synchronous_mode = strict, every commit would wait, because no standby that may"
+                  + " lead is streaming; start one first");
+    }
+    Member self = cluster.member(next.node());
+    return present.mayLead() && !next.mayLead() && self != null && self.streaming()
+        ? Optional.of(
+            "with may_lead = off, every commit would wait, because mode strict has no other"
+                + " standby; add one first, or set synchronous_mode = on on all servers")
+        : Optional.empty();
+  }
+
+  private Optional<String> toStore(Settings next) {
+    Settings present = host.settings();
+    if (next.storeWithMembers().equals(present.storeWithMembers())) {
+      return Optional.empty();
+    }
+    return tryStore(next)
+        .filter(failure -> tryStore(present).isEmpty())
+        .map(failure -> "the agent would lose raled, without which a primary stops: " + failure);
+  }
+
+  private static Optional<String> tryStore(Settings settings) {
+    try (StoreChannel channel = new StoreChannel(settings.storeWithMembers(), warning -> {})) {
+      ClusterStore store = new ClusterStore(channel, settings.cluster());
+      if (store.read().member(settings.node()) == null) {
+        return Optional.of("the setting rale names a cluster that does not have this server");
+      }
+      store.write(Update.NONE.delete(PROBE));
+      return Optional.empty();
+    } catch (Failure e) {
+      return Optional.of(e.text());
+    }
+  }
+
+  private Optional<String> toLogins(Settings next) {
+    Settings present = host.settings();
+    if (Objects.equals(next.passfile(), present.passfile())
+        && Objects.equals(next.replicationTls(), present.replicationTls())) {
+      return Optional.empty();
+    }
+    Map<String, Problem> failures = Logins.toAll(host.with(next), cluster);
+    if (!failures.isEmpty()) {
+      failures.keySet().removeAll(Logins.toAll(host, cluster).keySet());
+    }
+    return failures.values().stream().findFirst().map(failure -> "with it, " + failure.text());
+  }
+}

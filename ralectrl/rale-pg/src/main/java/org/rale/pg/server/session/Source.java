@@ -1,0 +1,321 @@
+package org.rale.pg.server.session;
+
+import java.io.BufferedOutputStream;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Base64;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.rale.pg.host.Disk;
+import org.rale.pg.host.Host;
+import org.rale.pg.host.OperationException;
+import org.rale.pg.host.Runner;
+import org.rale.pg.host.TimelineHistory;
+import org.rale.pg.host.WalDirectory;
+import org.rale.pg.rules.Job;
+import org.rale.pg.rules.Wal;
+import org.rale.postgres.Address;
+import org.rale.postgres.Position;
+import org.rale.postgres.Text;
+
+/**
+ * Another server, usually the primary, as the replication role sees it. It is asked through psql,
+ * so that the passfile and TLS behave as they do for the WAL receiver.
+ */
+public final class Source {
+  /** The label of the base backup that a clone makes. */
+  public static final String CLONE_LABEL = "rale-pg clone";
+
+  private static final int DOWNLOAD_SECONDS = 600;
+  private static final long BACKUP_SILENCE_MS = 120_000;
+
+  /** Tells rows from warnings in psql's output. */
+  private static final String ROW = "row|";
+
+  private static final Pattern IDENTITY =
+      Pattern.compile("(?m)^(\\d+)\\|(\\d{1,10})\\|(\\p{XDigit}{1,8}/\\p{XDigit}{1,8})\\|");
+
+  /** A login trigger that writes would wait for the standby that is being repaired. */
+  private static final String LOCAL_COMMIT = "-csynchronous_commit=local";
+
+  /** pg_rewind can't be rehearsed beside a running server, so this calls what it calls. */
+  private static final String AS_PG_REWIND =
+      "(select count(*) from pg_ls_dir('.', true, false)), (pg_stat_file('PG_VERSION', true)).size,"
+          + " pg_read_binary_file('PG_VERSION'), pg_read_binary_file('PG_VERSION', 0, 1, true),"
+          + " (select count(pg_tablespace_location(oid)) from pg_tablespace)";
+
+  /** The exit status of psql when it has connected, and the statement has failed. */
+  private static final int STATEMENT_FAILED = 1;
+
+  private final Host host;
+  private final Runner runner;
+  private final Address address;
+
+  /**
+   * @param version the major version
+   * @param oldest as in {@link Job.Result.Inspected}
+   */
+  public record Facts(String system, long version, Wal wal, long oldest, long segmentSize) {}
+
+  public Source(Host host, Runner runner, Address address) {
+    this.host = host;
+    this.runner = runner;
+    this.address = address;
+  }
+
+  /** Returns the name under which a node is cloned. No node can have it, so it never counts. */
+  public static String applicationName(String node) {
+    return "clone." + node;
+  }
+
+  /** Returns the connection string for a clone, which clone_command may pass through a shell. */
+  public String conninfo() {
+    return conninfo(LOCAL_COMMIT);
+  }
+
+  /**
+   * Returns the connection string for pg_basebackup. The server's wal_sender_timeout is as short as
+   * ttl, and the copy may keep its own disk busy for longer than that.
+   */
+  public String backupConninfo() {
+    long timeoutMs = Math.max(BACKUP_SILENCE_MS, host.settings().policy().ttlMs());
+    return conninfo("'%s -cwal_sender_timeout=%s'".formatted(LOCAL_COMMIT, timeoutMs));
+  }
+
+  /**
+   * Returns the connection string for queries, which must not depend on the settings of the role or
+   * the database. PGOPTIONS would not do: libpq ignores it if the string has options.
+   */
+  public String queryConninfo() {
+    return conninfo(
+        "'%s -cstatement_timeout=0 -cidle_session_timeout=0 -csearch_path=pg_catalog'"
+            .formatted(LOCAL_COMMIT));
+  }
+
+  private String conninfo(String options) {
+    return host.conninfo(
+        address,
+        "dbname=postgres application_name="
+            + applicationName(host.settings().node())
+            + " connect_timeout=3 keepalives_idle=5 keepalives_interval=2 keepalives_count=3"
+            + " tcp_user_timeout=10000 options="
+            + options);
+  }
+
+  /** Logs in as pg_rewind and a standby do, and fails unless the server accepts writes. */
+  public Facts inspect() throws IOException, OperationException {
+    return inspect(/* primaryOnly= */ true);
+  }
+
+  private Facts inspect(boolean primaryOnly) throws IOException, OperationException {
+    String[] server =
+        value(
+                "concat_ws(' ', pg_is_in_recovery()::int,"
+                    + " current_setting('server_version_num')::int / 10000,"
+                    + " pg_size_bytes(current_setting('wal_segment_size')),"
+                    + " case when has_function_privilege('pg_ls_dir(text, boolean, boolean)',"
+                    + " 'execute') then 1 else 0 end)")
+            .split(" ");
+    if (server.length != 4 || (primaryOnly && !server[0].equals("0"))) {
+      throw new OperationException(address + " is in recovery: waiting until it accepts writes");
+    }
+    Matcher identity = IDENTITY.matcher(replicationCommand("IDENTIFY_SYSTEM"));
+    if (!identity.find()) {
+      throw unexpected();
+    }
+    long timeline = Long.parseLong(identity.group(2));
+    List<Position> forks = List.of();
+    if (timeline > 1) {
+      forks =
+          TimelineHistory.parse(
+              replicationCommand("TIMELINE_HISTORY " + timeline).replace('|', '\n'));
+    }
+    String oldest = "";
+    if (server[3].equals("1")) {
+      oldest =
+          value(
+              "(select min(substr(f, 9) collate \"C\") from pg_ls_dir('pg_wal', true, true) f"
+                  + " where f ~ '^[0-9A-F]{24}$')");
+    }
+    return new Facts(
+        identity.group(1),
+        Text.number(server[1]),
+        new Wal(new Position(timeline, TimelineHistory.parseLsn(identity.group(3))), forks),
+        oldest.matches("\\p{XDigit}{16}")
+            ? WalDirectory.startOf("00000000" + oldest, Text.number(server[2]))
+            : 0,
+        Text.number(server[2]));
+  }
+
+  /** Logs in as a standby and pg_rewind would, whatever the role of the other server. */
+  public void tryLogins() throws IOException, OperationException {
+    replicationCommand("IDENTIFY_SYSTEM");
+    value("1");
+  }
+
+  /**
+   * Runs the queries of a rewind and a clone, whatever the role of the other server.
+   *
+   * @return its server_version_num
+   */
+  public long rehearse() throws IOException, OperationException {
+    inspect(/* primaryOnly= */ false);
+    tablespaces();
+    value(AS_PG_REWIND);
+    return Text.number(value("current_setting('server_version_num')"));
+  }
+
+  /** Returns the OID and the location of each tablespace, with a blank between them. */
+  public List<String> tablespaces() throws IOException, OperationException {
+    return values(
+        "oid, ' ', pg_tablespace_location(oid)",
+        "from pg_tablespace where pg_tablespace_location(oid) like '/%'");
+  }
+
+  /** Like {@link #inspect}, and fails unless the local programs can run a copy of the server. */
+  public Facts inspectForCopy() throws IOException, OperationException {
+    Facts facts = inspect();
+    if (facts.version() != host.version()) {
+      throw new OperationException(
+          "%s runs PostgreSQL %s, but bin_directory has %s: correct it in %s, and restart rale-pg"
+              .formatted(address, facts.version(), host.version(), host.settings().file()));
+    }
+    requireTablespaces();
+    return facts;
+  }
+
+  /** A copy of a primary that has lost a tablespace would replace the last copy of its files. */
+  private void requireTablespaces() throws IOException, OperationException {
+    for (Path link : Disk.list(host.data().file("pg_tblspc"))) {
+      long oid = Text.number(Disk.name(link));
+      if (oid > 0 && host.data().layout().hasTablespace(Disk.name(link))) {
+        List<String> lost =
+            values(
+                "spcname",
+                ("from pg_tablespace where oid = %s and not exists (select from"
+                        + " pg_ls_dir('pg_tblspc/' || oid, true, false) f where f ~ '^PG_%s_')")
+                    .formatted(oid, host.version()));
+        if (!lost.isEmpty()) {
+          throw new OperationException(
+              "the primary lacks the files of tablespace %s, which this server has in %s: restore or drop it on the primary"
+                  .formatted(lost.get(0), Disk.real(link)));
+        }
+      }
+    }
+  }
+
+  /** Returns the names of the WAL segments in a directory below the data directory. */
+  public List<String> listSegments(String directory) throws IOException, OperationException {
+    return values(
+        "f",
+        "from pg_ls_dir("
+            + SqlSession.literal(directory)
+            + ", true, false) f where f ~ '^[0-9A-F]{24}$' order by f desc");
+  }
+
+  /** Copies so many bytes, a multiple of 1 MB, of a file below the data directory. */
+  public void download(String file, long bytes, Path target)
+      throws IOException, OperationException {
+    String sql =
+        "select encode(pg_read_binary_file(%s, at, 1048576, false), 'base64') from generate_series(0, %s - 1, 1048576) at"
+            .formatted(SqlSession.literal(file), bytes);
+    // The suffix keeps the name among those that PostgreSQL gives its temporary WAL files.
+    Path encoded = Disk.withSuffix(target, "00000000");
+    try {
+      Runner.Output output =
+          runner.run(
+              DOWNLOAD_SECONDS,
+              host.program("psql"),
+              "-XwqAt",
+              "-o",
+              encoded.toString(),
+              "-c",
+              sql,
+              queryConninfo());
+      if (!output.succeeded()) {
+        throw new OperationException(address + " did not send it: " + output.error());
+      }
+      try (BufferedReader in = Files.newBufferedReader(encoded);
+          OutputStream out = new BufferedOutputStream(Files.newOutputStream(target))) {
+        for (String line; (line = in.readLine()) != null; ) {
+          out.write(Base64.getDecoder().decode(line));
+        }
+      } catch (IllegalArgumentException e) {
+        throw unexpected();
+      }
+    } finally {
+      Disk.deleteEntry(encoded);
+    }
+  }
+
+  /** Returns the value of an SQL expression; empty for null. */
+  public String value(String expression) throws IOException, OperationException {
+    List<String> values = values(expression, "");
+    if (values.size() != 1) {
+      throw unexpected();
+    }
+    return values.get(0);
+  }
+
+  /** Returns an expression for each row of a query, given from its FROM clause on. */
+  List<String> values(String expression, String from) throws IOException, OperationException {
+    String sql = "select concat('" + ROW + "', " + expression + ") " + from;
+    return psql(sql, false).stream()
+        .filter(line -> line.startsWith(ROW))
+        .map(line -> line.substring(ROW.length()))
+        .toList();
+  }
+
+  private String replicationCommand(String command) throws IOException, OperationException {
+    return String.join("\n", psql(command, true));
+  }
+
+  private List<String> psql(String sql, boolean replication)
+      throws IOException, OperationException {
+    String target = queryConninfo() + (replication ? " replication=true" : "");
+    ProcessBuilder psql = host.process(List.of(host.program("psql"), "-XwqAt", "-c", sql, target));
+    Runner.Output output = runner.run(10, psql, line -> true);
+    if (output.succeeded()) {
+      return output.lines();
+    }
+    String error = output.error().replaceFirst("^connection to server .*? failed: ", "");
+    String user = host.settings().replicationUser();
+    if (output.code() == STATEMENT_FAILED) {
+      throw new OperationException(
+          "a query of %s failed on %s (%s): if it lacks a right, grant that in the database postgres"
+              .formatted(user, address, error));
+    }
+    Path passfile = host.settings().passfile();
+    String advice;
+    if (error.contains("password")) {
+      advice =
+          passfile == null
+              ? "set passfile in " + host.settings().file() + " to a file with its password"
+              : "correct its password in passfile, " + passfile + ", which must have mode 0600";
+    } else if (error.contains("certificate")
+        || error.contains("SSL error")
+        || error.contains("support SSL")) {
+      advice = "check the replication_*_file settings here, and the ssl_*_file settings there";
+    } else if (error.contains("pg_hba.conf")) {
+      advice =
+          "add a line for %s to pg_hba.conf there, or remove an earlier one that rejects it"
+              .formatted(
+                  replication
+                      ? "host replication " + user
+                      : "the database postgres, which pg_rewind needs,");
+    } else {
+      advice = "check that server and the network";
+    }
+    throw new OperationException(
+        "%s could not connect to %s: %s (%s)".formatted(user, address, advice, error));
+  }
+
+  public OperationException unexpected() {
+    return new OperationException(
+        address + " gave an unexpected answer: check that it is PostgreSQL");
+  }
+}

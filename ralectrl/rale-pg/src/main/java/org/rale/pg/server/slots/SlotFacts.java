@@ -1,0 +1,41 @@
+package org.rale.pg.server.slots;
+
+import java.sql.SQLException;
+import org.rale.pg.server.session.SqlSession;
+
+/**
+ * The positions and settings of a server that concern its slots. Positions and sizes are in bytes.
+ *
+ * @param unlimited whether max_slot_wal_keep_size is -1, and not {@code slotKeepBytes}
+ */
+record SlotFacts(
+    long redo,
+    long walEnd,
+    long keepBytes,
+    long maxSlots,
+    long slotKeepBytes,
+    boolean unlimited,
+    boolean logical,
+    boolean synchronizing,
+    long maxWalBytes) {
+  /** From PostgreSQL 19 on, a logical slot raises the effective level above wal_level. */
+  private static final String QUERY =
+      """
+      select redo_lsn - '0/0' as redo,
+        case when pg_is_in_recovery() then pg_last_wal_replay_lsn()
+          else pg_current_wal_flush_lsn() end - '0/0' as wal_end,
+        pg_size_bytes(current_setting('wal_keep_size')) as keep_bytes,
+        current_setting('max_replication_slots') as max_slots,
+        slot_keep_bytes, slot_keep_bytes < 0 as unlimited,
+        coalesce(current_setting('effective_wal_level', true), current_setting('wal_level'))
+          = 'logical' as logical,
+        current_setting('sync_replication_slots', true) = 'on' as synchronizing,
+        pg_size_bytes(current_setting('max_wal_size')) as max_wal_bytes
+      from pg_control_checkpoint(),
+        pg_size_bytes(current_setting('max_slot_wal_keep_size')) slot_keep_bytes
+      """;
+
+  static SlotFacts read(SqlSession session) throws SQLException {
+    return session.row(QUERY).as(SlotFacts.class);
+  }
+}

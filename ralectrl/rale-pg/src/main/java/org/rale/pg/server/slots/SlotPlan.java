@@ -1,0 +1,256 @@
+package org.rale.pg.server.slots;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.config.SlotLimits;
+import org.rale.postgres.LsnRanges;
+import org.rale.postgres.Member;
+import org.rale.postgres.Position;
+import org.rale.postgres.Text;
+
+/** Decides what to do about the physical slots that a server keeps for the others. It is pure. */
+final class SlotPlan {
+  static final String PREFIX = "rale_";
+
+  /** Retains the WAL that is not archived yet. {@link #slotName} gives no server this name. */
+  static final String ARCHIVE = PREFIX + "wal_archive";
+
+  /**
+   * One of rale-pg's slots.
+   *
+   * @param restart where the WAL that it retains begins; 0 if it is invalidated
+   * @param active whether a WAL sender uses it
+   * @param holdsRows whether it has an xmin, from hot_standby_feedback
+   */
+  record Slot(String name, long restart, boolean active, boolean holdsRows) {}
+
+  /**
+   * Another server of the cluster.
+   *
+   * @param member its report; null if its agent does not run
+   * @param absentMs for how long it has neither been {@link #isPresent} nor used its slot
+   */
+  record Peer(String slot, @Nullable Member member, long absentMs) {}
+
+  /**
+   * The local server. Positions and sizes are in bytes.
+   *
+   * @param end how far it has written or replayed
+   * @param redo where its last checkpoint or restartpoint began. It keeps all WAL since then anyway
+   * @param keepBytes wal_keep_size
+   * @param freeBytes the free space for WAL
+   * @param maxWalBytes max_wal_size
+   * @param capacity max_replication_slots, less the permanent slots of others
+   */
+  record Local(
+      boolean primary,
+      Position end,
+      long redo,
+      long keepBytes,
+      long freeBytes,
+      long maxWalBytes,
+      long capacity) {}
+
+  sealed interface Step {}
+
+  /** Creates a slot that retains the WAL since the last checkpoint. */
+  record Create(String slot) implements Step {}
+
+  record Advance(String slot, long lsn) implements Step {}
+
+  /** Drops a slot, after ending its WAL sender. */
+  record Drop(String slot, String reason) implements Step {}
+
+  /** Requests a checkpoint, because only that removes the WAL of a dropped slot. */
+  record Reclaim() implements Step {}
+
+  /** A slot is needed, but max_replication_slots is too low. */
+  record NoRoom(String slot) implements Step {}
+
+  private SlotPlan() {}
+
+  /**
+   * Returns the name of a server's slot, which has at most 56 bytes. It can't contain a hyphen, so
+   * a name with hyphens or underscores is followed by a bit mask that tells them apart.
+   */
+  static String slotName(String node) {
+    long hyphens = 0;
+    for (int index = 0; index < node.length(); index++) {
+      hyphens |= node.charAt(index) == '-' ? 1L << index : 0;
+    }
+    String plain = node.replace('-', '_');
+    return PREFIX + plain + (plain.contains("_") ? "_" + Long.toHexString(hyphens) : "");
+  }
+
+  /** Returns whether a server runs, or is on its way back. */
+  static boolean isPresent(@Nullable Member member) {
+    return member != null
+        && switch (member.state()) {
+          case DEAD, FOREIGN, HUNG, UNKNOWN -> false;
+          default -> true;
+        };
+  }
+
+  /** Returns the steps, in the order in which they must be taken. */
+  static List<Step> plan(Local local, List<Slot> slots, List<Peer> peers, SlotLimits limits) {
+    Map<String, Peer> bySlot = new HashMap<>();
+    peers.forEach(peer -> bySlot.put(peer.slot(), peer));
+    List<Step> steps = new ArrayList<>();
+    Set<String> kept = new HashSet<>();
+    long released = 0;
+    // One slot stays free, because pg_basebackup needs it.
+    long room = local.capacity() - 1;
+    List<Slot> activeFirst = new ArrayList<>(slots);
+    activeFirst.sort(Comparator.comparing(slot -> !slot.active()));
+    for (Slot slot : activeFirst) {
+      Peer peer = bySlot.get(slot.name());
+      long needed = peer == null || slot.active() ? 0 : needed(local, peer.member());
+      String reason = reasonToDrop(local, slot, Math.max(slot.restart(), needed), peer, limits);
+      if (reason.isEmpty() && !slot.active() && kept.size() >= room) {
+        reason = "max_replication_slots is reached";
+      }
+      if (!reason.isEmpty()) {
+        steps.add(new Drop(slot.name(), reason));
+        released = Math.max(released, slot.restart() > 0 ? local.redo() - slot.restart() : 0);
+        continue;
+      }
+      kept.add(slot.name());
+      if (needed > slot.restart()) {
+        steps.add(new Advance(slot.name(), needed));
+      }
+    }
+    for (Peer peer : peers) {
+      if (limits.enabled() && !kept.contains(peer.slot()) && needsSlot(local, peer, limits)) {
+        boolean fits = kept.size() < room && kept.add(peer.slot());
+        steps.add(fits ? new Create(peer.slot()) : new NoRoom(peer.slot()));
+      }
+    }
+    if (released > 0 && local.freeBytes() < Math.max(released, local.maxWalBytes())) {
+      // The disk could fill up before the next regular checkpoint has ended.
+      steps.add(new Reclaim());
+    }
+    return steps;
+  }
+
+  /**
+   * Returns the value for max_slot_wal_keep_size, by which PostgreSQL enforces the limit while no
+   * agent runs.
+   */
+  static long keepSize(Local local, List<Slot> slots, SlotLimits limits) {
+    if (limits.bytes() != SlotLimits.AUTO) {
+      return limits.bytes();
+    }
+    long oldest =
+        slots.stream()
+            .mapToLong(Slot::restart)
+            .filter(lsn -> lsn > 0)
+            .reduce(local.redo(), Math::min);
+    long allowed = allowance(local, oldest, limits);
+    if (!local.primary()) {
+      // A standby may run for long without its agent, while its tables grow too.
+      allowed = Math.min(allowed, local.redo() - oldest + local.freeBytes() / 2);
+    }
+    return Math.max(local.maxWalBytes(), local.end().lsn() - local.redo() + allowed);
+  }
+
+  /**
+   * Returns how much WAL from before the last checkpoint the disk has room for. The reserve must
+   * last until a checkpoint has removed that WAL, while tables grow too.
+   *
+   * @param from where the retained WAL begins now
+   */
+  private static long allowance(Local local, long from, SlotLimits limits) {
+    long room = local.freeBytes() + local.redo() - from;
+    long reserve = Math.max(2 * local.maxWalBytes(), room / 5);
+    return limits.bytes() == SlotLimits.AUTO ? Math.max(room - reserve, room / 2) : room / 2;
+  }
+
+  /**
+   * Returns the steps for the slot {@link #ARCHIVE}. It retains no more extra WAL than the disk has
+   * free space, and then lets go of the oldest, which the primary archives first.
+   *
+   * @param wanted the WAL to retain; empty if the slot is not needed
+   * @param peers the number of other servers, whose slots take precedence
+   */
+  static List<Step> planForArchive(Local local, @Nullable Slot slot, LsnRanges wanted, int peers) {
+    boolean fits = peers < local.capacity() - 1;
+    if (slot == null) {
+      return wanted.isEmpty()
+          ? List.of()
+          : List.of(fits ? new Create(ARCHIVE) : new NoRoom(ARCHIVE));
+    } else if (wanted.isEmpty()) {
+      return List.of(new Drop(ARCHIVE, "no WAL is to be retained for the archive"));
+    } else if (!fits) {
+      return List.of(new Drop(ARCHIVE, "max_replication_slots is reached"));
+    } else if (slot.restart() == 0) {
+      return List.of(new Drop(ARCHIVE, "PostgreSQL has invalidated it"), new Create(ARCHIVE));
+    }
+    long affordable = Math.max(slot.restart(), local.redo() - local.freeBytes());
+    long needed = Math.min(wanted.firstFrom(affordable), local.end().lsn());
+    return needed > slot.restart() ? List.of(new Advance(ARCHIVE, needed)) : List.of();
+  }
+
+  /** Returns where the WAL begins that a server may still ask for; 0 if that is not known. */
+  private static long needed(Local local, @Nullable Member member) {
+    // On another timeline, the position may lie beyond the fork.
+    if (member == null || member.timeline() != local.end().timeline()) {
+      return 0;
+    }
+    if (member.state() == Member.State.REPLICA) {
+      return Math.min(member.position().lsn(), local.end().lsn());
+    }
+    // After a failover, pg_rewind takes the primary back to the last checkpoint that both have.
+    return member.acceptsWrites() && !local.primary() ? local.redo() : 0;
+  }
+
+  private static boolean streamsPast(@Nullable Member member, Slot slot) {
+    return member != null && member.streaming() && member.lsn() > slot.restart();
+  }
+
+  /** Returns an empty text if the slot stays. */
+  private static String reasonToDrop(
+      Local local, Slot slot, long from, @Nullable Peer peer, SlotLimits limits) {
+    long retained = local.end().lsn() - from;
+    // Ending a stream is pointless while wal_keep_size retains the same WAL.
+    boolean retainsExtraWal =
+        from < local.redo() && !(slot.active() && retained <= local.keepBytes());
+    if (!limits.enabled()) {
+      return "slot_size is 0";
+    } else if (peer == null) {
+      return "its server was forgotten";
+    } else if (slot.restart() == 0) {
+      return "PostgreSQL has invalidated it";
+    } else if (retainsExtraWal && retained > limits.bytes()) {
+      return "it retains %s of WAL, and the limit is %s"
+          .formatted(Text.size(retained), Text.size(limits.bytes()));
+    } else if (retainsExtraWal && local.redo() - from > allowance(local, from, limits)) {
+      return "it retains %s of WAL, and the disk has only %s of free space"
+          .formatted(Text.size(retained), Text.size(local.freeBytes()));
+    } else if (peer.absentMs() >= limits.timeoutMs()) {
+      return "its server has been absent for longer than slot_timeout";
+    } else if (slot.holdsRows() && !slot.active() && !local.primary()) {
+      // Nothing advances this xmin, and hot_standby_feedback would pass it on to the primary.
+      return "it would hold back vacuum on the primary";
+    } else if (slot.holdsRows() && !slot.active() && streamsPast(peer.member(), slot)) {
+      return "its server streams without it, and it would hold back vacuum";
+    }
+    return "";
+  }
+
+  /** A standby that is far behind would move its new slot back, and lose it again at once. */
+  private static boolean needsSlot(Local local, Peer peer, SlotLimits limits) {
+    Member member = peer.member();
+    if (member == null || member.state() != Member.State.REPLICA) {
+      return isPresent(member);
+    }
+    long lsn = member.position().lsn();
+    return lsn >= local.redo()
+        || local.end().lsn() - lsn <= Math.min(limits.bytes(), local.freeBytes()) / 2;
+  }
+}

@@ -1,0 +1,361 @@
+package org.rale.pg.server.slots;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.config.SlotLimits;
+import org.rale.pg.host.AutoConf;
+import org.rale.pg.host.Host;
+import org.rale.pg.host.Interval;
+import org.rale.pg.host.Uptime;
+import org.rale.pg.rules.Report;
+import org.rale.pg.rules.Server;
+import org.rale.pg.server.configuration.Configuration;
+import org.rale.pg.server.fencing.Postmaster;
+import org.rale.pg.server.session.SqlSession;
+import org.rale.postgres.ArchiveBacklog;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.KeptSlots;
+import org.rale.postgres.Key;
+import org.rale.postgres.KnownServer;
+import org.rale.postgres.LsnRanges;
+import org.rale.postgres.Member;
+import org.rale.postgres.Position;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
+
+/**
+ * Keeps a physical slot for each other server and one for the archive, as {@link SlotPlan} decides,
+ * and lets logical slots follow a failover. Only the poll thread uses it.
+ */
+public final class Slots {
+  private static final long EVICTION_WARNING_MS = 30_000;
+  private static final int CHECKPOINT_WAIT_MS = 50;
+
+  /** Some file systems report exabytes as free, which would overflow sums. */
+  private static final long MAX_FREE_BYTES = 1000L << 40;
+
+  private final Host host;
+  private final SlotSettings settings;
+  private final Interval interval = new Interval(2000);
+  private Map<String, Long> absentSince = Map.of();
+  private List<Object> circumstances = List.of();
+  private Set<String> own = Set.of();
+  private KeptSlots kept = KeptSlots.NONE;
+  private boolean synchronizing;
+
+  /** A worker that waits for the primary outlasts sync_replication_slots. */
+  private boolean hasSynchronized;
+
+  private @Nullable Problem warning;
+  private @Nullable Problem eviction;
+  private long evictionShownUntil;
+
+  public Slots(Host host) {
+    this.host = host;
+    this.settings = new SlotSettings(host);
+    forget();
+  }
+
+  public SlotSettings settings() {
+    return settings;
+  }
+
+  /** Returns what to report to the other servers. */
+  public KeptSlots kept() {
+    return kept;
+  }
+
+  public boolean isOwn(String slot) {
+    return own.contains(slot);
+  }
+
+  /** Returns what needs attention; null if nothing does. */
+  public @Nullable Problem warning() {
+    return warning == null && Uptime.now() < evictionShownUntil ? eviction : warning;
+  }
+
+  /** Starts from the data directory, so that a primary's first report names its slots. */
+  public void forget() {
+    own = new TreeSet<>(host.data().autoConf().ownSlots());
+    Path directory = host.data().file("pg_replslot");
+    kept =
+        new KeptSlots(
+            own.stream().filter(name -> Files.exists(directory.resolve(name))).toList(),
+            false,
+            true);
+  }
+
+  /** A promotion waits for the slot sync worker, which may be waiting for the lost primary. */
+  public void endSynchronization(SqlSession session) throws SQLException {
+    if (hasSynchronized) {
+      session.query(
+          "select pg_terminate_backend(pid) from pg_stat_get_activity(null)"
+              + " where backend_type = 'slotsync worker'");
+    }
+  }
+
+  /** Returns whether to call {@link #maintain}: now and then, and at once after a change. */
+  public boolean isDue(Report report, ClusterState cluster, Configuration configuration) {
+    List<Object> now = new ArrayList<>();
+    now.addAll(List.of(configuration.loadedAt(), host.settings().slots(), cluster.quorum()));
+    now.addAll(List.of(report.server() instanceof Server.Primary, cluster.servers().size()));
+    cluster.members().forEach(each -> now.addAll(List.of(each.state(), each.slots())));
+    now.add(cluster.has(Key.ARCHIVE_BACKLOG));
+    boolean changed = !now.equals(circumstances);
+    circumstances = now;
+    // Before the store has been read, every server would seem to be forgotten.
+    return (interval.due() || changed) && !cluster.servers().isEmpty();
+  }
+
+  public void maintain(
+      SqlSession session,
+      Postmaster postmaster,
+      Report report,
+      ClusterState cluster,
+      Configuration configuration)
+      throws IOException, SQLException {
+    boolean primary = report.server() instanceof Server.Primary;
+    settings.read(session, configuration.loadedAt());
+    SlotFacts facts = SlotFacts.read(session);
+    synchronizing = facts.synchronizing();
+    hasSynchronized |= synchronizing;
+    List<SlotRow> rows = SlotRow.list(session, host.version());
+    Map<String, String> nodes = otherServers(cluster);
+    ArchiveBacklog backlog = host.settings().slots().enabled() ? ArchiveBacklog.of(cluster) : null;
+    Set<String> wanted = new TreeSet<>(nodes.keySet());
+    if (backlog != null) {
+      wanted.add(SlotPlan.ARCHIVE);
+    }
+    register(wanted, rows);
+    List<SlotPlan.Slot> slots = new ArrayList<>();
+    for (SlotRow row : rows) {
+      if (row.physical() && isOwn(row.name())) {
+        slots.add(new SlotPlan.Slot(row.name(), row.restart(), row.active(), row.holdsRows()));
+      }
+    }
+    int foreign = rows.size() - slots.size();
+    SlotPlan.Local local =
+        new SlotPlan.Local(
+            primary,
+            new Position(report.data().wal().end().timeline(), facts.walEnd()),
+            facts.redo(),
+            facts.keepBytes(),
+            Math.min(host.data().file("pg_wal").toFile().getUsableSpace(), MAX_FREE_BYTES),
+            facts.maxWalBytes(),
+            facts.maxSlots() - foreign);
+    SlotPlan.Slot forArchive =
+        slots.stream().filter(slot -> slot.name().equals(SlotPlan.ARCHIVE)).findAny().orElse(null);
+    slots.remove(forArchive);
+    LsnRanges retained = backlog == null ? LsnRanges.NONE : backlog.retained();
+    List<SlotPlan.Step> steps =
+        new ArrayList<>(SlotPlan.planForArchive(local, forArchive, retained, nodes.size()));
+    steps.addAll(SlotPlan.plan(local, slots, peers(nodes, slots, cluster), limits(facts)));
+    long held =
+        forArchive == null || forArchive.restart() == 0
+            ? 0
+            : local.end().lsn() - forArchive.restart();
+    settings.allow(
+        Math.max(
+            SlotPlan.keepSize(local, slots, host.settings().slots()),
+            backlog == null ? 0 : held + local.freeBytes() / 2));
+    warning = null;
+    for (SlotPlan.Step step : steps) {
+      take(session, step);
+    }
+    if (steps.stream().anyMatch(s -> s instanceof SlotPlan.Create || s instanceof SlotPlan.Drop)) {
+      rows = SlotRow.list(session, host.version());
+    }
+
+    List<String> usable = new ArrayList<>();
+    for (SlotRow row : rows) {
+      String node = nodes.get(row.name());
+      if (node == null) {
+        continue;
+      }
+      if (row.isUsableBy(node)) {
+        usable.add(row.name());
+      } else if (primary && row.hasIntruder(node)) {
+        evict(session, row, node);
+      }
+    }
+    boolean enabled = host.settings().slots().enabled();
+    boolean failover = rows.stream().anyMatch(SlotRow::failover);
+    kept = new KeptSlots(enabled ? List.copyOf(usable) : List.of(), enabled && failover, true);
+    Member leader = cluster.leader();
+    boolean logical =
+        enabled
+            && host.version() >= 17
+            && facts.logical()
+            && (failover
+                || (synchronizing && settings.isUsers(SlotSettings.SYNCHRONIZE))
+                || (leader != null && leader.slots().failover()));
+    if (report.server() instanceof Server.Standby standby
+        && standby.streaming()
+        && leader != null
+        && leader.acceptsWrites()
+        && leader.timeline() == local.end().timeline()) {
+      checkCopies(session, rows, logical);
+    }
+    if (settings.update(primary, logical, foreign == 0, usable, cluster)) {
+      postmaster.reload();
+    }
+  }
+
+  /**
+   * A copy of a standby inherits its primary_slot_name. It would release WAL that the standby still
+   * needs, and let logical subscribers get ahead of the standby.
+   */
+  private void evict(SqlSession session, SlotRow slot, String node) throws SQLException {
+    session.query("select pg_terminate_backend(" + slot.activePid() + ")");
+    eviction =
+        Problem.of(
+            ProblemCode.UNKNOWN_WAL_RECEIVER,
+            "an unknown WAL receiver at "
+                + slot.clientHost()
+                + " was disconnected, because it used the slot of "
+                + node,
+            "stop it, or clear its primary_slot_name");
+    evictionShownUntil = Uptime.now() + EVICTION_WARNING_MS;
+  }
+
+  /** Returns the names of the other servers, by the names of their slots. */
+  private Map<String, String> otherServers(ClusterState cluster) {
+    Map<String, String> nodes = new TreeMap<>();
+    for (KnownServer server : cluster.servers()) {
+      String name = server.name();
+      if (name.matches("[a-z0-9_-]{1,40}") && !name.equals(host.settings().node())) {
+        nodes.put(SlotPlan.slotName(name), name);
+      }
+    }
+    return nodes;
+  }
+
+  /** Records a slot before it is created, and until it has been dropped. */
+  private void register(Set<String> wanted, List<SlotRow> rows) {
+    Set<String> names = new TreeSet<>(host.settings().slots().enabled() ? wanted : Set.of());
+    for (SlotRow row : rows) {
+      if (isOwn(row.name()) || wanted.contains(row.name())) {
+        names.add(row.name());
+      }
+    }
+    own = names;
+    if (!names.isEmpty() || host.data().autoConf().get(AutoConf.SLOTS) != null) {
+      try {
+        host.data().autoConf().set(AutoConf.SLOTS, String.join(",", names));
+      } catch (IOException e) {
+        // Slots must be dropped even when the disk is full. The next call tries again.
+      }
+    }
+  }
+
+  private List<SlotPlan.Peer> peers(
+      Map<String, String> nodes, List<SlotPlan.Slot> slots, ClusterState cluster) {
+    long now = Uptime.now();
+    Map<String, Long> absent = new HashMap<>();
+    List<SlotPlan.Peer> peers = new ArrayList<>();
+    nodes.forEach(
+        (slot, node) -> {
+          Member member = cluster.member(node);
+          if (!SlotPlan.isPresent(member)
+              && slots.stream().noneMatch(each -> each.active() && each.name().equals(slot))) {
+            absent.put(slot, absentSince.getOrDefault(slot, now));
+          }
+          peers.add(new SlotPlan.Peer(slot, member, now - absent.getOrDefault(slot, now)));
+        });
+    absentSince = absent;
+    return peers;
+  }
+
+  /** Returns the configured limits, lowered to the user's max_slot_wal_keep_size. */
+  private SlotLimits limits(SlotFacts facts) {
+    SlotLimits limits = host.settings().slots();
+    if (facts.unlimited() || !settings.isUsers(SlotSettings.KEEP_SIZE)) {
+      return limits;
+    }
+    return new SlotLimits(
+        Math.min(limits.bytes(), Math.max(1, facts.slotKeepBytes())), limits.timeoutMs());
+  }
+
+  /** A step that fails becomes a warning, and does not hold up those for other slots. */
+  private void take(SqlSession session, SlotPlan.Step step) throws SQLException {
+    try {
+      if (step instanceof SlotPlan.Create create) {
+        session.query("select pg_create_physical_replication_slot('" + create.slot() + "', true)");
+      } else if (step instanceof SlotPlan.Advance advance) {
+        session.query(
+            "select pg_replication_slot_advance('%s', '%s')"
+                .formatted(advance.slot(), Position.format(advance.lsn())));
+      } else if (step instanceof SlotPlan.Drop drop) {
+        session.query(
+            """
+            select pg_terminate_backend(active_pid, 300) from pg_replication_slots
+              where slot_name = '%1$s';
+            select pg_drop_replication_slot('%1$s')
+            """
+                .formatted(drop.slot()));
+        host.log().warn("dropped the slot %s: %s".formatted(drop.slot(), drop.reason()));
+      } else if (step instanceof SlotPlan.Reclaim) {
+        requestCheckpoint();
+      } else if (step instanceof SlotPlan.NoRoom missing) {
+        warning =
+            Problem.of(
+                ProblemCode.SLOT_LIMIT_REACHED,
+                "could not create the slot "
+                    + missing.slot()
+                    + ": all replication slots are in use",
+                "raise max_replication_slots, or set slot_size to 0");
+      }
+    } catch (SQLException e) {
+      if (SqlSession.endsSession(e) || SqlSession.isLocked(e)) {
+        throw e;
+      }
+      // A standby may have connected since the slots were listed.
+      if (!(step instanceof SlotPlan.Advance && "55006".equals(e.getSQLState()))) {
+        warning = Problem.taskFailed("maintain a replication slot", SqlSession.describe(e));
+      }
+    }
+  }
+
+  /** The checkpoint goes on after its session has been closed. */
+  private void requestCheckpoint() {
+    try (SqlSession requester = SqlSession.open(host, SqlSession.DATABASE)) {
+      requester.setTimeout(CHECKPOINT_WAIT_MS);
+      requester.query("checkpoint");
+    } catch (SQLException e) {
+      if (!SqlSession.isTimeout(e)) {
+        warning = Problem.taskFailed("request a checkpoint", SqlSession.describe(e));
+      }
+    }
+  }
+
+  /** Looks after the failover slots of a standby that streams from the primary. */
+  private void checkCopies(SqlSession session, List<SlotRow> rows, boolean logical)
+      throws SQLException {
+    for (SlotRow row : rows) {
+      String name = row.name();
+      if (row.synced() && !synchronizing && !logical) {
+        warning =
+            Problem.of(
+                ProblemCode.SLOT_RETAINS_WAL,
+                "the slot " + name + " is no longer synchronized, and retains WAL",
+                "set slot_size above 0, or run rale-pg reinit here");
+      } else if (synchronizing && row.failover() && !row.synced() && !row.active()) {
+        session.query("select pg_drop_replication_slot(" + SqlSession.literal(name) + ")");
+        host.log()
+            .info(
+                "dropped the logical slot %s, so that it can be synchronized from the primary"
+                    .formatted(name));
+      }
+    }
+  }
+}

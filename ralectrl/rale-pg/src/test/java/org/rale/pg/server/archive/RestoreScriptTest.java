@@ -1,0 +1,93 @@
+package org.rale.pg.server.archive;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.rale.pg.server.fencing.GuardScriptTest;
+
+/** Runs scripts/postgresql/restore in a directory that also serves as the state directory. */
+class RestoreScriptTest {
+  private static final String SEGMENT = "000000010000000000000003";
+
+  @TempDir Path root;
+
+  @BeforeEach
+  void prepare() throws IOException {
+    Files.createDirectory(root.resolve("pg_wal"));
+    Files.createDirectory(root.resolve("archive"));
+    write("restore_command", "cp archive/%f %p");
+    write("restore-limit", "10   \n");
+  }
+
+  @Test
+  void replacesThePlaceholdersAndPassesOnTheExitCode() throws Exception {
+    write("restore_command", "echo '%f %r %%f %x &' >%p; exit 130");
+
+    assertThat(restore(SEGMENT)).isEqualTo(130);
+    assertThat(root.resolve("target")).hasContent(SEGMENT + " point %f %x &");
+  }
+
+  @Test
+  void hidesHistoryFilesAboveTheTimelineLimit() throws Exception {
+    write("archive/0000000A.history", "ours");
+    write("archive/0000000B.history", "foreign");
+    assertThat(restore("0000000A.history")).isZero();
+    assertThat(restore("0000000B.history")).isEqualTo(1);
+    assertThat(restore("0000000B.history", "--any")).isZero();
+
+    write("restore-limit", "none\n");
+    assertThat(restore("0000000B.history")).isZero();
+  }
+
+  @Test
+  void hidesOlderHistoryFilesUntilTheCurrentOneIsArchived() throws Exception {
+    write("archive/00000009.history", "lower");
+    assertThat(restore("00000009.history")).isEqualTo(1);
+
+    write("archive/0000000A.history", "ours");
+    assertThat(restore("00000009.history")).isZero();
+    assertThat(root.resolve("target")).hasContent("lower");
+  }
+
+  @Test
+  void historyFileAlreadyInPgWalIsNotRestoredFromTheArchive() throws Exception {
+    write("archive/0000000A.history", "foreign");
+    write("pg_wal/0000000A.history", "ours");
+
+    assertThat(restore("0000000A.history")).isEqualTo(1);
+  }
+
+  @Test
+  void restoreCommandKilledWhileRestoreIsDisabledExitsWith1AndIsNotRunAgain() throws Exception {
+    write("restore_command", "echo >>calls; : >restore-off; kill -KILL $$");
+
+    assertThat(restore(SEGMENT)).isEqualTo(1);
+    assertThat(restore(SEGMENT)).isEqualTo(1);
+    assertThat(root.resolve("calls")).hasSize(1);
+  }
+
+  @Test
+  void missingRestoreProgramExitsWith1AndIsNotMarkedFatal() throws Exception {
+    write("restore_command", "no-such-program %f %p");
+    assertThat(restore(SEGMENT)).isEqualTo(1);
+    assertThat(root.resolve("restore-fatal")).doesNotExist();
+  }
+
+  private int restore(String file, String... options) throws Exception {
+    List<String> command = new ArrayList<>(List.of("bash", GuardScriptTest.SCRIPTS + "/restore"));
+    command.addAll(List.of(options));
+    command.addAll(List.of(root.toString(), file, "target", "point"));
+    return new ProcessBuilder(command).directory(root.toFile()).start().waitFor();
+  }
+
+  private void write(String name, String text) throws IOException {
+    Files.writeString(root.resolve(name), text);
+  }
+}

@@ -1,0 +1,139 @@
+package org.rale.pg.server.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.rale.pg.rules.Job;
+import org.rale.pg.rules.Server;
+import org.rale.pg.server.Installation;
+import org.rale.pg.server.JobTests;
+import org.rale.pg.server.Layout;
+import org.rale.pg.server.TestCluster;
+import org.rale.pg.server.TestRepository;
+import org.rale.pg.server.TestServer;
+import org.rale.pg.server.data.Staging;
+import org.rale.postgres.Order;
+
+@JobTests
+final class RestoreJobIT {
+  private TestRepository repository;
+  private TestServer primary;
+
+  private void backUp(TestCluster cluster, Layout layout) throws Exception {
+    repository = TestRepository.create(cluster, layout);
+    primary = repository.primary();
+    primary.insert("saved");
+    repository.backUp();
+  }
+
+  @Test
+  void restoreStopsAtItsTargetAndKeepsThePreviousDatabase(TestCluster cluster) throws Exception {
+    backUp(cluster, Layout.LINKED);
+    primary.insert("wanted");
+    String target = TestRepository.now();
+    primary.insert("mistake");
+    assertThat(
+            primary.refusal(
+                Order.Task.PREPARE_RESTORE, repository.argument(), "micros=noon", "reserved=4"))
+        .contains("invalid value for micros");
+    primary.configure("work_mem = 5MB");
+    primary.sql("alter system set temp_buffers = '9MB'");
+    Path notes = Files.writeString(primary.data().file("notes"), "mine");
+
+    primary.complete(Order.Task.PREPARE_RESTORE, repository.argument(), target, "reserved=4");
+    primary.insert("meanwhile");
+    primary.cutOver();
+
+    assertThat(primary.rows()).containsExactly("saved", "wanted");
+    assertThat(primary.poll().data().wal().end().timeline()).isEqualTo(4);
+    assertThat(primary.value("show work_mem")).isEqualTo("5MB");
+    assertThat(primary.value("show temp_buffers")).isEqualTo("9MB");
+    assertThat(notes).hasContent("mine");
+    assertThat(primary.data().file("pg_wal")).isSymbolicLink();
+    assertThat(primary.data().kept()).hasSize(1);
+    Path kept = primary.data().kept().get(0);
+    assertThat(kept.resolve("standby.signal")).exists();
+    assertThat(primary.rowsIn(kept)).containsExactly("saved", "wanted", "mistake", "meanwhile");
+  }
+
+  @Test
+  void secondRestoreReachesATimeThatTheFirstHasAbandoned(TestCluster cluster) throws Exception {
+    backUp(cluster, Layout.PLAIN);
+    String early = TestRepository.now();
+    primary.insert("abandoned");
+    String late = TestRepository.now();
+    primary.complete(Order.Task.PREPARE_RESTORE, repository.argument(), early, "reserved=2");
+    primary.cutOver();
+    primary.insert("second life");
+    assertThat(primary.complete(Order.Task.CHECK_RESTORE, repository.argument()).facts())
+        .containsEntry("timeline", "2")
+        .containsEntry("highest", "2");
+    assertThat(
+            primary.refusal(Order.Task.PREPARE_RESTORE, repository.argument(), late, "reserved=2"))
+        .contains("has begun a timeline");
+
+    primary.complete(Order.Task.PREPARE_RESTORE, repository.argument(), late, "reserved=3");
+    primary.cutOver();
+
+    assertThat(primary.rows()).containsExactly("saved", "abandoned");
+  }
+
+  @Test
+  void replayDoesNotTouchATablespaceOfTheRunningServer(TestCluster cluster) throws Exception {
+    backUp(cluster, Layout.PLAIN);
+    primary.addTablespace(primary.disk().resolve("space"));
+    String target = TestRepository.now();
+    primary.insert("later");
+    primary.sql("checkpoint");
+
+    Order.Reply reply =
+        primary.run(Order.Task.PREPARE_RESTORE, repository.argument(), target, "reserved=2");
+    new Staging(primary.host()).discard();
+
+    primary.stop();
+    assertThat(primary.rowsIn(primary.data().path())).containsExactly("saved", "later");
+    assertThat(reply.message()).contains("a backup after any CREATE TABLESPACE");
+  }
+
+  @Test
+  void p14OnlyThePreparedCutoverConvertsAndItsCancellationKeepsEveryRow(TestCluster cluster)
+      throws Exception {
+    backUp(cluster, Layout.LINKED);
+    primary.complete(Order.Task.PREPARE_RESTORE, repository.argument(), "reserved=2");
+    primary.insert("later");
+    primary.stop();
+    assertThat(primary.run(new Job.Convert("other"))).isInstanceOf(Job.Result.Refused.class);
+    primary.complete(new Job.Convert(TestServer.ORDER));
+    assertThat(primary.refusal(Order.Task.VERIFY_BACKUP, repository.argument()))
+        .contains("has not concluded");
+    assertThat(primary.poll().server()).isEqualTo(new Server.Undecided(TestServer.ORDER));
+
+    primary.complete(new Job.Revert());
+    new Staging(primary.host()).discard();
+
+    assertThat(repository.archived("00000002")).isEmpty();
+    primary.resume();
+    assertThat(primary.rows()).containsExactly("saved", "later");
+  }
+
+  @Test
+  void newClusterGetsAllArchivedRowsAndDoesNotArchiveToTheirRepository(TestCluster cluster)
+      throws Exception {
+    backUp(cluster, Layout.PLAIN);
+    primary.insert("archived");
+    repository.archiveWal();
+    primary.kill();
+    TestServer spare = cluster.add(Installation.CURRENT);
+    spare.complete(new Job.Initdb());
+    spare.resume();
+
+    spare.complete(Order.Task.PREPARE_RESTORE, repository.argument(), "reserved=2");
+    spare.cutOver();
+
+    assertThat(spare.rows()).containsExactly("saved", "archived");
+    assertThat(spare.value("show archive_mode")).isEqualTo("off");
+    assertThat(spare.value("show max_connections")).as("a setting of the backup").isEqualTo("20");
+  }
+}

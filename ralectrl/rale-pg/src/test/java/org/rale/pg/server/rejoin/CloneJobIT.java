@@ -1,0 +1,141 @@
+package org.rale.pg.server.rejoin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.rale.pg.host.Disk;
+import org.rale.pg.host.ReinitRequest;
+import org.rale.pg.rules.Command;
+import org.rale.pg.rules.Data;
+import org.rale.pg.rules.Job;
+import org.rale.pg.server.Installation;
+import org.rale.pg.server.JobTests;
+import org.rale.pg.server.Layout;
+import org.rale.pg.server.TestCluster;
+import org.rale.pg.server.TestServer;
+import org.rale.pg.server.data.Replacement;
+import org.rale.postgres.ProblemCode;
+
+@JobTests
+final class CloneJobIT {
+  @ParameterizedTest
+  @EnumSource
+  void cloneReplacesTheDatabaseButKeepsTheServersOwnFiles(Layout layout, TestCluster cluster)
+      throws Exception {
+    TestServer server = cluster.primary(layout);
+    TestServer primary = cluster.divergeFrom(server);
+    server.configure("work_mem = 5MB");
+    Path notes = Files.writeString(server.data().file("notes"), "mine");
+    Files.writeString(primary.data().file("notes"), "the primary's");
+    new ReinitRequest(server.host().settings()).submit();
+
+    server.complete(server.cloneOf(primary, /* keep= */ false));
+
+    assertThat(server.poll().reinit()).isFalse();
+    assertThat(server.poll().data().role()).isEqualTo(Data.Role.STANDBY);
+    assertThat(server.data().file("standby.signal")).exists();
+    assertThat(Files.isSymbolicLink(server.data().file("pg_wal")))
+        .isEqualTo(layout != Layout.PLAIN);
+    assertThat(notes).hasContent("mine");
+    new Replacement(server.host()).removeReplaced();
+    server.follow(primary);
+    assertThat(server.rows()).containsExactly("shared", "new");
+    assertThat(server.value("show work_mem")).isEqualTo("5MB");
+  }
+
+  @Test
+  void replacedDataStayUntilTheCloneIsConfirmed(TestCluster cluster) throws Exception {
+    TestServer server = cluster.primary(Layout.PLAIN);
+    TestServer primary = cluster.divergeFrom(server);
+    Path replaced = server.disk().resolve("data.replaced");
+    server.complete(new Job.Clone(primary.address(), server.rewindTo(primary).fork(), false));
+    assertThat(server.disk().resolve("data.wal-kept")).isNotEmptyDirectory();
+    server.follow(primary);
+    server.awaitBackground(
+        "it has checked itself", () -> !server.poll().notes().settings().isEmpty());
+    assertThat(server.rowsIn(replaced)).containsExactly("shared", "lost");
+
+    server.poll(new Command.Confirm(true));
+
+    server.awaitBackground("the replaced data are removed", () -> Files.notExists(replaced));
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"LINKED", "LINKED_INSIDE"})
+  void p07KeptDatabaseSurvivesTheNextClone(Layout layout, TestCluster cluster) throws Exception {
+    TestServer server = cluster.primary(layout);
+    TestServer primary = cluster.divergeFrom(server);
+    server.complete(server.cloneOf(primary, /* keep= */ true));
+    // The kept database and its successor occupy both places for a linked pg_wal.
+    Path wal = server.data().file("pg_wal");
+    Disk.relink(wal, Files.move(Disk.real(wal), server.disk().resolve("other-wal")));
+
+    server.complete(server.cloneOf(primary, /* keep= */ false));
+    new Replacement(server.host()).removeReplaced();
+
+    assertThat(server.rowsIn(server.data().kept().get(0))).containsExactly("shared", "lost");
+    server.follow(primary);
+    assertThat(server.rows()).containsExactly("shared", "new");
+    assertThat(server.warnings()).contains(ProblemCode.DIVERGED_DATA_KEPT);
+  }
+
+  @Test
+  void primaryThatLostATablespaceIsNotCopiedOverItsLastCopy(TestCluster cluster) throws Exception {
+    TestServer server = cluster.primary(Layout.LINKED);
+    TestServer primary = cluster.divergeFrom(server);
+    Disk.delete(Disk.list(primary.data().layout().links().get(0).target()).get(0));
+
+    for (Job job : List.of(server.cloneOf(primary, /* keep= */ false), server.rewindTo(primary))) {
+      assertThat(server.run(job).problem()).contains("lacks the files of tablespace space");
+    }
+    assertThat(server.rowsIn(server.data().path())).containsExactly("shared", "lost");
+  }
+
+  @Test
+  void standbyIsNotClonedAndADirectoryWithOtherFilesIsNotReplaced(TestCluster cluster)
+      throws Exception {
+    TestServer primary = cluster.primary(Layout.PLAIN);
+    TestServer standby = cluster.standbyOf(primary);
+    TestServer server = cluster.add(Installation.CURRENT);
+    assertThat(server.run(server.cloneOf(standby, /* keep= */ false)).problem())
+        .contains("is in recovery");
+
+    Path file =
+        Files.writeString(Files.createDirectory(server.data().path()).resolve("dump"), "mine");
+    assertThat(server.run(server.cloneOf(primary, /* keep= */ false)).problem())
+        .contains("contains no database");
+    assertThat(file).hasContent("mine");
+  }
+
+  @Test
+  void cloneCommandMustDeliverTheWholeDatabaseOfThePrimary(TestCluster cluster) throws Exception {
+    TestServer primary = cluster.primary(Layout.PLAIN);
+    primary.insert("one");
+    Path script = cluster.shared("scripts").resolve("clone");
+    TestServer server = cluster.add(Installation.CURRENT, "clone_command = sh " + script);
+    server.complete(new Job.Initdb());
+    String system = server.poll().data().system();
+    assertThat(server.inspect(primary).commits()).isTrue();
+    Job clone = server.cloneOf(primary, /* keep= */ false);
+    String copy = "cd $RALE_PG_TARGET && pg_basebackup -c fast -D . -d \"$RALE_PG_CONNINFO\"";
+
+    Files.writeString(script, copy + " && exit 3");
+    assertThat(server.run(clone).problem()).contains("exited with status 3");
+    Files.writeString(script, copy + " && rm -r base");
+    assertThat(server.run(clone).problem()).contains("the copy lacks base");
+    Files.writeString(script, "cp -R %s/. $RALE_PG_TARGET".formatted(server.data().path()));
+    assertThat(server.run(clone).problem()).contains("has put database system " + system);
+    assertThat(server.run(new Job.Initdb()).problem()).contains("a database has appeared");
+    assertThat(server.poll().data().system()).isEqualTo(system);
+
+    Files.writeString(script, copy);
+    server.complete(clone);
+    server.follow(primary);
+    assertThat(server.rows()).containsExactly("one");
+  }
+}

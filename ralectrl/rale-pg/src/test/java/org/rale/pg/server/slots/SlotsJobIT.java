@@ -1,0 +1,86 @@
+package org.rale.pg.server.slots;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.rale.pg.server.JobTests;
+import org.rale.pg.server.Layout;
+import org.rale.pg.server.TestCluster;
+import org.rale.pg.server.TestServer;
+import org.rale.postgres.ProblemCode;
+
+@JobTests
+final class SlotsJobIT {
+  private static final String SLOTS =
+      "select slot_name from pg_replication_slots where not temporary";
+
+  @Test
+  void slotRetainsWalForAStoppedStandbyUntilThatIsForgotten(TestCluster cluster) throws Exception {
+    TestServer primary = cluster.primary(Layout.PLAIN, "wal_keep_size = 0");
+    primary.sql("select pg_create_physical_replication_slot('rale_by_hand')");
+    TestServer standby = cluster.standbyOf(primary);
+    awaitSlot(primary, "rale_pg2");
+    awaitSlot(standby, "rale_pg1");
+    standby.stop();
+    for (String word : List.of("one", "two", "three")) {
+      primary.insert(word);
+      primary.switchWal();
+      primary.sql("checkpoint");
+      primary.poll();
+    }
+
+    standby.follow(primary);
+    assertThat(standby.rows()).containsExactly("one", "two", "three");
+
+    standby.stop();
+    cluster.forget(standby);
+    primary.await("the slot is dropped", () -> !primary.sql(SLOTS).contains("rale_pg2"));
+    assertThat(primary.sql(SLOTS)).containsExactly("rale_by_hand");
+  }
+
+  @Test
+  void receiverIsDisconnectedOnlyFromTheSlotOfAnotherServer(TestCluster cluster) throws Exception {
+    TestServer primary = cluster.primary(Layout.PLAIN);
+    TestServer owner = cluster.standbyOf(primary);
+    TestServer intruder = cluster.standbyOf(primary);
+    awaitSlot(primary, "rale_pg2");
+    awaitSlot(primary, "rale_pg3");
+    owner.await("it uses its slot", () -> primary.sql(SLOTS + " and active").contains("rale_pg2"));
+    // A change of any server's state makes the primary look at its slots.
+    intruder.stop();
+    primary.poll();
+    awaitSlot(primary, "rale_pg2");
+    assertThat(primary.warnings()).doesNotContain(ProblemCode.UNKNOWN_WAL_RECEIVER);
+
+    owner.stop();
+    intruder.data().autoConf().set("primary_slot_name", "rale_pg2");
+    intruder.follow(primary);
+    String sender = "select pid from pg_stat_replication where application_name = 'pg3'";
+    String pid = primary.value(sender);
+
+    primary.await(
+        "it has ended the sender",
+        () ->
+            primary.warnings().contains(ProblemCode.UNKNOWN_WAL_RECEIVER)
+                && !primary.sql(sender).contains(pid));
+  }
+
+  @Test
+  void idleLogicalSlotOfAPrimaryIsReportedButNotDropped(TestCluster cluster) throws Exception {
+    TestServer primary =
+        cluster.primary(
+            Layout.PLAIN, "wal_level = logical", "wal_keep_size = 0", "max_wal_size = 2MB");
+    primary.sql("select pg_create_logical_replication_slot('client', 'pgoutput')");
+    primary.sql("select pg_logical_emit_message(true, '', repeat('x', 3000000))");
+    primary.sql("select pg_reload_conf()");
+
+    primary.await("it warns", () -> primary.warnings().contains(ProblemCode.SLOT_RETAINS_WAL));
+
+    assertThat(primary.sql(SLOTS)).containsExactly("client");
+  }
+
+  private static void awaitSlot(TestServer server, String slot) {
+    server.await("it offers " + slot, () -> server.poll().notes().slots().names().contains(slot));
+  }
+}

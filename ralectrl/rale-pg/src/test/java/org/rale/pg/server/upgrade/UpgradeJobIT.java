@@ -1,0 +1,120 @@
+package org.rale.pg.server.upgrade;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.rale.pg.host.Disk;
+import org.rale.pg.host.Runner;
+import org.rale.pg.rules.Job;
+import org.rale.pg.server.Installation;
+import org.rale.pg.server.JobTests;
+import org.rale.pg.server.Layout;
+import org.rale.pg.server.TestCluster;
+import org.rale.pg.server.TestRepository;
+import org.rale.pg.server.TestServer;
+import org.rale.pg.server.configuration.SecretCipher;
+import org.rale.pg.server.data.Staging;
+import org.rale.postgres.Cutover;
+import org.rale.postgres.Order;
+
+@JobTests
+final class UpgradeJobIT {
+  private final String to = "to=" + Installation.CURRENT.programs();
+
+  @Test
+  void upgradeKeepsRowsSettingsSecretsAndBackupsAndTheStandbyKeepsTheOldVersion(TestCluster cluster)
+      throws Exception {
+    TestRepository repository = TestRepository.create(cluster, Installation.OLDER, Layout.LINKED);
+    TestServer primary = repository.primary();
+    primary.insert("old");
+    primary.sql("alter system set work_mem = '5MB'");
+    TestServer standby = cluster.standbyOf(primary);
+    standby.configure("temp_buffers = 9MB");
+    String formerSystem = cluster.state().system();
+    String key = secretKey(primary);
+
+    primary.complete(Order.Task.PREPARE_UPGRADE, to, repository.argument());
+    standby.complete(Order.Task.PREPARE_UPGRADE, to, repository.argument());
+    standby.stop();
+    primary.cutOver();
+    cluster.put(
+        new Cutover(
+            TestServer.ORDER,
+            Cutover.Kind.UPGRADE,
+            Cutover.Phase.COMMITTED,
+            primary.name(),
+            formerSystem,
+            "",
+            false,
+            ""));
+    primary.complete(Order.Task.FINISH_UPGRADE, repository.argument());
+    primary.insert("new");
+
+    assertThat(primary.host().settings().programs()).isEqualTo(Installation.CURRENT.programs());
+    assertThat(primary.value("show work_mem")).isEqualTo("5MB");
+    assertThat(secretKey(primary)).isEqualTo(key);
+    assertThat(repository.backups())
+        .extracting(each -> each.database().version())
+        .containsExactly(primary.data().version());
+    assertThat(standby.poll().reinit()).isTrue();
+    standby.complete(standby.cloneOf(primary, /* keep= */ true));
+    standby.follow(primary);
+    assertThat(standby.rows()).containsExactly("old", "new");
+    assertThat(standby.value("show temp_buffers")).isEqualTo("9MB");
+    assertThat(standby.rowsIn(standby.data().kept().get(0))).containsExactly("old");
+  }
+
+  @Test
+  void p14FailureAfterLinkingBringsTheOldVersionBack(TestCluster cluster) throws Exception {
+    TestServer primary = cluster.primary(Installation.OLDER, Layout.LINKED);
+    primary.insert("old");
+    primary.complete(Order.Task.PREPARE_UPGRADE, to);
+    primary.stop();
+    // pg_upgrade has rules of its own, so only the start after it fails.
+    Path rules = primary.data().file("pg_hba.conf");
+    String working = Files.readString(rules);
+    Files.writeString(rules, "local all all reject\n");
+    assertThat(primary.run(new Job.Convert(TestServer.ORDER)).problem())
+        .contains("pg_hba.conf rejects");
+    assertThat(primary.data().file("global/pg_control")).doesNotExist();
+    Files.writeString(rules, working);
+
+    primary.complete(new Job.Revert());
+    new Staging(primary.host()).discard();
+
+    assertThat(primary.data().file("standby.signal")).exists();
+    primary.resume();
+    assertThat(primary.rows()).containsExactly("old");
+    assertThat(Disk.list(primary.disk().resolve("space"))).hasSize(1);
+  }
+
+  @Test
+  void rehearsalWarnsOfLostSlotsAndLeavesNothingBehind(TestCluster cluster) throws Exception {
+    TestServer primary = cluster.primary(Installation.OLDER, Layout.PLAIN);
+    primary.insert("old");
+    primary.sql("select pg_create_physical_replication_slot('client')");
+
+    Order.Reply reply = primary.complete(Order.Task.CHECK_UPGRADE, to, "policy=");
+
+    assertThat(reply.warnings())
+        .containsExactly("pg_upgrade does not keep the replication slot client");
+    assertThat(reply.number("seconds")).isPositive();
+    assertThat(primary.disk().resolve("data.staging")).doesNotExist();
+    assertThat(primary.rows()).containsExactly("old");
+  }
+
+  @Test
+  void tablespaceThatWouldBeDeletedWithTheOldDirectoryIsRefused(TestCluster cluster)
+      throws Exception {
+    TestServer primary = cluster.primary(Installation.OLDER, Layout.LINKED_INSIDE);
+
+    assertThat(primary.refusal(Order.Task.PREPARE_UPGRADE, to))
+        .contains("lies inside the data directory");
+  }
+
+  private static String secretKey(TestServer server) throws Exception {
+    return SecretCipher.read(server.host(), new Runner(server.host())).export();
+  }
+}
