@@ -114,7 +114,7 @@ final class ArchitectureTest {
               "org.rale.pg.server.backup",
               "org.rale.pg.server.upgrade")
           .or()
-          .haveNameMatching(".*\\.(JobRun|Conversion|UnarchivedWal)")
+          .haveNameMatching(".*\\.(JobRun|CutoverJob|UnarchivedWal)")
           .should()
           .accessTargetWhere(
               DescribedPredicate.describe(

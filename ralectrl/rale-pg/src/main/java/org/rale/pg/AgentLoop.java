@@ -59,7 +59,7 @@ final class AgentLoop {
   private final LocalServer server;
   private final HealthPort health;
   private final RosterFile roster;
-  private final ConfigurationFollower shared;
+  private final ConfigurationWatcher shared;
   private volatile Settings settings;
   private volatile List<Problem> skippedEndpoints;
 
@@ -101,8 +101,8 @@ final class AgentLoop {
     server = LocalServer.open(settings, scripts(), log, inbox.queue::add, this::cluster);
     roster = new RosterFile(settings.dataDirectory(), log);
     shared =
-        new ConfigurationFollower(
-            settings, server.sharedFiles(), new OrderFollower(server.host()), log);
+        new ConfigurationWatcher(
+            settings, server.sharedFiles(), new OrderWatcher(server.host()), log);
     health = new HealthPort(Uptime::now, server::frozen, log);
     Agent.Inheritance inheritance = relieves ? server.inheritance() : null;
     inheritedStatus =

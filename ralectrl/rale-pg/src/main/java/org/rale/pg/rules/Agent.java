@@ -34,7 +34,7 @@ public final class Agent {
   private final Outbox out;
   private final Witnesses witnesses;
   private final DiskHealth disk;
-  private final Lock lock;
+  private final PrimaryLock lock;
   private final ShortLease shortLease;
   private final JobSlot jobs;
   private final ServerHealth health;

@@ -18,7 +18,7 @@ import org.rale.postgres.ProblemCode;
  */
 final class Candidate implements Role {
   private final Outbox out;
-  private final Lock lock;
+  private final PrimaryLock lock;
   private final JobSlot jobs;
   private final ServerHealth health;
   private final Recovery recovery;

@@ -10,7 +10,7 @@ import org.rale.postgres.Roster;
  */
 public final class Caretaker {
   private final Outbox out;
-  private final Lock lock;
+  private final PrimaryLock lock;
   private final ShortLease shortLease;
   private final StoreExchanges exchanges;
   private Observation seen;

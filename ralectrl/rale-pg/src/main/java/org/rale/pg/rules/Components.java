@@ -10,7 +10,7 @@ import org.rale.postgres.Roster;
 final class Components {
   final PollSchedule polls;
   final Outbox out;
-  final Lock lock;
+  final PrimaryLock lock;
   final ShortLease shortLease;
   final JobSlot jobs;
   final ServerHealth health;
@@ -34,7 +34,7 @@ final class Components {
   Components(Policy policy, Agent.@Nullable Inheritance inheritance, Roster keptRoster) {
     polls = new PollSchedule();
     out = new Outbox(polls);
-    lock = new Lock(out, inheritance);
+    lock = new PrimaryLock(out, inheritance);
     shortLease = new ShortLease(out, lock, inheritance != null && inheritance.shortLease());
     jobs = new JobSlot(out);
     health = new ServerHealth(polls, out, lock, shortLease);

@@ -18,7 +18,7 @@ final class Election {
   private static final long PRECEDENCE_MS = 5000;
 
   private final Outbox out;
-  private final Lock lock;
+  private final PrimaryLock lock;
 
   /** The revision of {@link Key#LAST} during this vacancy; -1 while the lock is held. */
   private long vacancy = -1;
@@ -27,7 +27,7 @@ final class Election {
   private long lastHolderAwayAt;
   private long releasedAt = LONG_AGO;
 
-  Election(Outbox out, Lock lock) {
+  Election(Outbox out, PrimaryLock lock) {
     this.out = out;
     this.lock = lock;
   }

@@ -52,7 +52,7 @@ final class FastFailover {
   record Fetching(Challenge challenge, long lsn, long since) implements Phase {}
 
   private final Outbox out;
-  private final Lock lock;
+  private final PrimaryLock lock;
   private final Recovery recovery;
   private final Grant grant;
   private final FailureDetector detector = new FailureDetector();
@@ -61,7 +61,7 @@ final class FastFailover {
   /** The revision of the last challenge during which this standby fetched WAL. */
   private long fetchedFor;
 
-  FastFailover(Outbox out, Lock lock, Recovery recovery, Grant grant) {
+  FastFailover(Outbox out, PrimaryLock lock, Recovery recovery, Grant grant) {
     this.out = out;
     this.lock = lock;
     this.recovery = recovery;

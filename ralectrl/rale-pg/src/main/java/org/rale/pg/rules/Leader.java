@@ -48,7 +48,7 @@ final class Leader implements Role {
   private final Outbox out;
   private final Resignation resignation;
   private final ShortLease shortLease;
-  private final Lock lock;
+  private final PrimaryLock lock;
   private final JobSlot jobs;
   private final ServerHealth health;
   private final Shutdown shutdown;

@@ -37,7 +37,7 @@ final class Leaving implements Role {
   record Exiting(boolean keepsLock) implements Phase {}
 
   private final Outbox out;
-  private final Lock lock;
+  private final PrimaryLock lock;
   private final JobSlot jobs;
   private final Shutdown shutdown;
   private final Poolers poolers;

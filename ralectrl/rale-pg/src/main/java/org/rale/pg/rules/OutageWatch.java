@@ -19,7 +19,7 @@ final class OutageWatch {
 
   private static final long STILL_SHOWN = Long.MAX_VALUE;
 
-  private final Lock lock;
+  private final PrimaryLock lock;
   private final ShortLease shortLease;
   private final Shutdown shutdown;
 
@@ -56,7 +56,7 @@ final class OutageWatch {
   /** The revision of the primary's report when it was first read after that period; else 0. */
   private long revisionAtReturn;
 
-  OutageWatch(Lock lock, ShortLease shortLease, Shutdown shutdown) {
+  OutageWatch(PrimaryLock lock, ShortLease shortLease, Shutdown shutdown) {
     this.lock = lock;
     this.shortLease = shortLease;
     this.shutdown = shutdown;

@@ -22,7 +22,7 @@ final class PromotionHistory {
       String name, long token, boolean handedOver, boolean preempted, String fault) {}
 
   private final Outbox out;
-  private final Lock lock;
+  private final PrimaryLock lock;
   private final ServerHealth health;
   private final OutageWatch outage;
   private final Incidents incidents;
@@ -35,7 +35,7 @@ final class PromotionHistory {
   private boolean hasServed;
 
   PromotionHistory(
-      Outbox out, Lock lock, ShortLease shortLease, ServerHealth health, Shutdown shutdown) {
+      Outbox out, PrimaryLock lock, ShortLease shortLease, ServerHealth health, Shutdown shutdown) {
     this.out = out;
     this.lock = lock;
     this.health = health;

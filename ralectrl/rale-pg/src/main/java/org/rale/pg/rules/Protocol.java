@@ -34,7 +34,7 @@ public final class Protocol {
   private Protocol() {}
 
   /** Takes the lock, unless anything has changed that the choice of this server rested on. */
-  static Update takeLock(Observation seen, Lock lock) {
+  static Update takeLock(Observation seen, PrimaryLock lock) {
     return retakeLock(seen, lock)
         .ifUnchanged(
             seen.cluster(),
@@ -49,7 +49,7 @@ public final class Protocol {
   }
 
   /** Replaces the lock of this server's previous agent, with a new token. */
-  static Update retakeLock(Observation seen, Lock lock) {
+  static Update retakeLock(Observation seen, PrimaryLock lock) {
     return seen.asHolder()
         .put(Key.PRIMARY.path(), lock.owner(seen).encode(), lock.lease())
         .put(Key.LAST, seen.node())

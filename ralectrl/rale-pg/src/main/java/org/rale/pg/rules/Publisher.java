@@ -22,7 +22,7 @@ final class Publisher {
 
   private final Outbox out;
   private final DiskHealth disk;
-  private final Lock lock;
+  private final PrimaryLock lock;
   private final JobSlot jobs;
   private final ServerHealth health;
   private final Eligibility eligibility;
@@ -262,7 +262,7 @@ final class Publisher {
 
   private Member.State state(Observation seen) {
     Server server = seen.server();
-    if (CuttingOver.occupiesData(seen, jobs)) {
+    if (CutoverRole.occupiesData(seen, jobs)) {
       return Member.State.DEAD;
     } else if (jobs.isReplacingData()) {
       return jobs.current() instanceof Job.Initdb

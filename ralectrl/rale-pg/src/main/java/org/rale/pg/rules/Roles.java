@@ -14,7 +14,7 @@ final class Roles {
   private final Outbox out;
   private final Witnesses witnesses;
   private final DiskHealth disk;
-  private final Lock lock;
+  private final PrimaryLock lock;
   private final ShortLease shortLease;
   private final JobSlot jobs;
   private final ServerHealth health;
@@ -152,8 +152,8 @@ final class Roles {
       become(Joining.class, () -> new Joining(parts));
       return;
     }
-    if (CuttingOver.occupiesData(seen, jobs)) {
-      become(CuttingOver.class, () -> new CuttingOver(parts));
+    if (CutoverRole.occupiesData(seen, jobs)) {
+      become(CutoverRole.class, () -> new CutoverRole(parts));
       return;
     }
     if (seen.cluster().has(Key.RESTORED) || roster.isForgottenByStore(seen)) {
@@ -162,8 +162,8 @@ final class Roles {
     }
     boolean ownsLock = lock.isOwned(seen);
     if (Cutover.underWay(seen.cluster()) != null
-        || (ownsLock && role.get() instanceof CuttingOver)) {
-      become(CuttingOver.class, () -> new CuttingOver(parts));
+        || (ownsLock && role.get() instanceof CutoverRole)) {
+      become(CutoverRole.class, () -> new CutoverRole(parts));
       return;
     }
     if (role.get() instanceof Restoring

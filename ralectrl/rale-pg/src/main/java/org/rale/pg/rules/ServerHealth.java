@@ -43,7 +43,7 @@ final class ServerHealth {
 
   private final PollSchedule polls;
   private final Outbox out;
-  private final Lock lock;
+  private final PrimaryLock lock;
   private final ShortLease shortLease;
 
   private Run run = new Run(0, Status.ENDED, 0);
@@ -53,7 +53,7 @@ final class ServerHealth {
   private int failures;
   private String startProblem = "";
 
-  ServerHealth(PollSchedule polls, Outbox out, Lock lock, ShortLease shortLease) {
+  ServerHealth(PollSchedule polls, Outbox out, PrimaryLock lock, ShortLease shortLease) {
     this.polls = polls;
     this.out = out;
     this.lock = lock;

@@ -26,7 +26,7 @@ final class ShortLease {
   private static final long RENEWAL_MS = 100;
 
   private final Outbox out;
-  private final Lock lock;
+  private final PrimaryLock lock;
   private final LeaseExtension extension;
 
   /** The token that this agent has resigned. */
@@ -43,7 +43,7 @@ final class ShortLease {
   /** What the guard was last told; null if an earlier agent told it. */
   private Action.@Nullable ShortLease told;
 
-  ShortLease(Outbox out, Lock lock, boolean inherited) {
+  ShortLease(Outbox out, PrimaryLock lock, boolean inherited) {
     this.out = out;
     this.lock = lock;
     this.extension = new LeaseExtension(out);

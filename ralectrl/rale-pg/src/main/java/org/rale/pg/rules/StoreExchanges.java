@@ -15,7 +15,7 @@ final class StoreExchanges {
   private final Outbox out;
   private final Witnesses witnesses;
   private final FastFailover failover;
-  private final Lock lock;
+  private final PrimaryLock lock;
   private final ShortLease shortLease;
 
   private boolean exchanging;

@@ -57,7 +57,7 @@ final class Switchover {
   record Canceling(Request request, Problem reason) implements AfterShutdown {}
 
   private final Outbox out;
-  private final Lock lock;
+  private final PrimaryLock lock;
   private final JobSlot jobs;
   private final Shutdown shutdown;
   private final Poolers poolers;

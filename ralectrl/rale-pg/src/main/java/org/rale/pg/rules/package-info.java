@@ -21,19 +21,19 @@
  * <p>These classes enforce the rules of docs/SAFETY.md.
  *
  * <ul>
- *   <li>P-01: {@code Lock}, {@code Caretaker}
+ *   <li>P-01: {@code PrimaryLock}, {@code Caretaker}
  *   <li>P-03: {@code Leader}
  *   <li>P-04: {@code Leader}, {@code Eligibility}
  *   <li>P-05: {@code SyncStandby}, {@code Receivers}
  *   <li>P-06: {@code Eligibility}, {@code AcknowledgedWal}, {@code Switchover}
  *   <li>P-07: {@code Repair}
- *   <li>P-08: {@code Joining}, {@code Lock}
+ *   <li>P-08: {@code Joining}, {@code PrimaryLock}
  *   <li>P-09: {@code ShortLease}, {@code FastFailover}
  *   <li>P-10: {@code FastFailover}, {@code Quorum}
- *   <li>P-11: {@code Restoring}, {@code Lock}
+ *   <li>P-11: {@code Restoring}, {@code PrimaryLock}
  *   <li>P-12: {@code StandbyProgress}, {@code Witnesses}, {@code DiskHealth}, {@code Resignation}
  *   <li>P-13: {@code Poolers}
- *   <li>P-14: {@code CuttingOver}, {@code Protocol}
+ *   <li>P-14: {@code CutoverRole}, {@code Protocol}
  * </ul>
  */
 @NullMarked

@@ -40,7 +40,7 @@ final class BackgroundMaintenance {
   private final ServerLog log;
   private final Replacement replacement;
   private final ConfigurationKeeper configuration;
-  private final Rehearsal rehearsal;
+  private final ReadinessCheck rehearsal;
   private final Executor background;
   private final Set<String> running = ConcurrentHashMap.newKeySet();
   private final Interval filesInterval = new Interval(10_000);
@@ -74,7 +74,7 @@ final class BackgroundMaintenance {
     this.log = log;
     this.replacement = replacement;
     this.configuration = configuration;
-    this.rehearsal = new Rehearsal(host);
+    this.rehearsal = new ReadinessCheck(host);
     this.background = background;
   }
 

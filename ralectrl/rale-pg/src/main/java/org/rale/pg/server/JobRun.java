@@ -108,7 +108,7 @@ public final class JobRun {
       boolean upgrades = plan != null && plan.kind() == Cutover.Kind.UPGRADE;
       try {
         if (plan != null && upgrades) {
-          Conversion.adoptPrograms(host, plan.programs());
+          CutoverJob.adoptPrograms(host, plan.programs());
         }
         return new Clone(host, runner, replacement, clone, progress)
             .run(divergence, new UnarchivedWal(host, local, cluster));
@@ -118,7 +118,7 @@ public final class JobRun {
         }
       }
     } else if (job instanceof Job.OfCutover step) {
-      return new Conversion(host, runner).run(step);
+      return new CutoverJob(host, runner).run(step);
     }
     return initdb();
   }

@@ -28,9 +28,9 @@ import org.rale.pg.server.configuration.SharedFiles;
 import org.rale.pg.server.data.Replacement;
 import org.rale.pg.server.data.Staging;
 import org.rale.pg.server.fencing.CaretakerProcess;
+import org.rale.pg.server.fencing.DirectoryLocks;
 import org.rale.pg.server.fencing.Guard;
 import org.rale.pg.server.fencing.InstanceFile;
-import org.rale.pg.server.fencing.Locks;
 import org.rale.pg.server.fencing.RoleHooks;
 import org.rale.pg.server.poolers.PgBouncers;
 import org.rale.pg.server.reload.SettingsReload;
@@ -51,7 +51,7 @@ public final class LocalServer implements AutoCloseable {
 
   private final Host host;
   private final Consumer<Input> inputs;
-  private final Locks locks;
+  private final DirectoryLocks locks;
   private final String instance;
   private final String formerInstance;
   private final DiskProbe probe;
@@ -78,7 +78,7 @@ public final class LocalServer implements AutoCloseable {
   private Agent.@Nullable Inheritance inheritance;
   private boolean syncObeyed;
 
-  private LocalServer(Host host, Locks locks, Path scripts, Consumer<Input> inputs)
+  private LocalServer(Host host, DirectoryLocks locks, Path scripts, Consumer<Input> inputs)
       throws IOException, OperationException {
     this.host = host;
     this.inputs = inputs;
@@ -90,7 +90,7 @@ public final class LocalServer implements AutoCloseable {
     this.inheritance = guard.adopt(locks.wasSyncObeyed());
     this.syncObeyed = inheritance != null && inheritance.syncObeyed();
     if (CaretakerProcess.find(host.settings()) == 0) {
-      locks.appoint(Locks.SELF, syncObeyed);
+      locks.appoint(DirectoryLocks.SELF, syncObeyed);
     }
     this.launcher = scripts.resolve("rale-pg");
     this.archive = new Archive(host, scripts.resolve("restore"));
@@ -135,7 +135,7 @@ public final class LocalServer implements AutoCloseable {
       Consumer<Input> inputs,
       Supplier<@Nullable ClusterState> cluster)
       throws Failure {
-    Locks locks = null;
+    DirectoryLocks locks = null;
     OperationException problem;
     try {
       if (Files.getAttribute(Path.of("/proc/self"), "unix:uid").equals(0)) {
@@ -163,7 +163,7 @@ public final class LocalServer implements AutoCloseable {
             "state_directory is on a disk, whose stalls can cause a needless failover: put it in"
                 + " /run");
       }
-      locks = new Locks(host);
+      locks = new DirectoryLocks(host);
       return new LocalServer(host, locks, scripts.toAbsolutePath(), inputs);
     } catch (IOException e) {
       problem = OperationException.of(e);
@@ -207,7 +207,7 @@ public final class LocalServer implements AutoCloseable {
   /** Ends any caretaker, and updates {@link #inheritance}. It must precede every action. */
   public void relieveCaretaker() {
     CaretakerProcess.stop(host.settings());
-    locks.appoint(Locks.SELF, syncObeyed);
+    locks.appoint(DirectoryLocks.SELF, syncObeyed);
     Agent.Inheritance renewed = guard.inherit(syncObeyed);
     if (renewed != null) {
       inheritance = renewed;

@@ -72,7 +72,7 @@ final class OtherStarters {
     return new Managers(data, host.settings().file());
   }
 
-  /** {@code Locks} keeps other agents away, and waits for one that is about to end. */
+  /** {@code DirectoryLocks} keeps other agents away, and waits for one that is about to end. */
   private static List<String> problems(List<Managers.Manager> managers) {
     return managers.stream()
         .filter(each -> each.program() != Program.RALE_PG)

@@ -20,7 +20,7 @@ import org.rale.pg.host.WalDirectory;
 import org.rale.pg.rules.Command;
 import org.rale.pg.server.archive.Archive;
 import org.rale.pg.server.configuration.ConfigurationKeeper;
-import org.rale.pg.server.data.UserFiles;
+import org.rale.pg.server.data.UnmanagedFiles;
 import org.rale.pg.server.fencing.Guard;
 import org.rale.postgres.Address;
 import org.rale.postgres.Text;
@@ -109,7 +109,7 @@ final class Starter {
           "cannot start PostgreSQL while its previous processes are running");
     }
     data.restrictPermissions();
-    new UserFiles(data.path()).putBack();
+    new UnmanagedFiles(data.path()).putBack();
     ControlFile control = requireStartable();
     data.removeLockFiles();
     Disk.deleteEntry(data.file("recovery.signal"));

@@ -34,8 +34,8 @@ import org.rale.pg.server.configuration.ConfigurationKeeper;
 import org.rale.pg.server.data.PrivateServer;
 import org.rale.pg.server.data.Replacement;
 import org.rale.pg.server.data.Staging;
+import org.rale.pg.server.fencing.DirectoryLocks;
 import org.rale.pg.server.fencing.Guard;
-import org.rale.pg.server.fencing.Locks;
 import org.rale.pg.server.fencing.RoleHooks;
 import org.rale.pg.server.session.SqlSession;
 import org.rale.pg.server.session.Tools;
@@ -102,7 +102,7 @@ public final class TestServer {
         new Guard(host, SCRIPTS.resolve("guard"), new RoleHooks(host), background::add, () -> {});
     guard.adopt(false);
     // A guard that finds no agent for ttl stops PostgreSQL.
-    Files.writeString(host.state("lock"), Locks.SELF + "\n");
+    Files.writeString(host.state("lock"), DirectoryLocks.SELF + "\n");
     restartAgent();
   }
 

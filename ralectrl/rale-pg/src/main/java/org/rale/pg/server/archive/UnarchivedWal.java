@@ -22,7 +22,9 @@ import org.rale.postgres.LsnRanges;
  * inside the data directory, because the primary's agent can read only there.
  */
 public final class UnarchivedWal {
-  /** Like any directory that PostgreSQL does not know, it is preserved by {@code UserFiles}. */
+  /**
+   * Like any directory that PostgreSQL does not know, it is preserved by {@code UnmanagedFiles}.
+   */
   public static final String DIRECTORY = "rale-pg.unarchived";
 
   private final Host host;

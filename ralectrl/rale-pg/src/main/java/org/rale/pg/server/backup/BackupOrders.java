@@ -27,7 +27,7 @@ public final class BackupOrders {
   public void checkRepository(BackupPolicy policy) throws IOException, OperationException {
     Path path = Path.of(policy.path());
     if (policy.location() == BackupPolicy.Location.DIRECTORY) {
-      ArchiveRehearsal.requireWritable(path);
+      ArchiveCheck.requireWritable(path);
       if (host.data().layout().contains(path)) {
         throw new OperationException(
             path + " lies inside the data directory: choose one that all servers share");

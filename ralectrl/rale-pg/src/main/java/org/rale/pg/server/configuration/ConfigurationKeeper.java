@@ -22,8 +22,8 @@ import org.rale.settings.FileStamp;
 
 /**
  * Keeps a broken configuration file from stopping commits, a failover or a start. It remembers the
- * files that last passed a {@link Trial}, and those with which the server last started. A bad edit
- * is only reported until it is in the agent's way; then it is reverted.
+ * files that last passed a {@link ConfigurationCheck}, and those with which the server last
+ * started. A bad edit is only reported until it is in the agent's way; then it is reverted.
  *
  * <p>It is thread-safe. {@link #ensureLoadable} and {@link #ensureReloadable} never wait for a
  * trial.
@@ -62,7 +62,10 @@ public final class ConfigurationKeeper {
       ServerConfiguration configuration,
       Snapshot snapshot) {}
 
-  private record Verdict(Snapshot snapshot, Trial.Goal goal, Optional<Trial.Failure> failure) {}
+  private record Verdict(
+      Snapshot snapshot,
+      ConfigurationCheck.Goal goal,
+      Optional<ConfigurationCheck.Failure> failure) {}
 
   /** A snapshot that outlives the agent. */
   private static final class Kept {
@@ -123,7 +126,8 @@ public final class ConfigurationKeeper {
     synchronized (trialLock) {
       Snapshot now = read().snapshot();
       Verdict last = verdictOn(now);
-      Optional<Trial.Failure> failure = last == null ? Optional.empty() : last.failure();
+      Optional<ConfigurationCheck.Failure> failure =
+          last == null ? Optional.empty() : last.failure();
       if (last == null && !now.equals(tested.snapshot)) {
         failure = testBesideServer(new Runner(host));
       }
@@ -221,7 +225,7 @@ public final class ConfigurationKeeper {
     try {
       Snapshot now = read().snapshot();
       if (!now.equals(tested.snapshot) && !now.equals(parsed)) {
-        Optional<Trial.Failure> failure = parse();
+        Optional<ConfigurationCheck.Failure> failure = parse();
         parsed = now;
         if (failure.isPresent()) {
           revert(now, failure.get(), () -> parse().isEmpty());
@@ -245,7 +249,8 @@ public final class ConfigurationKeeper {
       if (now.equals(tested.snapshot) || now.equals(reloadable)) {
         return false;
       }
-      Optional<Trial.Failure> failure = applicable.getAsBoolean() ? Optional.empty() : parse();
+      Optional<ConfigurationCheck.Failure> failure =
+          applicable.getAsBoolean() ? Optional.empty() : parse();
       reloadable = now;
       return failure.isPresent()
           && revert(now, failure.get(), () -> applicable.getAsBoolean() || parse().isEmpty());
@@ -254,7 +259,7 @@ public final class ConfigurationKeeper {
     }
   }
 
-  private Optional<Trial.Failure> parse() throws IOException {
+  private Optional<ConfigurationCheck.Failure> parse() throws IOException {
     Runner.Output output =
         new Runner(host)
             .run(
@@ -266,18 +271,19 @@ public final class ConfigurationKeeper {
                 "port");
     // Higher statuses mean that the program has timed out or was killed.
     return output.code() == 1 || output.code() == 2
-        ? Optional.of(new Trial.Failure(Part.SETTINGS, String.join(" ", output.lines())))
+        ? Optional.of(
+            new ConfigurationCheck.Failure(Part.SETTINGS, String.join(" ", output.lines())))
         : Optional.empty();
   }
 
   /** Reverts the edits that explain why the stopped server has failed. It may take seconds. */
   public void recoverFromFailedStart() {
-    Trial.Goal goal = Trial.Goal.START_ALONE;
+    ConfigurationCheck.Goal goal = ConfigurationCheck.Goal.START_ALONE;
     synchronized (trialLock) {
       try (ScratchCluster scratch = new ScratchCluster(host, new Runner(host))) {
         Snapshot now = read().snapshot();
         Verdict last = verdictOn(now);
-        Optional<Trial.Failure> failure =
+        Optional<ConfigurationCheck.Failure> failure =
             last != null && (last.failure().isPresent() || last.goal() == goal)
                 ? last.failure()
                 : test(scratch, goal);
@@ -317,19 +323,20 @@ public final class ConfigurationKeeper {
     return running != null;
   }
 
-  private Optional<Trial.Failure> testBesideServer(Runner runner)
+  private Optional<ConfigurationCheck.Failure> testBesideServer(Runner runner)
       throws IOException, OperationException {
     synchronized (trialLock) {
       try (ScratchCluster scratch = new ScratchCluster(host, runner)) {
-        return test(scratch, Trial.Goal.START);
+        return test(scratch, ConfigurationCheck.Goal.START);
       }
     }
   }
 
-  private Optional<Trial.Failure> test(ScratchCluster scratch, Trial.Goal goal)
-      throws IOException, OperationException {
+  private Optional<ConfigurationCheck.Failure> test(
+      ScratchCluster scratch, ConfigurationCheck.Goal goal) throws IOException, OperationException {
     Reading before = read();
-    Optional<Trial.Failure> failure = new Trial(scratch, before.configuration()).run(goal);
+    Optional<ConfigurationCheck.Failure> failure =
+        new ConfigurationCheck(scratch, before.configuration()).run(goal);
     if (!read().snapshot().equals(before.snapshot())) {
       return test(scratch, goal);
     }
@@ -349,7 +356,7 @@ public final class ConfigurationKeeper {
    * Undoes the edits that fail the check, and returns whether there were any. If the cause lies
    * elsewhere, such as in a missing key, the files stay as they are.
    */
-  private boolean revert(Snapshot now, Trial.Failure failure, Reversion.Check check) {
+  private boolean revert(Snapshot now, ConfigurationCheck.Failure failure, Reversion.Check check) {
     Reversion reversion = new Reversion(data, now, failure.part(), check);
     // Settings that passed a trial beside the server may still need more memory than there is.
     List<Snapshot> candidates =
@@ -403,7 +410,7 @@ public final class ConfigurationKeeper {
     return paths;
   }
 
-  private static Problem describe(Trial.Failure failure) {
+  private static Problem describe(ConfigurationCheck.Failure failure) {
     return Problem.of(
         ProblemCode.CONFIGURATION_INVALID,
         "PostgreSQL would not start again with its %s (%s)"

@@ -35,30 +35,32 @@ final class Proposal implements AutoCloseable {
   Optional<String> whyNoStart(byte[] settings, byte[] rules)
       throws IOException, OperationException {
     return trialOf(settings, rules)
-        .run(Trial.Goal.START)
+        .run(ConfigurationCheck.Goal.START)
         .map(failure -> "PostgreSQL would not start: " + failure.reason());
   }
 
   /** Like {@link #whyNoStart}, or else why writes would stop that are possible at present. */
   Optional<String> whyHarmful(byte[] settings, byte[] rules)
       throws IOException, OperationException {
-    Optional<Trial.Failure> failure = trialOf(settings, rules).run(Trial.Goal.WRITES);
+    Optional<ConfigurationCheck.Failure> failure =
+        trialOf(settings, rules).run(ConfigurationCheck.Goal.WRITES);
     if (failure.isEmpty()) {
       return Optional.empty();
     }
     Optional<String> noStart = whyNoStart(settings, rules);
-    Trial present = new Trial(scratch, ServerConfiguration.ofData(host.data().path()));
-    return noStart.isPresent() || present.run(Trial.Goal.WRITES).isPresent()
+    ConfigurationCheck present =
+        new ConfigurationCheck(scratch, ServerConfiguration.ofData(host.data().path()));
+    return noStart.isPresent() || present.run(ConfigurationCheck.Goal.WRITES).isPresent()
         ? noStart
         : Optional.of("writes would stop: " + failure.get().reason());
   }
 
-  private Trial trialOf(byte[] settings, byte[] rules) throws IOException {
+  private ConfigurationCheck trialOf(byte[] settings, byte[] rules) throws IOException {
     Disk.replace(settingsFile, settings);
     Disk.replace(rulesFile, rules);
     ServerConfiguration proposed =
         ServerConfiguration.of(List.of(settingsFile, host.data().autoConf().file()));
-    return new Trial(scratch, proposed, settingsFile, rulesFile);
+    return new ConfigurationCheck(scratch, proposed, settingsFile, rulesFile);
   }
 
   @Override

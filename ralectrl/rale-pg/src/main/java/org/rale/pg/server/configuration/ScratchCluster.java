@@ -18,9 +18,9 @@ import org.rale.pg.server.session.Passfile;
 import org.rale.pg.server.session.SqlSession;
 
 /**
- * The database in DATA.trial on which one or more {@link Trial}s run. It is empty, but has what a
- * start and the agent's login depend on: the server's replication slots, and the superuser's
- * password.
+ * The database in DATA.trial on which one or more {@link ConfigurationCheck}s run. It is empty, but
+ * has what a start and the agent's login depend on: the server's replication slots, and the
+ * superuser's password.
  */
 final class ScratchCluster implements AutoCloseable {
   private static final int LIMIT_SECONDS = 60;

@@ -96,7 +96,7 @@ public final class Staging {
   /** Fails unless the data directory could be exchanged. */
   public void requireExchangeable() throws IOException, OperationException {
     Replacement.requireRenamable(host);
-    new UserFiles(host.data().path()).requireMovable();
+    new UnmanagedFiles(host.data().path()).requireMovable();
   }
 
   /** Fails unless the file system of the data can spare so many bytes. */

@@ -18,9 +18,9 @@ import org.rale.postgres.Member;
 /**
  * Keeps the agent's {@link Member#instance} in {@code DATA.instance}, where it survives a reboot.
  *
- * <p>Holding the {@link Locks} proves that the recorded agent is dead, but only if it held the same
- * ones. The file therefore says where it was written: a copy of the files has another inode, and a
- * copy of the machine has another address or network card.
+ * <p>Holding the {@link DirectoryLocks} proves that the recorded agent is dead, but only if it held
+ * the same ones. The file therefore says where it was written: a copy of the files has another
+ * inode, and a copy of the machine has another address or network card.
  *
  * <p>Without that proof, the agent waits for up to {@code ttl} to reclaim its name. The file needs
  * no backup.
@@ -34,7 +34,7 @@ public final class InstanceFile {
   private final String place;
 
   /**
-   * The caller must hold the {@link Locks}.
+   * The caller must hold the {@link DirectoryLocks}.
    *
    * @param machine the result of {@link #machine}
    */

@@ -20,10 +20,10 @@ import org.rale.pg.host.ReinitRequest;
 import org.rale.pg.host.Runner;
 import org.rale.pg.rules.Job;
 import org.rale.pg.server.archive.UnarchivedWal;
+import org.rale.pg.server.data.ConfigurationFiles;
 import org.rale.pg.server.data.Locations;
-import org.rale.pg.server.data.OwnFiles;
 import org.rale.pg.server.data.Replacement;
-import org.rale.pg.server.data.UserFiles;
+import org.rale.pg.server.data.UnmanagedFiles;
 import org.rale.pg.server.session.Source;
 import org.rale.postgres.Position;
 import org.rale.postgres.Progress;
@@ -66,11 +66,11 @@ public final class Clone {
     if (fork != null && !job.keep()) {
       divergence.keepCommits(fork);
     }
-    UserFiles userFiles = new UserFiles(host.data().path());
+    UnmanagedFiles unmanagedFiles = new UnmanagedFiles(host.data().path());
     if (!job.keep()) {
-      userFiles.requireMovable();
+      unmanagedFiles.requireMovable();
     }
-    OwnFiles own = new OwnFiles(host);
+    ConfigurationFiles own = new ConfigurationFiles(host);
     own.save(system);
     String failure =
         host.settings().cloneCommand().isEmpty() ? baseBackup(target) : byCommand(target, system);
@@ -84,14 +84,14 @@ public final class Clone {
     unarchived.save(primary, job.keep() ? target : host.data().path());
 
     try {
-      userFiles.putBack();
+      unmanagedFiles.putBack();
       if (!job.keep()) {
-        userFiles.setAside(0);
+        unmanagedFiles.setAside(0);
       }
       replacement.finish(job.keep());
       host.data().markCopied();
     } finally {
-      userFiles.putBack();
+      unmanagedFiles.putBack();
     }
 
     String missing = host.data().layout().missingPart();

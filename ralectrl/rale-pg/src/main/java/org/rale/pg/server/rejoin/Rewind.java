@@ -23,10 +23,10 @@ import org.rale.pg.host.StallWatch;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Job;
 import org.rale.pg.server.archive.UnarchivedWal;
+import org.rale.pg.server.data.ConfigurationFiles;
 import org.rale.pg.server.data.Locations;
-import org.rale.pg.server.data.OwnFiles;
 import org.rale.pg.server.data.Replacement;
-import org.rale.pg.server.data.UserFiles;
+import org.rale.pg.server.data.UnmanagedFiles;
 import org.rale.pg.server.session.Source;
 import org.rale.postgres.LsnRanges;
 import org.rale.postgres.Progress;
@@ -61,9 +61,9 @@ public final class Rewind {
           "an earlier pg_rewind was interrupted: this server must be cloned");
     }
     Source.Facts primary = source.inspectForCopy();
-    UserFiles userFiles = new UserFiles(data.path());
-    userFiles.requireMovable();
-    List<Path> endangered = userFiles.besideLinkedFiles();
+    UnmanagedFiles unmanagedFiles = new UnmanagedFiles(data.path());
+    unmanagedFiles.requireMovable();
+    List<Path> endangered = unmanagedFiles.besideLinkedFiles();
     if (!endangered.isEmpty()) {
       return new Job.Result.Failed(
           "pg_rewind would delete "
@@ -72,7 +72,7 @@ public final class Rewind {
     }
     divergence.keepCommits(job.fork());
     unarchived.save(primary, data.path());
-    OwnFiles own = new OwnFiles(host);
+    ConfigurationFiles own = new ConfigurationFiles(host);
     own.save(primary.system());
     host.log().info("rewind of " + job.source() + " begins");
     moveInnerTablespaces();
@@ -83,7 +83,7 @@ public final class Rewind {
     }
     Runner.Output output;
     try {
-      userFiles.setAside(MAX_COPIED_BYTES);
+      unmanagedFiles.setAside(MAX_COPIED_BYTES);
       output = rewind(/* useArchive= */ false);
       // The archive comes last, because it may be slow or out of order.
       if (mayRetry() && fetchWal(primary)) {
@@ -93,7 +93,7 @@ public final class Rewind {
         output = rewind(/* useArchive= */ true);
       }
     } finally {
-      userFiles.putBack();
+      unmanagedFiles.putBack();
     }
 
     if (!output.succeeded()) {

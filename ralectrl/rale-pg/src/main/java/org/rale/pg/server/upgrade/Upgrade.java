@@ -19,7 +19,7 @@ import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Runner;
 import org.rale.pg.managers.ServerConfiguration;
-import org.rale.pg.server.backup.ArchiveRehearsal;
+import org.rale.pg.server.backup.ArchiveCheck;
 import org.rale.pg.server.backup.BackupOrders;
 import org.rale.pg.server.backup.BackupTimer;
 import org.rale.pg.server.backup.OrderContext;
@@ -340,7 +340,7 @@ public final class Upgrade {
         .contains("pgbackrest ")) {
       return;
     }
-    Optional<Problem> unusable = new ArchiveRehearsal(host).run();
+    Optional<Problem> unusable = new ArchiveCheck(host).run();
     if (unusable.isPresent()) {
       throw new OperationException(unusable.get().message());
     }

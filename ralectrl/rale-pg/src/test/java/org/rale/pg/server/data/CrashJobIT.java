@@ -219,7 +219,7 @@ final class CrashJobIT {
 
   private void requireOwnFiles(Path withNotes) throws IOException {
     // Every start does this first.
-    new UserFiles(server.data().path()).putBack();
+    new UnmanagedFiles(server.data().path()).putBack();
     assertThat(withNotes.resolve("notes")).hasContent("mine");
     assertThat(server.data().file("postgresql.conf")).content().contains(OWN_SETTING);
   }

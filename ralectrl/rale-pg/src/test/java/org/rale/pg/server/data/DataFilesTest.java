@@ -98,7 +98,7 @@ class DataFilesTest {
 
   private Path configurationAfterClone(String system) throws IOException {
     Path file = write(home.resolve("data.new/postgresql.conf"), "primary");
-    OwnFiles own = new OwnFiles(host);
+    ConfigurationFiles own = new ConfigurationFiles(host);
     own.save(system);
     own.restore(file.getParent());
     return file;
@@ -146,7 +146,7 @@ class DataFilesTest {
             write(space.resolve("20260101-dump.sql"), ""),
             write(space.resolve(SEGMENT), ""),
             write(space.resolve("PG_14_1/table"), ""));
-    assertThat(new UserFiles(data).besideLinkedFiles()).hasSameSizeAs(others);
+    assertThat(new UnmanagedFiles(data).besideLinkedFiles()).hasSameSizeAs(others);
 
     swap(false);
     replacement.removeReplaced();
@@ -184,10 +184,10 @@ class DataFilesTest {
     Path link = Files.createSymbolicLink(data.resolve("backups"), home.resolve("bin"));
     Path label = write(data.resolve("backup_label"), "of the old data");
 
-    new UserFiles(data).setAside(1 << 20);
+    new UnmanagedFiles(data).setAside(1 << 20);
     swap(false);
     write(log, "of the primary");
-    new UserFiles(data).putBack();
+    new UnmanagedFiles(data).putBack();
     replacement.removeReplaced();
 
     assertThat(log).hasContent("last words");
@@ -201,10 +201,10 @@ class DataFilesTest {
   @Test
   void restoringUserFilesDoesNotOverwriteATablespaceCreatedInTheMeantime() throws Exception {
     write(data.resolve("space/" + TABLE), "stale");
-    new UserFiles(data).setAside(0);
+    new UnmanagedFiles(data).setAside(0);
     Path link = tablespace(data, data.resolve("space"));
 
-    new UserFiles(data).putBack();
+    new UnmanagedFiles(data).putBack();
 
     assertThat(link.resolve(TABLE)).hasContent("rows");
   }

@@ -25,10 +25,10 @@ import org.rale.ralectrl.output.Failure;
 
 /**
  * Has this server's {@link Order}s and scheduled backups carried out in the background, reports on
- * them, and removes what they leave behind. The thread of the {@link ConfigurationFollower} calls
+ * them, and removes what they leave behind. The thread of the {@link ConfigurationWatcher} calls
  * it.
  */
-final class OrderFollower {
+final class OrderWatcher {
   private final Host host;
   private final Staging staging;
   private final BackupTimer timer;
@@ -41,7 +41,7 @@ final class OrderFollower {
   private List<Object> reported = List.of();
   private volatile List<Problem> warnings = List.of();
 
-  OrderFollower(Host host) {
+  OrderWatcher(Host host) {
     this.host = host;
     staging = new Staging(host);
     timer = new BackupTimer(host, executor("backup"));

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-final class ArchiveRehearsalTest {
+final class ArchiveCheckTest {
   @Test
   void findsEachProgramOfAPipeline() {
     assertThat(programs("test ! -f /a/%f && zstd <%p | '/opt/push' %f"))
@@ -33,6 +33,6 @@ final class ArchiveRehearsalTest {
   }
 
   private static List<String> programs(String command) {
-    return ArchiveRehearsal.commandsOf(command).stream().map(words -> words.get(0)).toList();
+    return ArchiveCheck.commandsOf(command).stream().map(words -> words.get(0)).toList();
   }
 }

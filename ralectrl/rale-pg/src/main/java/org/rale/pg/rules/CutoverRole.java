@@ -17,7 +17,7 @@ import org.rale.postgres.Update;
  *       reads that.
  * </ol>
  */
-final class CuttingOver implements Role {
+final class CutoverRole implements Role {
   private static final long POOLERS_MS = 8000;
   private static final long HANDOVER_MS = 10_000;
   private static final long RETRY_MS = 2000;
@@ -38,7 +38,7 @@ final class CuttingOver implements Role {
   record Concluding(long retryAt, String problem) implements Phase {}
 
   private final Outbox out;
-  private final Lock lock;
+  private final PrimaryLock lock;
   private final JobSlot jobs;
   private final ServerHealth health;
   private final Shutdown shutdown;
@@ -46,7 +46,7 @@ final class CuttingOver implements Role {
   private final Eligibility eligibility;
   private final StateMachine<Phase> phase;
 
-  CuttingOver(Components parts) {
+  CutoverRole(Components parts) {
     out = parts.out;
     lock = parts.lock;
     jobs = parts.jobs;

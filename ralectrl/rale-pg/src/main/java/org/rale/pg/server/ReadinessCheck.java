@@ -16,7 +16,7 @@ import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Runner;
 import org.rale.pg.host.Uptime;
-import org.rale.pg.server.backup.ArchiveRehearsal;
+import org.rale.pg.server.backup.ArchiveCheck;
 import org.rale.pg.server.session.DiscardingReceiver;
 import org.rale.pg.server.session.LocalLogin;
 import org.rale.pg.server.session.Logins;
@@ -38,7 +38,7 @@ import org.rale.postgres.Text;
  * changes. While there are findings, a round comes every 15 s. Of more than 100 databases, a sample
  * is tried. The primary's agent restores the rights of the replication role itself.
  */
-final class Rehearsal {
+final class ReadinessCheck {
   private static final long INTERVAL_MS = 180_000;
 
   /** A finding should disappear soon after its cause. */
@@ -79,7 +79,7 @@ final class Rehearsal {
   private Set<String> troubledDatabases = Set.of();
   private Set<String> failedLogins = Set.of();
 
-  Rehearsal(Host host) {
+  ReadinessCheck(Host host) {
     this.host = host;
   }
 
@@ -117,7 +117,7 @@ final class Rehearsal {
     List<Problem> found = new ArrayList<>();
     boolean complete = tryDatabases(locked, found) && tryPeers(peers, found);
     checkFiles(postmaster, found);
-    new ArchiveRehearsal(host).run().ifPresent(found::add);
+    new ArchiveCheck(host).run().ifPresent(found::add);
     if (complete && !peers.isEmpty() && host.settings().policy().usesStandIn()) {
       tryStandIn(found);
     }

@@ -24,12 +24,12 @@ import org.rale.postgres.Text;
  * either. It understands pgBackRest and plain copies; of any other command, it only looks for the
  * programs.
  */
-public final class ArchiveRehearsal {
+public final class ArchiveCheck {
   private static final String PATH_MARKS = "/_.+-";
 
   private final Host host;
 
-  public ArchiveRehearsal(Host host) {
+  public ArchiveCheck(Host host) {
     this.host = host;
   }
 

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.postgres.LockOwner;
 
 /** The agent's lease, the lock on it, and the deadline that the guard enforces (P-01, P-02). */
-final class Lock {
+final class PrimaryLock {
   /** Clocks may differ by 5 %. */
   private static final long TRUSTED_PERCENT = 95;
 
@@ -17,7 +17,7 @@ final class Lock {
   private boolean held;
   private boolean armed;
 
-  Lock(Outbox out, Agent.@Nullable Inheritance inheritance) {
+  PrimaryLock(Outbox out, Agent.@Nullable Inheritance inheritance) {
     this.out = out;
     if (inheritance != null) {
       lease = inheritance.lease();

@@ -22,7 +22,7 @@ import org.rale.pg.server.session.Passfile;
  *
  * <p>The scratch cluster gets little memory and runs no background workers.
  */
-final class Trial {
+final class ConfigurationCheck {
   private static final int LIMIT_SECONDS = 60;
 
   /** Only the owner can reach it, and it fits into a socket's address however long DATA is. */
@@ -72,7 +72,7 @@ final class Trial {
     WRITES
   }
 
-  Trial(ScratchCluster scratch, ServerConfiguration configuration) {
+  ConfigurationCheck(ScratchCluster scratch, ServerConfiguration configuration) {
     this(
         scratch,
         configuration,
@@ -81,7 +81,7 @@ final class Trial {
   }
 
   /** Tests other files in place of postgresql.conf and pg_hba.conf. */
-  Trial(
+  ConfigurationCheck(
       ScratchCluster scratch,
       ServerConfiguration configuration,
       Path settingsFile,

@@ -23,7 +23,7 @@ import org.rale.postgres.Member;
 import org.rale.postgres.Text;
 
 /** Keeps other agents away from the data directory and the state directory. */
-public final class Locks {
+public final class DirectoryLocks {
   public static final long SELF = ProcessHandle.current().pid();
 
   private static final long WAIT_MS = 5000;
@@ -36,7 +36,7 @@ public final class Locks {
 
   private long predecessor;
 
-  public Locks(Host host) {
+  public DirectoryLocks(Host host) {
     this.host = host;
   }
 

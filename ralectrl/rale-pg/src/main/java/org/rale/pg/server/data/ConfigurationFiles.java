@@ -15,13 +15,13 @@ import org.rale.pg.host.Host;
  * Preserves the files that belong to this server and not to the database: its configuration and its
  * certificates. pg_rewind and a clone would replace them by the primary's.
  */
-public final class OwnFiles {
+public final class ConfigurationFiles {
   private static final Pattern NAME = Pattern.compile(".*\\.(conf|crt|key|pem)|conf\\.d");
 
   private final Host host;
   private final Path saved;
 
-  public OwnFiles(Host host) {
+  public ConfigurationFiles(Host host) {
     this.host = host;
     this.saved = host.data().beside(Sibling.OWN);
   }
@@ -88,6 +88,6 @@ public final class OwnFiles {
   }
 
   private static List<Path> in(Path directory) throws IOException {
-    return Disk.list(directory).stream().filter(OwnFiles::includes).toList();
+    return Disk.list(directory).stream().filter(ConfigurationFiles::includes).toList();
   }
 }

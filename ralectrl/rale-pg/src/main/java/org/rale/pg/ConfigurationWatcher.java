@@ -27,7 +27,7 @@ import org.slf4j.Logger;
  * The agent's thread for {@code rale-pg config}: it tests proposals, applies the current version,
  * and reports both. No decision of the agent waits for it.
  */
-final class ConfigurationFollower {
+final class ConfigurationWatcher {
   /** How often the files are compared with the current version. */
   private static final Duration INTERVAL = Duration.ofSeconds(5);
 
@@ -42,7 +42,7 @@ final class ConfigurationFollower {
   private static final Duration ORDER_INTERVAL = Duration.ofMillis(250);
 
   private final SharedFiles files;
-  private final OrderFollower orders;
+  private final OrderWatcher orders;
   private final Logger log;
   private final Semaphore reconfigured = new Semaphore(0);
   private volatile Settings settings;
@@ -58,7 +58,7 @@ final class ConfigurationFollower {
 
   private record Connection(StoreSettings settings, StoreChannel channel, StoreWatch watch) {}
 
-  ConfigurationFollower(Settings settings, SharedFiles files, OrderFollower orders, Logger log) {
+  ConfigurationWatcher(Settings settings, SharedFiles files, OrderWatcher orders, Logger log) {
     this.orders = orders;
     this.settings = settings;
     this.files = files;

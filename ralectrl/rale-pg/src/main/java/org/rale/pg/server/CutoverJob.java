@@ -21,17 +21,17 @@ import org.rale.pg.host.TimelineHistory;
 import org.rale.pg.managers.ServerConfiguration;
 import org.rale.pg.rules.Job;
 import org.rale.pg.server.configuration.SecretCipher;
-import org.rale.pg.server.data.OwnFiles;
+import org.rale.pg.server.data.ConfigurationFiles;
 import org.rale.pg.server.data.PrivateServer;
 import org.rale.pg.server.data.Staging;
-import org.rale.pg.server.data.UserFiles;
+import org.rale.pg.server.data.UnmanagedFiles;
 import org.rale.pg.server.session.Tools;
 import org.rale.pg.server.upgrade.PgUpgrade;
 import org.rale.postgres.Cutover;
 import org.rale.postgres.Position;
 
 /** Carries out the jobs of a cutover, on the database that is prepared in {@link Staging}. */
-final class Conversion {
+final class CutoverJob {
   private final Host host;
   private final Tools tools;
   private final DataDirectory data;
@@ -43,7 +43,7 @@ final class Conversion {
   /** Holds the space that the last step needs, even if pg_upgrade has filled the disk. */
   private final Path ballast;
 
-  Conversion(Host host, Runner runner) {
+  CutoverJob(Host host, Runner runner) {
     this.host = host;
     tools = new Tools(host, runner);
     data = host.data();
@@ -77,7 +77,7 @@ final class Conversion {
     staging.requireExchangeable();
     Disk.replace(ballast, new byte[1 << 20]);
     if (plan.ownSettings()) {
-      OwnFiles.copy(data.path(), next.path());
+      ConfigurationFiles.copy(data.path(), next.path());
       staging.copyAlterations(next.path());
     }
     keepSecretsReadable(next);
@@ -145,12 +145,12 @@ final class Conversion {
     if (upgrade) {
       adoptPrograms(host, plan.programs());
     }
-    UserFiles userFiles = new UserFiles(data.path());
+    UnmanagedFiles unmanagedFiles = new UnmanagedFiles(data.path());
     if (Files.exists(staging.database())) {
       Path place = Path.of(Disk.read(installing));
       if (!Disk.list(data.path()).isEmpty()) {
         if (plan.ownSettings()) {
-          userFiles.setAside(0);
+          unmanagedFiles.setAside(0);
         }
         data.moveTo(place);
       }
@@ -160,7 +160,7 @@ final class Conversion {
       new ReinitRequest(host.settings()).complete();
       Disk.rename(staging.database(), data.path());
     }
-    userFiles.putBack();
+    unmanagedFiles.putBack();
     host.log().info("the " + plan.kind().word() + " has replaced the data directory");
   }
 

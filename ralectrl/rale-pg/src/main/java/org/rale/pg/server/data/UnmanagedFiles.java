@@ -18,7 +18,7 @@ import org.rale.pg.host.OperationException;
  * Preserves the files in a data directory that PostgreSQL does not manage, such as logs, dumps and
  * scripts. pg_rewind and a clone would delete them, so they wait in DATA.aside meanwhile.
  */
-public final class UserFiles {
+public final class UnmanagedFiles {
   /** The names that belong to the database, including those of extensions that replicate files. */
   private static final Pattern OF_DATABASE =
       Pattern.compile(
@@ -39,7 +39,7 @@ public final class UserFiles {
   /** Holds what is being copied or deleted, so that a part never replaces the whole. */
   private final Path partial;
 
-  public UserFiles(Path dataDirectory) {
+  public UnmanagedFiles(Path dataDirectory) {
     this.data = Disk.real(dataDirectory);
     this.layout = new DataLayout(data);
     this.aside = Sibling.ASIDE.of(data);
@@ -102,7 +102,9 @@ public final class UserFiles {
   private List<Path> entries() throws IOException {
     return Disk.list(data).stream()
         .filter(
-            entry -> !OF_DATABASE.matcher(Disk.name(entry)).matches() && !OwnFiles.includes(entry))
+            entry ->
+                !OF_DATABASE.matcher(Disk.name(entry)).matches()
+                    && !ConfigurationFiles.includes(entry))
         .toList();
   }
 
