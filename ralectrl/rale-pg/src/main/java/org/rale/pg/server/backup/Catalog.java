@@ -41,6 +41,8 @@ public record Catalog(List<Database> databases, List<Backup> backups) {
    * @param end where it becomes consistent
    * @param bytes the size of the database
    * @param tablespaces their locations by OID, if this backup was asked for by its label
+   * @param damaged whether pgBackRest found corrupt pages in one of its files, including those that
+   *     it takes from an earlier backup
    */
   public record Backup(
       String label,
@@ -52,7 +54,8 @@ public record Catalog(List<Database> databases, List<Backup> backups) {
       Position end,
       long segmentSize,
       long bytes,
-      Map<String, Path> tablespaces) {}
+      Map<String, Path> tablespaces,
+      boolean damaged) {}
 
   public Optional<Database> current() {
     return databases.stream().reduce((earlier, later) -> later);
@@ -139,7 +142,8 @@ public record Catalog(List<Database> databases, List<Backup> backups) {
             TimelineHistory.parseLsn(member(json, "lsn").text("stop"))),
         segmentSize,
         member(json, "info").number("size"),
-        tablespaces);
+        tablespaces,
+        Boolean.TRUE.equals(json.members().get("error")));
   }
 
   private static JsonObject member(JsonObject json, String name) throws MalformedException {

@@ -73,7 +73,8 @@ final class ArchiveModel implements ArchivedWal.Reader {
               new Position(timeline, end() + 300),
               SEGMENT,
               0,
-              Map.of()));
+              Map.of(),
+              false));
     }
     String segment = WalDirectory.segmentAt(timeline, end(), SEGMENT);
     wal.add(segment);

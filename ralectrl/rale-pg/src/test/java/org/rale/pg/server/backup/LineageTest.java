@@ -74,6 +74,7 @@ final class LineageTest {
         new Position(2, segment * SEGMENT + 300),
         SEGMENT,
         0,
-        Map.of());
+        Map.of(),
+        false);
   }
 }
