@@ -61,8 +61,14 @@ public record BackupPolicy(
         : List.of("--config=" + path, "--stanza=" + stanza);
   }
 
+  /** Returns the command as the store has it. Each agent restricts it to real data directories. */
   public String archiveCommand() {
     return command("archive-push %p");
+  }
+
+  /** Returns whether a command differs from {@link #archiveCommand} at most in its stanza. */
+  public boolean sharesRepositoryWith(String command) {
+    return command.replaceFirst(" --stanza=\\S+", " --stanza=" + stanza).equals(archiveCommand());
   }
 
   public String restoreCommand() {

@@ -14,6 +14,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.rale.pg.config.Settings;
 import org.rale.pg.managers.ServerConfiguration;
+import org.rale.pg.server.configuration.ArchiveCommand;
 import org.rale.pg.server.configuration.SharedBlock;
 import org.rale.postgres.SharedConfiguration;
 import org.rale.ralectrl.output.Failure;
@@ -119,6 +120,7 @@ public final class ConfigurationText {
         settings.put(name, files.unescaped(name));
       }
     }
+    settings.computeIfPresent("archive_command", (name, value) -> ArchiveCommand.shared(value));
     return base.with(settings, SharedBlock.rulesToShare(rules, local.replicationUser()));
   }
 

@@ -40,6 +40,7 @@ public enum Sibling {
   COPIED(".copied"),
   SERVERS(".servers"),
   PROGRAMS(".programs"),
+  /** It also tells archive_command that the directory is no copy. */
   LOCK(".lock"),
   INSTANCE(".instance"),
   REINIT(".reinit"),

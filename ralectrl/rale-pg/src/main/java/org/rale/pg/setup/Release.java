@@ -26,6 +26,7 @@ import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Runner;
 import org.rale.pg.managers.ServerConfiguration;
 import org.rale.pg.rules.Policy;
+import org.rale.pg.server.configuration.ArchiveCommand;
 import org.rale.pg.server.session.Row;
 import org.rale.pg.server.session.SqlSession;
 import org.rale.pg.store.ClusterStore;
@@ -135,6 +136,7 @@ public final class Release {
       Root.become(owner.get());
     }
     Host host = new Host(withLastingSocket(), NOPLogger.NOP_LOGGER);
+    pinArchiveCommand(host.data());
     if (!pgCtl(host, "status").succeeded()) {
       prepareFiles(host, primary);
       if (follows) {
@@ -272,6 +274,19 @@ public final class Release {
       Account.owning(Disk.parent(config))
           .require("mv", "-T", "--backup=numbered", config.toString(), config + RETIRED);
       listener.changed("renamed " + config + " to " + Disk.name(config) + RETIRED);
+    }
+  }
+
+  /** The agent's archive_command depends on DATA.lock, which is about to be removed. */
+  private static void pinArchiveCommand(DataDirectory data) throws IOException {
+    for (Path file : ServerConfiguration.ofData(data.path()).files()) {
+      if (Files.isRegularFile(file)) {
+        String text = Files.readString(file, StandardCharsets.ISO_8859_1);
+        String pinned = ArchiveCommand.restrictTo(data.path(), text);
+        if (!pinned.equals(text) && Files.isWritable(Disk.parent(Disk.real(file)))) {
+          Disk.replace(Disk.real(file), pinned.getBytes(StandardCharsets.ISO_8859_1));
+        }
+      }
     }
   }
 

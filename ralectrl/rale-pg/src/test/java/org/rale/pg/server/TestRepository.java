@@ -13,6 +13,7 @@ import org.rale.pg.host.Disk;
 import org.rale.pg.host.Runner;
 import org.rale.pg.server.backup.Catalog;
 import org.rale.pg.server.backup.Repository;
+import org.rale.pg.server.configuration.ArchiveCommand;
 import org.rale.pg.server.session.Tools;
 import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.Order;
@@ -39,7 +40,9 @@ public record TestRepository(BackupPolicy policy, TestServer primary) {
     TestServer primary = cluster.primary(installation, layout, "archive_mode = on");
     TestRepository repository = new TestRepository(policy, primary);
     primary.complete(Order.Task.CREATE_STANZA, repository.argument());
-    primary.configure("archive_command = '%s'".formatted(policy.archiveCommand()));
+    primary.configure(
+        ArchiveCommand.restrictToAgents(
+            "archive_command = '%s'".formatted(policy.archiveCommand())));
     primary.sql("select pg_reload_conf()");
     primary.await("it archives", () -> !primary.value("show archive_command").isEmpty());
     return repository;

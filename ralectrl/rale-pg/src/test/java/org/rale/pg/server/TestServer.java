@@ -17,6 +17,7 @@ import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.rale.pg.config.Settings;
+import org.rale.pg.config.Sibling;
 import org.rale.pg.host.DataDirectory;
 import org.rale.pg.host.DataLayout;
 import org.rale.pg.host.Disk;
@@ -103,6 +104,7 @@ public final class TestServer {
     guard.adopt(false);
     // A guard that finds no agent for ttl stops PostgreSQL.
     Files.writeString(host.state("lock"), DirectoryLocks.SELF + "\n");
+    Files.writeString(data().beside(Sibling.LOCK), DirectoryLocks.SELF + "\n");
     restartAgent();
   }
 
@@ -373,7 +375,7 @@ public final class TestServer {
   }
 
   /** Opens a session like the agent's, but one that waits for a busy machine. */
-  SqlSession session() throws SQLException {
+  public SqlSession session() throws SQLException {
     List<SqlSession> opened = new ArrayList<>();
     Until.holds(
         name() + " admits a session",

@@ -6,6 +6,7 @@ import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.managers.ServerConfiguration;
+import org.rale.pg.server.configuration.ArchiveCommand;
 import org.rale.pg.server.session.Tools;
 import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.ClusterState;
@@ -54,7 +55,7 @@ public final class BackupOrders {
     run.found(
         "replaces",
         !command.isEmpty()
-            && !command.equals(policy.archiveCommand())
+            && !policy.sharesRepositoryWith(ArchiveCommand.shared(command))
             && !command.matches("(/usr)?(/bin/)?true"));
     run.found("timeout", !files.value("archive_timeout").isEmpty());
   }

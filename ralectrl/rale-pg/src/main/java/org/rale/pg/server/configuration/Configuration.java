@@ -54,14 +54,14 @@ public record Configuration(
 
   /**
    * Agents of all releases must produce the same text, because status compares them. It allows for
-   * the secrets that release 0.4 does not hash.
+   * the secrets that release 0.4 does not hash, and for the {@link ArchiveCommand} of release 0.5.
    */
   private static final String REPORT =
       """
       select string_agg(name || '=' || case when value ~ '^[A-Za-z0-9_.:/+-]{0,40}$'
             and (lower(name) !~ '%s' or value ~* '^%s?$') then value
           else '#' || (hashtextextended(value, 0) & 1048575) end, ' ' order by name)
-        from (select name, case when reset_val !~ '^[1-9][0-9]*$' then reset_val
+        from (select name, case when reset_val !~ '^[1-9][0-9]*$' then replace(reset_val, %s, %s)
               when unit = '8kB' then reset_val::bigint * 8 || 'kB'
               else reset_val || coalesce(unit, '') end as value
             from pg_settings
@@ -110,7 +110,13 @@ public record Configuration(
         (name, value) ->
             more.append(" union all select '" + name + "', " + SqlSession.literal(value)));
     return session
-        .rowWithServerSettings(REPORT.formatted(Secrets.NAMES, Secrets.HARMLESS, more))
+        .rowWithServerSettings(
+            REPORT.formatted(
+                Secrets.NAMES,
+                Secrets.HARMLESS,
+                SqlSession.literal(ArchiveCommand.AGENTS_DIRECTORY),
+                SqlSession.literal(ArchiveCommand.ANY_DIRECTORY),
+                more))
         .text();
   }
 }

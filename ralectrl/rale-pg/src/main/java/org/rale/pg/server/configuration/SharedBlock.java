@@ -168,7 +168,7 @@ public final class SharedBlock {
     return latin1(text);
   }
 
-  private static String latin1(String text) {
+  static String latin1(String text) {
     return new String(text.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
   }
 

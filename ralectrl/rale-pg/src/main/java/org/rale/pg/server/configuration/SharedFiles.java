@@ -90,7 +90,7 @@ public final class SharedFiles {
    */
   public String apply(SharedConfiguration shared) {
     try {
-      Texts present = read();
+      Texts present = restrictArchiving();
       Texts wanted = with(present, shared);
       if (!wanted.equals(present)) {
         if (shared.equals(written) && keeper.hasReverted()) {
@@ -120,7 +120,7 @@ public final class SharedFiles {
    */
   public void disown() {
     try {
-      Texts present = read();
+      Texts present = restrictArchiving();
       Texts own = present.withoutMarkers();
       if (!own.equals(present)) {
         write(present, own);
@@ -192,7 +192,8 @@ public final class SharedFiles {
                 source = altered.get(name) == null ? Source.FILES : Source.ALTER_SYSTEM;
               }
               boolean same =
-                  value.equals(wanted) || (value.equals("on") && ServerConfiguration.isOn(wanted));
+                  ArchiveCommand.shared(value).equals(ArchiveCommand.shared(wanted))
+                      || (value.equals("on") && ServerConfiguration.isOn(wanted));
               if (!same || source == Source.ALTER_ROLE_ALL) {
                 found.add(new LocalValue(name, Secrets.isSecret(name, value) ? "" : value, source));
               }
@@ -212,6 +213,32 @@ public final class SharedFiles {
     return new Texts(
         Files.readString(host.data().file("postgresql.conf"), StandardCharsets.ISO_8859_1),
         Files.readString(keeper.rulesFile(), StandardCharsets.ISO_8859_1));
+  }
+
+  /**
+   * Corrects the archive_command that release 0.5 has written, even if no version can be applied,
+   * and returns the files. It makes no difference to the running server.
+   */
+  private Texts restrictArchiving() throws IOException, OperationException {
+    Texts present = read();
+    Texts wanted = new Texts(restricted(present.settings()), present.rules());
+    if (!wanted.equals(present)) {
+      write(present, wanted);
+      host.log().info("changed archive_command, so that copies of the database do not archive");
+    }
+    return wanted;
+  }
+
+  /**
+   * A server that is told another name for a linked DATA could not find DATA.lock. pgBackRest takes
+   * no backup of such a server.
+   */
+  private String restricted(String settings) throws IOException {
+    Path data = host.data().path();
+    return Files.isSymbolicLink(data)
+            && !keeper.settings().path("data_directory", data, "").equals(data)
+        ? settings
+        : ArchiveCommand.restrictToAgents(settings);
   }
 
   private SharedConfiguration decrypt(SharedConfiguration stored)
@@ -245,7 +272,7 @@ public final class SharedFiles {
                       + " postgresql.conf");
         };
     return new Texts(
-        SharedBlock.withSettings(texts.settings(), shared),
+        restricted(SharedBlock.withSettings(texts.settings(), shared)),
         SharedBlock.withRules(texts.rules(), shared, host.settings().replicationUser()));
   }
 
