@@ -214,6 +214,8 @@ public final class DataDirectory {
    */
   public void markCopied() throws IOException, OperationException {
     leaveStandbySignal();
+    // pg_rewind copies one that the primary has.
+    Disk.unmark(file("recovery.signal"));
     ControlFile current = control();
     if (wasWritten(current)) {
       Disk.replace(beside(Sibling.COPIED), identify(current));

@@ -17,6 +17,7 @@ import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Job;
 import org.rale.pg.server.archive.UnarchivedWal;
 import org.rale.pg.server.configuration.ConfigurationKeeper;
+import org.rale.pg.server.data.RecoveryTarget;
 import org.rale.pg.server.data.Replacement;
 import org.rale.pg.server.data.Staging;
 import org.rale.pg.server.rejoin.Clone;
@@ -68,6 +69,10 @@ public final class JobRun {
     try {
       if (job.changesData() && !Processes.killPostgres(host.data().path())) {
         throw new OperationException("could not kill PostgreSQL's processes: check the disk");
+      }
+      if (job instanceof Job.Rewind || job instanceof Job.Clone) {
+        // The rules may have decided before the backup was restored.
+        RecoveryTarget.requireNone(host.data());
       }
       result = dispatch(job, local, cluster);
     } catch (OperationException e) {

@@ -21,6 +21,7 @@ import org.rale.pg.server.archive.Archive;
 import org.rale.pg.server.configuration.Configuration;
 import org.rale.pg.server.configuration.ConfigurationKeeper;
 import org.rale.pg.server.configuration.LastStart;
+import org.rale.pg.server.data.RecoveryTarget;
 import org.rale.pg.server.data.Staging;
 import org.rale.pg.server.fencing.Guard;
 import org.rale.postgres.Position;
@@ -206,6 +207,7 @@ final class Observer {
       Processes.killPostgres(directory.path());
       directory.leaveStandbySignal();
     }
+    RecoveryTarget.requireNone(directory);
     ControlFile known;
     try {
       known = directory.control();

@@ -20,12 +20,13 @@ import org.rale.pg.host.WalDirectory;
 import org.rale.pg.rules.Command;
 import org.rale.pg.server.archive.Archive;
 import org.rale.pg.server.configuration.ConfigurationKeeper;
+import org.rale.pg.server.data.RecoveryTarget;
 import org.rale.pg.server.data.UnmanagedFiles;
 import org.rale.pg.server.fencing.Guard;
 import org.rale.postgres.Address;
 import org.rale.postgres.Text;
 
-/** Starts PostgreSQL below a new guard, whatever its configuration files say about recovery. */
+/** Starts PostgreSQL below a new guard, whatever an earlier recovery has left in its files. */
 final class Starter {
   /** An argument by which a postmaster is recognized as started by rale-pg. */
   static final String SIGNATURE = "recovery_target_action=pause";
@@ -70,6 +71,13 @@ final class Starter {
   void start(Command.Start start, long fencesSeen) throws IOException, OperationException {
     ControlFile control = prepare(start.source(), start.syncNames());
     data.markStarting(control);
+    if (host.settings().cloneCommand().isEmpty()
+        && Disk.read(data.file("backup_label")).contains("\nLABEL: pgBackRest")) {
+      host.log()
+          .warn(
+              "the data is a restored backup, and all later commits will be replayed: to go back to"
+                  + " a point in time, use rale-pg restore");
+    }
     List<String> overrides = new ArrayList<>();
     // Replay needs at least the values with which the WAL was written.
     for (Map.Entry<String, Long> required : control.required().entrySet()) {
@@ -108,6 +116,7 @@ final class Starter {
       throw new OperationException(
           "cannot start PostgreSQL while its previous processes are running");
     }
+    RecoveryTarget.requireNone(data);
     data.restrictPermissions();
     new UnmanagedFiles(data.path()).putBack();
     ControlFile control = requireStartable();
@@ -175,9 +184,7 @@ final class Starter {
     if (host.version() < 16) {
       options.add("promote_trigger_file=");
     }
-    for (String suffix : List.of("", "_lsn", "_name", "_time", "_xid")) {
-      options.add("recovery_target" + suffix + "=");
-    }
+    RecoveryTarget.SETTINGS.forEach(name -> options.add(name + "="));
     options.add(SIGNATURE);
     options.addAll(settings.serverOptions());
     List<String> command = new ArrayList<>();

@@ -27,6 +27,7 @@ import org.rale.pg.host.Runner;
 import org.rale.pg.managers.ServerConfiguration;
 import org.rale.pg.rules.Policy;
 import org.rale.pg.server.configuration.ArchiveCommand;
+import org.rale.pg.server.data.RecoveryTarget;
 import org.rale.pg.server.session.Row;
 import org.rale.pg.server.session.SqlSession;
 import org.rale.pg.store.ClusterStore;
@@ -296,6 +297,7 @@ public final class Release {
       throw new OperationException(
           "a clone or rewind of " + data.path() + " is incomplete, so it can't be started");
     }
+    RecoveryTarget.requireNone(data);
     for (String slot : data.autoConf().ownSlots()) {
       Disk.delete(data.file("pg_replslot").resolve(slot));
     }
@@ -307,9 +309,7 @@ public final class Release {
     values.put("unix_socket_directories", host.settings().socketDirectory().toString());
     values.put("hot_standby", "on");
     values.put("synchronous_standby_names", "");
-    for (String suffix : List.of("", "_lsn", "_name", "_time", "_xid")) {
-      values.put("recovery_target" + suffix, "");
-    }
+    RecoveryTarget.SETTINGS.forEach(name -> values.put(name, ""));
     settings.sslOptions().stream()
         .map(option -> option.split("=", 2))
         .forEach(pair -> values.put(pair[0], pair[1]));

@@ -3,11 +3,13 @@ package org.rale.pg.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.rale.pg.host.Runner;
 import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Data;
+import org.rale.pg.rules.Job;
 import org.rale.pg.rules.Server;
 import org.rale.pg.server.data.PrivateServer;
 import org.rale.pg.server.session.Tools;
@@ -87,5 +89,43 @@ final class StartJobIT {
       assertThat(agent.inheritance()).isNull();
       assertThat(server.poll().data()).isEqualTo(before);
     }
+  }
+
+  @Test
+  void dataWithARecoveryTargetIsNeitherStartedNorReplacedUntilTheSignalIsGone(TestCluster cluster)
+      throws Exception {
+    TestServer server = cluster.primary(Layout.PLAIN);
+    server.stop();
+    Job rewind = new Job.Rewind(server.address(), server.poll().data().wal().end());
+    Path signal = Files.createFile(server.data().file("recovery.signal"));
+    Path settings = server.data().autoConf().file();
+    Files.delete(server.data().file("standby.signal"));
+    Files.writeString(settings, "recovery_target_timeline = latest\nrecovery_target_time = ''\n");
+    assertThat(server.poll().server()).isInstanceOf(Server.Stopped.class);
+
+    for (String target :
+        List.of(
+            "recovery_target = 'immediate'",
+            "recovery_target_lsn = '0/1000000'",
+            "recovery_target_name = 'before'",
+            "recovery_target_xid = '700'",
+            "recovery_target_timeline = 'current'",
+            "recovery_target_time = '2020-01-01 00:00+00'")) {
+      Files.writeString(settings, target);
+      assertThat(server.poll().server())
+          .isInstanceOfSatisfying(
+              Server.Foreign.class, foreign -> assertThat(foreign.problem()).contains(target));
+    }
+    assertThat(
+            List.of(
+                server.poll(new Command.Start(null, "")).failure(),
+                server.poll(new Command.Resume("")).failure(),
+                server.run(rewind).problem(),
+                server.run(server.cloneOf(server, /* keep= */ false)).problem()))
+        .allMatch(refusal -> refusal.contains("Restore by hand"));
+    assertThat(server.data().file("standby.signal")).doesNotExist();
+
+    Files.delete(signal);
+    server.resume();
   }
 }

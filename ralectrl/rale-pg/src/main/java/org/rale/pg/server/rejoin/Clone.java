@@ -81,6 +81,8 @@ public final class Clone {
       return new Job.Result.Failed(failure);
     }
     own.restore(target);
+    // A clone follows the primary, whatever recovery target its tool has set.
+    Disk.unmark(target.resolve("recovery.signal"));
     unarchived.save(primary, job.keep() ? target : host.data().path());
 
     try {

@@ -133,7 +133,11 @@ final class CloneJobIT {
     assertThat(server.run(new Job.Initdb()).problem()).contains("a database has appeared");
     assertThat(server.poll().data().system()).isEqualTo(system);
 
-    Files.writeString(script, copy);
+    // As pgbackrest restore --type=immediate leaves it.
+    Files.writeString(
+        script,
+        copy
+            + " && touch recovery.signal && echo recovery_target=immediate >>postgresql.auto.conf");
     server.complete(clone);
     server.follow(primary);
     assertThat(server.rows()).containsExactly("one");
