@@ -186,6 +186,9 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
     var upgrade =
         new TypedOrder.CheckUpgrade(
             primary, policy, Text.number(given) > 0 ? given : dialog.path(CommonOptions.TO));
+    dialog.terminal.note(
+        "the rehearsal, like pg_upgrade, can run functions of the database's users as the"
+            + " superuser");
     Map<String, Order.Reply> replies = check(upgrade, servers);
     Order.Reply found = Objects.requireNonNull(replies.get(primary));
     if (replies.values().stream()
@@ -204,6 +207,15 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
               + found.number("to")
               + ". For a minor release, use rale-pg restart --all.");
       return;
+    }
+    if (replies.values().stream().anyMatch(each -> each.text("overwrites").equals("true"))
+        && !dialog.arguments.force()) {
+      throw Failure.failed(
+          "the new version could overwrite history files in the WAL archive, which the old"
+              + " version's backups need",
+          "The database was not stopped or changed. Give each version a directory, as in"
+              + " ARCHIVE/$(cat PG_VERSION)/%f; see UPGRADE.md. If you keep them apart in another"
+              + " way, add --force.");
     }
     long seconds = found.number("seconds");
     boolean pauses = seconds <= LONGEST_PAUSED_UPGRADE_SECONDS;

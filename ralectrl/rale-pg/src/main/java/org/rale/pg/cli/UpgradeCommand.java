@@ -21,7 +21,8 @@ final class UpgradeCommand extends OperationCommand {
         List.of(
             "Upgrade PostgreSQL with pg_upgrade. Every server is checked, and the upgrade is"
                 + " rehearsed, while the database runs. If it fails, the old version returns by"
-                + " itself. See UPGRADE.md."
+                + " itself. Even with --dry-run, functions of the database's users can run as the"
+                + " superuser. See UPGRADE.md."
                 + ADMINISTRATOR),
         null,
         options(
@@ -29,6 +30,9 @@ final class UpgradeCommand extends OperationCommand {
                 "VERSION|DIRECTORY",
                 "The new version, or the directory of its programs on every server.",
                 "--to"),
+            Option.flag(
+                "Upgrade although the WAL archive is not known to keep the versions apart.",
+                "--force"),
             CANCEL));
   }
 

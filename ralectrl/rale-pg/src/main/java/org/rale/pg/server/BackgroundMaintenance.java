@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
+import org.rale.pg.config.Sibling;
 import org.rale.pg.host.DataDirectory;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.Interval;
@@ -209,14 +210,28 @@ final class BackgroundMaintenance {
     boolean links = Files.isReadable(kept) && !directory.layout().links().isEmpty();
     return Problem.of(
         ProblemCode.DIVERGED_DATA_KEPT,
-        kept
-            + (Text.number(directory.version()) > 0 && directory.hasOtherVersion()
-                ? " contains the data from before the upgrade"
-                : " contains commits that the primary lacks"),
+        kept + " contains " + contents(directory),
         "remove it when you have recovered them or no longer need them"
             + (links
                 ? ", together with the files that only its pg_tblspc and pg_wal link to"
                 : ""));
+  }
+
+  /** Only what the last upgrade has replaced is known to have no commits of its own. */
+  private String contents(DataDirectory kept) throws IOException {
+    long version = Text.number(kept.version());
+    if (version <= 0 || version == host.version()) {
+      return "commits that the primary lacks";
+    } else if (version > host.version()) {
+      return "the data of PostgreSQL "
+          + version
+          + ", with the commits since the upgrade, which the primary lacks";
+    }
+    boolean latest = host.data().kept().stream().allMatch(each -> each.compareTo(kept.path()) <= 0);
+    long upgradedAt = host.data().beside(Sibling.PROGRAMS).toFile().lastModified();
+    return latest && kept.path().toFile().lastModified() >= upgradedAt
+        ? "the data from before the upgrade"
+        : "data of PostgreSQL " + version + ", and may have commits that the primary lacks";
   }
 
   /** A standby gets no WAL if the primary lacks its slot, or another standby uses it. */

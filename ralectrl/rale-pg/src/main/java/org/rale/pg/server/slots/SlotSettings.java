@@ -30,7 +30,7 @@ import org.rale.postgres.Member;
 public final class SlotSettings {
   public static final String SLOT_NAME = "primary_slot_name";
   static final String SYNCHRONIZE = "sync_replication_slots";
-  static final String KEEP_SIZE = "max_slot_wal_keep_size";
+  public static final String KEEP_SIZE = "max_slot_wal_keep_size";
   private static final String FEEDBACK = "hot_standby_feedback";
   private static final String AWAITED = "synchronized_standby_slots";
 

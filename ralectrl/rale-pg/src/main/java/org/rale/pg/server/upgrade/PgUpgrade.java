@@ -5,9 +5,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.rale.pg.config.Settings;
+import org.rale.pg.host.AutoConf;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
@@ -16,6 +18,7 @@ import org.rale.pg.host.Runner;
 import org.rale.pg.server.configuration.Isolation;
 import org.rale.pg.server.data.PrivateServer;
 import org.rale.pg.server.session.Tools;
+import org.rale.pg.server.slots.SlotSettings;
 
 /**
  * Runs pg_upgrade. Both of its servers read the local server's configuration, in {@link Isolation}.
@@ -35,6 +38,9 @@ public record PgUpgrade(Tools before, Tools after) {
    * share.
    */
   public void link(Path source, Path target) throws IOException, OperationException {
+    // In pg_upgrade's mode, PostgreSQL 17.0 to 17.5 refuse this in a file, even if it is
+    // overridden.
+    new AutoConf(source).manage(Map.of(SlotSettings.KEEP_SIZE, ""));
     run(source, target, "--jobs=" + Math.min(MAX_JOBS, Runtime.getRuntime().availableProcessors()));
   }
 

@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import org.rale.pg.host.AutoConf;
 import org.rale.pg.host.DataLayout;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
@@ -136,6 +137,7 @@ public final class Upgrade {
     }
     try {
       check();
+      Surroundings.report(run);
       if (leads) {
         warnOfLosses();
         Path copy = copySchema();
@@ -432,6 +434,8 @@ public final class Upgrade {
                           + line.split(" ERROR:  ", 2)[1]));
       server.stop();
     }
+    // The real pg_upgrade meets the agent's settings too.
+    Disk.replace(new AutoConf(copy).file(), Files.readAllBytes(host.data().autoConf().file()));
     return copy;
   }
 }

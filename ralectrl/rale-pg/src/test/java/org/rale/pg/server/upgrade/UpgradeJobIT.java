@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Runner;
@@ -17,7 +19,10 @@ import org.rale.pg.server.TestServer;
 import org.rale.pg.server.configuration.SecretCipher;
 import org.rale.pg.server.data.Staging;
 import org.rale.postgres.Cutover;
+import org.rale.postgres.Key;
 import org.rale.postgres.Order;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
 
 @JobTests
 final class UpgradeJobIT {
@@ -64,6 +69,14 @@ final class UpgradeJobIT {
     assertThat(standby.rows()).containsExactly("old", "new");
     assertThat(standby.value("show temp_buffers")).isEqualTo("9MB");
     assertThat(standby.rowsIn(standby.data().kept().get(0))).containsExactly("old");
+
+    standby.stop();
+    assertThat(keptWarnings(standby)).singleElement().asString().contains("before the upgrade");
+    // Going back leaves the later version as kept data, here beside that of an earlier failover.
+    Files.writeString(standby.data().kept().get(0).resolve("PG_VERSION"), "99");
+    Path diverged = Files.createDirectory(standby.disk().resolve("data.kept-20200101-000000"));
+    Files.writeString(diverged.resolve("PG_VERSION"), "13");
+    assertThat(keptWarnings(standby)).hasSize(2).allMatch(text -> text.contains("primary lacks"));
   }
 
   @Test
@@ -72,6 +85,7 @@ final class UpgradeJobIT {
     primary.insert("old");
     primary.complete(Order.Task.PREPARE_UPGRADE, to);
     primary.stop();
+    primary.data().autoConf().manage(Map.of("max_slot_wal_keep_size", "1GB"));
     // pg_upgrade has rules of its own, so only the start after it fails.
     Path rules = primary.data().file("pg_hba.conf");
     String working = Files.readString(rules);
@@ -79,6 +93,7 @@ final class UpgradeJobIT {
     assertThat(primary.run(new Job.Convert(TestServer.ORDER)).problem())
         .contains("pg_hba.conf rejects");
     assertThat(primary.data().file("global/pg_control")).doesNotExist();
+    assertThat(primary.data().autoConf().get("max_slot_wal_keep_size")).isNull();
     Files.writeString(rules, working);
 
     primary.complete(new Job.Revert());
@@ -91,15 +106,25 @@ final class UpgradeJobIT {
   }
 
   @Test
-  void rehearsalWarnsOfLostSlotsAndLeavesNothingBehind(TestCluster cluster) throws Exception {
+  void rehearsalWarnsOfLostSlotsAndSharedPlacesAndLeavesNothingBehind(TestCluster cluster)
+      throws Exception {
     TestServer primary = cluster.primary(Installation.OLDER, Layout.PLAIN);
     primary.insert("old");
     primary.sql("select pg_create_physical_replication_slot('client')");
+    primary.addTablespace(primary.disk().resolve("pg" + primary.data().version()));
+    primary.configure("archive_mode = on", "archive_command = 'cp %p ../archive/%f'");
+    cluster.put(Key.TIMELINE.path(), "2");
 
     Order.Reply reply = primary.complete(Order.Task.CHECK_UPGRADE, to, "policy=");
 
     assertThat(reply.warnings())
-        .containsExactly("pg_upgrade does not keep the replication slot client");
+        .satisfiesExactly(
+            first -> assertThat(first).contains("the old one's WAL archive"),
+            second -> assertThat(second).contains("named after the old version"),
+            third ->
+                assertThat(third)
+                    .isEqualTo("pg_upgrade does not keep the replication slot client"));
+    assertThat(reply.text("overwrites")).isEqualTo("true");
     assertThat(reply.number("seconds")).isPositive();
     assertThat(primary.disk().resolve("data.staging")).doesNotExist();
     assertThat(primary.rows()).containsExactly("old");
@@ -116,5 +141,14 @@ final class UpgradeJobIT {
 
   private static String secretKey(TestServer server) throws Exception {
     return SecretCipher.read(server.host(), new Runner(server.host())).export();
+  }
+
+  private static List<String> keptWarnings(TestServer server) throws Exception {
+    server.restartAgent();
+    server.poll();
+    return server.poll().notes().warnings().stream()
+        .filter(each -> each.code() == ProblemCode.DIVERGED_DATA_KEPT)
+        .map(Problem::message)
+        .toList();
   }
 }

@@ -145,4 +145,17 @@ class MajorUpgradeIT {
         .isEqualTo(output.contains("Pause any PgBouncers"));
     client.run("psql", "-Xc", "select 1", Examples.PGBOUNCER).require();
   }
+
+  @ClusterTest
+  void upgradeNeedsAnArchiveForEachVersionOnceThereAreHistoryFiles(PgCluster cluster) {
+    cluster.primary().ralePg("switchover").require();
+    Server primary = cluster.awaitHealthy();
+
+    cluster
+        .standby()
+        .configure("archive_mode = on", "archive_command = 'cp %p " + Machine.SHARED + "'");
+    assertThat(primary.ralePg(UPGRADE).requireExit(1)).contains("overwrite history files");
+    assertThat(primary.ralePg("upgrade", "--to", NEWER, "--dry-run", "--force").require())
+        .contains("old one's WAL archive", "as the superuser");
+  }
 }
