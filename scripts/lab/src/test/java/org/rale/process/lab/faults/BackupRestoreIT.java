@@ -21,7 +21,7 @@ import org.rale.process.lab.WithCluster;
 class BackupRestoreIT {
   static final String REPOSITORY = Machine.SHARED + "/repository";
 
-  private record Moment(long before, String time, long after) {
+  record Moment(long before, String time, long after) {
     static Moment now(PgCluster cluster) {
       cluster.awaitWritesAfter(Duration.ofSeconds(1));
       Moment moment = new Moment(System.nanoTime(), Instant.now().toString(), System.nanoTime());

@@ -18,7 +18,7 @@ import org.rale.process.lab.WithCluster;
 /** A running cluster that an earlier release has set up is upgraded, as OPERATIONS.md describes. */
 class UpgradeIT {
   /** On a busy machine, an agent can take longer to restart than the default allows. */
-  private static final int TTL_SECONDS = 30;
+  static final int TTL_SECONDS = 30;
 
   @ClusterTest
   @WithCluster(
@@ -48,7 +48,7 @@ class UpgradeIT {
     }
   }
 
-  private static void upgrade(PgCluster cluster, Machine machine) {
+  static void upgrade(PgCluster cluster, Machine machine) {
     List<String> starts = cluster.servers().stream().map(Server::startTime).toList();
     assertRunsInstalledRelease(machine);
     machine.install(Release.CURRENT);
