@@ -152,6 +152,17 @@ groups:
           summary: "archive_command of PostgreSQL {{ $labels.pg_cluster }} fails"
           runbook: "The primary's log has the error. Fix it before pg_wal fills the disk."
 
+      - alert: RalePgArchiveLags
+        expr: >-
+          max by (job, agent, pg_cluster) (rale_pg_unarchived_wal_age_seconds >= 300
+          unless rale_pg_archive_failing == 1)
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "WAL of PostgreSQL {{ $labels.pg_cluster }} has waited {{ $value }} s for the archive"
+          runbook: "A restore could not reach the present. rale-pg check says whether the archiver hangs or is too slow."
+
       - alert: RalePgProblem
         # All that rale-pg check reports, except maintenance and what the rules above cover.
         expr: >-

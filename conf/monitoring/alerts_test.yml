@@ -213,3 +213,14 @@ tests:
         eval_time: 16m
         exp_samples:
           - {labels: '{code="slot_retains_wal",severity="warning"}', value: 1}
+
+  - name: WAL that keeps waiting raises an alert, and a short backlog does not
+    interval: 1m
+    input_series:
+      - {series: 'rale_pg_unarchived_wal_age_seconds{job="rale",instance="a",agent="rale-pg",pg_cluster="main"}', values: "0+60x10"}
+      - {series: 'rale_pg_unarchived_wal_age_seconds{job="rale",instance="a",agent="rale-pg",pg_cluster="bulk"}', values: "0+30x8 0"}
+    promql_expr_test:
+      - expr: count by (pg_cluster) (ALERTS{alertname="RalePgArchiveLags",alertstate="firing"})
+        eval_time: 7m
+        exp_samples:
+          - {labels: '{pg_cluster="main"}', value: 1}

@@ -13,6 +13,8 @@ import org.jspecify.annotations.Nullable;
  * @param progress the long task that is under way, if any
  * @param failoverSeconds for about how long writes would stop if this standby had to replace a lost
  *     primary now; {@link Text#UNKNOWN} if there is no estimate
+ * @param unarchivedSeconds for how long the oldest completed WAL segment has waited for the
+ *     archiver; {@link Text#UNKNOWN} unless this is a primary that archives
  */
 public record AgentStatus(
     String state,
@@ -20,12 +22,23 @@ public record AgentStatus(
     List<Problem> warnings,
     @Nullable Progress progress,
     long failoverSeconds,
-    Inventory inventory) {
+    Inventory inventory,
+    long unarchivedSeconds) {
   static final int MAX_WARNINGS = 9;
 
   public AgentStatus {
     warnings =
         List.copyOf(warnings.size() > MAX_WARNINGS ? warnings.subList(0, MAX_WARNINGS) : warnings);
+  }
+
+  public AgentStatus(
+      String state,
+      @Nullable Problem problem,
+      List<Problem> warnings,
+      @Nullable Progress progress,
+      long failoverSeconds,
+      Inventory inventory) {
+    this(state, problem, warnings, progress, failoverSeconds, inventory, Text.UNKNOWN);
   }
 
   public AgentStatus(String state, @Nullable Problem problem, List<Problem> warnings) {

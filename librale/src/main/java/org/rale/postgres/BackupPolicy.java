@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param path of the repository's directory, or of a pgbackrest.conf; the same on all servers
  * @param dailyAt in UTC; null if backups are taken only on request
- * @param keep how many full backups are kept; 0 leaves that to pgbackrest.conf
+ * @param keep how many full backups are kept; 0 leaves that to pgBackRest's configuration, whose
+ *     default is all
  */
 public record BackupPolicy(
     Location location, String path, String stanza, @Nullable LocalTime dailyAt, long keep) {
@@ -47,6 +48,10 @@ public record BackupPolicy(
         stanza,
         at.matches("([01][0-9]|2[0-3]):[0-5][0-9]") ? LocalTime.parse(at) : null,
         Math.max(0, Text.number(fields.getOrDefault("keep", ""))));
+  }
+
+  public BackupPolicy withKeep(long other) {
+    return new BackupPolicy(location, path, stanza, dailyAt, other);
   }
 
   public String encode() {

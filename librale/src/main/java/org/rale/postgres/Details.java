@@ -53,6 +53,9 @@ final class Details {
     if (status.failoverSeconds() >= 0) {
       json.field("failover_seconds", status.failoverSeconds());
     }
+    if (status.unarchivedSeconds() >= 0) {
+      json.field("unarchived_seconds", status.unarchivedSeconds());
+    }
     if (!status.inventory().equals(Inventory.NONE)) {
       write(json.name("inventory").open('{'), status.inventory()).close('}');
     }
@@ -151,7 +154,8 @@ final class Details {
         warnings,
         progress == null ? null : readProgress(JsonObject.of(progress)),
         json.has("failover_seconds") ? json.number("failover_seconds") : Text.UNKNOWN,
-        inventory == null ? Inventory.NONE : readInventory(JsonObject.of(inventory)));
+        inventory == null ? Inventory.NONE : readInventory(JsonObject.of(inventory)),
+        json.has("unarchived_seconds") ? json.number("unarchived_seconds") : Text.UNKNOWN);
   }
 
   private static Inventory readInventory(JsonObject json) throws MalformedException {

@@ -17,8 +17,10 @@ import org.jspecify.annotations.Nullable;
  * @param accepted the warnings that the administrator has declared as intended. They are not among
  *     the problems
  * @param lastBackup when it ended, in epoch seconds; 0 unless rale-pg takes the backups
+ * @param unarchivedSeconds the primary's {@link AgentStatus#unarchivedSeconds}
  */
-public record Diagnosis(List<Problem> problems, List<Problem> accepted, long lastBackup) {
+public record Diagnosis(
+    List<Problem> problems, List<Problem> accepted, long lastBackup, long unarchivedSeconds) {
   /** Reports are about a second old, so a lag in bytes proves nothing under load. */
   private static final long LAGGING_SECONDS = 10;
 
@@ -30,6 +32,10 @@ public record Diagnosis(List<Problem> problems, List<Problem> accepted, long las
     }
     problems = List.copyOf(ordered);
     accepted = List.copyOf(accepted);
+  }
+
+  public Diagnosis(List<Problem> problems, List<Problem> accepted, long lastBackup) {
+    this(problems, accepted, lastBackup, Text.UNKNOWN);
   }
 
   public Diagnosis(List<Problem> problems) {
@@ -98,7 +104,12 @@ public record Diagnosis(List<Problem> problems, List<Problem> accepted, long las
                             && isAccepted(problem, risks.get(problem), state)))
             .toList();
     problems.removeAll(accepted);
-    return new Diagnosis(problems, accepted, state.get(Key.LAST_BACKUP).number());
+    Member leader = state.leader();
+    return new Diagnosis(
+        problems,
+        accepted,
+        state.get(Key.LAST_BACKUP).number(),
+        leader == null ? Text.UNKNOWN : leader.agent().unarchivedSeconds());
   }
 
   /** The primary can accept a warning about any server, and a standby those about itself. */
@@ -213,7 +224,7 @@ public record Diagnosis(List<Problem> problems, List<Problem> accepted, long las
         all.add(local);
       }
     }
-    return new Diagnosis(all, accepted, lastBackup);
+    return new Diagnosis(all, accepted, lastBackup, unarchivedSeconds);
   }
 
   /** Returns a phrase such as "the last backup ended 5 h 12 min ago"; empty if there is none. */

@@ -60,7 +60,7 @@ public enum Key {
   CUTOVER("cutover"),
   /**
    * While backups are enabled, when the last one ended, in epoch seconds. No decision depends on
-   * it.
+   * it. It is 0 after backups were disabled.
    */
   LAST_BACKUP("last-backup");
 

@@ -30,6 +30,7 @@ public record Order(String id, Task task, List<String> servers, Map<String, Stri
     CREATE_STANZA,
     CHECK_STANZA,
     TAKE_BACKUP,
+    EXPIRE_BACKUPS,
     VERIFY_BACKUP,
     CHECK_RESTORE,
     PREPARE_RESTORE,

@@ -104,6 +104,8 @@ public enum ProblemCode {
   SLOT_LIMIT_REACHED,
   /** {@code archive_command} fails. */
   ARCHIVE_FAILING,
+  /** WAL has waited too long for the archive, whatever the cause. */
+  ARCHIVE_LAGGING,
   /** The archive lacks WAL of an earlier primary, so a new backup is needed. */
   ARCHIVE_GAP,
   /** {@code archive_cleanup_command} may delete WAL that others need. */
@@ -116,6 +118,10 @@ public enum ProblemCode {
   ARCHIVE_UNUSABLE,
   BACKUP_FAILED,
   BACKUP_OVERDUE,
+  /** The last backup has corrupt pages. */
+  BACKUP_DAMAGED,
+  /** Backups were enabled and never disabled, but the agent has no schedule. */
+  BACKUP_NOT_SCHEDULED,
   CUTOVER_IN_PROGRESS,
   CUTOVER_UNFINISHED,
 
@@ -244,6 +250,7 @@ public enum ProblemCode {
           REPLAY_PAUSED,
           STORE_SINGLE_ENDPOINT,
           ARCHIVE_UNUSABLE,
+          BACKUP_NOT_SCHEDULED,
           FAST_FAILOVER_INACTIVE,
           ARCHIVE_CLEANUP_UNSAFE,
           ACCESS_RULES_DIFFER,

@@ -33,6 +33,32 @@ public sealed interface TypedOrder {
     }
   }
 
+  /** Asks what would be deleted. An agent of release 0.5 only checks the repository instead. */
+  record PlanExpiry(BackupPolicy policy, After after) implements TypedOrder {
+    /** The names are stored. */
+    public enum After {
+      NO_BACKUP,
+      NEXT_BACKUP,
+      FULL_BACKUP
+    }
+
+    @Override
+    public Order toOrder(String id, List<String> servers) {
+      return new Order(
+          id,
+          Order.Task.CHECK_REPOSITORY,
+          servers,
+          Map.of("policy", policy.encode(), "expiry-after", Text.word(after)));
+    }
+  }
+
+  record ExpireBackups(BackupPolicy policy) implements TypedOrder {
+    @Override
+    public Order toOrder(String id, List<String> servers) {
+      return new Order(id, Order.Task.EXPIRE_BACKUPS, servers, Map.of("policy", policy.encode()));
+    }
+  }
+
   record TakeBackup(BackupPolicy policy, boolean full) implements TypedOrder {
     @Override
     public Order toOrder(String id, List<String> servers) {
@@ -133,7 +159,11 @@ public sealed interface TypedOrder {
    */
   static TypedOrder decode(Order order) throws MalformedException {
     return switch (order.task()) {
-      case CHECK_REPOSITORY -> new CheckRepository(policy(order));
+      case CHECK_REPOSITORY ->
+          order.arguments().containsKey("expiry-after")
+              ? planExpiry(order)
+              : new CheckRepository(policy(order));
+      case EXPIRE_BACKUPS -> new ExpireBackups(policy(order));
       case CREATE_STANZA -> new CreateStanza(policy(order));
       case CHECK_STANZA -> new CheckStanza(policy(order));
       case TAKE_BACKUP -> new TakeBackup(policy(order), flag(order, "full"));
@@ -146,6 +176,15 @@ public sealed interface TypedOrder {
       case FINISH_UPGRADE -> new FinishUpgrade(optionalPolicy(order));
       case UNKNOWN -> throw new MalformedException("unknown task");
     };
+  }
+
+  private static PlanExpiry planExpiry(Order order) throws MalformedException {
+    for (PlanExpiry.After after : PlanExpiry.After.values()) {
+      if (Text.word(after).equals(order.argument("expiry-after"))) {
+        return new PlanExpiry(policy(order), after);
+      }
+    }
+    throw invalid("expiry-after");
   }
 
   private static CheckRestore restore(Order order) throws MalformedException {

@@ -30,6 +30,10 @@ final class TypedOrderTest {
     var upgrade = new TypedOrder.CheckUpgrade("pg1", Optional.of(POLICY), "18");
 
     assertStored(new TypedOrder.CheckRepository(POLICY), "CHECK_REPOSITORY");
+    assertStored(
+        new TypedOrder.PlanExpiry(POLICY, TypedOrder.PlanExpiry.After.FULL_BACKUP),
+        "CHECK_REPOSITORY expiry-after=full_backup");
+    assertStored(new TypedOrder.ExpireBackups(POLICY), "EXPIRE_BACKUPS");
     assertStored(new TypedOrder.CreateStanza(POLICY), "CREATE_STANZA");
     assertStored(new TypedOrder.CheckStanza(POLICY), "CHECK_STANZA");
     assertStored(new TypedOrder.TakeBackup(POLICY, true), "TAKE_BACKUP full=true");
@@ -67,6 +71,7 @@ final class TypedOrderTest {
     "CHECK_RESTORE, policy, ''",
     "PREPARE_RESTORE, reserved, 0",
     "VERIFY_BACKUP, dry-run, 1",
+    "CHECK_REPOSITORY, expiry-after, soon",
     "CHECK_UPGRADE, to, bin",
     "FINISH_UPGRADE, policy, version=2"
   })

@@ -11,6 +11,7 @@ import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.server.OrderRun;
 import org.rale.pg.server.backup.BackupTimer;
+import org.rale.pg.server.backup.KnownSchedule;
 import org.rale.pg.server.data.Staging;
 import org.rale.pg.store.ClusterStore;
 import org.rale.pg.store.ConfigurationStore;
@@ -20,6 +21,7 @@ import org.rale.postgres.Cutover;
 import org.rale.postgres.Key;
 import org.rale.postgres.Order;
 import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Update;
 import org.rale.ralectrl.output.Failure;
 
@@ -32,6 +34,7 @@ final class OrderWatcher {
   private final Host host;
   private final Staging staging;
   private final BackupTimer timer;
+  private final KnownSchedule schedule;
 
   /** One thread does all work in the staging directory. */
   private final Executor worker = executor("order");
@@ -44,6 +47,7 @@ final class OrderWatcher {
   OrderWatcher(Host host) {
     this.host = host;
     staging = new Staging(host);
+    schedule = new KnownSchedule(host);
     timer = new BackupTimer(host, executor("backup"));
   }
 
@@ -60,7 +64,10 @@ final class OrderWatcher {
     return warnings;
   }
 
-  /** Returns whether an order is under way, so that the next step should follow soon. */
+  /**
+   * Returns whether an order or a first look at the backups is under way, so that the next step
+   * should follow soon.
+   */
   boolean step(ConfigurationStore orders, ClusterStore keys, long lease) throws Failure {
     if (run != null && staging.isShortOfRoom()) {
       run.cancel("the disk is nearly full: free up space, or enlarge the file system");
@@ -73,7 +80,7 @@ final class OrderWatcher {
       run = null;
       timer.forget();
     }
-    if (order == null && policy == null && !staging.exists()) {
+    if (order == null && policy == null && !staging.exists() && !schedule.exists()) {
       stop();
       return false;
     }
@@ -86,14 +93,23 @@ final class OrderWatcher {
       run = new OrderRun(host, order, wanted.revision(), cluster);
       worker.execute(run);
     }
-    if (policy == null || !cluster.holder().equals(node)) {
+    try {
+      schedule.update(policy, cluster);
+    } catch (IOException e) {
+      // The agent reports a failing disk, and the next step tries again.
+    }
+    if (!cluster.holder().equals(node)) {
       timer.stop();
       warnings = List.of();
+    } else if (policy == null) {
+      timer.stop();
+      // It is not logged, because "backup enable" passes through this state.
+      warnings = order == null ? schedule.whenLost() : List.of();
     } else if (order == null && cluster.hasPrimary()) {
       keepBackups(policy, cluster, keys);
     }
     if (run == null) {
-      return false;
+      return timer.isUninformed();
     }
     Order.Reply reply = run.reply();
     if (!reported.equals(List.of(reply, lease))) {
@@ -109,7 +125,7 @@ final class OrderWatcher {
       run.cancel("shared_configuration was turned off");
     }
     timer.stop();
-    warnings = List.of();
+    warnings = schedule.whenIgnored();
   }
 
   /** Returns whether a cutover has used this preparation, which a new agent must not repeat. */
@@ -123,9 +139,11 @@ final class OrderWatcher {
   private void keepBackups(BackupPolicy policy, ClusterState cluster, ClusterStore keys)
       throws Failure {
     List<Problem> found = timer.step(policy, cluster);
-    found.stream()
-        .filter(each -> !warnings.contains(each))
-        .forEach(each -> host.log().warn(each.text()));
+    if (timer.isUninformed()) {
+      // An order may have cured the others, but damage should not vanish with each backup.
+      found = warnings.stream().filter(each -> each.code() == ProblemCode.BACKUP_DAMAGED).toList();
+    }
+    found.stream().filter(this::isNew).forEach(each -> host.log().warn(each.text()));
     warnings = found;
     long recorded = cluster.get(Key.LAST_BACKUP).number();
     long last = timer.lastBackup().map(Instant::getEpochSecond).orElse(recorded);
@@ -135,6 +153,13 @@ final class OrderWatcher {
               .ifUnchanged(cluster, Key.PRIMARY, Key.LAST_BACKUP)
               .put(Key.LAST_BACKUP, last));
     }
+  }
+
+  /** The report of damage has a size that keeps growing. */
+  private boolean isNew(Problem problem) {
+    return problem.code() == ProblemCode.BACKUP_DAMAGED
+        ? warnings.stream().noneMatch(each -> each.code() == problem.code())
+        : !warnings.contains(problem);
   }
 
   private void tidy(ClusterState cluster) {

@@ -40,6 +40,8 @@ final class PostgresSnapshots {
     SERVERS_MISSING("The servers of the cluster whose agents are not running."),
     MAINTENANCE("1 while failover is paused."),
     ARCHIVE_FAILING("1 while the primary's archive_command fails."),
+    UNARCHIVED_WAL_AGE_SECONDS(
+        "How long the oldest completed WAL segment has waited for the archive."),
     WRITES_WAITING("1 while commits wait because there is no synchronous standby."),
     TIMELINE("The timeline of the primary, or of the last one."),
     LAST_PROMOTION_TIMESTAMP_SECONDS("When the current timeline began, in seconds since 1970."),
@@ -153,6 +155,7 @@ final class PostgresSnapshots {
       if (cluster.diagnosis().lastBackup() != 0) {
         number(Gauge.LAST_BACKUP_TIMESTAMP_SECONDS, labels, cluster.diagnosis().lastBackup());
       }
+      number(Gauge.UNARCHIVED_WAL_AGE_SECONDS, labels, cluster.diagnosis().unarchivedSeconds());
       if (cluster.agent() == Agent.RALE_PG) {
         number(Gauge.SERVERS_MISSING, labels, cluster.missing().size());
         if (cluster.primary().isPresent()) {

@@ -82,7 +82,7 @@ final class RalePg {
                 .map(Map.Entry::getValue)
                 .toList(),
             IncidentLog.unfinished(state)),
-        new Diagnosis(problems, List.of(), diagnosis.lastBackup()));
+        new Diagnosis(problems, List.of(), diagnosis.lastBackup(), diagnosis.unarchivedSeconds()));
   }
 
   /** An upgrade begins at timeline 1 again, so earlier promotions would look like the latest. */

@@ -112,11 +112,13 @@ class ExpositionTest {
   @ParameterizedTest
   @ValueSource(strings = {"alerts.yml", "dashboard.json"})
   void shippedMonitoringFilesUseOnlyExistingSeries(String file) throws Exception {
+    table.reporting(Problem.of(ProblemCode.ARCHIVE_LAGGING, "slow"));
     assertThat(series()).containsAll(named(Path.of("../conf/monitoring", file)));
   }
 
   @Test
   void documentationListsExactlyTheExportedRaleMetrics() throws Exception {
+    table.reporting(Problem.of(ProblemCode.ARCHIVE_LAGGING, "slow"));
     table.put("pg/main/last-backup", "1600000000");
     Set<String> own =
         series().stream()
@@ -224,6 +226,7 @@ class ExpositionTest {
         Problem.of(code, waiting || archive ? "reworded" : "archive_command: writes wait"));
     assertThat(postgres(true))
         .contains(
+            "unarchived_wal_age_seconds{} 42.0",
             "writes_waiting{} " + (waiting ? 1.0 : 0.0),
             "archive_failing{} " + (archive ? 1.0 : 0.0),
             "problems{code=\"%s\",server=\"pg1\",severity=\"%s\"} 1.0"

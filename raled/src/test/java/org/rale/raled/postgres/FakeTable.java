@@ -43,6 +43,7 @@ public final class FakeTable {
         JsonLine.object()
             .field("version", 1)
             .field("state", "primary")
+            .field("unarchived_seconds", 42)
             .strings("warnings", List.of())
             .name("problem")
             .open('{')
@@ -54,7 +55,8 @@ public final class FakeTable {
             .end();
     List<TxnOp> puts =
         List.of(
-            new TxnOp.Put(Bytes.utf8("pg/main/node/pg1"), Bytes.utf8("state=primary"), 0),
+            new TxnOp.Put(
+                Bytes.utf8("pg/main/node/pg1"), Bytes.utf8("state=primary tl=3 lsn=5000"), 0),
             new TxnOp.Put(Bytes.utf8("pg/main/detail/node/pg1"), Bytes.utf8(details), 0));
     table.apply(
         table.appliedIndex() + 1,

@@ -227,7 +227,7 @@ public final class ClusterAdmin implements AutoCloseable {
   /** Stops the scheduled backups, and the reports on them. */
   public void disableBackups() throws Failure {
     configuration().setBackupPolicy(null);
-    write(Update.NONE.delete(Key.LAST_BACKUP).delete(Key.ARCHIVE_BACKLOG));
+    write(Update.NONE.put(Key.LAST_BACKUP, 0).delete(Key.ARCHIVE_BACKLOG));
   }
 
   /** Applies an update, or explains why it was not applied. */

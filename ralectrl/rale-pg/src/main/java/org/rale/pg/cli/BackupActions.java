@@ -12,8 +12,11 @@ import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
 import org.rale.postgres.Order;
+import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Text;
 import org.rale.postgres.TypedOrder;
+import org.rale.postgres.TypedOrder.PlanExpiry;
+import org.rale.postgres.TypedOrder.PlanExpiry.After;
 import org.rale.ralectrl.output.Failure;
 
 /** Carries out the actions of the {@link BackupCommand}. */
@@ -21,34 +24,54 @@ record BackupActions(
     Dialog dialog, ClusterAdmin admin, ClientSettings settings, ClusterAdmin.Listener listener) {
   void run(String action) throws Failure, InterruptedException {
     BackupPolicy stored = admin.configuration().instructions().policy();
+    if (stored == null && action.equals("disable") && hasLostSchedule()) {
+      dialog.warn(
+          "if the store was rebuilt, archiving goes on until you remove archive_mode from each"
+              + " postgresql.conf");
+      disable("The repository");
+      return;
+    }
     BackupPolicy policy = dialog.policy(stored, settings.cluster());
     switch (action) {
-      case "enable" ->
-          enable(
-              policy,
-              stored != null
-                  && stored.options().equals(policy.options())
-                  && admin.state().has(Key.LAST_BACKUP));
+      case "enable" -> enable(policy, stored != null && stored.options().equals(policy.options()));
+      case "expire" -> expire(policy);
       case "take" -> take(policy);
       case "verify" -> verify(policy);
-      case "disable" -> disable(policy);
+      case "disable" -> disable("The repository of " + policy.path());
       default -> new BackupList(dialog, settings.ofServer()).print(policy, admin.state());
     }
   }
 
-  private void enable(BackupPolicy policy, boolean backedUp) throws Failure, InterruptedException {
+  private boolean hasLostSchedule() throws Failure {
+    return admin.state().members().stream()
+        .flatMap(each -> each.agent().warnings().stream())
+        .anyMatch(each -> each.code() == ProblemCode.BACKUP_NOT_SCHEDULED);
+  }
+
+  /**
+   * @param inUse whether the cluster is backed up into this stanza already
+   */
+  private void enable(BackupPolicy wanted, boolean inUse) throws Failure, InterruptedException {
     ClusterState state = admin.state();
+    boolean backedUp = inUse && state.get(Key.LAST_BACKUP).number() > 0;
     List<String> servers = Orders.allServers(state);
     String primary = Orders.primary(state);
     Collection<Order.Reply> checks;
     try (Orders orders = new Orders(admin, dialog::warn)) {
-      checks = orders.run(new TypedOrder.CheckRepository(policy), servers).values();
+      checks = orders.run(new TypedOrder.CheckRepository(wanted), servers).values();
     }
     if (checks.stream().anyMatch(each -> each.text("replaces").equals("true"))
         && !dialog.arguments.force()) {
       throw Failure.failed(
           "another archive_command is in use, and its archive would get no more WAL",
           "To replace it, add --force.");
+    }
+    BackupPolicy policy =
+        inUse || dialog.arguments.has(BackupCommand.KEEP) ? wanted : adopt(wanted, checks);
+    if (policy.keep() != wanted.keep()) {
+      dialog.warn(
+          "the repository may have backups from before, so rale-pg sets no limit: choose one with"
+              + " rale-pg backup enable --keep NUMBER");
     }
     List<String> change =
         new ArrayList<>(
@@ -79,10 +102,7 @@ record BackupActions(
             ? "Take further backups only on request."
             : "Take a backup every day at %s UTC, and a full one each week."
                 .formatted(policy.dailyAt()));
-    plan.add(
-        policy.keep() == 0
-            ? "Keep the backups as pgbackrest.conf says."
-            : "Keep %d full backups, and delete what is older.".formatted(policy.keep()));
+    plan.addAll(expiry(dialog, admin, new PlanExpiry(policy, After.NEXT_BACKUP), primary));
     if (!dialog.agree("Enable backups?", plan)) {
       return;
     }
@@ -107,13 +127,54 @@ record BackupActions(
     dialog.say("Backups are enabled. To prove one, run rale-pg backup verify.");
   }
 
-  private void disable(BackupPolicy policy) throws Failure, InterruptedException {
+  /**
+   * A number that nobody chose for this stanza applies only if that is known to be empty. An agent
+   * of release 0.5 does not tell.
+   */
+  static BackupPolicy adopt(BackupPolicy policy, Collection<Order.Reply> checks) {
+    long backups = checks.stream().mapToLong(each -> each.number("backups")).max().orElseThrow();
+    return backups == 0 ? policy : policy.withKeep(0);
+  }
+
+  /** Returns the steps of a plan that state the retention, and the backups that it deletes. */
+  static List<String> expiry(Dialog dialog, ClusterAdmin admin, PlanExpiry order, String server)
+      throws Failure, InterruptedException {
+    try (Orders orders = new Orders(admin, dialog::warn)) {
+      String plan = orders.run(order, server).facts().get("plan");
+      if (plan != null) {
+        return plan.lines().toList();
+      }
+    }
+    dialog.warn(
+        "the agent of "
+            + server
+            + " can't tell which backups will expire, and does not spare the last sound one:"
+            + " upgrade RALE there");
+    long keep = order.policy().keep();
+    return List.of(
+        keep == 0
+            ? "Keep the backups as pgBackRest's configuration says, by default all."
+            : "Keep %d full backups, and delete what is older.".formatted(keep));
+  }
+
+  private void expire(BackupPolicy policy) throws Failure, InterruptedException {
+    String primary = Orders.primary(admin.state());
+    List<String> plan =
+        new ArrayList<>(expiry(dialog, admin, new PlanExpiry(policy, After.NO_BACKUP), primary));
+    plan.add("MAKE NO EXCEPTION for the last sound backup and its WAL.");
+    if (dialog.agree("Delete what has expired?", plan)) {
+      try (Orders orders = new Orders(admin, dialog::warn)) {
+        orders.run(new TypedOrder.ExpireBackups(policy), primary);
+      }
+      dialog.say("What had expired is deleted.");
+    }
+  }
+
+  private void disable(String repository) throws Failure, InterruptedException {
     if (dialog.agree(
         "Disable backups?",
         List.of(
-            "Stop archiving WAL and taking backups. The repository of "
-                + policy.path()
-                + " stays as it is.",
+            "Stop archiving WAL and taking backups. " + repository + " stays as it is.",
             "Restart each server, the primary last."))) {
       configure(List.of("reset", "archive_mode", "archive_command", "restore_command"));
       admin.disableBackups();
@@ -141,19 +202,15 @@ record BackupActions(
 
   private void take(BackupPolicy policy) throws Failure, InterruptedException {
     String primary = Orders.primary(admin.state());
-    if (dialog.agree(
-        "Take a backup?",
-        List.of(
-            "Back up %s into the stanza %s of %s."
-                .formatted(primary, policy.stanza(), policy.path()),
-            "Delete the backups that are no longer to be kept."))) {
+    boolean full = dialog.arguments.has(BackupCommand.FULL);
+    List<String> plan = new ArrayList<>();
+    plan.add(
+        "Back up %s into the stanza %s of %s.".formatted(primary, policy.stanza(), policy.path()));
+    After after = full ? After.FULL_BACKUP : After.NEXT_BACKUP;
+    plan.addAll(expiry(dialog, admin, new PlanExpiry(policy, after), primary));
+    if (dialog.agree("Take a backup?", plan)) {
       try (Orders orders = new Orders(admin, dialog::warn)) {
-        report(
-            dialog,
-            admin,
-            orders.run(
-                new TypedOrder.TakeBackup(policy, dialog.arguments.has(BackupCommand.FULL)),
-                primary));
+        report(dialog, admin, orders.run(new TypedOrder.TakeBackup(policy, full), primary));
       }
     }
   }

@@ -21,13 +21,13 @@ final class BackupCommand extends OperationCommand {
   static final Option KEEP =
       Option.text(
           "NUMBER",
-          "For enable: the full backups to keep (2, or as pgbackrest.conf says).",
+          "For enable: the full backups to keep (2 in a new directory; see the plan).",
           "--keep");
   static final Option FULL =
       Option.flag("For take: copy everything, even if a recent full backup exists.", "--full");
 
   private static final List<String> ACTIONS =
-      List.of("list", "enable", "take", "verify", "disable");
+      List.of("list", "enable", "take", "verify", "expire", "disable");
 
   /** The options that only some actions have. */
   private static final Map<String, List<String>> RESTRICTED =
@@ -60,7 +60,7 @@ final class BackupCommand extends OperationCommand {
                 + " primary's agent takes a backup every day. verify restores one into a scratch"
                 + " directory. See BACKUP.md."
                 + ADMINISTRATOR),
-        new Syntax.Positions("ACTION", "list, enable, take, verify [LABEL], or disable."),
+        new Syntax.Positions("ACTION", "list, enable, take, verify [LABEL], expire, or disable."),
         options(
             REPOSITORY,
             PGBACKREST_CONFIG,

@@ -73,7 +73,7 @@ record BackupList(Dialog dialog, Settings settings) {
               RestoreTarget.format(backup.ended()),
               Text.size(backup.bytes()),
               backup.end().timeline(),
-              backup.database().version()));
+              backup.database().version() + (backup.damaged() ? "  damaged: corrupt pages" : "")));
       json.open('{')
           .field("label", backup.label())
           .field("type", backup.type())
@@ -81,6 +81,7 @@ record BackupList(Dialog dialog, Settings settings) {
           .field("bytes", backup.bytes())
           .field("timeline", backup.end().timeline())
           .field("version", backup.database().version())
+          .field("damaged", backup.damaged())
           .close('}');
     }
     json.close(']');

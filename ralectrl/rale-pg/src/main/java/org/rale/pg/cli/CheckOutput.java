@@ -11,6 +11,9 @@ import org.rale.ralectrl.output.Output;
 
 /** The output and the exit code of check. */
 record CheckOutput(String cluster, Diagnosis diagnosis) {
+  /** A busy archiver always has a younger segment waiting. */
+  private static final long NOTABLE_WAIT_SECONDS = 5;
+
   /** The verdict, with the exit codes that monitoring systems expect. */
   enum Level {
     OK(0),
@@ -58,6 +61,9 @@ record CheckOutput(String cluster, Diagnosis diagnosis) {
     if (diagnosis.lastBackup() != 0) {
       text.append(diagnosis.backupAge(Instant.now())).append('\n');
     }
+    if (diagnosis.unarchivedSeconds() >= NOTABLE_WAIT_SECONDS) {
+      text.append("the oldest unarchived WAL is " + diagnosis.unarchivedSeconds() + " s old\n");
+    }
     return text.toString();
   }
 
@@ -74,6 +80,9 @@ record CheckOutput(String cluster, Diagnosis diagnosis) {
       json.field(
           "last_backup_age_seconds",
           Math.max(0, Instant.now().getEpochSecond() - diagnosis.lastBackup()));
+    }
+    if (diagnosis.unarchivedSeconds() >= 0) {
+      json.field("unarchived_wal_age_seconds", diagnosis.unarchivedSeconds());
     }
     json.name("diagnosis").open('[');
     for (Problem problem : diagnosis.problems()) {

@@ -20,6 +20,7 @@ import org.rale.postgres.Cutover;
 import org.rale.postgres.Order;
 import org.rale.postgres.Text;
 import org.rale.postgres.TypedOrder;
+import org.rale.postgres.TypedOrder.PlanExpiry.After;
 import org.rale.ralectrl.output.Failure;
 
 /** The steps of restore and upgrade: check, ask, prepare, cut over, and wait for the standbys. */
@@ -41,8 +42,10 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
     } else if (last != null
         && last.target().equals(fingerprint())
         && (Cutover.underWay(state) != null || last.phase() == Cutover.Phase.COMMITTED)) {
-      if (dialog.agree(
+      if (agree(
           "Continue?",
+          Cutover.underWay(state) == null ? state.holder() : "",
+          After.NEXT_BACKUP,
           List.of(
               "Finish the same "
                   + last.kind().word()
@@ -110,8 +113,10 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
         .field("backup", found.text("backup"))
         .field("timeline", found.number("timeline"))
         .field("target", target.map(Instant::toString).orElse("latest"));
-    if (!dialog.agree(
+    if (!agree(
         "Restore the database?",
+        leader,
+        After.NEXT_BACKUP,
         List.of(
             "On %s, recover the backup %s (%s) along timeline %d, up to %s. The database keeps running."
                 .formatted(
@@ -145,8 +150,7 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
     if (!own) {
       dialog.warn(
           "backups are not enabled here: run rale-pg backup enable, with a new --stanza if the"
-              + " original cluster still runs; without --keep, it may delete all but two full"
-              + " backups");
+              + " original cluster still runs");
     }
   }
 
@@ -220,8 +224,10 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
     long seconds = found.number("seconds");
     boolean pauses = seconds <= LONGEST_PAUSED_UPGRADE_SECONDS;
     dialog.json.field("rehearsal_seconds", seconds);
-    if (!dialog.agree(
+    if (!agree(
         "Upgrade the database?",
+        primary,
+        After.FULL_BACKUP,
         List.of(
             pauses
                 ? "Pause any PgBouncers, and stop the database."
@@ -244,6 +250,28 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
           orders,
           new CutoverControl(orders).begin(state, Cutover.Kind.UPGRADE, fingerprint(), 0, pauses));
     }
+  }
+
+  /**
+   * Shows a plan, with what the backup after the cutover will delete.
+   *
+   * @param server whose agent is asked for that; empty if none takes orders now
+   */
+  private boolean agree(String question, String server, After after, List<String> steps)
+      throws Failure, InterruptedException {
+    List<String> plan = new ArrayList<>(steps);
+    Optional<BackupPolicy> policy = policy();
+    if (policy.isPresent() && !server.isEmpty()) {
+      try {
+        plan.addAll(
+            BackupActions.expiry(
+                dialog, admin, new TypedOrder.PlanExpiry(policy.get(), after), server));
+      } catch (Failure e) {
+        // The cluster's own repository may be lost, and the restore be from another.
+        dialog.warn("could not tell which backups will expire: " + e.text());
+      }
+    }
+    return dialog.agree(question, plan);
   }
 
   private Optional<BackupPolicy> policy() throws Failure {

@@ -39,6 +39,7 @@ public enum Sibling {
   UNMANAGED(".unmanaged"),
   COPIED(".copied"),
   SERVERS(".servers"),
+  BACKUP_SCHEDULE(".backup-schedule"),
   PROGRAMS(".programs"),
   /** It also tells archive_command that the directory is no copy. */
   LOCK(".lock"),

@@ -112,7 +112,9 @@ public final class Runner {
     onCancel(() -> terminate(process));
     Deque<String> lines = new ArrayDeque<>();
     try (BufferedReader in = process.inputReader(StandardCharsets.UTF_8)) {
-      for (String line; (line = in.readLine()) != null; ) {
+      for (String raw; (raw = in.readLine()) != null; ) {
+        // pgBackRest also runs below other programs, as their restore_command.
+        String line = Redaction.ofLine(raw);
         if (lines.size() == MAX_LINES) {
           lines.removeFirst();
         }

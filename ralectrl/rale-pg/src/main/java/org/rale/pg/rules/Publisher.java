@@ -254,7 +254,8 @@ final class Publisher {
             warnings,
             workload.progress(seen),
             workload.failoverSeconds(seen),
-            seen.report().notes().inventory()),
+            seen.report().notes().inventory(),
+            seen.report().notes().archived().unarchivedSeconds()),
         seen.report().notes().durabilityRisks(),
         seen.report().notes().slots(),
         seen.policy().traits());

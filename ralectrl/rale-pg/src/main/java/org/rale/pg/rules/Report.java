@@ -2,12 +2,14 @@ package org.rale.pg.rules;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.rale.postgres.AgentStatus;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Inventory;
 import org.rale.postgres.KeptSlots;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
 import org.rale.postgres.Problem;
+import org.rale.postgres.Text;
 import org.rale.postgres.Update;
 
 /**
@@ -35,9 +37,11 @@ public record Report(
    * @param backlog the value for {@link Key#ARCHIVE_BACKLOG}; empty to delete the key, and null if
    *     not known
    * @param continues whether that was derived from an earlier value of the key
+   * @param unarchivedSeconds see {@link AgentStatus#unarchivedSeconds}
    */
-  public record Archived(long timeline, @Nullable String backlog, boolean continues) {
-    public static final Archived UNKNOWN = new Archived(0, null, false);
+  public record Archived(
+      long timeline, @Nullable String backlog, boolean continues, long unarchivedSeconds) {
+    public static final Archived UNKNOWN = new Archived(0, null, false, Text.UNKNOWN);
 
     /** A backlog that an administrator has just deleted must not come back. */
     boolean isNewTo(ClusterState cluster) {

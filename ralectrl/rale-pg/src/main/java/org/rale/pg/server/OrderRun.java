@@ -69,6 +69,10 @@ public final class OrderRun implements Runnable {
       backups.checkStanza(check.policy());
     } else if (typed instanceof TypedOrder.TakeBackup backup) {
       backups.takeBackup(backup.policy(), backup.full());
+    } else if (typed instanceof TypedOrder.PlanExpiry plan) {
+      backups.planExpiry(plan);
+    } else if (typed instanceof TypedOrder.ExpireBackups expire) {
+      backups.expire(expire.policy());
     } else if (typed instanceof TypedOrder.VerifyBackup verify) {
       Restore.of(context, verify).verify(verify.dryRun());
     } else if (typed instanceof TypedOrder.CheckRestore check) {

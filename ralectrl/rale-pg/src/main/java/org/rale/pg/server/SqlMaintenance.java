@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -22,6 +23,7 @@ import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Report;
 import org.rale.pg.rules.Server;
 import org.rale.pg.server.archive.Archive;
+import org.rale.pg.server.archive.ArchiveLag;
 import org.rale.pg.server.archive.Archiving;
 import org.rale.pg.server.configuration.Configuration;
 import org.rale.pg.server.session.Row;
@@ -98,6 +100,12 @@ final class SqlMaintenance {
       "select last_failed_wal from pg_stat_archiver"
           + " where last_failed_time > coalesce(last_archived_time, '-infinity')";
 
+  private static final String ARCHIVER_IDLE_SECONDS =
+      """
+      select extract(epoch from now() - greatest(last_archived_time, pg_postmaster_start_time()))::int
+        from pg_stat_archiver
+      """;
+
   private final Host host;
   private final Monitor monitor;
   private final WalDirectory wal;
@@ -114,6 +122,7 @@ final class SqlMaintenance {
   private final Interval reportInterval = new Interval(20_000);
   private final Map<String, Problem> warnings = new TreeMap<>();
   private @Nullable Archiving archiving;
+  private long unarchivedSeconds = Text.UNKNOWN;
   private boolean hasRole;
   private boolean hasAllTablespaces;
   private String reportedLoad = "";
@@ -146,7 +155,9 @@ final class SqlMaintenance {
 
   /** Returns what is known of the archive, if the server is or was the primary in this run. */
   Report.Archived archived(Data data, ClusterState cluster) {
-    return archiving == null ? Report.Archived.UNKNOWN : archiving.progress(data.wal(), cluster);
+    return archiving == null
+        ? Report.Archived.UNKNOWN
+        : archiving.progress(data.wal(), cluster, unarchivedSeconds);
   }
 
   /** Returns the notes for a report, with these warnings added. */
@@ -364,6 +375,14 @@ final class SqlMaintenance {
                   "archive_command fails for " + failed.text() + ", so WAL accumulates",
                   "see the server log");
         }
+      }
+    }
+    // Without a command, WAL accumulates as well.
+    if (primary && archiving != null && archiving.isEnabled()) {
+      ArchiveLag lag = ArchiveLag.of(wal, Instant.now());
+      unarchivedSeconds = lag.seconds();
+      if (warning == null && lag.seconds() > 0) {
+        warning = lag.problem(session.row(ARCHIVER_IDLE_SECONDS).number()).orElse(null);
       }
     }
     warn("archive", warning);

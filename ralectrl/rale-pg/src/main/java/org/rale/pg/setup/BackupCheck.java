@@ -1,6 +1,10 @@
 package org.rale.pg.setup;
 
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.rale.pg.host.OperationException;
+import org.rale.pg.server.backup.Catalog;
 import org.rale.pg.store.ConfigurationStore;
 import org.rale.postgres.BackupPolicy;
 import org.rale.ralectrl.output.Failure;
@@ -30,11 +34,25 @@ final class BackupCheck {
     boolean usable =
         policy.location() == BackupPolicy.Location.DIRECTORY
             ? postgres.test("-w", Path.of(policy.path(), "archive", policy.stanza()))
-            : postgres.test("-r", Path.of(policy.path()));
+            : findsStanza(postgres, policy);
     if (!usable) {
       listener.warn(
           "this server could not archive WAL: provide %s as on the other servers, for the user %s"
               .formatted(policy.path(), postgres.name()));
+    }
+  }
+
+  /** That the file exists proves nothing, because Debian's package installs one. */
+  static boolean findsStanza(Account postgres, BackupPolicy policy) throws Failure {
+    List<String> command = new ArrayList<>(List.of("timeout", "-k", "2", "30", "pgbackrest"));
+    command.addAll(policy.options());
+    command.addAll(List.of("info", "--repo=1", "--output=json", "--log-level-console=off"));
+    try {
+      return Catalog.parse(postgres.run(command.toArray(String[]::new)).out().strip())
+          .current()
+          .isPresent();
+    } catch (OperationException e) {
+      return false;
     }
   }
 }

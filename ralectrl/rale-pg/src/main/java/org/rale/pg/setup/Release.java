@@ -53,6 +53,7 @@ public final class Release {
   private static final List<Sibling> AGENT_FILES =
       List.of(
           Sibling.SERVERS,
+          Sibling.BACKUP_SCHEDULE,
           Sibling.INSTANCE,
           Sibling.PROMOTED,
           Sibling.UNMANAGED,

@@ -8,6 +8,7 @@ import java.time.LocalTime;
 import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.UUID;
 import java.util.stream.Stream;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Runner;
@@ -37,6 +38,25 @@ public record TestRepository(BackupPolicy policy, TestServer primary) {
             "main",
             dailyAt,
             2);
+    return enable(cluster, installation, layout, policy);
+  }
+
+  /** Like {@link #create}, with a pgbackrest.conf that has these lines, and without a schedule. */
+  public static TestRepository configured(TestCluster cluster, String... lines) throws Exception {
+    Path file = cluster.shared("etc").resolve("pgbackrest.conf");
+    Files.writeString(file, "[global]\nlog-level-file=off\n" + String.join("\n", lines) + "\n");
+    // All tests share the directory of pgBackRest's locks, which are named after the stanza.
+    String stanza = UUID.randomUUID().toString().substring(0, 8);
+    return enable(
+        cluster,
+        Installation.CURRENT,
+        Layout.PLAIN,
+        new BackupPolicy(BackupPolicy.Location.CONFIGURATION, file.toString(), stanza, null, 0));
+  }
+
+  private static TestRepository enable(
+      TestCluster cluster, Installation installation, Layout layout, BackupPolicy policy)
+      throws Exception {
     TestServer primary = cluster.primary(installation, layout, "archive_mode = on");
     TestRepository repository = new TestRepository(policy, primary);
     primary.complete(Order.Task.CREATE_STANZA, repository.argument());

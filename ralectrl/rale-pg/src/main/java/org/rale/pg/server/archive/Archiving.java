@@ -77,8 +77,13 @@ public final class Archiving {
     backups = new BackupWatch(wal);
   }
 
+  /** Returns whether archive_mode is on. */
+  public boolean isEnabled() {
+    return enabled;
+  }
+
   /** Returns what the store should say. It needs no session, and so works after a shutdown. */
-  public Report.Archived progress(Wal wal, ClusterState cluster) {
+  public Report.Archived progress(Wal wal, ClusterState cluster, long unarchivedSeconds) {
     ArchiveBacklog recorded = ArchiveBacklog.of(cluster);
     String backlog = "";
     if (enabled) {
@@ -91,7 +96,7 @@ public final class Archiving {
       backlog = recorded.withoutRetention().encode();
     }
     return new Report.Archived(
-        histories.archivedTimeline(), backlog, cluster.has(Key.ARCHIVE_BACKLOG));
+        histories.archivedTimeline(), backlog, cluster.has(Key.ARCHIVE_BACKLOG), unarchivedSeconds);
   }
 
   /**

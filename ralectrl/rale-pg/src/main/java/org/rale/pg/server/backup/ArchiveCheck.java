@@ -112,12 +112,17 @@ public final class ArchiveCheck {
             .allMatch(word -> word.matches("--no-[\\w-]+|--[\\w-]+=[\\w/.+@:,-]+"))) {
       return;
     }
-    Catalog catalog = new Repository(new Tools(host, new Runner(host)), base).catalog();
     String system = DataDirectory.system(host.data().path());
-    if (writes ? !catalog.belongsTo(system) : catalog.databases().isEmpty()) {
-      throw new OperationException(
-          "pgBackRest finds no stanza for this database; check its configuration, and that the"
-              + " repository is mounted");
+    List<Repository> all = new Repository(new Tools(host, new Runner(host)), base).all();
+    // archive-push fails unless every repository takes the WAL.
+    for (Repository repository : writes ? all : all.stream().limit(1).toList()) {
+      Catalog catalog = repository.catalog();
+      if (writes ? !catalog.belongsTo(system) : catalog.databases().isEmpty()) {
+        throw new OperationException(
+            "pgBackRest finds no stanza for this database in "
+                + repository.name()
+                + "; check its configuration, and that the repository is mounted");
+      }
     }
     for (String option : base) {
       if (writes

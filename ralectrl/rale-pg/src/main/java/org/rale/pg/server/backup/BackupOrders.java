@@ -10,8 +10,9 @@ import org.rale.pg.server.configuration.ArchiveCommand;
 import org.rale.pg.server.session.Tools;
 import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.ClusterState;
+import org.rale.postgres.TypedOrder;
 
-/** Carries out the orders of {@code rale-pg backup enable} and {@code backup now}. */
+/** Carries out the orders of {@code rale-pg backup enable}, {@code take} and {@code expire}. */
 public final class BackupOrders {
   private final OrderContext run;
   private final Host host;
@@ -58,12 +59,21 @@ public final class BackupOrders {
             && !policy.sharesRepositoryWith(ArchiveCommand.shared(command))
             && !command.matches("(/usr)?(/bin/)?true"));
     run.found("timeout", !files.value("archive_timeout").isEmpty());
+    run.found("backups", catalog.ends().size());
+    for (Repository other : Repository.of(tools, policy).all()) {
+      if (!other.isFirst() && run.isLocal(cluster.holder())) {
+        run.warn(
+            "%s gets the WAL, but its backups are yours to schedule: %s"
+                .formatted(other.name(), other.backupHint()));
+      }
+    }
   }
 
   public void createStanza(BackupPolicy policy) throws IOException, OperationException {
-    Repository repository = Repository.of(tools, policy);
-    if (repository.catalog().databases().isEmpty()) {
-      repository.administer("stanza-create");
+    for (Repository repository : Repository.of(tools, policy).all()) {
+      if (repository.catalog().databases().isEmpty()) {
+        repository.administer("stanza-create");
+      }
     }
   }
 
@@ -75,11 +85,22 @@ public final class BackupOrders {
     }
   }
 
+  public void planExpiry(TypedOrder.PlanExpiry order) throws IOException, OperationException {
+    run.found("plan", String.join("\n", backupRun(order.policy()).plan(order.after())));
+  }
+
+  public void expire(BackupPolicy policy) throws IOException, OperationException {
+    backupRun(policy).expire();
+  }
+
   public void takeBackup(BackupPolicy policy, boolean full) throws IOException, OperationException {
-    Repository repository = Repository.of(tools, policy);
-    BackupTimer.ownCatalog(repository, cluster);
-    Catalog.Backup backup = repository.backUp(full, policy.keep(), run::progress);
+    BackupTimer.ownCatalog(Repository.of(tools, policy), cluster);
+    Catalog.Backup backup = backupRun(policy).take(full, run::progress);
     run.found("backup", backup.label());
     run.found("ended", backup.ended().getEpochSecond());
+  }
+
+  private BackupRun backupRun(BackupPolicy policy) {
+    return new BackupRun(host, Repository.of(tools, policy), policy, run::warn);
   }
 }

@@ -3,18 +3,23 @@ package org.rale.pg.server.backup;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.rale.pg.host.WalDirectory;
 import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
+import org.rale.postgres.Text;
 
 /**
  * Decides when a backup is due, of which type it is, and what to report of the backups. It is pure.
  */
 final class BackupSchedule {
-  private static final Duration LOOK_AGAIN = Duration.ofMinutes(15);
+  private static final Duration LOOK_AGAIN = Duration.ofMinutes(1);
+  private static final Duration LOOK_AT_LEAST = Duration.ofMinutes(15);
+  private static final int PAUSE_PER_LOOK = 30;
   private static final Duration LOOK_SOON = Duration.ofSeconds(20);
 
   /** A backup that keeps failing must not load the primary all the time. */
@@ -30,23 +35,20 @@ final class BackupSchedule {
    *     that is unknown
    * @param pause until the next look
    */
-  record Findings(@Nullable Instant last, Optional<Problem> problem, Duration pause) {
-    static final Findings NONE = new Findings(null, Optional.empty(), Duration.ZERO);
+  record Findings(@Nullable Instant last, List<Problem> found, Duration pause) {
+    static final Findings NONE = new Findings(null, List.of(), Duration.ZERO);
 
-    static Findings of(Lineage lineage) {
-      Optional<Catalog.Backup> latest = lineage.latest(Instant.MAX);
-      Optional<Problem> gap = latest.flatMap(lineage::gapAfter).map(Findings::gapAt);
+    /**
+     * @param lineage that of the first repository
+     * @param took how long the look took. A large or distant repository is read less often
+     */
+    static Findings of(Lineage lineage, List<Problem> found, Duration took) {
+      Duration least = found.isEmpty() ? LOOK_AGAIN : LOOK_SOON;
+      Duration share = Collections.min(List.of(took.multipliedBy(PAUSE_PER_LOOK), LOOK_AT_LEAST));
       return new Findings(
-          latest.map(Catalog.Backup::ended).orElse(Instant.EPOCH),
-          gap,
-          gap.isEmpty() ? LOOK_AGAIN : LOOK_SOON);
-    }
-
-    private static Problem gapAt(String segment) {
-      return Problem.of(
-          ProblemCode.ARCHIVE_GAP,
-          "the last backup can't be restored to the present, because the archive lacks " + segment,
-          "run rale-pg backup take");
+          lineage.latest(Instant.MAX).map(Catalog.Backup::ended).orElse(Instant.EPOCH),
+          found,
+          Collections.max(List.of(least, share)));
     }
 
     /**
@@ -58,11 +60,13 @@ final class BackupSchedule {
               ProblemCode.BACKUP_FAILED,
               "backups fail (" + reason + ")",
               "correct that, and run rale-pg backup take");
-      return new Findings(last, Optional.of(failure), backingUp ? RETRY : LOOK_SOON);
+      List<Problem> all = new ArrayList<>(List.of(failure));
+      found.stream().filter(each -> each.code() != failure.code()).forEach(all::add);
+      return new Findings(last, all, backingUp ? RETRY : LOOK_SOON);
     }
 
     List<Problem> problems(BackupPolicy policy, Instant now) {
-      List<Problem> problems = new ArrayList<>(problem.stream().toList());
+      List<Problem> problems = new ArrayList<>(found);
       if (Instant.EPOCH.equals(last)) {
         problems.add(overdue("there is no backup of this database"));
       } else if (last != null && policy.dailyAt() != null && last.plus(OVERDUE).isBefore(now)) {
@@ -102,17 +106,65 @@ final class BackupSchedule {
             .isEmpty();
   }
 
+  /** Returns whether the next backup is a full one, as it is once a week. */
+  static boolean isFullDue(Catalog catalog, Instant now) {
+    return catalog.backups().stream()
+        .filter(each -> each.type().equals("full") && catalog.belongsTo(each.database().system()))
+        .noneMatch(each -> each.began().plus(BETWEEN_FULL).isAfter(now));
+  }
+
   /**
-   * Returns the options for a backup's type and for what expires after it. It is a full one once a
-   * week.
+   * Returns what keeps the last backup of a repository from being restored to the present.
+   *
+   * @param archived the file that PostgreSQL had archived last before the repository was read
+   * @param hint how to take a backup
    */
-  static List<String> options(Catalog catalog, boolean full, long keep, Instant now) {
-    boolean hasRecentFull =
-        catalog.backups().stream()
-            .filter(
-                each -> each.type().equals("full") && catalog.belongsTo(each.database().system()))
-            .anyMatch(each -> each.began().plus(BETWEEN_FULL).isAfter(now));
-    String type = "--type=" + (hasRecentFull && !full ? "diff" : "full");
-    return keep > 0 ? List.of(type, "--repo1-retention-full=" + keep) : List.of(type);
+  static List<Problem> faults(Catalog catalog, Lineage lineage, String archived, String hint) {
+    List<Problem> faults = new ArrayList<>();
+    Optional<Catalog.Backup> latest = lineage.latest(Instant.MAX);
+    if (latest.isEmpty()) {
+      return faults;
+    }
+    Catalog.Backup backup = latest.get();
+    String lacks = "the last backup can't be restored to the present, because the archive lacks ";
+    Optional<String> gap = lineage.gapAfter(backup);
+    if (gap.isPresent()) {
+      faults.add(Problem.of(ProblemCode.ARCHIVE_GAP, lacks + gap.get(), hint));
+    } else if (WalDirectory.isSegment(archived)
+        && WalDirectory.timelineOf(archived) == lineage.timeline()
+        && WalDirectory.startOf(archived, backup.segmentSize()) > lineage.lastSegment()) {
+      faults.add(
+          Problem.of(
+              ProblemCode.ARCHIVE_GAP,
+              lacks + archived + ", for which archive_command has reported success",
+              "check that command and archive-push-queue-max, and " + hint));
+    }
+    if (backup.damaged()) {
+      faults.add(damage(backup, catalog, lineage));
+    }
+    return faults;
+  }
+
+  /** Describes a backup with corrupt pages, and what is kept because of it. */
+  static Problem damage(Catalog.Backup backup, Catalog catalog, Lineage lineage) {
+    String message =
+        "the backup " + backup.label() + " is damaged, because the database has corrupt pages";
+    String hint = "repair or restore the database, and run rale-pg backup take --full";
+    Optional<String> sound = Retention.lastSound(catalog, lineage);
+    if (sound.isEmpty()) {
+      return Problem.of(ProblemCode.BACKUP_DAMAGED, message + ", and no backup is sound", hint);
+    }
+    long begin =
+        lineage.backups().stream()
+            .filter(each -> each.label().compareTo(sound.get()) >= 0)
+            .findFirst()
+            .orElse(backup)
+            .begin();
+    String wal = Text.size(Math.max(0, lineage.lastSegment() + backup.segmentSize() - begin));
+    return Problem.of(
+        ProblemCode.BACKUP_DAMAGED,
+        "%s; the last sound one, %s, is kept with all later WAL, which has grown to %s"
+            .formatted(message, sound.get(), wal),
+        hint + "; to give up the sound backup, run rale-pg backup expire");
   }
 }

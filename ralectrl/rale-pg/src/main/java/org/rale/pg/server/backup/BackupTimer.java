@@ -2,7 +2,9 @@ package org.rale.pg.server.backup;
 
 import java.io.File;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -19,26 +21,32 @@ import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Cutover;
 import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
 import org.rale.ralectrl.client.Deadline;
 
 /**
- * On the primary, takes the scheduled backups, and looks for gaps in the archive. The repository
- * shows what is due, so a new primary makes up for a backup that the last one has missed. One
- * thread calls {@link #step}.
+ * On the primary, takes the scheduled backups, and checks that each repository could restore the
+ * present. The repository shows what is due, so a new primary makes up for a backup that the last
+ * one has missed. One thread calls {@link #step}.
  */
 public final class BackupTimer {
 
   private final Host host;
   private final Executor background;
+  private final ArchiverWatch archiver = new ArchiverWatch();
   private volatile @Nullable Runner running;
   private volatile Look last = new Look(Findings.NONE);
   private List<Object> circumstances = List.of();
+  private boolean uninformed;
 
   private record Look(Findings findings, Deadline next) {
     Look(Findings findings) {
       this(findings, Deadline.in(findings.pause()));
     }
   }
+
+  /** The lineage of the first repository, and the findings on all. */
+  private record Survey(Lineage lineage, Findings findings) {}
 
   public BackupTimer(Host host, Executor background) {
     this.host = host;
@@ -51,6 +59,7 @@ public final class BackupTimer {
     Instant needed = BackupSchedule.neededSince(policy, lastTablespace(), now);
     List<Object> present = List.of(policy, needed, cluster.position().timeline());
     Look found = last;
+    uninformed = found.findings().equals(Findings.NONE);
     if (running == null && (found.next().isOver() || !present.equals(circumstances))) {
       circumstances = present;
       Runner runner = new Runner(host);
@@ -73,8 +82,14 @@ public final class BackupTimer {
     return Optional.ofNullable(last.findings().last()).filter(Instant.EPOCH::isBefore);
   }
 
+  /** Returns whether the last step had no result yet. */
+  public boolean isUninformed() {
+    return uninformed;
+  }
+
   /** Makes the next step look again. A backup that is under way goes on. */
   public void forget() {
+    uninformed = false;
     last = new Look(Findings.NONE);
   }
 
@@ -98,17 +113,15 @@ public final class BackupTimer {
       Repository repository, BackupPolicy policy, ClusterState cluster, Instant needed) {
     boolean backingUp = false;
     try {
-      Lineage lineage = survey(repository, cluster);
-      if (BackupSchedule.isDue(policy, lineage, needed)) {
+      Survey survey = survey(repository, cluster);
+      if (BackupSchedule.isDue(policy, survey.lineage(), needed)) {
         backingUp = true;
-        last = new Look(Findings.of(lineage));
-        host.log()
-            .info(
-                "took the backup "
-                    + repository.backUp(false, policy.keep(), progress -> {}).label());
-        lineage = survey(repository, cluster);
+        last = new Look(survey.findings());
+        BackupRun run = new BackupRun(host, repository, policy, host.log()::warn);
+        host.log().info("took the backup " + run.take(false, progress -> {}).label());
+        survey = survey(repository, cluster);
       }
-      return Findings.of(lineage);
+      return survey.findings();
     } catch (IOException e) {
       return last.findings().afterFailure(OperationException.of(e).text(), backingUp);
     } catch (OperationException e) {
@@ -116,10 +129,80 @@ public final class BackupTimer {
     }
   }
 
-  private Lineage survey(Repository repository, ClusterState cluster)
+  private Survey survey(Repository repository, ClusterState cluster)
       throws IOException, OperationException {
+    long began = System.nanoTime();
+    List<Problem> found = new ArrayList<>(archiver.poll(host).stream().toList());
     Catalog catalog = ownCatalog(repository, cluster);
     long timeline = Objects.requireNonNull(cluster.leader()).timeline();
+    Lineage lineage = lineage(host, repository, catalog, timeline);
+    found.addAll(faults(repository, catalog, lineage));
+    Duration took = Duration.ofNanos(System.nanoTime() - began);
+    // A fault of another repository must not stop the backups into the first.
+    String subject = "another repository";
+    try {
+      for (Repository other : repository.all()) {
+        if (!other.isFirst()) {
+          subject = other.name();
+          surveyOther(other, cluster, timeline)
+              .forEach(each -> found.add(each.causing(other.name())));
+        }
+      }
+    } catch (OperationException e) {
+      found.add(Problem.of(ProblemCode.BACKUP_FAILED, e.text()).causing(subject));
+    }
+    return new Survey(lineage, Findings.of(lineage, found, took));
+  }
+
+  /** The administrator takes the backups there, and decides what is kept. */
+  private List<Problem> surveyOther(Repository other, ClusterState cluster, long timeline)
+      throws IOException, OperationException {
+    Catalog catalog = ownCatalog(other, cluster);
+    Lineage lineage = lineage(host, other, catalog, timeline);
+    String hint = other.backupHint();
+    if (lineage.backups().isEmpty()) {
+      return List.of(
+          Problem.of(ProblemCode.BACKUP_OVERDUE, "there is no backup of this database", hint));
+    }
+    return faults(other, catalog, lineage).stream()
+        .map(
+            each ->
+                each.code() == ProblemCode.BACKUP_DAMAGED
+                    ? Problem.of(
+                        each.code(),
+                        "its last backup has corrupt pages",
+                        "repair the database, and " + hint + " --type=full")
+                    : each)
+        .toList();
+  }
+
+  private List<Problem> faults(Repository repository, Catalog catalog, Lineage lineage)
+      throws IOException {
+    String hint = repository.backupHint();
+    List<Problem> faults =
+        new ArrayList<>(BackupSchedule.faults(catalog, lineage, archiver.archived(), hint));
+    String latest = lineage.latest(Instant.MAX).map(Catalog.Backup::label).orElse("");
+    for (Catalog.Backup backup : lineage.backups()) {
+      try {
+        // The catalog goes on listing a backup whose files are gone. This reads the manifests of
+        // the latest and of its full backup.
+        if (latest.startsWith(backup.label())) {
+          repository.tablespaces(backup);
+        }
+      } catch (OperationException e) {
+        faults.add(
+            Problem.of(
+                ProblemCode.BACKUP_FAILED,
+                "the backup %s is unreadable (%s)".formatted(backup.label(), e.text()),
+                hint));
+      }
+    }
+    return faults;
+  }
+
+  /** Returns what leads to a timeline of the local server. */
+  static Lineage lineage(Host host, Repository repository, Catalog catalog, long timeline)
+      throws IOException, OperationException {
     // The history file of a new timeline may not have reached the archive yet.
     String history =
         Disk.read(host.data().file("pg_wal").resolve(TimelineHistory.fileName(timeline)));

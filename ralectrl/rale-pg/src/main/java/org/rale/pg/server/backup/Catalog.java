@@ -6,13 +6,16 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.rale.bytes.Bytes;
 import org.rale.bytes.MalformedException;
 import org.rale.pg.host.OperationException;
+import org.rale.pg.host.Redaction;
 import org.rale.pg.host.TimelineHistory;
 import org.rale.pg.host.WalDirectory;
 import org.rale.postgres.Position;
@@ -24,8 +27,10 @@ import org.rale.protocol.JsonObject;
  * @param databases one for each major version, the current one last; none if the stanza does not
  *     exist
  * @param backups the oldest first
+ * @param ends when each backup ended, by its label. It includes those that rale-pg cannot restore
  */
-public record Catalog(List<Database> databases, List<Backup> backups) {
+public record Catalog(
+    List<Database> databases, List<Backup> backups, NavigableMap<String, Instant> ends) {
   /** The status codes for a stanza that is in order, is missing, or has no backup. */
   private static final Set<Long> READABLE = Set.of(0L, 1L, 2L, 3L);
 
@@ -57,6 +62,17 @@ public record Catalog(List<Database> databases, List<Backup> backups) {
       Map<String, Path> tablespaces,
       boolean damaged) {}
 
+  public Catalog(List<Database> databases, List<Backup> backups) {
+    this(
+        databases,
+        backups,
+        new TreeMap<>(backups.stream().collect(Collectors.toMap(Backup::label, Backup::ended))));
+  }
+
+  boolean isDamaged(String label) {
+    return backups.stream().anyMatch(each -> each.damaged() && each.label().equals(label));
+  }
+
   public Optional<Database> current() {
     return databases.stream().reduce((earlier, later) -> later);
   }
@@ -66,20 +82,29 @@ public record Catalog(List<Database> databases, List<Backup> backups) {
     return current().filter(each -> each.system().equals(system)).isPresent();
   }
 
-  static Catalog parse(String output) throws OperationException {
+  /** Returns the numbers of the repositories in the output, whether they can be read or not. */
+  static List<Long> repositories(String output) throws OperationException {
     try {
-      List<?> stanzas =
-          JsonObject.parse(Bytes.utf8("{\"stanzas\":" + output + "}").shared()).list("stanzas");
-      if (stanzas.size() != 1) {
-        throw new MalformedException(stanzas.size() + " stanzas");
+      List<Long> numbers = new ArrayList<>();
+      for (Object repository : stanza(output).list("repo")) {
+        numbers.add(JsonObject.of(repository).number("key"));
       }
-      JsonObject stanza = JsonObject.of(stanzas.get(0));
+      return numbers;
+    } catch (MalformedException e) {
+      throw notUnderstood(e);
+    }
+  }
+
+  public static Catalog parse(String output) throws OperationException {
+    try {
+      JsonObject stanza = stanza(output);
       for (Object repository : stanza.list("repo")) {
         JsonObject status = member(JsonObject.of(repository), "status");
         if (!READABLE.contains(status.number("code"))) {
           throw new OperationException(
               "could not read the repository (%s): check that it is reachable"
-                  .formatted(status.text("message").lines().findFirst().orElse("")));
+                  .formatted(
+                      Redaction.ofMessage(status.text("message").lines().findFirst().orElse(""))));
         }
       }
       Map<Long, Database> databases = new TreeMap<>();
@@ -91,8 +116,12 @@ public record Catalog(List<Database> databases, List<Backup> backups) {
                 json.number("id"), Long.toString(json.number("system-id")), json.text("version")));
       }
       List<Backup> backups = new ArrayList<>();
+      NavigableMap<String, Instant> ends = new TreeMap<>();
       for (Object each : stanza.list("backup")) {
         JsonObject json = JsonObject.of(each);
+        ends.put(
+            json.text("label"),
+            Instant.ofEpochSecond(member(json, "timestamp").number("stop") + 1));
         Database database = databases.get(member(json, "database").number("id"));
         // A backup of a stopped server has no positions, and neither has one by a release before
         // 2.38.
@@ -100,12 +129,25 @@ public record Catalog(List<Database> databases, List<Backup> backups) {
           backups.add(backup(json, database));
         }
       }
-      return new Catalog(List.copyOf(databases.values()), backups);
+      return new Catalog(List.copyOf(databases.values()), backups, ends);
     } catch (MalformedException | IllegalArgumentException | DateTimeException e) {
-      throw new OperationException(
-          "could not understand pgbackrest info (%s): rale-pg needs pgBackRest 2.38 or later"
-              .formatted(e.getMessage()));
+      throw notUnderstood(e);
     }
+  }
+
+  private static JsonObject stanza(String output) throws MalformedException {
+    List<?> stanzas =
+        JsonObject.parse(Bytes.utf8("{\"stanzas\":" + output + "}").shared()).list("stanzas");
+    if (stanzas.size() != 1) {
+      throw new MalformedException(stanzas.size() + " stanzas");
+    }
+    return JsonObject.of(stanzas.get(0));
+  }
+
+  private static OperationException notUnderstood(Exception cause) {
+    return new OperationException(
+        "could not understand pgbackrest info (%s): rale-pg needs pgBackRest 2.38 or later"
+            .formatted(cause.getMessage()));
   }
 
   private static Backup backup(JsonObject json, Database database) throws MalformedException {

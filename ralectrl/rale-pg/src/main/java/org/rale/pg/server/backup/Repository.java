@@ -2,43 +2,86 @@ package org.rale.pg.server.backup;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.rale.pg.config.Settings;
+import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Runner;
 import org.rale.pg.server.session.Tools;
 import org.rale.postgres.BackupPolicy;
+import org.rale.ralectrl.client.Deadline;
 
-/** The commands of pgBackRest for one stanza. Of several repositories, the first is used. */
+/** The commands of pgBackRest for one stanza in one repository, by default the first. */
 public final class Repository implements ArchivedWal.Reader {
   private static final long QUERY_SECONDS = 120;
   private static final long UNLIMITED = 0;
   private static final int NOT_FOUND = 127;
+  private static final int LOCK_HELD = 50;
+  private static final Duration LOCK_RETRY = Duration.ofMillis(200);
+  private static final int MAX_WARNINGS = 10;
 
   private static final Pattern PERCENT = Pattern.compile(", (\\d{1,3})(\\.\\d+)?%\\)");
+  private static final Pattern WARNING = Pattern.compile("WARN: (.*)");
   private static final Pattern MODIFIED = Pattern.compile("\"time\":(\\d{1,12})");
 
   private final Tools tools;
   private final List<String> base;
+  private final long number;
 
   /**
    * @param base the program, and the options by which it finds the stanza
    */
   Repository(Tools tools, List<String> base) {
+    this(tools, base, 1);
+  }
+
+  private Repository(Tools tools, List<String> base, long number) {
     this.tools = tools;
     this.base = base;
+    this.number = number;
   }
 
   public static Repository of(Tools tools, BackupPolicy policy) {
     return new Repository(
         tools, Stream.concat(Stream.of("pgbackrest"), policy.options().stream()).toList());
+  }
+
+  /** Returns all configured repositories. pgBackRest archives the WAL in each. */
+  List<Repository> all() throws IOException, OperationException {
+    String info = run(QUERY_SECONDS, "info", List.of("--output=json"), line -> {}).last();
+    return Catalog.repositories(info).stream()
+        .map(each -> new Repository(tools, base, each))
+        .toList();
+  }
+
+  boolean isFirst() {
+    return number == 1;
+  }
+
+  String name() {
+    return "repo" + number;
+  }
+
+  private String repo() {
+    return "--repo=" + number;
+  }
+
+  /** Tells an administrator how to take a backup into this repository. */
+  String backupHint() {
+    return isFirst()
+        ? "run rale-pg backup take"
+        : "as %s, run %s backup %s %s"
+            .formatted(Host.user(), String.join(" ", base), repo(), String.join(" ", connection()));
   }
 
   public Catalog catalog() throws IOException, OperationException {
@@ -58,14 +101,14 @@ public final class Repository implements ArchivedWal.Reader {
 
   private Catalog info(List<String> options) throws IOException, OperationException {
     List<String> all = new ArrayList<>(options);
-    all.addAll(List.of("--repo=1", "--output=json"));
+    all.addAll(List.of(repo(), "--output=json"));
     return Catalog.parse(run(QUERY_SECONDS, "info", all, line -> {}).last());
   }
 
   @Override
   public void listArchive(Catalog.Database database, Consumer<String> paths)
       throws IOException, OperationException {
-    run(5 * QUERY_SECONDS, "repo-ls", List.of("--repo=1", "--recurse", archive(database)), paths);
+    run(5 * QUERY_SECONDS, "repo-ls", List.of(repo(), "--recurse", archive(database)), paths);
   }
 
   @Override
@@ -76,7 +119,7 @@ public final class Repository implements ArchivedWal.Reader {
             run(
                     QUERY_SECONDS,
                     "repo-get",
-                    List.of("--repo=1", archive(database) + "/" + path),
+                    List.of(repo(), archive(database) + "/" + path),
                     line -> {})
                 .lines())
         + "\n";
@@ -90,7 +133,7 @@ public final class Repository implements ArchivedWal.Reader {
                 QUERY_SECONDS,
                 "repo-ls",
                 List.of(
-                    "--repo=1",
+                    repo(),
                     "--output=json",
                     "--filter=^" + segment + "-",
                     archive(database) + "/" + segment.substring(0, 16)),
@@ -131,26 +174,52 @@ public final class Repository implements ArchivedWal.Reader {
   }
 
   /**
-   * Backs up the primary: in full once a week, and otherwise what differs from the last full
-   * backup.
+   * Returns the retention in force. Only pgBackRest knows what its files, sections and variables
+   * come to, and it shows all of that only when a command begins. This one gets no further, since
+   * it has neither a lock nor a database.
    *
    * @param keep see {@link BackupPolicy#keep}
    */
-  Catalog.Backup backUp(boolean full, long keep, Consumer<String> progress)
+  Retention retention(long keep) throws IOException, OperationException {
+    List<String> options =
+        List.of(
+            repo(),
+            "--lock-path=/dev/null",
+            "--pg1-path=/dev/null",
+            "--no-online",
+            "--log-level-file=off",
+            "--log-level-console=info");
+    Runner.Output output = attempt(QUERY_SECONDS, "backup", options, line -> {});
+    return output.lines().stream()
+        .filter(line -> line.contains(" --lock-path=/dev/null "))
+        .findFirst()
+        .map(line -> Retention.parse(line, keep))
+        .orElseThrow(() -> failure("backup", output));
+  }
+
+  /** Backs up the primary, and deletes nothing. */
+  void backUp(boolean full, Consumer<String> progress, Consumer<String> warn)
       throws IOException, OperationException {
-    Catalog before = catalog();
     List<String> options = connection();
-    options.addAll(List.of("--repo=1", "--start-fast"));
-    options.addAll(BackupSchedule.options(before, full, keep, Instant.now()));
-    copy("backup", options, "backing up", progress);
-    return catalog().backups().stream()
-        .filter(each -> !before.backups().contains(each))
-        .reduce((earlier, later) -> later)
-        .orElseThrow(
-            () ->
-                new OperationException(
-                    "the repository does not list the new backup: rale-pg needs pgBackRest 2.38 or"
-                        + " later"));
+    options.addAll(
+        List.of(repo(), "--start-fast", "--no-expire-auto", full ? "--type=full" : "--type=diff"));
+    // Otherwise pgBackRest would warn that there is no retention.
+    options.addAll(Retention.EVERYTHING.options());
+    copy("backup", options, "backing up", progress).forEach(warn);
+  }
+
+  /** Deletes the backups and the WAL that are not to be kept. */
+  void expire(Retention retention, String... more) throws IOException, OperationException {
+    List<String> options = ownFiles();
+    options.add(repo());
+    options.addAll(retention.options());
+    options.addAll(List.of(more));
+    run(UNLIMITED, "expire", options, line -> {});
+  }
+
+  /** Deletes a backup and those that depend on it, but no WAL. */
+  void delete(String label) throws IOException, OperationException {
+    expire(Retention.EVERYTHING, "--set=" + label);
   }
 
   /**
@@ -166,7 +235,7 @@ public final class Repository implements ArchivedWal.Reader {
     // What pgbackrest.conf says for a restore in place would overwrite files of the running server.
     options.addAll(
         List.of(
-            "--repo=1",
+            repo(),
             "--set=" + backup.label(),
             "--type=immediate",
             "--no-delta",
@@ -180,24 +249,38 @@ public final class Repository implements ArchivedWal.Reader {
     copy("restore", options, "copying the backup " + backup.label(), progress);
   }
 
-  private void copy(
+  /** Returns the first warnings. */
+  private List<String> copy(
       String command, List<String> options, String activity, Consumer<String> progress)
       throws IOException, OperationException {
     progress.accept(activity);
     options.add("--log-level-console=detail");
+    List<String> warnings = new ArrayList<>();
     run(
         UNLIMITED,
         command,
         options,
-        line ->
-            PERCENT
-                .matcher(line)
-                .results()
-                .forEach(found -> progress.accept(activity + ", " + found.group(1) + "%")));
+        line -> {
+          PERCENT
+              .matcher(line)
+              .results()
+              .forEach(found -> progress.accept(activity + ", " + found.group(1) + "%"));
+          Matcher warning = WARNING.matcher(line);
+          if (warnings.size() < MAX_WARNINGS && warning.find()) {
+            warnings.add("pgBackRest: " + warning.group(1));
+          }
+        });
+    return warnings;
   }
 
   private List<String> local(Path directory) {
-    List<String> options = new ArrayList<>(List.of("--pg1-path=" + directory));
+    List<String> options = ownFiles();
+    options.add("--pg1-path=" + directory);
+    return options;
+  }
+
+  private List<String> ownFiles() {
+    List<String> options = new ArrayList<>();
     if (base.contains("--no-config")) {
       options.addAll(
           List.of("--log-level-file=off", "--lock-path=" + tools.host().state("pgbackrest")));
@@ -219,27 +302,46 @@ public final class Repository implements ArchivedWal.Reader {
   private Runner.Output run(
       long limitSeconds, String command, List<String> options, Consumer<String> reader)
       throws IOException, OperationException {
+    Deadline deadline = Deadline.in(Duration.ofSeconds(limitSeconds));
+    Runner.Output output = attempt(limitSeconds, command, options, reader);
+    // With archive-async, the archiver holds a lock that these need, even while it fails.
+    while (output.code() == LOCK_HELD
+        && command.startsWith("stanza-")
+        && !deadline.isOver()
+        && !tools.runner().cancelled()) {
+      LockSupport.parkNanos(LOCK_RETRY.toNanos());
+      output = attempt(limitSeconds, command, options, reader);
+    }
+    if (!output.succeeded()) {
+      throw failure(command, output);
+    }
+    return output;
+  }
+
+  private Runner.Output attempt(
+      long limitSeconds, String command, List<String> options, Consumer<String> reader)
+      throws IOException {
     List<String> words = new ArrayList<>(base);
     words.add(command);
     words.addAll(options);
     if (command.equals("info") || command.startsWith("repo-")) {
       words.addAll(List.of("--log-level-console=off", "--log-level-stderr=error"));
     }
-    Runner.Output output =
-        tools
-            .runner()
-            .run(
-                limitSeconds,
-                tools.process(words),
-                line -> {
-                  reader.accept(line);
-                  return true;
-                });
-    if (output.code() == NOT_FOUND) {
-      throw new OperationException("pgBackRest is not installed: install the package pgbackrest");
-    } else if (!output.succeeded()) {
-      throw new OperationException("pgbackrest " + command + " failed: " + output.error());
-    }
-    return output;
+    return tools
+        .runner()
+        .run(
+            limitSeconds,
+            tools.process(words),
+            line -> {
+              reader.accept(line);
+              return true;
+            });
+  }
+
+  private static OperationException failure(String command, Runner.Output output) {
+    return new OperationException(
+        output.code() == NOT_FOUND
+            ? "pgBackRest is not installed: install the package pgbackrest"
+            : "pgbackrest " + command + " failed: " + output.error());
   }
 }

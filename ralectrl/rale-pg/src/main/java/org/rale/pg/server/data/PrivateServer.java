@@ -12,6 +12,7 @@ import org.rale.pg.config.Sibling;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
+import org.rale.pg.host.Redaction;
 import org.rale.pg.managers.ServerConfiguration;
 import org.rale.pg.server.configuration.IsolatedPostmaster;
 import org.rale.pg.server.configuration.Isolation;
@@ -171,6 +172,7 @@ public final class PrivateServer implements AutoCloseable {
             .matcher(Disk.read(log))
             .results()
             .map(MatchResult::group)
+            .map(Redaction::ofLine)
             .distinct()
             .limit(10)
             .collect(Collectors.joining("; "));

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -39,6 +41,11 @@ final class BackupJobIT {
         .extracting(Catalog.Backup::type)
         .containsExactly("full", "diff", "full");
 
+    assertThat(plan("next_backup")).endsWith("delete no backup.");
+    assertThat(plan("full_backup")).contains("Keep 2 full", labels().get(1)).doesNotContain(second);
+    assertThat(primary.complete(Order.Task.CHECK_REPOSITORY, repository.argument()).facts())
+        .containsEntry("backups", "3");
+
     String third = fullBackup();
 
     assertThat(repository.backups())
@@ -47,15 +54,76 @@ final class BackupJobIT {
   }
 
   @Test
+  void lastSoundBackupAndItsWalStayUntilTheyAreGivenUp(TestCluster cluster) throws Exception {
+    repository = new TestRepository(repository.policy().withKeep(1), primary);
+    primary.sql("create table rotten with (autovacuum_enabled = off) as select 1 as n");
+    String full = fullBackup();
+    String sound = repository.backUp();
+    Path wal = repository.archiveWal();
+    Path table = primary.data().file(primary.value("select pg_relation_filepath('rotten')"));
+    byte[] page = Files.readAllBytes(table);
+    page[4000]++;
+    FileTime written = Files.getLastModifiedTime(table);
+    Files.setLastModifiedTime(Files.write(table, page), written);
+
+    assertThat(
+            primary.complete(Order.Task.TAKE_BACKUP, repository.argument(), "full=true").warnings())
+        .hasSize(2)
+        .anyMatch(each -> each.contains("invalid page checksum"))
+        .anyMatch(each -> each.contains(sound) && each.contains("rale-pg backup expire"));
+    // An expiry that is cut short leaves the sound backup, and the next one completes it.
+    Path doomed = Path.of(repository.policy().path(), "backup/main", labels().get(2), "pg_data");
+    assertThat(doomed.toFile().setWritable(false)).isTrue();
+    assertThat(primary.refusal(Order.Task.TAKE_BACKUP, repository.argument(), "full=true"))
+        .contains("expire failed");
+    assertThat(doomed.toFile().setWritable(true)).isTrue();
+    String heir = repository.backUp();
+
+    assertThat(doomed).doesNotExist();
+    assertThat(labels()).hasSize(4).startsWith(full, sound).endsWith(heir);
+    assertThat(wal).exists();
+    assertThat(look(cluster)).containsExactly(ProblemCode.BACKUP_DAMAGED);
+
+    assertThat(plan("no_backup")).contains(sound);
+    primary.complete(Order.Task.EXPIRE_BACKUPS, repository.argument());
+    assertThat(repository.backups()).hasSize(2).allMatch(Catalog.Backup::damaged);
+    assertThat(wal).doesNotExist();
+  }
+
+  @Test
+  void lostScheduleAndWaitingWalAreReported(TestCluster cluster) throws Exception {
+    KnownSchedule schedule = new KnownSchedule(primary.host());
+    assertThat(schedule.whenLost()).as("by archive_command alone").hasSize(1);
+    schedule.update(repository.policy(), cluster.state());
+    primary.configure("archive_command = ''");
+    schedule.update(null, cluster.state());
+    assertThat(schedule.whenLost().get(0).hint()).contains(repository.policy().path(), "--keep 2");
+    cluster.put(Key.LAST_BACKUP.path(), "0");
+    schedule.update(null, cluster.state());
+    assertThat(schedule.whenLost()).isEmpty();
+
+    primary.stop();
+    primary.resume();
+    Path ready = primary.data().file("pg_wal/archive_status/" + primary.switchWal() + ".ready");
+    Files.setLastModifiedTime(ready, FileTime.from(Instant.now().minusSeconds(400)));
+    primary.sql("select pg_reload_conf()");
+    primary.await("it warns", () -> primary.warnings().contains(ProblemCode.ARCHIVE_LAGGING));
+    assertThat(primary.poll().notes().archived().unarchivedSeconds()).isGreaterThanOrEqualTo(400);
+  }
+
+  @Test
   void timerTakesTheScheduledBackupOnceAndReportsWhatIsWrong(TestCluster cluster) throws Exception {
     assertThat(look(cluster)).isEmpty();
     assertThat(repository.backups()).hasSize(1);
 
     Files.delete(repository.archiveWal());
+    primary.await("the lost end is noticed", () -> look(cluster).contains(ProblemCode.ARCHIVE_GAP));
     repository.archiveWal();
     assertThat(look(cluster)).containsExactly(ProblemCode.ARCHIVE_GAP);
     assertThat(repository.backups()).hasSize(1);
 
+    Disk.delete(Path.of(repository.policy().path(), "backup/main", labels().get(0)));
+    assertThat(look(cluster)).contains(ProblemCode.BACKUP_FAILED);
     Disk.delete(Path.of(repository.policy().path()));
     assertThat(look(cluster)).containsExactly(ProblemCode.BACKUP_FAILED);
   }
@@ -118,6 +186,16 @@ final class BackupJobIT {
     Files.delete(segment);
     assertThat(primary.refusal(Order.Task.VERIFY_BACKUP, repository.argument()))
         .contains("lacks the WAL segment");
+  }
+
+  private String plan(String after) {
+    return primary
+        .complete(Order.Task.CHECK_REPOSITORY, repository.argument(), "expiry-after=" + after)
+        .text("plan");
+  }
+
+  private List<String> labels() throws Exception {
+    return repository.backups().stream().map(Catalog.Backup::label).toList();
   }
 
   private String fullBackup() {

@@ -3,8 +3,10 @@ package org.rale.pg.server.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.rale.pg.server.backup.ArchiveModel.time;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalTime;
+import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.Collectors;
@@ -48,17 +50,18 @@ final class BackupScheduleTest {
       textBlock =
           """
           # the hours,    daily at, present hour, problems, seconds until the next look
-          full,           02:00, 36, '',                         900
-          full,           02:00, 37, BACKUP_OVERDUE,             900
-          full,                , 99, '',                         900
-          work,                ,  1, BACKUP_OVERDUE,             900
+          full,           02:00, 36, '',                          60
+          full,           02:00, 37, BACKUP_OVERDUE,              60
+          full,                , 99, '',                          60
+          work,                ,  1, BACKUP_OVERDUE,              60
           full lose work, 02:00,  3, ARCHIVE_GAP,                 20
           full lose work, 02:00, 37, ARCHIVE_GAP BACKUP_OVERDUE,  20
-          full lose diff, 02:00,  3, '',                         900
+          full work lose, 02:00,  3, ARCHIVE_GAP,                 20
+          full lose diff, 02:00,  3, '',                          60
           """)
   void missingBackupsAndGapsAreReported(
       String events, LocalTime dailyAt, int hour, String codes, long seconds) {
-    Findings findings = Findings.of(ArchiveModel.of(events).lineage());
+    Findings findings = findings(events, Duration.ZERO);
 
     assertThat(codes(findings, dailyAt, hour)).isEqualTo(codes);
     assertThat(findings.pause()).hasSeconds(seconds);
@@ -68,8 +71,7 @@ final class BackupScheduleTest {
   void failureHidesNoOverdueBackupAndInventsNone() {
     Findings unreadable = Findings.NONE.afterFailure("not mounted", /* backingUp= */ false);
     Findings failed =
-        Findings.of(ArchiveModel.of("full").lineage())
-            .afterFailure("no space", /* backingUp= */ true);
+        findings("full", Duration.ZERO).afterFailure("no space", /* backingUp= */ true);
 
     assertThat(codes(unreadable, LocalTime.NOON, 99)).isEqualTo("BACKUP_FAILED");
     assertThat(unreadable.pause()).hasSeconds(20);
@@ -77,20 +79,17 @@ final class BackupScheduleTest {
     assertThat(failed.pause()).hasMinutes(30);
   }
 
+  @Test
+  void slowRepositoryIsReadLessOften() {
+    assertThat(findings("full", Duration.ofSeconds(10)).pause()).hasMinutes(5);
+    assertThat(findings("full", Duration.ofMinutes(10)).pause()).hasMinutes(15);
+  }
+
   @ParameterizedTest
-  @CsvSource(
-      textBlock =
-          """
-          # the hours, present hour, --full, --keep, options
-          work,        1, false, 0, --type=full
-          full,        1, true,  0, --type=full
-          full,      167, false, 3, --type=diff --repo1-retention-full=3
-          full diff, 168, false, 1, --type=full --repo1-retention-full=1
-          """)
-  void backupIsFullOnceAWeekAndExpiresOthersOnlyAsThePolicySays(
-      String events, int hour, boolean full, long keep, String options) {
-    assertThat(BackupSchedule.options(ArchiveModel.of(events).catalog(), full, keep, time(hour, 0)))
-        .containsExactly(options.split(" "));
+  @CsvSource({"work, 1, true", "full, 167, false", "full diff, 168, true"})
+  void backupIsFullOnceAWeek(String events, int hour, boolean full) {
+    assertThat(BackupSchedule.isFullDue(ArchiveModel.of(events).catalog(), time(hour, 0)))
+        .isEqualTo(full);
   }
 
   @Test
@@ -100,8 +99,7 @@ final class BackupScheduleTest {
             List.of(ArchiveModel.DATABASE, new Catalog.Database(2, "8", "16")),
             ArchiveModel.of("full").backups);
 
-    assertThat(BackupSchedule.options(upgraded, false, 0, time(1, 0)))
-        .containsExactly("--type=full");
+    assertThat(BackupSchedule.isFullDue(upgraded, time(1, 0))).isTrue();
   }
 
   @Test
@@ -122,6 +120,15 @@ final class BackupScheduleTest {
           .extracting(each -> Math.floorDiv(Integer.parseInt(each.label()) - scheduled, 24))
           .containsExactly(-1, 0, 1, 2);
     }
+  }
+
+  private static Findings findings(String events, Duration took) {
+    ArchiveModel model = ArchiveModel.of(events);
+    String archived = Collections.max(model.hours.get(model.hours.size() - 1).wal());
+    return Findings.of(
+        model.lineage(),
+        BackupSchedule.faults(model.catalog(), model.lineage(), archived, ""),
+        took);
   }
 
   private static boolean isDue(

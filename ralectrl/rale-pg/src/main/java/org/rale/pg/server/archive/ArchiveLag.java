@@ -1,0 +1,57 @@
+package org.rale.pg.server.archive;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import org.rale.pg.host.WalDirectory;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
+
+/**
+ * How far a primary's archiver is behind.
+ *
+ * @param segments the completed ones that wait for it
+ * @param seconds for how long the oldest of them has waited
+ */
+public record ArchiveLag(int segments, long seconds) {
+  /** PostgreSQL's archiver may rest for a minute. */
+  private static final long STALLED_SECONDS = 90;
+
+  /** An archiver that makes progress gets this long to work off a bulk load. */
+  private static final long BEHIND_SECONDS = 300;
+
+  /** The oldest is the first, except for the few that a new primary has inherited. */
+  private static final int MAX_EXAMINED = 200;
+
+  /** The status files have the times, so a restart does not reset the age. */
+  public static ArchiveLag of(WalDirectory wal, Instant now) {
+    List<String> ready = wal.ready().stream().filter(WalDirectory::isSegment).toList();
+    long oldest =
+        ready.stream()
+            .limit(MAX_EXAMINED)
+            .mapToLong(name -> wal.status(name + ".ready").toFile().lastModified())
+            .filter(time -> time > 0)
+            .reduce(now.toEpochMilli(), Math::min);
+    return new ArchiveLag(ready.size(), (now.toEpochMilli() - oldest) / 1000);
+  }
+
+  /**
+   * Returns the warning, if the wait is too long.
+   *
+   * @param idleSeconds since the archiver started, or last archived a file
+   */
+  public Optional<Problem> problem(long idleSeconds) {
+    boolean stalled = Math.min(seconds, idleSeconds) >= STALLED_SECONDS;
+    if (!stalled && seconds < BEHIND_SECONDS) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        Problem.of(
+            ProblemCode.ARCHIVE_LAGGING,
+            "the archiver %s: the oldest of %d waiting WAL segments is %d s old"
+                .formatted(stalled ? "makes no progress" : "does not keep up", segments, seconds),
+            stalled
+                ? "check the archive's storage, and end an archive_command that hangs"
+                : "speed up archive_command, or write less"));
+  }
+}

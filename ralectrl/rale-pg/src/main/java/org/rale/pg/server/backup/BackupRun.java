@@ -1,0 +1,103 @@
+package org.rale.pg.server.backup;
+
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.rale.pg.host.Host;
+import org.rale.pg.host.OperationException;
+import org.rale.postgres.BackupPolicy;
+import org.rale.postgres.TypedOrder;
+
+/**
+ * Takes a backup, and deletes those that have expired. The orders and the timer both use it.
+ *
+ * @param warn gets the warnings of pgBackRest, and those about damage
+ */
+record BackupRun(Host host, Repository repository, BackupPolicy policy, Consumer<String> warn) {
+  private static final int MAX_LABELS = 500;
+
+  /** Returns the retention in force and what it will delete, as sentences. It changes nothing. */
+  List<String> plan(TypedOrder.PlanExpiry.After after) throws IOException, OperationException {
+    Catalog catalog = repository.catalog();
+    Retention retention = repository.retention(policy.keep());
+    Instant now = Instant.now();
+    if (after == TypedOrder.PlanExpiry.After.NO_BACKUP) {
+      return List.of(
+          retention.describe(), "Delete " + names(retention.expired(catalog.ends(), now)) + ".");
+    } else if (!retention.automatic()) {
+      return List.of("Delete no backup, because pgBackRest's option expire-auto is off.");
+    }
+    boolean full =
+        after == TypedOrder.PlanExpiry.After.FULL_BACKUP || BackupSchedule.isFullDue(catalog, now);
+    return List.of(
+        retention.describe(),
+        "After the next backup, delete "
+            + names(retention.expiredAfter(full, catalog.ends(), now))
+            + ".");
+  }
+
+  /**
+   * Backs up the primary: in full once a week, and otherwise what differs from the last full
+   * backup. Nothing is deleted before the result is known.
+   */
+  Catalog.Backup take(boolean full, Consumer<String> progress)
+      throws IOException, OperationException {
+    Retention retention = repository.retention(policy.keep());
+    Catalog before = repository.catalog();
+    repository.backUp(full || BackupSchedule.isFullDue(before, Instant.now()), progress, warn);
+    Catalog catalog = repository.catalog();
+    Catalog.Backup backup =
+        catalog.backups().stream()
+            .filter(each -> !before.backups().contains(each))
+            .reduce((earlier, later) -> later)
+            .orElseThrow(
+                () ->
+                    new OperationException(
+                        "the repository does not list the new backup: rale-pg needs pgBackRest 2.38"
+                            + " or later"));
+    Optional<String> sound = Optional.empty();
+    if (backup.damaged()) {
+      Lineage lineage = BackupTimer.lineage(host, repository, catalog, backup.end().timeline());
+      sound = Retention.lastSound(catalog, lineage);
+      warn.accept(BackupSchedule.damage(backup, catalog, lineage).text());
+    }
+    if (retention.automatic()) {
+      expire(retention, catalog, sound);
+    }
+    return backup;
+  }
+
+  /** Applies the retention, even to the last sound backup. */
+  void expire() throws IOException, OperationException {
+    expire(repository.retention(policy.keep()), repository.catalog(), Optional.empty());
+  }
+
+  private void expire(Retention retention, Catalog catalog, Optional<String> spared)
+      throws IOException, OperationException {
+    List<String> expired = new ArrayList<>(retention.expired(catalog.ends(), Instant.now()));
+    if (spared.isEmpty()) {
+      repository.expire(retention);
+    } else {
+      expired.removeIf(label -> Retention.mayNeed(spared.get(), label));
+      // A backup takes its dependents with it, so they go first.
+      for (int index = expired.size() - 1; index >= 0; index--) {
+        repository.delete(expired.get(index));
+      }
+      // It removes the files that an interrupted expiry has left.
+      repository.expire(Retention.EVERYTHING);
+    }
+    if (!expired.isEmpty()) {
+      host.log().info("deleted " + names(expired));
+    }
+  }
+
+  private static String names(List<String> labels) {
+    int shown = Math.min(labels.size(), MAX_LABELS);
+    return (shown == 0 ? "no backup" : shown == 1 ? "the backup " : "the backups ")
+        + String.join(", ", labels.subList(0, shown))
+        + (shown < labels.size() ? " and " + (labels.size() - shown) + " more" : "");
+  }
+}

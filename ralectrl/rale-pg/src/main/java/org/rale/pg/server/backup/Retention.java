@@ -1,0 +1,151 @@
+package org.rale.pg.server.backup;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * What the first repository keeps. It follows the rules of {@code pgbackrest expire}, whose dry run
+ * can't take account of a backup that is yet to be taken. It is pure.
+ *
+ * @param settings the options {@code repo1-retention-*} that are set, by the rest of their names
+ * @param automatic whether it is applied after each backup
+ */
+record Retention(Map<String, String> settings, boolean automatic) {
+  /** pgBackRest's maximum. */
+  static final String FOREVER = "9999999";
+
+  static final Retention EVERYTHING = new Retention(Map.of("full", FOREVER), true);
+
+  private static final List<String> NAMES =
+      List.of("full", "full-type", "diff", "archive", "archive-type", "history");
+  private static final Pattern OPTION = Pattern.compile(" --repo1-retention-([a-z-]+)=(\\S+)");
+
+  /**
+   * Reads the options that pgBackRest logs when a backup begins.
+   *
+   * @param keep see {@link BackupPolicy#keep}
+   */
+  static Retention parse(String options, long keep) {
+    Map<String, String> settings = new TreeMap<>();
+    OPTION.matcher(options).results().forEach(each -> settings.put(each.group(1), each.group(2)));
+    if (keep > 0) {
+      settings.putAll(Map.of("full", Long.toString(keep), "full-type", "count"));
+    }
+    return new Retention(settings, !options.contains(" --no-expire-auto"));
+  }
+
+  /** Returns the options for exactly this retention, whatever a section for expire says. */
+  List<String> options() {
+    return NAMES.stream()
+        .map(
+            name ->
+                settings.containsKey(name)
+                    ? "--repo1-retention-" + name + "=" + settings.get(name)
+                    : "--reset-repo1-retention-" + name)
+        .toList();
+  }
+
+  /** Returns a sentence for a plan. */
+  String describe() {
+    String text =
+        !limits("full")
+            ? "Keep all full backups"
+            : isByTime()
+                ? "Keep the full backups that cover the last " + limit("full") + " days"
+                : "Keep " + limit("full") + " full backups";
+    if (limits("diff")) {
+      text += ", differential ones only among the last " + limit("diff") + " backups";
+    }
+    String type = settings.getOrDefault("archive-type", "full");
+    String wal = type.equals("diff") && !settings.containsKey("archive") ? "diff" : "archive";
+    if (limits(wal)) {
+      text +=
+          ", continuous WAL only for the last %d backups of the type %s"
+              .formatted(limit(wal), type);
+    }
+    return text + (limits("full") ? ", and delete what is older." : ".");
+  }
+
+  /**
+   * Returns the labels of the backups that are not kept, the oldest first.
+   *
+   * @param ends see {@link Catalog#ends}
+   */
+  List<String> expired(NavigableMap<String, Instant> ends, Instant now) {
+    String oldestFull =
+        isByTime()
+            ? ends.entrySet().stream()
+                .filter(
+                    each ->
+                        each.getKey().endsWith("F")
+                            && !each.getValue().isAfter(now.minus(Duration.ofDays(limit("full")))))
+                .map(Map.Entry::getKey)
+                .reduce("", (earlier, later) -> later)
+            : oldestKept(ends, ".*F", limit("full"));
+    String oldestDiff = oldestKept(ends, ".*[FD]", limit("diff"));
+    List<String> expired = new ArrayList<>();
+    String base = "";
+    for (String label : ends.keySet()) {
+      // An incremental backup goes with the full or differential one before it.
+      base = label.endsWith("I") ? base : label;
+      if (label.compareTo(oldestFull) < 0
+          || (base.endsWith("D") && base.compareTo(oldestDiff) < 0)) {
+        expired.add(label);
+      }
+    }
+    return expired;
+  }
+
+  /** Like {@link #expired}, if a sound backup ends now. */
+  List<String> expiredAfter(boolean full, NavigableMap<String, Instant> ends, Instant now) {
+    NavigableMap<String, Instant> after = new TreeMap<>(ends);
+    // Real labels begin with a digit, so this one is the last.
+    after.put(full ? "nextF" : "nextD", now);
+    return expired(after, now);
+  }
+
+  /**
+   * Returns the label of the last backup without corrupt pages. One that leads to the present
+   * database is preferred to one that a restore or an upgrade has left behind.
+   */
+  static Optional<String> lastSound(Catalog catalog, Lineage lineage) {
+    return Stream.concat(
+            catalog.ends().keySet().stream(), lineage.backups().stream().map(Catalog.Backup::label))
+        .filter(label -> !catalog.isDamaged(label))
+        .reduce((earlier, later) -> later);
+  }
+
+  /** Returns whether a backup may need another. Its label begins with that of its full backup. */
+  static boolean mayNeed(String label, String other) {
+    return other.startsWith(label.split("_", 2)[0]) && other.compareTo(label) <= 0;
+  }
+
+  private static String oldestKept(NavigableMap<String, Instant> ends, String labels, long count) {
+    return ends.descendingKeySet().stream()
+        .filter(label -> label.matches(labels))
+        .skip(count - 1)
+        .findFirst()
+        .orElse("");
+  }
+
+  private boolean isByTime() {
+    return "time".equals(settings.get("full-type"));
+  }
+
+  private boolean limits(String name) {
+    return !settings.getOrDefault(name, FOREVER).equals(FOREVER);
+  }
+
+  /** pgBackRest has checked that it is a positive number. */
+  private long limit(String name) {
+    return Long.parseLong(settings.getOrDefault(name, FOREVER));
+  }
+}

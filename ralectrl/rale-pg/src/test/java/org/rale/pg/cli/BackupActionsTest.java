@@ -1,0 +1,29 @@
+package org.rale.pg.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.rale.postgres.BackupPolicy;
+import org.rale.postgres.Order;
+
+final class BackupActionsTest {
+  /** An agent of release 0.5 reports no number. */
+  @ParameterizedTest
+  @CsvSource({"0, 0, 2", "0, '', 2", "1, 1, 0", "0, 12, 0", "'', '', 0"})
+  void defaultRetentionAppliesOnlyToAnEmptyStanza(String first, String second, long keep) {
+    var policy = new BackupPolicy(BackupPolicy.Location.DIRECTORY, "/backups", "main", null, 2);
+    List<Order.Reply> checks =
+        Stream.of(first, second)
+            .map(
+                count ->
+                    new Order.Reply(
+                        1, Order.Reply.State.DONE, "", Map.of("backups", count), List.of()))
+            .toList();
+
+    assertThat(BackupActions.adopt(policy, checks).keep()).isEqualTo(keep);
+  }
+}

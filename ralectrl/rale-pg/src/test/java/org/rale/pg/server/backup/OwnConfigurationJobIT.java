@@ -1,0 +1,108 @@
+package org.rale.pg.server.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.rale.pg.host.Disk;
+import org.rale.pg.host.Runner;
+import org.rale.pg.server.JobTests;
+import org.rale.pg.server.TestCluster;
+import org.rale.pg.server.TestRepository;
+import org.rale.pg.server.TestServer;
+import org.rale.pg.server.session.Tools;
+import org.rale.postgres.Order;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
+
+/** Backups with a pgbackrest.conf of the administrator's. */
+@JobTests
+final class OwnConfigurationJobIT {
+  @Test
+  void retentionIsThatOfABackupAndEveryRepositoryIsWatched(TestCluster cluster) throws Exception {
+    Path other = cluster.shared("other");
+    TestRepository repository =
+        TestRepository.configured(
+            cluster,
+            "repo1-path=" + cluster.shared("first"),
+            "repo3-path=" + other,
+            "repo1-retention-full=1",
+            "[global:backup]",
+            "repo1-retention-full=30",
+            "repo1-retention-full-type=time");
+    TestServer primary = repository.primary();
+    assertThat(plan(repository)).contains("last 30 days");
+    repository.backUp();
+    primary.complete(Order.Task.TAKE_BACKUP, repository.argument(), "full=true");
+    assertThat(repository.backups()).hasSize(2);
+    Files.writeString(
+        Path.of(repository.policy().path()), "expire-auto=n\n", StandardOpenOption.APPEND);
+    assertThat(plan(repository)).startsWith("Delete no backup");
+
+    Problem none = look(cluster, repository).get(0);
+    assertThat(none.message()).startsWith("repo3: there is no backup");
+    String command = none.hint().substring(none.hint().indexOf("pgbackrest")) + " --start-fast";
+    tools(primary).require(List.of("sh", "-c", command));
+    assertThat(look(cluster, repository)).isEmpty();
+
+    Disk.delete(other);
+    assertThat(look(cluster, repository))
+        .extracting(Problem::code)
+        .containsExactly(ProblemCode.BACKUP_FAILED);
+    assertThat(new ArchiveCheck(primary.host()).run().orElseThrow().message()).contains("repo3");
+
+    for (String typo : List.of("repo1-cipher-pass: s3cr3t", "repo1-cipher-type=s3cr3t")) {
+      Files.writeString(
+          Path.of(repository.policy().path()),
+          "[global]\nrepo1-path=" + other + "\n" + typo + "\n");
+      assertThat(primary.refusal(Order.Task.TAKE_BACKUP, repository.argument()))
+          .contains("[0")
+          .doesNotContain("s3cr3t");
+    }
+  }
+
+  @Test
+  void stanzaUpgradeWaitsForTheLockOfTheArchiver(TestCluster cluster) throws Exception {
+    TestRepository repository =
+        TestRepository.configured(cluster, "repo1-path=" + cluster.shared("first"));
+    Path locks = cluster.shared("locks");
+    // The first attempt runs while the lock is held, under either of the names that it has had.
+    String script =
+        """
+        [ -e "$0.lock" ] && exec pgbackrest "$@"
+        flock -o "$0.lock" flock -o "$0-1.lock" pgbackrest "$@" && exit 1
+        """;
+    List<String> base =
+        new ArrayList<>(
+            List.of(
+                "sh",
+                "-c",
+                script,
+                locks + "/" + repository.policy().stanza() + "-archive",
+                "--lock-path=" + locks));
+    base.addAll(repository.policy().options());
+
+    new Repository(tools(repository.primary()), base).administer("stanza-upgrade");
+  }
+
+  private static Tools tools(TestServer server) {
+    return new Tools(server.host(), new Runner(server.host()));
+  }
+
+  private static String plan(TestRepository repository) {
+    return repository
+        .primary()
+        .complete(Order.Task.CHECK_REPOSITORY, repository.argument(), "expiry-after=full_backup")
+        .text("plan");
+  }
+
+  private static List<Problem> look(TestCluster cluster, TestRepository repository) {
+    BackupTimer timer = new BackupTimer(repository.primary().host(), Runnable::run);
+    timer.step(repository.policy(), cluster.state());
+    return timer.step(repository.policy(), cluster.state());
+  }
+}
