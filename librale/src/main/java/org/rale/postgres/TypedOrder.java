@@ -88,12 +88,14 @@ public sealed interface TypedOrder {
    * @param leader the server that is to make the cutover
    * @param time empty for the end of the archive
    * @param timeline 0 leaves the choice to the agent
+   * @param label of the backup; empty leaves that choice to the agent too
    */
   record CheckRestore(
       String leader,
       BackupPolicy policy,
       Optional<Instant> time,
       long timeline,
+      String label,
       boolean keepSettings)
       implements TypedOrder {
     @Override
@@ -102,12 +104,15 @@ public sealed interface TypedOrder {
           new TreeMap<>(Map.of("leader", leader, "policy", policy.encode()));
       arguments.put("timeline", Long.toString(timeline));
       arguments.put("keep-settings", Boolean.toString(keepSettings));
+      if (!label.isEmpty()) {
+        arguments.put("backup", label);
+      }
       time.ifPresent(at -> arguments.put("micros", Long.toString(toMicros(at))));
       return new Order(id, Order.Task.CHECK_RESTORE, servers, arguments);
     }
 
     public CheckRestore along(long chosen) {
-      return new CheckRestore(leader, policy, time, chosen, keepSettings);
+      return new CheckRestore(leader, policy, time, chosen, label, keepSettings);
     }
   }
 
@@ -198,6 +203,7 @@ public sealed interface TypedOrder {
         policy(order),
         time,
         timeline,
+        order.argument("backup"),
         flag(order, "keep-settings"));
   }
 

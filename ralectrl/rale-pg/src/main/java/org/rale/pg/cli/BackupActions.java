@@ -260,6 +260,7 @@ record BackupActions(
       dialog.say(
           "The backup %s was restored and opened, with the WAL up to %s on timeline %d."
               .formatted(reply.text("backup"), reply.text("lsn"), reply.number("timeline")));
+      RestoreOutput.reportLastCommit(dialog, reply);
     }
   }
 }

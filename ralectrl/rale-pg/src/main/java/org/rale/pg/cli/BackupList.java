@@ -1,6 +1,7 @@
 package org.rale.pg.cli;
 
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.rale.owner.Owner;
@@ -10,12 +11,16 @@ import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Runner;
 import org.rale.pg.server.backup.ArchivedWal;
+import org.rale.pg.server.backup.Branches;
 import org.rale.pg.server.backup.Catalog;
 import org.rale.pg.server.backup.Lineage;
+import org.rale.pg.server.backup.Period;
 import org.rale.pg.server.backup.Repository;
+import org.rale.pg.server.backup.WalDump;
 import org.rale.pg.server.session.Tools;
 import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.ClusterState;
+import org.rale.postgres.Position;
 import org.rale.postgres.Text;
 import org.rale.protocol.JsonLine;
 import org.rale.ralectrl.output.Failure;
@@ -51,10 +56,11 @@ record BackupList(Dialog dialog, Settings settings) {
                           "Check that the repository is reachable, and the name given by"
                               + " --stanza."));
       ArchivedWal archive = new ArchivedWal(repository, catalog, database);
-      Lineage lineage = archive.lineage(archive.currentTimeline(state));
-      List<ArchivedWal.Range> ranges = archive.ranges(lineage);
+
       printBackups(catalog.backups());
-      printRanges(ranges, lineage);
+      try (WalDump events = new WalDump(new Tools(host, new Runner(host)), repository, database)) {
+        printBranches(Branches.of(archive, events, policy, host, state));
+      }
     } catch (IOException e) {
       throw Failure.failed(OperationException.of(e).text(), null);
     } catch (OperationException e) {
@@ -87,10 +93,47 @@ record BackupList(Dialog dialog, Settings settings) {
     json.close(']');
   }
 
-  private void printRanges(List<ArchivedWal.Range> ranges, Lineage lineage) {
-    dialog.say(ranges.isEmpty() ? "No backup leads to the present database." : "");
+  private void printBranches(Branches branches) throws IOException, OperationException {
+    List<Lineage> all = branches.candidates();
+    if (all.size() == 1) {
+      List<Period.Range> ranges = Period.ranges(Period.leadingTo(all.get(0), branches), branches);
+      dialog.say(all.get(0).backups().isEmpty() ? "No backup leads to the present database." : "");
+      printRanges(ranges, all.get(0));
+      return;
+    }
+    record Branch(Lineage lineage, String description, List<Period.Range> ranges) {}
+    List<Branch> found = new ArrayList<>();
+    for (Lineage each : all) {
+      found.add(
+          new Branch(
+              each, branches.describe(each), Period.ranges(List.of(Period.whole(each)), branches)));
+    }
+    dialog.warn("the archive has " + all.size() + " branches, so a restore needs --timeline");
+    JsonLine json =
+        dialog
+            .json
+            .strings("ranges", List.of())
+            .strings("gaps", List.of())
+            .name("branches")
+            .open('[');
+    for (Branch branch : found) {
+      dialog.say("");
+      dialog.say("On " + branch.description() + ":");
+      json.open('{')
+          .field("timeline", branch.lineage().timeline())
+          .field("parent", branch.lineage().fork().timeline())
+          .field("fork", Position.format(branch.lineage().fork().lsn()))
+          .strings(
+              "backups", branch.lineage().backups().stream().map(Catalog.Backup::label).toList());
+      printRanges(branch.ranges(), branch.lineage());
+      json.close('}');
+    }
+    json.close(']');
+  }
+
+  private void printRanges(List<Period.Range> ranges, Lineage lineage) {
     JsonLine json = dialog.json.name("ranges").open('[');
-    for (ArchivedWal.Range range : ranges) {
+    for (Period.Range range : ranges) {
       dialog.say(
           "The archive covers %s to %s."
               .formatted(RestoreTarget.format(range.from()), RestoreTarget.format(range.to())));

@@ -14,6 +14,8 @@ import java.util.stream.Stream;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.admin.CutoverControl;
 import org.rale.pg.admin.Orders;
+import org.rale.pg.config.ClientSettings;
+import org.rale.pg.managers.ServerConfiguration;
 import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Cutover;
@@ -90,8 +92,8 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
     }
   }
 
-  void restore(ClusterState state) throws Failure, InterruptedException {
-    Optional<Instant> target = target(state);
+  void restore(ClusterState state, ClientSettings settings) throws Failure, InterruptedException {
+    Optional<Instant> target = target(state, settings);
     BackupPolicy stored = admin.configuration().instructions().policy();
     BackupPolicy policy = dialog.policy(stored, cluster);
     List<String> servers = Orders.allServers(state);
@@ -99,49 +101,38 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
     boolean keepsSettings = dialog.arguments.has(RestoreCommand.KEEP_SETTINGS);
     var restore =
         new TypedOrder.CheckRestore(
-            leader, policy, target, dialog.number(RestoreCommand.TIMELINE), keepsSettings);
-    Order.Reply found = Objects.requireNonNull(check(restore, servers).get(leader));
+            leader,
+            policy,
+            target,
+            dialog.number(RestoreCommand.TIMELINE),
+            dialog.value(RestoreCommand.BACKUP, ""),
+            keepsSettings);
+    Map<String, Order.Reply> replies = check(restore, servers);
+    Order.Reply found = Objects.requireNonNull(replies.get(leader));
+    if (!restore.label().isEmpty() && !restore.label().equals(found.text("backup"))) {
+      throw Failure.failed(
+          "the agent of " + leader + " does not know --backup",
+          "Upgrade RALE there, or omit the option.");
+    }
     boolean own = found.text("system").equals(state.system());
     if (!own && stored != null) {
       throw Failure.failed(
           "the backup is of another database, whose WAL this cluster's stanza would refuse",
           "Run rale-pg backup disable first.");
     }
-    String until = target.map(RestoreTarget::format).orElse("the end of the archive");
-    dialog
-        .json
-        .field("backup", found.text("backup"))
-        .field("timeline", found.number("timeline"))
-        .field("target", target.map(Instant::toString).orElse("latest"));
-    if (!agree(
-        "Restore the database?",
-        leader,
-        After.NEXT_BACKUP,
-        List.of(
-            "On %s, recover the backup %s (%s) along timeline %d, up to %s. The database keeps running."
-                .formatted(
-                    leader,
-                    found.text("backup"),
-                    Text.size(found.number("bytes")),
-                    found.number("timeline"),
-                    until),
-            "Stop the database, and replace it. "
-                + (own
-                    ? "IT LOSES EVERY LATER COMMIT, including those made during the recovery."
-                    : "THE BACKUP IS OF ANOTHER DATABASE, so none of the present rows stay."),
-            own || keepsSettings
-                ? "Keep the present settings and access rules."
-                : "Use the settings and access rules of the backup, but archive nothing.",
-            "Clone the standbys. Every server keeps its present data in DATA.kept-TIME."))) {
+    List<String> plan = RestoreOutput.plan(dialog, restore, replies, own);
+    if (!agree("Restore the database?", leader, After.NEXT_BACKUP, plan)) {
       return;
     }
     try (Orders orders = new Orders(admin, dialog::warn)) {
       CutoverControl control = new CutoverControl(orders);
       long reserved = control.reserveTimeline(found.number("highest"));
-      prepare(
-          orders,
-          new TypedOrder.PrepareRestore(restore.along(found.number("timeline")), reserved),
-          servers);
+      var preparation =
+          new TypedOrder.PrepareRestore(restore.along(found.number("timeline")), reserved);
+      Order.Reply prepared =
+          Objects.requireNonNull(prepare(orders, preparation, servers).get(leader));
+      dialog.json.field("restored_backup", prepared.text("backup"));
+      RestoreOutput.reportLastCommit(dialog, prepared);
       complete(
           orders,
           control.begin(
@@ -155,29 +146,42 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
   }
 
   /** Returns empty for the end of the archive. */
-  private Optional<Instant> target(ClusterState state) throws Failure {
+  private Optional<Instant> target(ClusterState state, ClientSettings settings) throws Failure {
     String text = dialog.value(CommonOptions.TO, "");
     if (text.equalsIgnoreCase("latest")) {
       return Optional.empty();
     }
+    List<String> servers = new ArrayList<>();
+    admin
+        .serverSettings(state)
+        .values()
+        .forEach(each -> servers.add(each.getOrDefault("TimeZone", "GMT")));
     // A time may have been read in a shell or in a session, and another cluster's zone is unknown.
-    List<String> zones = new ArrayList<>();
+    List<String> assumed = new ArrayList<>();
     if (state.hasPrimary()
         && !dialog.arguments.has(CommonOptions.REPOSITORY)
         && !dialog.arguments.has(CommonOptions.PGBACKREST_CONFIG)) {
-      zones.add(ZoneId.systemDefault().getId());
-      admin
-          .serverSettings(state)
-          .values()
-          .forEach(each -> zones.add(each.getOrDefault("TimeZone", "GMT")));
+      assumed.add(ZoneId.systemDefault().getId());
+      assumed.addAll(servers);
     }
-    Instant time = RestoreTarget.parse(text, zones);
+    servers.addAll(localZones(settings));
+    Instant time = RestoreTarget.parse(text, assumed, servers);
     if (time.isAfter(Instant.now()) || time.isBefore(Instant.EPOCH)) {
       throw Failure.failed(
           RestoreTarget.format(time) + " is in the future, or before any backup",
           "Check the time zone, and see rale-pg backup list.");
     }
     return Optional.of(time);
+  }
+
+  /** The agents don't report the zone of the log, and report nothing while PostgreSQL is down. */
+  private static List<String> localZones(ClientSettings settings) {
+    try {
+      ServerConfiguration files = ServerConfiguration.ofData(settings.ofServer().dataDirectory());
+      return List.of(files.value("log_timezone"), files.value("timezone"));
+    } catch (Failure noServer) {
+      return List.of();
+    }
   }
 
   void upgrade(ClusterState state) throws Failure, InterruptedException {

@@ -16,6 +16,8 @@ import org.rale.ralectrl.syntax.Syntax;
 final class RestoreCommand extends OperationCommand {
   static final Option TIMELINE =
       Option.text("NUMBER", "The timeline to follow (the one in use at that time).", "--timeline");
+  static final Option BACKUP =
+      Option.text("LABEL", "The backup to begin with (the latest sound one).", "--backup");
   static final Option KEEP_SETTINGS =
       Option.flag(
           "Use this cluster's settings and access rules for another cluster's backup.",
@@ -40,6 +42,7 @@ final class RestoreCommand extends OperationCommand {
                 "A time such as '2027-03-01 14:30:00+01', or the end of the archive.",
                 "--to"),
             TIMELINE,
+            BACKUP,
             REPOSITORY,
             PGBACKREST_CONFIG,
             STANZA,
@@ -58,6 +61,6 @@ final class RestoreCommand extends OperationCommand {
   void operate(Dialog dialog, CommandContext context, ClusterAdmin admin)
       throws Failure, InterruptedException {
     CutoverDialog cutover = new CutoverDialog(dialog, admin, context.settings().cluster());
-    cutover.run(cutover::restore);
+    cutover.run(state -> cutover.restore(state, context.settings()));
   }
 }

@@ -5,12 +5,16 @@ import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
+import java.time.format.DateTimeFormatter;
 import java.time.temporal.ChronoUnit;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.rale.pg.server.backup.Period;
 import org.rale.ralectrl.output.Failure;
 
 /** Reads the time of {@code rale-pg restore --to}. */
@@ -26,8 +30,9 @@ final class RestoreTarget {
   /**
    * @param assumed the zones in which a time without one could be meant. They must all give the
    *     same moment
+   * @param servers the zones of PostgreSQL, which explain an abbreviation
    */
-  static Instant parse(String text, List<String> assumed) throws Failure {
+  static Instant parse(String text, List<String> assumed, List<String> servers) throws Failure {
     Matcher time = TIME.matcher(text.replaceAll("\\h", " ").strip());
     Set<Instant> meanings = new HashSet<>();
     try {
@@ -36,11 +41,16 @@ final class RestoreTarget {
       }
       LocalDateTime local =
           LocalDateTime.parse(time.group(1) + "T" + time.group(2).replace(',', '.'));
-      for (String name : time.group(3).isEmpty() ? assumed : List.of(time.group(3))) {
-        zone(name, text)
-            .getRules()
-            .getValidOffsets(local)
-            .forEach(offset -> meanings.add(local.toInstant(offset)));
+      String given = time.group(3);
+      if (given.matches("(?i)(?!utc$|gmt$)[a-z]{3,5}")) {
+        servers.forEach(zone -> meanings.addAll(abbreviated(local, given, zone)));
+      } else {
+        for (String name : time.group(3).isEmpty() ? assumed : List.of(time.group(3))) {
+          zone(name, text)
+              .getRules()
+              .getValidOffsets(local)
+              .forEach(offset -> meanings.add(local.toInstant(offset)));
+        }
       }
     } catch (DateTimeException e) {
       throw Failure.usage("\"" + text + "\" is not a valid time", HINT);
@@ -49,6 +59,25 @@ final class RestoreTarget {
       throw ambiguous(text);
     }
     return meanings.iterator().next().truncatedTo(ChronoUnit.MICROS);
+  }
+
+  /** Returns the moments that PostgreSQL would print like this in a zone. */
+  private static List<Instant> abbreviated(LocalDateTime local, String abbreviation, String name) {
+    String wanted = name.equals("localtime") ? ZoneId.systemDefault().getId() : name;
+    return ZoneId.getAvailableZoneIds().stream()
+        .filter(wanted::equalsIgnoreCase)
+        .map(ZoneId::of)
+        .flatMap(
+            zone ->
+                zone.getRules().getValidOffsets(local).stream()
+                    .map(offset -> ZonedDateTime.ofStrict(local, offset, zone)))
+        .filter(
+            time ->
+                DateTimeFormatter.ofPattern("z", Locale.US)
+                    .format(time)
+                    .equalsIgnoreCase(abbreviation))
+        .map(ZonedDateTime::toInstant)
+        .toList();
   }
 
   /** Abbreviations have several meanings, and PostgreSQL reads UTC+2 as west of Greenwich. */
@@ -71,6 +100,6 @@ final class RestoreTarget {
   }
 
   static String format(Instant time) {
-    return time.toString().replace('T', ' ').replace("Z", " UTC");
+    return Period.format(time);
   }
 }

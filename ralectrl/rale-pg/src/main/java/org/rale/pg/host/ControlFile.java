@@ -1,13 +1,19 @@
 package org.rale.pg.host;
 
+import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -111,5 +117,34 @@ public record ControlFile(
     } catch (IllegalArgumentException e) {
       return null;
     }
+  }
+
+  /**
+   * Returns the contents of a control file with another system identifier; empty if it is missing
+   * or damaged.
+   */
+  public static Optional<byte[]> copyFor(Path file, String system) {
+    byte[] bytes;
+    try (InputStream in = Files.newInputStream(file)) {
+      bytes = in.readNBytes(8192);
+    } catch (IOException e) {
+      return Optional.empty();
+    }
+    ByteBuffer fields = ByteBuffer.wrap(bytes).order(ByteOrder.nativeOrder());
+    // The checksum is the last field, so its offset depends on the version.
+    for (int offset = Long.BYTES; offset < SIZE && bytes.length >= SIZE; offset += Integer.BYTES) {
+      if (fields.getInt(offset) == checksum(bytes, offset)) {
+        fields.putLong(0, Long.parseUnsignedLong(system));
+        fields.putInt(offset, checksum(bytes, offset));
+        return Optional.of(bytes);
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static int checksum(byte[] bytes, int length) {
+    CRC32C crc = new CRC32C();
+    crc.update(bytes, 0, length);
+    return (int) crc.getValue();
   }
 }

@@ -4,6 +4,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.rale.postgres.Position;
@@ -20,34 +21,49 @@ public final class TimelineHistory {
       Pattern.compile("(?m)^[ \\t]*(\\d{1,10})[ \\t]+(\\p{XDigit}{1,8}/\\p{XDigit}{1,8})");
 
   private static final Pattern RESTORE =
-      Pattern.compile("(?m)^# rale-pg restore 1: left timeline (\\d{1,10}) at (\\d{1,15})");
+      Pattern.compile(
+          "(?m)^# rale-pg restore 1: left timeline (\\d{1,10}) at (\\d{1,15})(?: before"
+              + " (\\d{1,18}))?");
 
   /**
    * The timeline that was in use until a restore. PostgreSQL copies the comment into all later
    * files, so it reaches the archive.
+   *
+   * @param formerTimeline 0 if the archive had several that could have been in use
+   * @param formerEnd the LSN before which all commits of that timeline lie; 0 if unknown
    */
-  public record Restore(long formerTimeline, Instant at) {
+  public record Restore(long formerTimeline, Instant at, long formerEnd) {
     public String comment() {
-      return "# rale-pg restore 1: left timeline "
-          + formerTimeline
-          + " at "
-          + at.toEpochMilli()
-          + "\n";
+      return "# rale-pg restore 1: left timeline %s at %s before %s\n"
+          .formatted(formerTimeline, at.toEpochMilli(), formerEnd);
     }
   }
 
   private TimelineHistory() {}
 
-  public static Optional<Restore> lastRestore(String text) {
+  /** Returns the restore by rale-pg that has begun the timeline of this file, if one has. */
+  public static Optional<Restore> restore(String text) {
     return RESTORE
-        .matcher(text)
+        .matcher(afterLastEntry(text))
         .results()
         .reduce((earlier, later) -> later)
         .map(
             found ->
                 new Restore(
                     Long.parseLong(found.group(1)),
-                    Instant.ofEpochMilli(Long.parseLong(found.group(2)))));
+                    Instant.ofEpochMilli(Long.parseLong(found.group(2))),
+                    found.group(3) == null ? 0 : Long.parseLong(found.group(3))));
+  }
+
+  /**
+   * Returns whether the timeline began at a recovery target. PostgreSQL never translates this file.
+   */
+  public static boolean beganAtTarget(String text) {
+    return !afterLastEntry(text).startsWith("\tno recovery target");
+  }
+
+  private static String afterLastEntry(String text) {
+    return text.substring(ENTRY.matcher(text).results().mapToInt(MatchResult::end).max().orElse(0));
   }
 
   public static String fileName(long timeline) {

@@ -103,7 +103,9 @@ final class CutoverJob {
       Disk.replace(
           history,
           Disk.read(history)
-              + new TimelineHistory.Restore(plan.formerTimeline(), Instant.now()).comment());
+              + new TimelineHistory.Restore(
+                      plan.formerTimeline(), Instant.now(), formerEnd(plan, next.control()))
+                  .comment());
     }
     ControlFile control = next.control();
     if (control.state() != ControlFile.State.SHUT_DOWN) {
@@ -113,6 +115,20 @@ final class CutoverJob {
     next.leaveStandbySignal();
     return new Job.Result.Converted(
         control.system(), new Position(control.timeline(), control.checkpoint()));
+  }
+
+  /** See {@link TimelineHistory.Restore#formerEnd}. */
+  private long formerEnd(Staging.Plan plan, ControlFile restored) {
+    try {
+      ControlFile former = data.control();
+      return former.state() == ControlFile.State.SHUT_DOWN
+              && former.system().equals(restored.system())
+              && former.timeline() == plan.formerTimeline()
+          ? former.checkpoint()
+          : 0;
+    } catch (IOException | OperationException damaged) {
+      return 0;
+    }
   }
 
   private void keepSecretsReadable(DataDirectory next) throws IOException {

@@ -74,11 +74,11 @@ public final class OrderRun implements Runnable {
     } else if (typed instanceof TypedOrder.ExpireBackups expire) {
       backups.expire(expire.policy());
     } else if (typed instanceof TypedOrder.VerifyBackup verify) {
-      Restore.of(context, verify).verify(verify.dryRun());
+      Restore.verify(context, verify);
     } else if (typed instanceof TypedOrder.CheckRestore check) {
-      Restore.of(context, check).check(context.isLocal(check.leader()));
+      Restore.check(context, check);
     } else if (typed instanceof TypedOrder.PrepareRestore prepare) {
-      Restore.of(context, prepare.checked()).prepare(prepare);
+      Restore.prepare(context, prepare);
     } else if (typed instanceof TypedOrder.CheckUpgrade check) {
       new Upgrade(context, check).rehearse();
     } else if (typed instanceof TypedOrder.PrepareUpgrade prepare) {

@@ -3,6 +3,7 @@ package org.rale.pg.server;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +24,7 @@ public final class TestCluster {
   private final Path home = scratchDirectory();
   private final Ports ports = new Ports();
   private final List<TestServer> servers = new CopyOnWriteArrayList<>();
+  private final List<TestCluster> others = new ArrayList<>();
   private final Map<String, Entry> keys = new HashMap<>();
 
   /** A guard is made to outlive its agent, and would outlive an interrupted run too. */
@@ -35,6 +37,13 @@ public final class TestCluster {
   static Path scratchDirectory() throws IOException {
     return Files.createTempDirectory(Path.of(System.getProperty("rale.jobs.scratch")), "")
         .toRealPath();
+  }
+
+  /** Returns a cluster without servers that has a store of its own, and ends with this one. */
+  public TestCluster another() throws IOException {
+    TestCluster other = new TestCluster();
+    others.add(other);
+    return other;
   }
 
   /** Returns a directory that all servers share, and creates it if necessary. */
@@ -171,6 +180,9 @@ public final class TestCluster {
   }
 
   void close() throws IOException {
+    for (TestCluster other : others) {
+      other.close();
+    }
     servers.forEach(TestServer::kill);
     Runtime.getRuntime().removeShutdownHook(atExit);
     ports.close();

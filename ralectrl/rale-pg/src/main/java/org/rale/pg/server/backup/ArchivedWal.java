@@ -1,21 +1,21 @@
 package org.rale.pg.server.backup;
 
 import java.io.IOException;
-import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.NavigableSet;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.TimelineHistory;
 import org.rale.pg.host.WalDirectory;
-import org.rale.postgres.ClusterState;
+import org.rale.postgres.Position;
 
 /** What a repository has of one database's WAL. */
 public final class ArchivedWal {
@@ -29,12 +29,7 @@ public final class ArchivedWal {
   private final List<Catalog.Backup> backups;
   private final List<String> segments = new ArrayList<>();
   private final Set<Long> histories = new HashSet<>();
-
-  /**
-   * A period to whose every moment the database can be restored. Its end is when its last WAL was
-   * archived.
-   */
-  public record Range(Instant from, Instant to) {}
+  private final Map<Long, String> texts = new HashMap<>();
 
   /** All that a decision may ask of a {@link Repository}. */
   public interface Reader {
@@ -43,10 +38,6 @@ public final class ArchivedWal {
         throws IOException, OperationException;
 
     String readArchived(Catalog.Database database, String path)
-        throws IOException, OperationException;
-
-    /** Returns when a WAL segment was archived. */
-    Optional<Instant> archivedAt(Catalog.Database database, String segment)
         throws IOException, OperationException;
   }
 
@@ -73,43 +64,36 @@ public final class ArchivedWal {
     }
   }
 
-  /**
-   * Returns the cluster's timeline if the archive knows it, because a copy of the database may have
-   * left higher ones.
-   */
-  public long currentTimeline(ClusterState cluster) {
-    long own = database.system().equals(cluster.system()) ? cluster.position().timeline() : 0;
-    return histories.contains(own)
-            || segments.stream().anyMatch(name -> WalDirectory.timelineOf(name) == own)
-        ? own
-        : latestTimeline();
-  }
-
-  private long latestTimeline() {
-    return segments.stream().mapToLong(WalDirectory::timelineOf).max().orElse(1);
-  }
-
-  /** Returns the highest number that a timeline has taken. */
-  long highestTimeline() {
-    return histories.stream().reduce(latestTimeline(), Math::max);
+  /** Returns the timelines that have a segment, and the later ones that have a history file. */
+  NavigableSet<Long> timelines() {
+    NavigableSet<Long> timelines = new TreeSet<>();
+    segments.forEach(name -> timelines.add(WalDirectory.timelineOf(name)));
+    long first = timelines.isEmpty() ? 1 : timelines.first();
+    timelines.add(first);
+    histories.stream().filter(number -> number > first).forEach(timelines::add);
+    return timelines;
   }
 
   /** Returns a history file; empty if the archive lacks it. */
   String history(long timeline) throws IOException, OperationException {
-    return histories.contains(timeline)
-        ? repository.readArchived(database, TimelineHistory.fileName(timeline))
-        : "";
+    if (histories.contains(timeline) && !texts.containsKey(timeline)) {
+      texts.put(timeline, repository.readArchived(database, TimelineHistory.fileName(timeline)));
+    }
+    return texts.getOrDefault(timeline, "");
   }
 
   /**
-   * Returns the timeline whose history was the cluster's at a time, even if a restore has abandoned
-   * it since.
+   * Uses a server's history file wherever the archive lacks that of its timeline or an ancestor.
    */
-  long timelineAt(Instant time, long current) throws IOException, OperationException {
-    Optional<TimelineHistory.Restore> restore =
-        TimelineHistory.lastRestore(history(current))
-            .filter(each -> time.isBefore(each.at()) && each.formerTimeline() < current);
-    return restore.isEmpty() ? current : timelineAt(time, restore.get().formerTimeline());
+  void supplement(long timeline, String history) {
+    if (!histories.contains(timeline)) {
+      texts.put(timeline, history);
+    }
+    for (Position fork : TimelineHistory.parse(history)) {
+      if (!histories.contains(fork.timeline())) {
+        texts.put(fork.timeline(), TimelineHistory.derive(history, fork.timeline()));
+      }
+    }
   }
 
   public Lineage lineage(long timeline) throws IOException, OperationException {
@@ -120,23 +104,7 @@ public final class ArchivedWal {
     return new Lineage(timeline, history, backups, segments);
   }
 
-  /**
-   * Returns the periods that can be restored, the earliest first. There are several if the archive
-   * has gaps.
-   */
-  public List<Range> ranges(Lineage lineage) throws IOException, OperationException {
-    Map<String, Instant> earliest = new LinkedHashMap<>();
-    for (Catalog.Backup backup : lineage.backups()) {
-      lineage.reach(backup).ifPresent(segment -> earliest.putIfAbsent(segment, backup.ended()));
-    }
-    List<Range> ranges = new ArrayList<>();
-    for (Map.Entry<String, Instant> each : earliest.entrySet()) {
-      Instant from = each.getValue();
-      ranges.add(
-          new Range(
-              from,
-              repository.archivedAt(database, each.getKey()).filter(from::isBefore).orElse(from)));
-    }
-    return ranges;
+  String system() {
+    return database.system();
   }
 }

@@ -2,12 +2,15 @@ package org.rale.pg.server.backup;
 
 import java.time.Instant;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.TreeSet;
 import org.rale.pg.host.Segments;
 import org.rale.pg.host.TimelineHistory;
+import org.rale.pg.host.WalDirectory;
 import org.rale.pg.rules.Wal;
 import org.rale.postgres.Position;
 
@@ -18,6 +21,9 @@ public final class Lineage {
 
   /** Where the archived segments begin. */
   private final NavigableSet<Long> archived = new TreeSet<>();
+
+  /** By segment, the last fork in it up to which the archive has an ancestor's file. */
+  private final Map<Long, Position> substitutes = new HashMap<>();
 
   /**
    * @param history the timeline's history file
@@ -30,14 +36,36 @@ public final class Lineage {
         all.stream().filter(each -> wal.endOn(each.end().timeline()) >= each.end().lsn()).toList();
     segments = new Segments(wal, all.isEmpty() ? 16 << 20 : all.get(0).segmentSize());
     for (String name : names) {
-      if (segments.nameAt(segments.startOf(name)).equals(name)) {
-        archived.add(segments.startOf(name));
+      long start = segments.startOf(name);
+      long ancestor = WalDirectory.timelineOf(name);
+      if (segments.nameAt(start).equals(name)) {
+        archived.add(start);
+      } else if (wal.endOn(ancestor) > start && segments.floor(wal.endOn(ancestor)) == start) {
+        substitutes.merge(
+            start,
+            new Position(ancestor, wal.endOn(ancestor)),
+            (one, other) -> one.timeline() > other.timeline() ? one : other);
       }
     }
   }
 
   public long timeline() {
-    return segments.wal().end().timeline();
+    return wal().end().timeline();
+  }
+
+  Wal wal() {
+    return segments.wal();
+  }
+
+  Segments segments() {
+    return segments;
+  }
+
+  /**
+   * Returns the parent, and the LSN at which this timeline has left it; zero if that is unknown.
+   */
+  public Position fork() {
+    return wal().forks().isEmpty() ? Position.ZERO : wal().forks().get(wal().forks().size() - 1);
   }
 
   /** Returns the backups from which this timeline can be reached, the oldest first. */
@@ -52,37 +80,50 @@ public final class Lineage {
         .reduce((earlier, later) -> later);
   }
 
+  /** Returns where the first archived segment begins; 0 if there is none. */
+  long firstSegment() {
+    return archived.isEmpty() ? 0 : archived.first();
+  }
+
   /** Returns where the last archived segment begins; 0 if there is none. */
   long lastSegment() {
     return archived.isEmpty() ? 0 : archived.last();
+  }
+
+  /** Returns where the archived WAL ends, regardless of gaps. */
+  long end() {
+    return endFrom(lastSegment());
+  }
+
+  /** Returns the archived file that has the beginning of the segment with this LSN. */
+  Optional<String> fileAt(long lsn) {
+    return archived.contains(segments.floor(lsn))
+        ? Optional.of(segments.nameAt(lsn))
+        : Optional.ofNullable(substitutes.get(segments.floor(lsn)))
+            .map(fork -> WalDirectory.segmentAt(fork.timeline(), lsn, segments.size()));
   }
 
   /**
    * Returns the segment at which a recovery of this backup would stop too early, if there is one.
    */
   public Optional<String> gapAfter(Catalog.Backup backup) {
-    long missing = firstMissing(backup);
-    return missing < Math.max(lastSegment(), backup.end().lsn())
-        ? Optional.of(segments.nameAt(missing))
+    long reach = reach(backup);
+    return reach < Math.max(lastSegment(), backup.end().lsn())
+        ? Optional.of(segments.nameAt(reach))
         : Optional.empty();
   }
 
-  /**
-   * Returns the last segment that a recovery of this backup reaches; empty if it can't become
-   * consistent.
-   */
-  Optional<String> reach(Catalog.Backup backup) {
-    long missing = firstMissing(backup);
-    return missing < backup.end().lsn()
-        ? Optional.empty()
-        : Optional.of(segments.nameAt(missing - segments.size()));
+  /** Returns the LSN up to which the archive has all WAL that follows this backup's begin. */
+  long reach(Catalog.Backup backup) {
+    return endFrom(backup.begin());
   }
 
-  private long firstMissing(Catalog.Backup backup) {
-    long start = segments.floor(backup.begin());
+  private long endFrom(long lsn) {
+    long start = segments.floor(lsn);
     while (archived.contains(start)) {
       start += segments.size();
     }
-    return start;
+    Position fork = substitutes.get(start);
+    return fork == null ? start : fork.lsn();
   }
 }

@@ -7,7 +7,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
@@ -32,7 +31,6 @@ public final class Repository implements ArchivedWal.Reader {
 
   private static final Pattern PERCENT = Pattern.compile(", (\\d{1,3})(\\.\\d+)?%\\)");
   private static final Pattern WARNING = Pattern.compile("WARN: (.*)");
-  private static final Pattern MODIFIED = Pattern.compile("\"time\":(\\d{1,12})");
 
   private final Tools tools;
   private final List<String> base;
@@ -125,25 +123,14 @@ public final class Repository implements ArchivedWal.Reader {
         + "\n";
   }
 
-  @Override
-  public Optional<Instant> archivedAt(Catalog.Database database, String segment)
-      throws IOException, OperationException {
-    String listing =
-        run(
-                QUERY_SECONDS,
-                "repo-ls",
-                List.of(
-                    repo(),
-                    "--output=json",
-                    "--filter=^" + segment + "-",
-                    archive(database) + "/" + segment.substring(0, 16)),
-                line -> {})
-            .last();
-    return MODIFIED
-        .matcher(listing)
-        .results()
-        .findFirst()
-        .map(time -> Instant.ofEpochSecond(Long.parseLong(time.group(1))));
+  /** Copies a WAL segment of the database whose control file is in this directory. */
+  void fetch(Path directory, String segment, Path file) throws IOException, OperationException {
+    run(
+        5 * QUERY_SECONDS,
+        "archive-get",
+        List.of(
+            repo(), "--no-archive-async", "--pg1-path=" + directory, segment, file.toString()),
+        line -> {});
   }
 
   private String archive(Catalog.Database database) {

@@ -2,16 +2,22 @@ package org.rale.pg.server.backup;
 
 import java.io.IOException;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
 import org.rale.pg.host.OperationException;
-import org.rale.postgres.ClusterState;
 
 /**
- * The backup and the timeline that a restore uses. The choice depends only on its arguments.
+ * The history and the backups that a restore uses, and where it stops. The choice depends only on
+ * its arguments.
  *
- * @param current the timeline that the database is on before the restore
+ * @param backups those that lead to the target, in the order in which to try them
+ * @param lastCommit the time of the last commit within their reach, if there is known to be one
  */
-record RestorePlan(ArchivedWal archive, Lineage lineage, Catalog.Backup backup, long current) {
+record RestorePlan(
+    Lineage lineage, List<Catalog.Backup> backups, Stop stop, Optional<Instant> lastCommit) {
   /**
    * What an administrator has asked for.
    *
@@ -23,80 +29,185 @@ record RestorePlan(ArchivedWal archive, Lineage lineage, Catalog.Backup backup, 
     boolean isLatest() {
       return time.equals(Instant.MAX);
     }
+
+    boolean admits(Catalog.Backup backup) {
+      return !backup.ended().isAfter(time) && (label.isEmpty() || label.equals(backup.label()));
+    }
+  }
+
+  /** Where the recovery ends. */
+  sealed interface Stop {
+    /** At the end of the archive. */
+    record AtEnd() implements Stop {}
+
+    /** Before the first later commit. Without one, the recovery fails. */
+    record AtTime(Instant time) implements Stop {}
+
+    /** After this commit, but not before the backup is consistent. */
+    record After(Optional<WalEvents.Event> commit) implements Stop {}
   }
 
   /**
+   * Returns the backups on any timeline that the target admits, the latest first, and only of that
+   * one's database.
+   *
    * @param catalog it has at least one backup
    * @param version the major version of the local programs
-   * @throws OperationException if the target can't be reached
    */
-  static RestorePlan choose(
-      Target target,
-      Catalog catalog,
-      ArchivedWal.Reader repository,
-      ClusterState cluster,
-      int version)
-      throws IOException, OperationException {
-    Catalog.Backup candidate = candidate(target, catalog);
-    Catalog.Database database = candidate.database();
+  static List<Catalog.Backup> admitted(Target target, Catalog catalog, int version)
+      throws OperationException {
+    List<Catalog.Backup> backups =
+        new ArrayList<>(catalog.backups().stream().filter(target::admits).toList());
+    Collections.reverse(backups);
+    if (backups.isEmpty()) {
+      throw new OperationException(
+          (target.label().isEmpty()
+                  ? "the earliest time that can be restored is " + catalog.backups().get(0).ended()
+                  : "there is no backup "
+                      + target.label()
+                      + (target.isLatest() ? "" : " that ended before the target"))
+              + ": see rale-pg backup list");
+    }
+    Catalog.Database database = backups.get(0).database();
     if (!database.version().equals(Integer.toString(version))) {
       throw new OperationException(
           "the backup %s is of PostgreSQL %s, but this server has %s: restore it on a cluster that was set up with that version"
-              .formatted(candidate.label(), database.version(), version));
+              .formatted(backups.get(0).label(), database.version(), version));
     }
-    ArchivedWal archive = new ArchivedWal(repository, catalog, database);
-    long current = archive.currentTimeline(cluster);
-    Lineage lineage = archive.lineage(timeline(target, candidate, archive, current));
-    Optional<Catalog.Backup> backup =
-        target.label().isEmpty()
-            ? lineage.latest(target.time())
-            : Optional.of(candidate).filter(lineage.backups()::contains);
-    if (backup.isEmpty()) {
-      throw new OperationException(
-          "no such backup leads to timeline "
-              + lineage.timeline()
-              + ": see rale-pg backup list, and choose another with --timeline");
-    }
-    RestorePlan plan = new RestorePlan(archive, lineage, backup.get(), current);
-    plan.requireWalUntil(target.time());
-    return plan;
+    return backups.stream().filter(each -> each.database().equals(database)).toList();
   }
 
-  /** Returns the named backup, or the latest on any timeline, which tells the database. */
-  private static Catalog.Backup candidate(Target target, Catalog catalog)
-      throws OperationException {
-    String label = target.label();
-    String refusal =
-        label.isEmpty()
-            ? "the earliest time that can be restored is " + catalog.backups().get(0).ended()
-            : "there is no backup " + label;
-    return catalog.backups().stream()
-        .filter(
-            each ->
-                label.isEmpty() ? !each.ended().isAfter(target.time()) : each.label().equals(label))
-        .reduce((earlier, later) -> later)
-        .orElseThrow(() -> new OperationException(refusal + ": see rale-pg backup list"));
-  }
-
-  private static long timeline(
-      Target target, Catalog.Backup candidate, ArchivedWal archive, long current)
+  /**
+   * @throws OperationException if the target is ambiguous, or can't be reached
+   */
+  static RestorePlan choose(Target target, Branches branches)
       throws IOException, OperationException {
-    if (target.timeline() > 0) {
-      return target.timeline();
+    List<Period> periods = periodsAt(target.time(), branches);
+    if (target.timeline() == 0) {
+      return within(common(periods, target.time(), branches), target, branches);
     }
-    boolean namesAbandonedBackup =
-        !target.label().isEmpty() && !archive.lineage(current).backups().contains(candidate);
-    return archive.timelineAt(namesAbandonedBackup ? candidate.began() : target.time(), current);
+    for (Period period : periods) {
+      if (period.lineage().timeline() == target.timeline() && period.limit() == Long.MAX_VALUE) {
+        return within(period, target, branches);
+      }
+    }
+    return within(Period.whole(branches.archive.lineage(target.timeline())), target, branches);
   }
 
-  private void requireWalUntil(Instant time) throws IOException, OperationException {
-    Optional<String> gap = lineage.gapAfter(backup);
-    if (gap.isPresent()
-        && archive.ranges(lineage).stream()
-            .noneMatch(range -> !time.isBefore(range.from()) && !time.isAfter(range.to()))) {
-      throw new OperationException(
-          "the archive lacks the WAL segment %s, which follows the backup %s: rale-pg backup list shows what can be restored"
-              .formatted(gap.get(), backup.label()));
+  /**
+   * Chooses the one backup to verify. A named one may be on a timeline that a restore has
+   * abandoned.
+   */
+  static RestorePlan toVerify(String label, Branches branches, Catalog.Backup latest)
+      throws IOException, OperationException {
+    List<Period> periods = periodsAt(Instant.MAX, branches);
+    Lineage lineage;
+    if (label.isEmpty()) {
+      lineage = common(periods, Instant.MAX, branches).lineage();
+    } else {
+      periods.addAll(periodsAt(latest.began(), branches));
+      lineage =
+          periods.stream()
+              .map(Period::lineage)
+              .filter(each -> each.backups().contains(latest))
+              .findFirst()
+              .orElse(branches.archive.lineage(latest.end().timeline()));
     }
+    String chosen = label.isEmpty() ? lineage.latest(Instant.MAX).orElse(latest).label() : label;
+    return within(Period.whole(lineage), new Target(Instant.MAX, chosen, 0), branches);
+  }
+
+  private static List<Period> periodsAt(Instant time, Branches branches)
+      throws IOException, OperationException {
+    List<Period> periods = new ArrayList<>();
+    for (Lineage branch : branches.candidates()) {
+      periods.add(
+          Period.leadingTo(branch, branches).stream()
+              .filter(each -> !time.isAfter(each.until()))
+              .findFirst()
+              .orElseThrow());
+    }
+    return periods;
+  }
+
+  /** Branches don't compete for a time before they part. */
+  private static Period common(List<Period> periods, Instant time, Branches branches)
+      throws IOException, OperationException {
+    Period first = periods.get(0);
+    Lineage lineage = first.lineage();
+    long shared =
+        periods.stream()
+            .mapToLong(
+                each -> Math.min(each.limit(), each.lineage().wal().forkFrom(lineage.wal()).lsn()))
+            .min()
+            .orElseThrow();
+    if (periods.size() == 1
+        || shared == Long.MAX_VALUE
+        || !time.isAfter(
+            branches
+                .events
+                .lastCommit(lineage, lineage.firstSegment(), Math.min(shared, lineage.end()))
+                .time())) {
+      return first;
+    }
+    List<String> described = new ArrayList<>();
+    for (Lineage branch : branches.candidates()) {
+      described.add(branches.describe(branch));
+    }
+    throw new OperationException(
+        "the archive has %d branches, so choose one with --timeline (see also rale-pg backup list): %s"
+            .formatted(described.size(), String.join("; ", described)));
+  }
+
+  private static RestorePlan within(Period period, Target target, Branches branches)
+      throws IOException, OperationException {
+    Lineage lineage = period.lineage();
+    Catalog.Backup latest =
+        lineage.backups().stream()
+            .filter(each -> target.admits(each) && each.end().lsn() <= period.limit())
+            .reduce((earlier, later) -> later)
+            .orElseThrow(
+                () ->
+                    new OperationException(
+                        "no such backup leads to timeline "
+                            + lineage.timeline()
+                            + ": see rale-pg backup list, and choose another with --timeline"));
+    long reach = period.reach(latest);
+    WalEvents.Found last = branches.events.lastCommit(lineage, latest.begin(), reach);
+    Instant covered = reach < latest.end().lsn() ? Instant.MIN : period.covered(latest, last);
+    Optional<String> gap = lineage.gapAfter(latest);
+    Stop atLastCommit = new Stop.After(last.last());
+    Stop stop;
+    if (target.isLatest() && gap.isEmpty() && last.fault().isEmpty()) {
+      // Without a segment of this timeline, PostgreSQL would follow its parent beyond the fork.
+      stop = reach > lineage.fork().lsn() ? new Stop.AtEnd() : atLastCommit;
+    } else if (!target.time().isAfter(covered)) {
+      stop = target.time().isBefore(last.time()) ? new Stop.AtTime(target.time()) : atLastCommit;
+    } else {
+      String cause =
+          reach == period.limit()
+              ? "a restore has left timeline %1$d before the target, and only --timeline %1$d follows it further"
+                  .formatted(lineage.timeline())
+              : gap.map(
+                      segment ->
+                          "the archive lacks the WAL segment %s, which follows the backup %s"
+                              .formatted(segment, latest.label()))
+                  .orElse(
+                      last.fault().isEmpty()
+                          ? "the archive has no commit after the target, so it may lack some before"
+                                + " it"
+                          : last.fault());
+      throw new OperationException(
+          cause
+              + (covered.isBefore(latest.ended())
+                  ? ": rale-pg backup list shows what can be restored"
+                  : ": the nearest earlier target is --to '%s' --timeline %d"
+                      .formatted(Period.format(covered), lineage.timeline())));
+    }
+    List<Catalog.Backup> backups =
+        new ArrayList<>(period.equivalents(latest).stream().filter(target::admits).toList());
+    Collections.reverse(backups);
+    backups.sort(Comparator.comparing(Catalog.Backup::damaged));
+    return new RestorePlan(lineage, backups, stop, last.last().map(WalEvents.Event::time));
   }
 }

@@ -1,11 +1,14 @@
 package org.rale.pg.server.slots;
 
+import java.io.IOException;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.server.session.SqlSession;
+import org.rale.postgres.ClusterState;
 import org.rale.postgres.Inventory;
 
 /** Lists the replication slots of other clients that no standby gets by itself. */
@@ -39,5 +42,15 @@ public final class ClientSlots {
     }
     long version = session.row("show server_version_num").number();
     return new Inventory(version, physical, logical, Map.of());
+  }
+
+  /** Returns the names of all slots that the agents don't keep, even while PostgreSQL is down. */
+  public static List<String> onDisk(Host host, ClusterState cluster) throws IOException {
+    List<String> names =
+        new ArrayList<>(
+            Disk.list(host.data().file("pg_replslot")).stream().map(Disk::name).toList());
+    names.remove(SlotPlan.ARCHIVE);
+    cluster.servers().forEach(server -> names.remove(SlotPlan.slotName(server.name())));
+    return names;
   }
 }

@@ -1,26 +1,27 @@
 package org.rale.pg.server.backup;
 
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.rale.pg.host.OperationException;
 import org.rale.pg.host.TimelineHistory;
 import org.rale.pg.host.WalDirectory;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Entry;
-import org.rale.postgres.Key;
 import org.rale.postgres.Position;
 
 /**
  * A database that fills one WAL segment an hour, with its repository, and with what it consisted of
  * at each hour.
  */
-final class ArchiveModel implements ArchivedWal.Reader {
+final class ArchiveModel implements ArchivedWal.Reader, WalEvents {
   static final Catalog.Database DATABASE = new Catalog.Database(1, "7", "15");
   private static final long SEGMENT = 16 << 20;
 
@@ -37,6 +38,7 @@ final class ArchiveModel implements ArchivedWal.Reader {
   private final Map<Long, String> histories = new HashMap<>();
   private List<String> wal = new ArrayList<>();
   private long timeline = 1;
+  private final Set<Long> promoted = new HashSet<>();
 
   /** Hour 0 begins at midnight. */
   static Instant time(int hour, int minute) {
@@ -44,7 +46,10 @@ final class ArchiveModel implements ArchivedWal.Reader {
   }
 
   /**
-   * Takes a word for each hour: work, full, diff, lose (its segment), failover, or restore:HOUR.
+   * Takes a word for each hour: work, full, diff, lose (its segment), failover, or one that goes
+   * back to the end of an hour: failover:HOUR, restore:HOUR, restore05:HOUR (by release 0.5),
+   * byhand:HOUR, and, for a copy while the database is idle, stray:HOUR, drained:HOUR (without a
+   * target) and promoted:HOUR.
    */
   static ArchiveModel of(String events) {
     ArchiveModel model = new ArchiveModel();
@@ -52,15 +57,19 @@ final class ArchiveModel implements ArchivedWal.Reader {
     return model;
   }
 
-  /** A backup lasts from minute 10 to 20, and has its hour as its label. */
+  /**
+   * A backup lasts from minute 10 to 20, and has its hour as its label. There are commits at
+   * minutes 5 and 40.
+   */
   void live(String event) {
     int hour = hours.size();
-    if (event.equals("failover")) {
-      fork(new Moment(timeline, wal), "");
-    } else if (event.startsWith("restore:")) {
+    Moment before = new Moment(timeline, wal);
+    String[] words = event.split(":", 2);
+    if (words.length == 2 || event.equals("failover")) {
       fork(
-          hours.get(Integer.parseInt(event.split(":")[1])),
-          new TimelineHistory.Restore(timeline, time(hour, 0)).comment());
+          words.length == 2 ? hours.get(Integer.parseInt(words[1])) : before,
+          words[0],
+          time(hour, 0));
     } else if (event.equals("full") || event.equals("diff")) {
       backups.add(
           new Catalog.Backup(
@@ -81,19 +90,37 @@ final class ArchiveModel implements ArchivedWal.Reader {
     if (!event.equals("lose")) {
       archived.put(segment, time(hour, 59));
     }
+    if (words[0].matches("stray|drained|promoted")) {
+      timeline = before.timeline();
+      wal = before.wal();
+    }
     hours.add(new Moment(timeline, List.copyOf(wal)));
   }
 
-  private void fork(Moment parent, String comment) {
+  private void fork(Moment parent, String how, Instant at) {
+    String reason =
+        switch (how) {
+          case "restore" ->
+              "before noon\n" + new TimelineHistory.Restore(timeline, at, end() + 40).comment();
+          case "restore05" ->
+              "before noon\n# rale-pg restore 1: left timeline %d at %d\n"
+                  .formatted(timeline, at.toEpochMilli());
+          case "byhand", "stray" -> "before noon\n";
+          default -> "no recovery target specified\n";
+        };
     wal = new ArrayList<>(parent.wal());
+    timeline = histories.size() + 2L;
     histories.put(
-        ++timeline,
-        "%s%d\t%s\n%s"
+        timeline,
+        "%s%d\t%s\t%s"
             .formatted(
                 histories.getOrDefault(parent.timeline(), ""),
                 parent.timeline(),
                 Position.format(end()),
-                comment));
+                reason));
+    if (how.matches("failover|promoted")) {
+      promoted.add(timeline);
+    }
   }
 
   private long end() {
@@ -106,16 +133,6 @@ final class ArchiveModel implements ArchivedWal.Reader {
 
   Lineage lineage() {
     return new Lineage(timeline, histories.getOrDefault(timeline, ""), backups, archived.keySet());
-  }
-
-  ClusterState cluster() {
-    return new ClusterState(
-        Map.of(
-            Key.SYSTEM.path(),
-            new Entry(1, DATABASE.system()),
-            Key.POSITION.path(),
-            new Entry(1, new Position(timeline, end()).encode())),
-        null);
   }
 
   @Override
@@ -133,8 +150,32 @@ final class ArchiveModel implements ArchivedWal.Reader {
     return histories.get(WalDirectory.timelineOf(path));
   }
 
+  /**
+   * @param own false for a new cluster, which knows only the repository
+   */
+  Branches branches(boolean own) throws IOException, OperationException {
+    return new Branches(
+        new ArchivedWal(this, catalog(), DATABASE),
+        this,
+        own
+            ? Optional.of(new Branches.Own(timeline, histories.getOrDefault(timeline, "")))
+            : Optional.empty());
+  }
+
   @Override
-  public Optional<Instant> archivedAt(Catalog.Database database, String segment) {
-    return Optional.ofNullable(archived.get(segment));
+  public Found read(Lineage lineage, Kind kind, long from, long to) {
+    long start = from - from % SEGMENT;
+    Instant hour = archived.get(lineage.fileAt(from).orElseThrow()).minus(Duration.ofMinutes(59));
+    Stream<Event> all =
+        kind == Kind.COMMIT
+            ? Stream.of(5, 40)
+                .map(
+                    minute ->
+                        new Event(start + 20L * minute, hour.plus(Duration.ofMinutes(minute))))
+            : Stream.of(new Event(start + 40, hour))
+                .filter(event -> promoted.contains(lineage.timeline()));
+    List<Event> events = all.filter(event -> event.lsn() >= from && event.lsn() < to).toList();
+    return new Found(
+        events.stream().findFirst(), events.stream().reduce((earlier, later) -> later), "");
   }
 }

@@ -32,7 +32,7 @@ final class LineageTest {
   void timelineSwitchIsNotReportedAsAGapInArchivedWal() {
     Lineage lineage = lineage(name(2, 3), name(2, 4), name(3, 5), name(2, 9));
     assertThat(lineage.gapAfter(beforeFork)).isEmpty();
-    assertThat(lineage.reach(beforeFork)).contains(name(3, 5));
+    assertThat(lineage.reach(beforeFork)).isEqualTo(0x6000000);
   }
 
   @Test
@@ -44,7 +44,12 @@ final class LineageTest {
   @Test
   void backupWhoseOwnWalIsMissingHasNoRecoveryPoint() {
     assertThat(lineage().gapAfter(beforeFork)).contains(name(2, 3));
-    assertThat(lineage(name(2, 4)).reach(beforeFork)).isEmpty();
+    assertThat(lineage(name(2, 4)).reach(beforeFork)).isLessThan(beforeFork.end().lsn());
+  }
+
+  @Test
+  void parentsSegmentServesUpToTheFork() {
+    assertThat(lineage(name(2, 3), name(2, 4), name(2, 5)).reach(beforeFork)).isEqualTo(0x5000100);
   }
 
   @Test

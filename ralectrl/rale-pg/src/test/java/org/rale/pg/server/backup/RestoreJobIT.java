@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import org.junit.jupiter.api.Test;
 import org.rale.pg.rules.Job;
 import org.rale.pg.rules.Server;
@@ -67,9 +69,11 @@ final class RestoreJobIT {
     primary.complete(Order.Task.PREPARE_RESTORE, repository.argument(), early, "reserved=2");
     primary.cutOver();
     primary.insert("second life");
+    primary.sql("select pg_create_physical_replication_slot('barman')");
     assertThat(primary.complete(Order.Task.CHECK_RESTORE, repository.argument()).facts())
         .containsEntry("timeline", "2")
-        .containsEntry("highest", "2");
+        .containsEntry("highest", "2")
+        .containsEntry("slots", "barman");
     assertThat(
             primary.refusal(Order.Task.PREPARE_RESTORE, repository.argument(), late, "reserved=2"))
         .contains("has begun a timeline");
@@ -124,16 +128,47 @@ final class RestoreJobIT {
     backUp(cluster, Layout.PLAIN);
     primary.insert("archived");
     repository.archiveWal();
+    String beyond = TestRepository.now();
     primary.kill();
     TestServer spare = cluster.add(Installation.CURRENT);
     spare.complete(new Job.Initdb());
     spare.resume();
 
-    spare.complete(Order.Task.PREPARE_RESTORE, repository.argument(), "reserved=2");
+    String nearest = spare.refusal(Order.Task.CHECK_RESTORE, repository.argument(), beyond);
+    Instant last = Instant.parse(nearest.replaceAll(".*--to '(.*) (.*) UTC'.*", "$1T$2Z"));
+    String target = "micros=" + ChronoUnit.MICROS.between(Instant.EPOCH, last);
+    assertThat(
+            spare
+                .complete(Order.Task.PREPARE_RESTORE, repository.argument(), target, "reserved=2")
+                .facts())
+        .containsEntry("last-commit", last.toString());
     spare.cutOver();
 
     assertThat(spare.rows()).containsExactly("saved", "archived");
     assertThat(spare.value("show archive_mode")).isEqualTo("off");
     assertThat(spare.value("show max_connections")).as("a setting of the backup").isEqualTo("20");
+  }
+
+  @Test
+  void droppedDatabaseReturnsAndOnlyOneThatDoesNotOpenPreventsARestore(TestCluster cluster)
+      throws Exception {
+    backUp(cluster, Layout.PLAIN);
+    String name = "\"host=x 'y' é\"";
+    primary.sql("create database " + name);
+    primary.sql("alter database " + name + " set session_preload_libraries = 'missing'");
+    primary.sql("update pg_database set datconnlimit = -2 where datname = 'template1'");
+    String target = TestRepository.now();
+    primary.sql("drop database " + name);
+
+    Order.Reply reply =
+        primary.complete(Order.Task.PREPARE_RESTORE, repository.argument(), target, "reserved=2");
+    primary.cutOver();
+    assertThat(reply.warnings()).singleElement().asString().contains("\"template1\" is invalid");
+    assertThat(primary.sql("select datconnlimit from pg_database where datname ~ '^host'"))
+        .containsExactly("-1");
+
+    primary.sql("update pg_database set datcollate = 'xx_XX' where datname ~ '^host'");
+    assertThat(primary.refusal(Order.Task.PREPARE_RESTORE, repository.argument(), "reserved=3"))
+        .contains("could not open the database " + name);
   }
 }

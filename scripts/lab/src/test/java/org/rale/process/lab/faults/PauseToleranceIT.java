@@ -1,7 +1,9 @@
 package org.rale.process.lab.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Supplier;
@@ -63,6 +65,9 @@ class PauseToleranceIT {
   void pauseToleranceExtendsTheLeaseOnlyOnceAllAgentsAreUpgraded(PgCluster cluster) {
     Server newer = cluster.server("m1");
     Server older = cluster.server("m2");
+    assumeFalse(
+        Files.exists(older.release().root().resolve("docs/BACKUP.md")),
+        "it needs a release before 0.5, which added that page and pause_tolerance");
     if (!newer.isPrimary()) {
       cluster.switchOver();
     }

@@ -1,0 +1,186 @@
+package org.rale.pg.server.backup;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.rale.pg.host.Disk;
+import org.rale.pg.host.Host;
+import org.rale.pg.host.OperationException;
+import org.rale.pg.host.TimelineHistory;
+import org.rale.pg.managers.ServerConfiguration;
+import org.rale.postgres.BackupPolicy;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Position;
+
+/**
+ * Finds the timelines of an archive that may be the database's present one. A number proves
+ * nothing, because any copy that was opened can have archived. A timeline is ruled out only if a
+ * failover or a restore by rale-pg has followed its last commit.
+ */
+public final class Branches {
+  /** The record of a promotion is among the first few of its timeline. */
+  private static final int PROMOTION_WITHIN_BYTES = 1024;
+
+  final ArchivedWal archive;
+  final WalEvents events;
+  private final List<Lineage> candidates = new ArrayList<>();
+  private final List<Lineage> overtaken = new ArrayList<>();
+
+  /** The timeline of a cluster that archives here, with its own history file. */
+  record Own(long timeline, String history) {}
+
+  Branches(ArchivedWal archive, WalEvents events, Optional<Own> own)
+      throws IOException, OperationException {
+    this.archive = archive;
+    this.events = events;
+    if (own.isPresent() && isOwn(own.get())) {
+      candidates.add(archive.lineage(own.get().timeline()));
+    } else {
+      search();
+    }
+  }
+
+  /** Trusts the cluster's timeline only if the local server archives to this repository. */
+  public static Branches of(
+      ArchivedWal archive, WalDump events, BackupPolicy policy, Host host, ClusterState cluster)
+      throws IOException, OperationException {
+    long timeline = cluster.position().timeline();
+    String command = ServerConfiguration.ofData(host.data().path()).unescaped("archive_command");
+    String history =
+        Disk.read(host.data().file("pg_wal").resolve(TimelineHistory.fileName(timeline)));
+    boolean own =
+        archive.system().equals(cluster.system())
+            && timeline > 0
+            && List.of(command.split(" ")).containsAll(policy.options());
+    return new Branches(
+        archive, events, own ? Optional.of(new Own(timeline, history)) : Optional.empty());
+  }
+
+  /** A copy may have taken the same number. */
+  private boolean isOwn(Own own) throws IOException, OperationException {
+    archive.supplement(own.timeline(), own.history());
+    return own.history().isEmpty()
+        ? archive.timelines().contains(own.timeline())
+        : TimelineHistory.parse(own.history())
+            .equals(TimelineHistory.parse(archive.history(own.timeline())));
+  }
+
+  private void search() throws IOException, OperationException {
+    List<Lineage> later = new ArrayList<>();
+    for (long number : archive.timelines().descendingSet()) {
+      Lineage lineage = archive.lineage(number);
+      // A history file alone is from a promotion that came to nothing, or keeps a number free.
+      if (lineage.end() > lineage.fork().lsn()
+          || restore(lineage).isPresent()
+          || later.stream().anyMatch(each -> each.wal().endOn(number) > 0)) {
+        if (!isSuperseded(lineage, later)) {
+          candidates.add(0, lineage);
+        }
+        later.add(0, lineage);
+      }
+    }
+    // One whose backups have expired matters only while it has the latest commit.
+    List<Lineage> usable = candidates.stream().filter(each -> !each.backups().isEmpty()).toList();
+    for (Lineage each : List.copyOf(candidates)) {
+      if (each.backups().isEmpty()
+          && usable.size() == 1
+          && lastCommit(each).time().isBefore(lastCommit(usable.get(0)).time())) {
+        candidates.remove(each);
+      }
+    }
+    if (candidates.isEmpty()) {
+      candidates.add(archive.lineage(archive.timelines().last()));
+    }
+  }
+
+  private boolean isSuperseded(Lineage former, List<Lineage> later)
+      throws IOException, OperationException {
+    for (Lineage next : later) {
+      Optional<TimelineHistory.Restore> restore = restore(next);
+      if (restore.isPresent()
+          ? restore.get().formerTimeline() == former.timeline()
+              && !lastCommit(former).time().isAfter(restore.get().at())
+          : hasFailedOver(former, next)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private boolean hasFailedOver(Lineage former, Lineage next)
+      throws IOException, OperationException {
+    boolean isParent = next.fork().timeline() == former.timeline();
+    // The former one may also have been promoted from the same ancestor, and then lost.
+    if (beganAtTarget(next)
+        || !(isParent
+            || (former.wal().endOn(next.fork().timeline()) > 0 && promotion(former).isPresent()))) {
+      return false;
+    }
+    long fork = former.wal().forkFrom(next.wal()).lsn();
+    Optional<WalEvents.Event> promotion = promotion(next);
+    if (promotion.isEmpty()) {
+      // With its first segment lost, the WAL can't tell.
+      return former.end() <= fork && !events.lastCommit(next, fork, fork + 1).fault().isEmpty();
+    }
+    WalEvents.Found beyond = events.lastCommit(former, fork, former.end());
+    boolean superseded = beyond.fault().isEmpty() && !beyond.time().isAfter(promotion.get().time());
+    if (superseded && beyond.last().isPresent()) {
+      overtaken.add(former);
+    }
+    return superseded;
+  }
+
+  /** Returns one branch if the archive is unambiguous, and otherwise all that compete. */
+  public List<Lineage> candidates() {
+    return candidates;
+  }
+
+  /** Returns the timelines with commits that a failover has left behind. */
+  List<Lineage> overtaken() {
+    return overtaken;
+  }
+
+  Optional<TimelineHistory.Restore> restore(Lineage lineage)
+      throws IOException, OperationException {
+    return TimelineHistory.restore(archive.history(lineage.timeline()));
+  }
+
+  boolean beganAtTarget(Lineage lineage) throws IOException, OperationException {
+    return TimelineHistory.beganAtTarget(archive.history(lineage.timeline()));
+  }
+
+  /** A recovery that ends by itself, as that of a restored copy does, writes no such record. */
+  private Optional<WalEvents.Event> promotion(Lineage lineage)
+      throws IOException, OperationException {
+    return beganAtTarget(lineage)
+        ? Optional.empty()
+        : events.firstOnTimeline(
+            lineage, WalEvents.Kind.PROMOTION, lineage.fork().lsn() + PROMOTION_WITHIN_BYTES);
+  }
+
+  private WalEvents.Found lastCommit(Lineage lineage) throws IOException, OperationException {
+    return events.lastCommit(lineage, lineage.firstSegment(), lineage.end());
+  }
+
+  /** Returns a phrase with the fork, the last commit and the backups. */
+  public String describe(Lineage lineage) throws IOException, OperationException {
+    List<Catalog.Backup> backups = lineage.backups();
+    return "timeline %d (%s, %s, %s)"
+        .formatted(
+            lineage.timeline(),
+            lineage.fork().timeline() == 0
+                ? "no known fork"
+                : "forked from %d at %s"
+                    .formatted(lineage.fork().timeline(), Position.format(lineage.fork().lsn())),
+            lastCommit(lineage)
+                .last()
+                .map(commit -> "last commit at " + Period.format(commit.time()))
+                .orElse("no known commit"),
+            backups.isEmpty()
+                ? "no backup"
+                : "backup "
+                    + backups.get(backups.size() - 1).label()
+                    + (backups.size() == 1 ? "" : " and %d earlier".formatted(backups.size() - 1)));
+  }
+}

@@ -1,0 +1,160 @@
+package org.rale.pg.server.backup;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.rale.pg.host.ControlFile;
+import org.rale.pg.host.DataDirectory;
+import org.rale.pg.host.Disk;
+import org.rale.pg.host.OperationException;
+import org.rale.pg.host.Runner;
+import org.rale.pg.host.TimelineHistory;
+import org.rale.pg.server.session.Tools;
+import org.rale.postgres.Position;
+
+/**
+ * Reads {@link WalEvents} with pg_waldump. It keeps two segments in a temporary directory
+ * meanwhile.
+ */
+public final class WalDump implements WalEvents, AutoCloseable {
+  private static final Pattern RECORD =
+      Pattern.compile(
+          "rmgr: .*? lsn: (\\p{XDigit}{1,8}/\\p{XDigit}{1,8}), prev \\S+ desc:"
+              + " (?:COMMIT|ABORT|END_OF_RECOVERY).*? (\\d{4}-\\d\\d-\\d\\d)"
+              + " (\\d\\d:\\d\\d:\\d\\d\\.\\d{6})");
+
+  private final Tools tools;
+  private final Repository repository;
+  private final Catalog.Database database;
+  private final Path scratch = Files.createTempDirectory("rale-pg-wal");
+  private final Map<List<Object>, Found> known = new HashMap<>();
+
+  public WalDump(Tools tools, Repository repository, Catalog.Database database) throws IOException {
+    this.tools = tools;
+    this.repository = repository;
+    this.database = database;
+  }
+
+  @Override
+  public Found read(Lineage lineage, Kind kind, long from, long to)
+      throws IOException, OperationException {
+    if (!database.version().equals(Integer.toString(tools.host().version()))) {
+      return unreadable("the WAL is of PostgreSQL " + database.version());
+    }
+    // The last record may continue in the next segment.
+    List<String> names = new ArrayList<>(List.of(lineage.fileAt(from).orElseThrow()));
+    if (to % lineage.segments().size() == 0) {
+      lineage.fileAt(to).ifPresent(names::add);
+    }
+    List<Object> question = List.of(names, kind, from, to);
+    Found found = known.get(question);
+    if (found == null) {
+      found = fetchAndDump(names, kind, from, to);
+      known.put(question, found);
+    }
+    return found;
+  }
+
+  private Found fetchAndDump(List<String> names, Kind kind, long from, long to)
+      throws IOException, OperationException {
+    Path data = dataDirectory();
+    List<String> files = new ArrayList<>();
+    String fault = "";
+    try {
+      for (String name : names) {
+        // pg_waldump reads the files of only one timeline.
+        Path file = scratch.resolve(names.get(0).substring(0, 8) + name.substring(8));
+        repository.fetch(data, name, file);
+        files.add(file.toString());
+      }
+    } catch (OperationException e) {
+      if (tools.runner().cancelled()) {
+        throw e;
+      }
+      fault = "could not read the WAL segment %s (%s)".formatted(names.get(files.size()), e.text());
+    }
+    Found found = files.isEmpty() ? Found.NOTHING : dump(files, kind, from, to);
+    for (String file : files) {
+      Disk.deleteEntry(Path.of(file));
+    }
+    return fault.isEmpty() ? found : new Found(found.first(), found.last(), fault);
+  }
+
+  private Found dump(List<String> files, Kind kind, long from, long to) throws IOException {
+    List<String> command =
+        new ArrayList<>(
+            List.of(
+                tools.host().program("pg_waldump"),
+                kind == Kind.COMMIT ? "--rmgr=Transaction" : "--rmgr=XLOG"));
+    command.addAll(files);
+    ProcessBuilder process = tools.process(command);
+    process.environment().put("TZ", "UTC0");
+    Found[] found = {Found.NOTHING};
+    Runner.Output output =
+        tools
+            .runner()
+            .run(
+                600,
+                process,
+                line -> {
+                  Matcher record = RECORD.matcher(line);
+                  long lsn = record.lookingAt() ? TimelineHistory.parseLsn(record.group(1)) : -1;
+                  if (lsn >= from && lsn < to) {
+                    // Concurrent commits can be slightly out of order. All have happened by the
+                    // latest time.
+                    Instant time = Instant.parse(record.group(2) + "T" + record.group(3) + "Z");
+                    var event =
+                        Optional.of(
+                            new Event(lsn, Collections.max(List.of(time, found[0].time()))));
+                    found[0] = new Found(found[0].first().or(() -> event), event, "");
+                  }
+                  return true;
+                });
+    return output.succeeded()
+        ? found[0]
+        : new Found(
+            found[0].first(),
+            found[0].last(),
+            "could not read the WAL after %s (%s)"
+                .formatted(Position.format(from), output.error()));
+  }
+
+  private static Found unreadable(String fault) {
+    return new Found(Optional.empty(), Optional.empty(), fault);
+  }
+
+  /** pgBackRest hands out WAL only for the system in a control file, which a new machine lacks. */
+  private Path dataDirectory() throws IOException, OperationException {
+    Path data = scratch.resolve("data");
+    Path control = data.resolve("global/pg_control");
+    if (!Files.exists(control)) {
+      DataDirectory local = tools.host().data();
+      Optional<byte[]> bytes =
+          local.version().equals(database.version())
+              ? ControlFile.copyFor(local.file("global/pg_control"), database.system())
+              : Optional.empty();
+      if (bytes.isEmpty()) {
+        tools.require(
+            List.of(tools.host().program("initdb"), "--no-sync", "--no-locale", data.toString()));
+        bytes = ControlFile.copyFor(control, database.system());
+      }
+      Files.createDirectories(Disk.parent(control));
+      Files.write(control, bytes.orElseThrow(() -> new IOException("could not read " + control)));
+    }
+    return data;
+  }
+
+  @Override
+  public void close() throws IOException {
+    Disk.delete(scratch);
+  }
+}

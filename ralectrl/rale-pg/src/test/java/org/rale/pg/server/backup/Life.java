@@ -1,0 +1,239 @@
+package org.rale.pg.server.backup;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeSet;
+import org.rale.pg.host.Disk;
+import org.rale.pg.host.Runner;
+import org.rale.pg.host.WalDirectory;
+import org.rale.pg.rules.Command;
+import org.rale.pg.rules.Server;
+import org.rale.pg.server.Layout;
+import org.rale.pg.server.TestCluster;
+import org.rale.pg.server.TestRepository;
+import org.rale.pg.server.TestServer;
+import org.rale.pg.server.backup.Ledger.Moment;
+import org.rale.pg.server.data.PrivateServer;
+import org.rale.pg.server.session.Tools;
+import org.rale.postgres.Order;
+import org.rale.process.Until;
+
+/** What happens to a database and its repository. Every step is entered in a {@link Ledger}. */
+final class Life {
+  final Ledger ledger = new Ledger();
+  final List<String> story = new ArrayList<>();
+
+  private final TestCluster cluster;
+  private final SplittableRandom random;
+  private final Set<Path> seen = new HashSet<>();
+  private TestRepository repository;
+  private Set<String> contents = new TreeSet<>();
+  private long timeline = 1;
+
+  Life(TestCluster cluster, SplittableRandom random) throws Exception {
+    this.cluster = cluster;
+    this.random = random;
+    repository = TestRepository.create(cluster, Layout.PLAIN);
+    createOrDrop("database");
+    backUp(true);
+  }
+
+  TestRepository repository() {
+    return repository;
+  }
+
+  TestServer primary() {
+    return repository.primary();
+  }
+
+  <T> T any(List<T> choices) {
+    return choices.get(random.nextInt(choices.size()));
+  }
+
+  void insert() throws Exception {
+    String word = "row" + ledger.moments.size();
+    primary().insert(word);
+    contents.add(word);
+    enter("insert", null);
+  }
+
+  /** Drops the "table" or "database" if there is one, and otherwise creates one. */
+  void createOrDrop(String kind) throws Exception {
+    String name =
+        contents.stream()
+            .filter(each -> each.startsWith(kind))
+            .findFirst()
+            .orElse(kind + ledger.moments.size());
+    String statement = "drop " + kind + " " + name;
+    if (!contents.remove(name)) {
+      contents.add(name);
+      statement = "create " + kind + " " + name + (kind.equals("table") ? " ()" : "");
+    }
+    primary().sql(statement);
+    enter(statement, null);
+  }
+
+  /** The third full backup makes the first expire. */
+  void backUp(boolean full) throws Exception {
+    Order.Reply reply =
+        primary().complete(Order.Task.TAKE_BACKUP, repository.argument(), "full=" + full);
+    Until.holds(
+        "the backup's last second is over",
+        () -> Instant.now().getEpochSecond() >= reply.number("ended"));
+    Catalog.Backup backup = backup(reply.text("backup"));
+    String first = WalDirectory.segmentAt(timeline, backup.begin(), backup.segmentSize());
+    // The WAL before the backup expires without harming it.
+    List<Path> before =
+        segments().stream()
+            .filter(file -> Disk.name(file).compareTo(first) < 0 && seen.add(file))
+            .toList();
+    ledger.last().wal().addAll(before);
+    enter(
+        "backup " + backup.label(),
+        Path.of(repository.policy().path(), "backup/main", backup.label()));
+  }
+
+  /**
+   * @param diverging whether the former primary archives a commit that its successor lacks
+   */
+  void failOver(boolean diverging) throws Exception {
+    TestServer former = primary();
+    TestServer successor = cluster.standbyOf(former);
+    repository.archiveWal();
+    successor.catchUp(former);
+    successor.stop();
+    if (diverging) {
+      former.insert("unacknowledged");
+      repository.archiveWal();
+    }
+    former.kill();
+    cluster.forget(former);
+    successor.poll(new Command.Start(former.address(), ""));
+    successor.await("it is a standby", () -> successor.poll().server() instanceof Server.Standby);
+    timeline = nextTimeline();
+    successor.promote(timeline);
+    repository = new TestRepository(repository.policy(), successor);
+    enter(diverging ? "failover that loses a commit" : "failover", null);
+  }
+
+  /** Installs the restore that the primary has prepared. */
+  void cutOver(Moment target) throws Exception {
+    timeline = nextTimeline();
+    primary().cutOver();
+    contents = new TreeSet<>(target.contents());
+    Set<Path> replayed = ledger.walAfter(target);
+    enter("restore to " + target.number(), target, null);
+    ledger.last().wal().addAll(replayed);
+  }
+
+  /** Someone restores a copy by hand and writes to it, and it archives, as under release 0.5. */
+  void openStrayCopy(Moment target) throws Exception {
+    Optional<String> label = ledger.backupFor(target);
+    if (label.isEmpty()) {
+      return;
+    }
+    Tools tools = new Tools(primary().host(), new Runner(primary().host()));
+    Path copy = cluster.shared("stray").resolve("data");
+    Repository.of(tools, repository.policy())
+        .restore(backup(label.get()), copy, Map.of(), progress -> {});
+    Disk.replace(copy.resolve("postgresql.auto.conf"), "");
+    String pgbackrest =
+        "pgbackrest " + String.join(" ", repository.policy().options()) + " --pg1-path=" + copy;
+    // The ledger's next commit may be on a later timeline.
+    Moment next = ledger.moments.get(Math.min(target.number() + 1, ledger.last().number()));
+    List<String> settings =
+        List.of(
+            "hot_standby=off",
+            "recovery_target_action=promote",
+            "recovery_target_timeline=" + (target.timeline() == 1 ? "current" : target.timeline()),
+            "recovery_target_time="
+                + (next.number() > target.number() && next.timeline() == target.timeline()
+                    ? target.time().toString().replace('T', ' ').replace("Z", "+00")
+                    : ""),
+            "restore_command=" + pgbackrest + " archive-get %f %p",
+            "archive_command=" + pgbackrest + " archive-push %p");
+    List<Path> before = segments();
+    try (PrivateServer server = PrivateServer.start(tools, copy, copy, settings)) {
+      server.awaitReady(segment -> {});
+      server.query("insert into ledger (word) values ('stray')");
+      server.stop();
+    }
+    Disk.delete(copy);
+    segments().stream().filter(file -> !before.contains(file)).forEach(seen::add);
+    ledger.disputedFrom = Math.min(ledger.disputedFrom, target.number());
+    story.add("stray copy of " + target.number());
+  }
+
+  /** A commit follows, because nothing can show the loss of the archive's last segment. */
+  void harmSegment(boolean lose) throws Exception {
+    Path file = any(List.copyOf(any(ledger.moments).wal()));
+    if (lose) {
+      Files.deleteIfExists(file);
+    } else if (Files.exists(file)) {
+      Files.writeString(file, "damaged");
+      ledger.damaged.add(file);
+    }
+    story.add((lose ? "lost " : "damaged ") + Disk.name(file).substring(0, 24));
+    insert();
+  }
+
+  void damageLastBackup() throws Exception {
+    List<Catalog.Backup> backups = repository.backups();
+    Path backup =
+        Path.of(repository.policy().path(), "backup/main", backups.get(backups.size() - 1).label());
+    for (Path file : Disk.list(backup.resolve("pg_data/global"))) {
+      Files.writeString(file, "damaged");
+    }
+    ledger.damaged.add(backup);
+    story.add("damaged " + Disk.name(backup));
+  }
+
+  long nextTimeline() throws IOException {
+    return 1
+        + segments().stream()
+            .mapToLong(file -> WalDirectory.timelineOf(Disk.name(file)))
+            .max()
+            .orElseThrow();
+  }
+
+  private Catalog.Backup backup(String label) throws Exception {
+    return repository.backups().stream()
+        .filter(each -> each.label().equals(label))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private List<Path> segments() throws IOException {
+    Until.holds(
+        "the archiver is idle",
+        () -> new WalDirectory(primary().data().file("pg_wal")).ready().isEmpty());
+    return repository.archived("0").stream()
+        .filter(file -> Disk.name(file).indexOf('-') == 24)
+        .toList();
+  }
+
+  private void enter(String event, Path backup) throws Exception {
+    enter(event, ledger.moments.isEmpty() ? null : ledger.last(), backup);
+  }
+
+  private void enter(String event, Moment parent, Path backup) throws Exception {
+    repository.archiveWal();
+    Set<Path> wal = new TreeSet<>(segments());
+    wal.removeIf(file -> !seen.add(file));
+    Instant now = Instant.now().truncatedTo(ChronoUnit.MICROS);
+    story.add("%d: %s, timeline %d, %s".formatted(ledger.moments.size(), event, timeline, now));
+    ledger.moments.add(
+        new Moment(
+            ledger.moments.size(), parent, now, timeline, Set.copyOf(contents), wal, backup));
+  }
+}
