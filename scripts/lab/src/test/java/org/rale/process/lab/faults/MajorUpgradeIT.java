@@ -8,6 +8,7 @@ import org.rale.postgres.ProblemCode;
 import org.rale.process.Until;
 import org.rale.process.lab.ClusterTest;
 import org.rale.process.lab.Examples;
+import org.rale.process.lab.Fault;
 import org.rale.process.lab.Machine;
 import org.rale.process.lab.PgCluster;
 import org.rale.process.lab.Server;
@@ -71,6 +72,36 @@ class MajorUpgradeIT {
     assertThat(standby.startTime()).isEqualTo(started);
     cluster.awaitHealthy().powerOff();
     cluster.awaitNewPrimary(primary);
+  }
+
+  /**
+   * CI runs this for every push. One cluster serves all steps, because its set-up costs more than
+   * most of them.
+   */
+  @ClusterTest
+  void clusterGoesThroughBackupFailoverRewindSwitchoverRestoreAndUpgrade(PgCluster cluster) {
+    Server first = BackupRestoreIT.enableBackups(cluster, "02:00");
+    int version = first.majorVersion();
+
+    Fault crash = first.killAgentAndPostgres();
+    cluster.awaitNewPrimary(first);
+    crash.heal();
+    cluster.awaitHealthy();
+    assertThat(first.rewindCount()).isOne();
+    assertThat(first.cloneCount()).isZero();
+
+    cluster.switchOver();
+    Server primary = cluster.awaitHealthy();
+    assertThat(cluster.load().missingOn(primary)).isEmpty();
+
+    BackupRestoreIT.Moment target = BackupRestoreIT.Moment.now(cluster);
+    assertThat(primary.ralePg(target.restore()).require()).contains("The last commit");
+    cluster.load().requireRestored(primary, target.before(), target.after());
+
+    cluster.awaitHealthy().ralePg(UPGRADE).require();
+    assertThat(cluster.servers()).allMatch(server -> server.majorVersion() > version);
+    assertThat(primary.ralePg("backup", "list", "--output", "json").json().get("ranges"))
+        .hasSize(1);
   }
 
   @ClusterTest
