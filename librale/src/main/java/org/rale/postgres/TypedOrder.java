@@ -89,6 +89,7 @@ public sealed interface TypedOrder {
    * @param time empty for the end of the archive
    * @param timeline 0 leaves the choice to the agent
    * @param label of the backup; empty leaves that choice to the agent too
+   * @param force accepts a result in which a database does not open
    */
   record CheckRestore(
       String leader,
@@ -96,7 +97,8 @@ public sealed interface TypedOrder {
       Optional<Instant> time,
       long timeline,
       String label,
-      boolean keepSettings)
+      boolean keepSettings,
+      boolean force)
       implements TypedOrder {
     @Override
     public Order toOrder(String id, List<String> servers) {
@@ -107,12 +109,15 @@ public sealed interface TypedOrder {
       if (!label.isEmpty()) {
         arguments.put("backup", label);
       }
+      if (force) {
+        arguments.put("force", "true");
+      }
       time.ifPresent(at -> arguments.put("micros", Long.toString(toMicros(at))));
       return new Order(id, Order.Task.CHECK_RESTORE, servers, arguments);
     }
 
     public CheckRestore along(long chosen) {
-      return new CheckRestore(leader, policy, time, chosen, label, keepSettings);
+      return new CheckRestore(leader, policy, time, chosen, label, keepSettings, force);
     }
   }
 
@@ -204,7 +209,8 @@ public sealed interface TypedOrder {
         time,
         timeline,
         order.argument("backup"),
-        flag(order, "keep-settings"));
+        flag(order, "keep-settings"),
+        flag(order, "force"));
   }
 
   private static long toMicros(Instant time) {

@@ -26,7 +26,13 @@ final class TypedOrderTest {
   void eachOrderKeepsItsStoredForm() throws MalformedException {
     var restore =
         new TypedOrder.CheckRestore(
-            "pg1", POLICY, Optional.of(Instant.parse("2026-01-01T00:00:00.000001Z")), 3, "", true);
+            "pg1",
+            POLICY,
+            Optional.of(Instant.parse("2026-01-01T00:00:00.000001Z")),
+            3,
+            "",
+            true,
+            false);
     var upgrade = new TypedOrder.CheckUpgrade("pg1", Optional.of(POLICY), "18");
 
     assertStored(new TypedOrder.CheckRepository(POLICY), "CHECK_REPOSITORY");
@@ -41,11 +47,11 @@ final class TypedOrderTest {
         new TypedOrder.VerifyBackup(POLICY, "1F", true), "VERIFY_BACKUP backup=1F dry-run=true");
     assertStored(restore, "CHECK_RESTORE " + RESTORE);
     assertStored(
-        new TypedOrder.CheckRestore("pg1", POLICY, Optional.empty(), 0, "", false),
+        new TypedOrder.CheckRestore("pg1", POLICY, Optional.empty(), 0, "", false, false),
         "CHECK_RESTORE leader=pg1 timeline=0 keep-settings=false");
     assertStored(
-        new TypedOrder.CheckRestore("pg1", POLICY, Optional.empty(), 0, "1F", false),
-        "CHECK_RESTORE leader=pg1 timeline=0 backup=1F keep-settings=false");
+        new TypedOrder.CheckRestore("pg1", POLICY, Optional.empty(), 0, "1F", false, true),
+        "CHECK_RESTORE leader=pg1 timeline=0 backup=1F force=true keep-settings=false");
     assertStored(
         new TypedOrder.PrepareRestore(restore.along(2), 5),
         "PREPARE_RESTORE " + RESTORE + " timeline=2 reserved=5");

@@ -104,9 +104,13 @@ record BackupList(Dialog dialog, Settings settings) {
     record Branch(Lineage lineage, String description, List<Period.Range> ranges) {}
     List<Branch> found = new ArrayList<>();
     for (Lineage each : all) {
+      // Its number leads to the right data only since its last restore.
+      List<Period> periods = Period.leadingTo(each, branches);
       found.add(
           new Branch(
-              each, branches.describe(each), Period.ranges(List.of(Period.whole(each)), branches)));
+              each,
+              branches.describe(each),
+              Period.ranges(List.of(periods.get(periods.size() - 1)), branches)));
     }
     dialog.warn("the archive has " + all.size() + " branches, so a restore needs --timeline");
     JsonLine json =

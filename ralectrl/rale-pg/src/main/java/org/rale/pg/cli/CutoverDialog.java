@@ -106,7 +106,8 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
             target,
             dialog.number(RestoreCommand.TIMELINE),
             dialog.value(RestoreCommand.BACKUP, ""),
-            keepsSettings);
+            keepsSettings,
+            dialog.arguments.has(RestoreCommand.FORCE));
     Map<String, Order.Reply> replies = check(restore, servers);
     Order.Reply found = Objects.requireNonNull(replies.get(leader));
     if (!restore.label().isEmpty() && !restore.label().equals(found.text("backup"))) {

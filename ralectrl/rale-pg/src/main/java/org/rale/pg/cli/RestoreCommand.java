@@ -18,6 +18,8 @@ final class RestoreCommand extends OperationCommand {
       Option.text("NUMBER", "The timeline to follow (the one in use at that time).", "--timeline");
   static final Option BACKUP =
       Option.text("LABEL", "The backup to begin with (the latest sound one).", "--backup");
+  static final Option FORCE =
+      Option.flag("Restore even if one of the databases does not open.", "--force");
   static final Option KEEP_SETTINGS =
       Option.flag(
           "Use this cluster's settings and access rules for another cluster's backup.",
@@ -47,6 +49,7 @@ final class RestoreCommand extends OperationCommand {
             PGBACKREST_CONFIG,
             STANZA,
             KEEP_SETTINGS,
+            FORCE,
             CANCEL));
   }
 

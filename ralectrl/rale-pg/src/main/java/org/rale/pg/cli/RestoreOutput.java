@@ -44,8 +44,11 @@ final class RestoreOutput {
                 Text.size(found.number("bytes")),
                 found.number("timeline"),
                 restore.time().map(RestoreTarget::format).orElse("the end of the archive")));
-    // An agent of release 0.5 does not report it.
-    if (!found.text("history").isEmpty()) {
+    if (found.text("history").isEmpty()) {
+      dialog.warn(
+          "the agent of %s is of release 0.5, which may follow the timeline of a copy, and does not check the result: upgrade RALE there first"
+              .formatted(restore.leader()));
+    } else {
       steps.add(
           "The history is %s. %s"
               .formatted(

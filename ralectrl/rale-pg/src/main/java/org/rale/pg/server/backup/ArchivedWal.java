@@ -12,6 +12,7 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.TimelineHistory;
 import org.rale.pg.host.WalDirectory;
@@ -70,7 +71,9 @@ public final class ArchivedWal {
     segments.forEach(name -> timelines.add(WalDirectory.timelineOf(name)));
     long first = timelines.isEmpty() ? 1 : timelines.first();
     timelines.add(first);
-    histories.stream().filter(number -> number > first).forEach(timelines::add);
+    Stream.concat(histories.stream(), texts.keySet().stream())
+        .filter(number -> number > first)
+        .forEach(timelines::add);
     return timelines;
   }
 
@@ -82,11 +85,9 @@ public final class ArchivedWal {
     return texts.getOrDefault(timeline, "");
   }
 
-  /**
-   * Uses a server's history file wherever the archive lacks that of its timeline or an ancestor.
-   */
+  /** Uses this history file wherever the archive lacks that of its timeline or an ancestor. */
   void supplement(long timeline, String history) {
-    if (!histories.contains(timeline)) {
+    if (!histories.contains(timeline) && !history.isEmpty()) {
       texts.put(timeline, history);
     }
     for (Position fork : TimelineHistory.parse(history)) {

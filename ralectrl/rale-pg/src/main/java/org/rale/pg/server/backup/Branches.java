@@ -67,6 +67,9 @@ public final class Branches {
   }
 
   private void search() throws IOException, OperationException {
+    for (long number : archive.timelines()) {
+      archive.supplement(number, archive.history(number));
+    }
     List<Lineage> later = new ArrayList<>();
     for (long number : archive.timelines().descendingSet()) {
       Lineage lineage = archive.lineage(number);
@@ -111,19 +114,22 @@ public final class Branches {
   private boolean hasFailedOver(Lineage former, Lineage next)
       throws IOException, OperationException {
     boolean isParent = next.fork().timeline() == former.timeline();
-    // The former one may also have been promoted from the same ancestor, and then lost.
+    // The former one may also have been promoted or restored from the same ancestor, and then lost.
     if (beganAtTarget(next)
         || !(isParent
-            || (former.wal().endOn(next.fork().timeline()) > 0 && promotion(former).isPresent()))) {
+            || (former.wal().endOn(next.fork().timeline()) > 0
+                && (restore(former).isPresent() || promotion(former).isPresent())))) {
       return false;
     }
     long fork = former.wal().forkFrom(next.wal()).lsn();
     Optional<WalEvents.Event> promotion = promotion(next);
-    if (promotion.isEmpty()) {
-      // With its first segment lost, the WAL can't tell.
-      return former.end() <= fork && !events.lastCommit(next, fork, fork + 1).fault().isEmpty();
-    }
     WalEvents.Found beyond = events.lastCommit(former, fork, former.end());
+    if (promotion.isEmpty()) {
+      // Without the timeline's first segment, the WAL can't tell how it began.
+      return beyond.equals(WalEvents.Found.NOTHING)
+          && (!next.fileAt(fork).equals(Optional.of(next.segments().nameAt(fork)))
+              || !events.lastCommit(next, fork, fork + 1).fault().isEmpty());
+    }
     boolean superseded = beyond.fault().isEmpty() && !beyond.time().isAfter(promotion.get().time());
     if (superseded && beyond.last().isPresent()) {
       overtaken.add(former);

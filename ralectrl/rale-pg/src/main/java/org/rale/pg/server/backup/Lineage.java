@@ -92,7 +92,7 @@ public final class Lineage {
 
   /** Returns where the archived WAL ends, regardless of gaps. */
   long end() {
-    return endFrom(lastSegment());
+    return endFrom(substitutes.keySet().stream().reduce(lastSegment(), Math::max));
   }
 
   /** Returns the archived file that has the beginning of the segment with this LSN. */
@@ -108,7 +108,7 @@ public final class Lineage {
    */
   public Optional<String> gapAfter(Catalog.Backup backup) {
     long reach = reach(backup);
-    return reach < Math.max(lastSegment(), backup.end().lsn())
+    return reach < Math.max(end(), backup.end().lsn())
         ? Optional.of(segments.nameAt(reach))
         : Optional.empty();
   }

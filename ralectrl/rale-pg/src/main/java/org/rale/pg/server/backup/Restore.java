@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
@@ -44,7 +45,7 @@ public final class Restore implements AutoCloseable {
   /**
    * @param timeline the one that it begins; 0 if it is only verified
    */
-  private record Copy(long timeline, boolean ownSettings) {
+  private record Copy(long timeline, boolean ownSettings, boolean force) {
     boolean isScratch() {
       return timeline == 0;
     }
@@ -86,7 +87,7 @@ public final class Restore implements AutoCloseable {
               ? restore
                   .report(RestorePlan.choose(restore.target, restore.latestBranches()))
                   .backups()
-              : restore.admitted);
+              : restore.likelyBackups());
     }
     run.found("slots", String.join(",", ClientSlots.onDisk(run.host(), run.cluster())));
   }
@@ -111,7 +112,8 @@ public final class Restore implements AutoCloseable {
       run.staging().requireRoom(plan.backups().get(0).bytes());
       if (!order.dryRun()) {
         try {
-          restore.recoverAny(branches, plan, new Copy(0, restore.hasSettings()));
+          restore.recoverAny(
+              branches, plan, new Copy(0, restore.hasSettings(), /* force= */ false));
         } finally {
           run.staging().discard();
         }
@@ -126,7 +128,7 @@ public final class Restore implements AutoCloseable {
       Branches branches = latestBranches();
       RestorePlan plan = report(RestorePlan.choose(target, branches));
       requireRoom(plan.backups());
-      recoverAny(branches, plan, new Copy(order.reserved(), ownSettings));
+      recoverAny(branches, plan, new Copy(order.reserved(), ownSettings, order.checked().force()));
       // Without archive_mode, a checkpoint would remove WAL that has yet to be archived.
       PrivateServer.tryStart(
           run.tools(),
@@ -135,11 +137,22 @@ public final class Restore implements AutoCloseable {
           "archive_mode=on");
       former = branches.candidates().size() == 1 ? branches.candidates().get(0).timeline() : 0;
     } else {
-      requireRoom(admitted);
+      requireRoom(likelyBackups());
     }
     staging.complete(
         new Staging.Plan(
             run.order().id(), Cutover.Kind.RESTORE, host.programs(), former, ownSettings));
+  }
+
+  /** The other servers can't make the choice, because the latest WAL is yet to be archived. */
+  private List<Catalog.Backup> likelyBackups() throws IOException, OperationException {
+    long timeline =
+        target.timeline() > 0 || !ownDatabase
+            ? target.timeline()
+            : run.cluster().position().timeline();
+    Lineage lineage = new ArchivedWal(repository, catalog, database()).lineage(timeline);
+    List<Catalog.Backup> backups = admitted.stream().filter(lineage.backups()::contains).toList();
+    return backups.isEmpty() ? admitted : backups;
   }
 
   private Catalog.Database database() {
@@ -195,6 +208,16 @@ public final class Restore implements AutoCloseable {
                         .formatted(fork.timeline(), Position.format(fork.lsn())))
             .collect(Collectors.joining("", "", "timeline " + plan.lineage().timeline())));
     plan.lastCommit().ifPresent(time -> run.found("last-archived", Period.format(time)));
+    if (plan.stop() instanceof Stop.After
+        && plan.lastCommit().orElse(Instant.MIN).isBefore(target.time())) {
+      run.warn(
+          target.isLatest()
+              ? "timeline "
+                  + plan.lineage().timeline()
+                  + " has archived no WAL, so none of its commits are restored"
+              : "the archive has no commit after the target, so the recovery ends with the last one"
+                    + " that it has");
+    }
     return plan;
   }
 
@@ -239,12 +262,27 @@ public final class Restore implements AutoCloseable {
   private void recoverAny(Branches branches, RestorePlan plan, Copy copy)
       throws IOException, OperationException {
     List<Catalog.Backup> backups = new ArrayList<>(plan.backups());
+    List<Catalog.Backup> fallback = List.of();
+    boolean replayed = false;
     for (; ; backups.remove(0)) {
       Catalog.Backup backup = backups.get(0);
       try {
         fetch(backup, copy);
-        // From here on, an earlier backup would fail in the same WAL.
-        backups.removeIf(each -> each.begin() < backup.begin());
+        // Each attempt may take hours, and the cause may be in the WAL. So a failure from here on
+        // is worth only one earlier backup, a full one.
+        if (!replayed) {
+          fallback =
+              backups.stream()
+                  .filter(each -> each.begin() < backup.begin() && each.type().equals("full"))
+                  .limit(1)
+                  .toList();
+          replayed = true;
+        }
+        backups.removeAll(
+            backups.stream()
+                .filter(each -> each.begin() < backup.begin())
+                .filter(Predicate.not(fallback::contains))
+                .toList());
         recover(branches, plan, backup, copy);
         report(backup);
         return;
@@ -286,9 +324,9 @@ public final class Restore implements AutoCloseable {
       fetch(backup, copy);
       result = replay(branches.archive, grown, backup, new Stop.After(last.last()), copy);
     }
-    if (!result.unopened().isEmpty()) {
+    if (!result.unopened().isEmpty() && !copy.force()) {
       throw new OperationException(
-          "could not open %s after the recovery: correct the cause, or choose an earlier backup or time"
+          "could not open %s after the recovery: correct the cause, choose an earlier backup or time, or restore it as it is with --force"
               .formatted(String.join(", ", result.unopened())));
     } else if (!copy.isScratch() && result.begin().timeline() != copy.timeline()) {
       throw new OperationException(
@@ -302,6 +340,7 @@ public final class Restore implements AutoCloseable {
                     object
                         + " is invalid, because its DROP had begun before the target: drop it, or"
                         + " restore to an earlier time"));
+    result.unopened().forEach(database -> run.warn("could not open " + database));
     run.found("lsn", Position.format(result.begin().lsn()));
     run.found("last-commit", result.lastCommit().map(Instant::toString).orElse(""));
     run.found("began", backup.began());

@@ -7,6 +7,8 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import org.rale.pg.host.OperationException;
 
 /**
@@ -150,9 +152,15 @@ record RestorePlan(
                 .time())) {
       return first;
     }
-    List<String> described = new ArrayList<>();
-    for (Lineage branch : branches.candidates()) {
-      described.add(branches.describe(branch));
+    Set<String> described = new TreeSet<>();
+    for (int index = 0; index < periods.size(); index++) {
+      // After a restore, the branch had another timeline at that time, unless that is unknown.
+      Period period = periods.get(index);
+      described.add(
+          branches.describe(
+              period.limit() == Long.MAX_VALUE
+                  ? period.lineage()
+                  : branches.candidates().get(index)));
     }
     throw new OperationException(
         "the archive has %d branches, so choose one with --timeline (see also rale-pg backup list): %s"
@@ -195,7 +203,7 @@ record RestorePlan(
                   .orElse(
                       last.fault().isEmpty()
                           ? "the archive has no commit after the target, so it may lack some before"
-                                + " it"
+                              + " it"
                           : last.fault());
       throw new OperationException(
           cause

@@ -82,4 +82,9 @@ final class LineageTest {
         Map.of(),
         false);
   }
+
+  @Test
+  void gapBeforeAForkShowsWithoutASegmentOfTheNewTimeline() {
+    assertThat(lineage(name(2, 3), name(2, 5)).gapAfter(beforeFork)).contains(name(2, 4));
+  }
 }

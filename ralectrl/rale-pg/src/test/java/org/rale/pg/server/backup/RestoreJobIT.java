@@ -170,5 +170,11 @@ final class RestoreJobIT {
     primary.sql("update pg_database set datcollate = 'xx_XX' where datname ~ '^host'");
     assertThat(primary.refusal(Order.Task.PREPARE_RESTORE, repository.argument(), "reserved=3"))
         .contains("could not open the database " + name);
+    assertThat(
+            primary
+                .complete(
+                    Order.Task.PREPARE_RESTORE, repository.argument(), "reserved=3", "force=true")
+                .warnings())
+        .anyMatch(warning -> warning.startsWith("could not open"));
   }
 }

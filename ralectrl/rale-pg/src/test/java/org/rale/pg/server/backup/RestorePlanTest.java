@@ -64,6 +64,7 @@ final class RestorePlanTest {
           full work stray:0 failover,                  , timeline 3,   2 branches
           full work stray:0 stray:1 work,              , timeline 1,   3 branches
           full work failover:0,                        , timeline 2,   timeline 2
+          full work restore:0 failover:1,              , timeline 3,   timeline 3
           full failover failover:0,                    , timeline 3,   timeline 3
           full work restore05:0 failover,              , timeline 3,   timeline 3
           full work restore05:0 failover,             1, timeline 1,   timeline 1
