@@ -15,7 +15,7 @@ import org.rale.pg.server.backup.Branches;
 import org.rale.pg.server.backup.Catalog;
 import org.rale.pg.server.backup.Lineage;
 import org.rale.pg.server.backup.Period;
-import org.rale.pg.server.backup.Repository;
+import org.rale.pg.server.backup.Stanza;
 import org.rale.pg.server.backup.WalDump;
 import org.rale.pg.server.session.Tools;
 import org.rale.postgres.BackupPolicy;
@@ -44,8 +44,8 @@ record BackupList(Dialog dialog, Settings settings) {
             "no other user than root owns " + settings.dataDirectory(), "Run rale-pg setup first.");
       }
       Host host = new Host(settings, NOPLogger.NOP_LOGGER);
-      Repository repository = Repository.of(new Tools(host, new Runner(host)), policy);
-      Catalog catalog = repository.catalog();
+      Stanza stanza = new Stanza(new Tools(host, new Runner(host)), policy, dialog::warn);
+      Catalog catalog = stanza.catalog();
       Catalog.Database database =
           catalog
               .current()
@@ -55,10 +55,10 @@ record BackupList(Dialog dialog, Settings settings) {
                           "%s has no stanza %s".formatted(policy.path(), policy.stanza()),
                           "Check that the repository is reachable, and the name given by"
                               + " --stanza."));
-      ArchivedWal archive = new ArchivedWal(repository, catalog, database);
+      ArchivedWal archive = new ArchivedWal(stanza, catalog, database);
 
       printBackups(catalog.backups());
-      try (WalDump events = new WalDump(new Tools(host, new Runner(host)), repository, database)) {
+      try (WalDump events = new WalDump(new Tools(host, new Runner(host)), stanza, database)) {
         printBranches(Branches.of(archive, events, policy, host, state));
       }
     } catch (IOException e) {

@@ -10,7 +10,6 @@ import java.util.stream.Stream;
 import org.rale.postgres.Order;
 import org.rale.postgres.Text;
 import org.rale.postgres.TypedOrder;
-import org.rale.ralectrl.output.Failure;
 
 /** The plan of a restore, and how far a restore or a verification has come. */
 final class RestoreOutput {
@@ -20,7 +19,10 @@ final class RestoreOutput {
    * @param own whether the backup is of the cluster's present database
    */
   static List<String> plan(
-      Dialog dialog, TypedOrder.CheckRestore restore, Map<String, Order.Reply> replies, boolean own) {
+      Dialog dialog,
+      TypedOrder.CheckRestore restore,
+      Map<String, Order.Reply> replies,
+      boolean own) {
     Order.Reply found = Objects.requireNonNull(replies.get(restore.leader()));
     List<String> slots =
         replies.values().stream()

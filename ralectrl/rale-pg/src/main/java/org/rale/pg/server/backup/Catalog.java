@@ -60,7 +60,12 @@ public record Catalog(
       long segmentSize,
       long bytes,
       Map<String, Path> tablespaces,
-      boolean damaged) {}
+      boolean damaged) {
+    Backup of(Database other) {
+      return new Backup(
+          label, type, other, began, ended, begin, end, segmentSize, bytes, tablespaces, damaged);
+    }
+  }
 
   public Catalog(List<Database> databases, List<Backup> backups) {
     this(

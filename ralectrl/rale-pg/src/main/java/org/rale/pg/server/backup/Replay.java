@@ -26,7 +26,7 @@ import org.rale.postgres.Position;
 import org.rale.postgres.Text;
 
 /**
- * Recovers the backup that lies in {@link Staging}, and examines the result.
+ * Recovers the backup that lies in DATA.staging, and examines the result.
  *
  * @param configured the directory with its postgresql.conf
  */

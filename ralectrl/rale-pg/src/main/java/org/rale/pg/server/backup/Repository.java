@@ -3,7 +3,6 @@ package org.rale.pg.server.backup;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -70,7 +69,7 @@ public final class Repository implements ArchivedWal.Reader {
     return "repo" + number;
   }
 
-  private String repo() {
+  String repo() {
     return "--repo=" + number;
   }
 
@@ -124,13 +123,11 @@ public final class Repository implements ArchivedWal.Reader {
   }
 
   /** Copies a WAL segment of the database whose control file is in this directory. */
-  void fetch(Path directory, String segment, Path file) throws IOException, OperationException {
-    run(
-        5 * QUERY_SECONDS,
-        "archive-get",
-        List.of(
-            repo(), "--no-archive-async", "--pg1-path=" + directory, segment, file.toString()),
-        line -> {});
+  void fetch(Path directory, String segment, Path file, List<String> options)
+      throws IOException, OperationException {
+    List<String> words = new ArrayList<>(options);
+    words.addAll(List.of("--pg1-path=" + directory, segment, file.toString()));
+    run(5 * QUERY_SECONDS, "archive-get", words, line -> {});
   }
 
   private String archive(Catalog.Database database) {

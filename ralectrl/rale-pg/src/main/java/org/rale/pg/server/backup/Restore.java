@@ -32,7 +32,7 @@ public final class Restore implements AutoCloseable {
   private final Host host;
   private final Staging staging;
   private final BackupPolicy policy;
-  private final Repository repository;
+  private final Stanza stanza;
   private final RestorePlan.Target target;
   private final Catalog catalog;
 
@@ -58,8 +58,8 @@ public final class Restore implements AutoCloseable {
     this.run = run;
     host = run.host();
     staging = run.staging();
-    repository = Repository.of(run.tools(), policy);
-    catalog = repository.catalog();
+    stanza = new Stanza(run.tools(), policy, run::warn);
+    catalog = stanza.catalog();
     if (catalog.backups().isEmpty()) {
       throw new OperationException(
           "%s has no backup in the stanza %s: check that the repository is reachable from this server"
@@ -67,7 +67,7 @@ public final class Restore implements AutoCloseable {
     }
     admitted = RestorePlan.admitted(target, catalog, host.version());
     ownDatabase = database().system().equals(run.cluster().system());
-    events = new WalDump(run.tools(), repository, database());
+    events = new WalDump(run.tools(), stanza, database());
   }
 
   private static Restore of(OrderContext run, TypedOrder.CheckRestore order)
@@ -150,7 +150,7 @@ public final class Restore implements AutoCloseable {
         target.timeline() > 0 || !ownDatabase
             ? target.timeline()
             : run.cluster().position().timeline();
-    Lineage lineage = new ArchivedWal(repository, catalog, database()).lineage(timeline);
+    Lineage lineage = new ArchivedWal(stanza, catalog, database()).lineage(timeline);
     List<Catalog.Backup> backups = admitted.stream().filter(lineage.backups()::contains).toList();
     return backups.isEmpty() ? admitted : backups;
   }
@@ -166,7 +166,7 @@ public final class Restore implements AutoCloseable {
   private Branches branches() throws IOException, OperationException {
     run.progress("reading the archive");
     return Branches.of(
-        new ArchivedWal(repository, catalog, database()), events, policy, host, run.cluster());
+        new ArchivedWal(stanza, catalog, database()), events, policy, host, run.cluster());
   }
 
   private Branches latestBranches() throws IOException, OperationException {
@@ -188,7 +188,7 @@ public final class Restore implements AutoCloseable {
       run.progress("archiving the latest WAL");
       try {
         run.query(SqlSession.DATABASE, "select pg_current_xact_id()");
-        repository.administer("check");
+        stanza.first().administer("check");
       } catch (SQLException | OperationException e) {
         // A damaged database is a reason for a restore, not against one.
         run.warn("could not archive the latest WAL: " + e.getMessage());
@@ -216,7 +216,7 @@ public final class Restore implements AutoCloseable {
                   + plan.lineage().timeline()
                   + " has archived no WAL, so none of its commits are restored"
               : "the archive has no commit after the target, so the recovery ends with the last one"
-                    + " that it has");
+                  + " that it has");
     }
     return plan;
   }
@@ -236,7 +236,7 @@ public final class Restore implements AutoCloseable {
     for (Catalog.Backup backup : backups) {
       Map<String, Path> tablespaces;
       try {
-        tablespaces = repository.tablespaces(backup);
+        tablespaces = stanza.holding(backup).tablespaces(backup);
       } catch (OperationException e) {
         passOver(backup, e, backups);
         continue;
@@ -294,12 +294,14 @@ public final class Restore implements AutoCloseable {
 
   private void fetch(Catalog.Backup backup, Copy copy) throws IOException, OperationException {
     staging.begin(host.version());
-    Map<String, Path> tablespaces = new TreeMap<>(repository.tablespaces(backup));
+    Map<String, Path> tablespaces = new TreeMap<>(stanza.holding(backup).tablespaces(backup));
     if (copy.isScratch()) {
       tablespaces.replaceAll((oid, location) -> staging.file("tablespace-" + oid));
-      repository.restore(backup, staging.database(), tablespaces, run::progress);
+      stanza.holding(backup).restore(backup, staging.database(), tablespaces, run::progress);
     } else {
-      repository.restore(backup, staging.database(), staging.locate(tablespaces), run::progress);
+      stanza
+          .holding(backup)
+          .restore(backup, staging.database(), staging.locate(tablespaces), run::progress);
       staging.placeWal();
     }
   }
@@ -312,7 +314,7 @@ public final class Restore implements AutoCloseable {
       // Replay stops only at the first commit after the target, and DROP DATABASE removes the files
       // before it commits. So begin again, and stop at the last commit before the target.
       Lineage grown =
-          new ArchivedWal(repository, catalog, database())
+          new ArchivedWal(stanza, catalog, database())
               .lineage(
                   plan.lineage().timeline(), branches.archive.history(plan.lineage().timeline()));
       WalEvents.Found last = events.lastCommit(grown, backup.begin(), result.begin().lsn());
@@ -372,7 +374,7 @@ public final class Restore implements AutoCloseable {
     return new Replay(
             run,
             configured,
-            policy.restoreCommand() + " --no-archive-async --repo=1",
+            policy.restoreCommand() + " " + String.join(" ", stanza.fetchOptions()),
             lineage,
             backup)
         .until(stop, mayCreateTablespaces);

@@ -31,7 +31,7 @@ record Retention(Map<String, String> settings, boolean automatic) {
   /**
    * Reads the options that pgBackRest logs when a backup begins.
    *
-   * @param keep see {@link BackupPolicy#keep}
+   * @param keep see {@link org.rale.postgres.BackupPolicy#keep}
    */
   static Retention parse(String options, long keep) {
     Map<String, String> settings = new TreeMap<>();

@@ -33,14 +33,14 @@ public final class WalDump implements WalEvents, AutoCloseable {
               + " (\\d\\d:\\d\\d:\\d\\d\\.\\d{6})");
 
   private final Tools tools;
-  private final Repository repository;
+  private final Stanza stanza;
   private final Catalog.Database database;
   private final Path scratch = Files.createTempDirectory("rale-pg-wal");
   private final Map<List<Object>, Found> known = new HashMap<>();
 
-  public WalDump(Tools tools, Repository repository, Catalog.Database database) throws IOException {
+  public WalDump(Tools tools, Stanza stanza, Catalog.Database database) throws IOException {
     this.tools = tools;
-    this.repository = repository;
+    this.stanza = stanza;
     this.database = database;
   }
 
@@ -73,7 +73,7 @@ public final class WalDump implements WalEvents, AutoCloseable {
       for (String name : names) {
         // pg_waldump reads the files of only one timeline.
         Path file = scratch.resolve(names.get(0).substring(0, 8) + name.substring(8));
-        repository.fetch(data, name, file);
+        stanza.first().fetch(data, name, file, stanza.fetchOptions());
         files.add(file.toString());
       }
     } catch (OperationException e) {

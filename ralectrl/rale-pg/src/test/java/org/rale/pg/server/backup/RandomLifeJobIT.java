@@ -153,13 +153,13 @@ final class RandomLifeJobIT {
   private void restoreToPrintedTime() throws Exception {
     Tools tools = new Tools(spare.host(), new Runner(spare.host()));
     BackupPolicy policy = life.repository().policy();
-    Repository repository = Repository.of(tools, policy);
-    Catalog catalog = repository.catalog();
+    Stanza stanza = new Stanza(tools, policy, life.story::add);
+    Catalog catalog = stanza.catalog();
     Catalog.Database database = catalog.current().orElseThrow();
     List<Period.Range> ranges;
-    try (WalDump events = new WalDump(tools, repository, database)) {
+    try (WalDump events = new WalDump(tools, stanza, database)) {
       Branches branches =
-          new Branches(new ArchivedWal(repository, catalog, database), events, Optional.empty());
+          new Branches(new ArchivedWal(stanza, catalog, database), events, Optional.empty());
       ranges =
           branches.candidates().size() > 1
               ? List.of()

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import org.junit.jupiter.api.Test;
+import org.rale.pg.host.Disk;
 import org.rale.pg.rules.Job;
 import org.rale.pg.rules.Server;
 import org.rale.pg.server.Installation;
@@ -16,6 +17,7 @@ import org.rale.pg.server.TestCluster;
 import org.rale.pg.server.TestRepository;
 import org.rale.pg.server.TestServer;
 import org.rale.pg.server.data.Staging;
+import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.Order;
 
 @JobTests
@@ -176,5 +178,31 @@ final class RestoreJobIT {
                     Order.Task.PREPARE_RESTORE, repository.argument(), "reserved=3", "force=true")
                 .warnings())
         .anyMatch(warning -> warning.startsWith("could not open"));
+  }
+
+  @Test
+  void backupOfOneRepositoryIsRecoveredWithWalOfAnother(TestCluster cluster) throws Exception {
+    backUp(cluster, Layout.PLAIN);
+    primary.insert("archived");
+    Path segment = repository.archiveWal();
+    repository.archiveWal();
+    primary.stop();
+    Path first = Path.of(repository.policy().path());
+    Path second = cluster.shared("second");
+    Disk.copyInto(first.resolve("archive"), second);
+    Disk.copyInto(first.resolve("backup"), second);
+    Files.delete(second.resolve(first.relativize(segment)));
+    Path file =
+        Files.writeString(
+            second.resolveSibling("pgbackrest.conf"),
+            "[global]\nlog-level-file=off\nrepo1-path=%s\nrepo2-path=%s\nrepo3-path=%s\n"
+                .formatted(cluster.shared("lost"), second, first));
+    var policy =
+        new BackupPolicy(BackupPolicy.Location.CONFIGURATION, file.toString(), "main", null, 0);
+
+    primary.complete(Order.Task.PREPARE_RESTORE, "policy=" + policy.encode(), "reserved=2");
+
+    assertThat(primary.rowsIn(new Staging(primary.host()).database()))
+        .containsExactly("saved", "archived");
   }
 }
