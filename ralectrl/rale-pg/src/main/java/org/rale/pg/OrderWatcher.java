@@ -37,7 +37,7 @@ final class OrderWatcher {
   private final KnownSchedule schedule;
 
   /** One thread does all work in the staging directory. */
-  private final Executor worker = executor("order");
+  private final Executor worker;
 
   private CompletableFuture<?> work = CompletableFuture.completedFuture(null);
   private @Nullable OrderRun run;
@@ -45,7 +45,12 @@ final class OrderWatcher {
   private volatile List<Problem> warnings = List.of();
 
   OrderWatcher(Host host) {
+    this(host, executor("order"));
+  }
+
+  OrderWatcher(Host host, Executor worker) {
     this.host = host;
+    this.worker = worker;
     staging = new Staging(host);
     schedule = new KnownSchedule(host);
     timer = new BackupTimer(host, executor("backup"));

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -67,5 +68,26 @@ class AutoConfTest {
 
     assertThat(Files.getAttribute(data.resolve("postgresql.auto.conf"), "unix:ino"))
         .isEqualTo(inode);
+  }
+
+  @Test
+  void agentsLinesAreNeitherCopiedNorReplacedWithTheUsers() throws IOException {
+    AutoConf conf = new AutoConf(data);
+    List<String> own =
+        List.of(
+            "primary_conninfo",
+            "synchronous_standby_names",
+            "wal_log_hints",
+            "full_page_writes",
+            "rale.term");
+    for (String name : own) {
+      conf.set(name, "own");
+    }
+    conf.manage(Map.of("primary_slot_name", "rale_a"));
+    conf.set("work_mem", "5MB");
+    assertThat(conf.usersLines()).isEqualTo("work_mem = '5MB'\n");
+    conf.replaceUsersLines("synchronous_standby_names = ''\n");
+    assertThat(own).map(conf::get).containsOnly("own");
+    assertThat(conf.get("work_mem")).isNull();
   }
 }

@@ -3,6 +3,7 @@ package org.rale.pg.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
+import org.rale.pg.host.ControlFile;
 import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Policy;
 import org.rale.pg.rules.Server;
@@ -109,6 +110,16 @@ final class ReportJobIT {
 
     server.awaitBackground(
         "it warns", () -> server.warnings().contains(ProblemCode.COLLATION_CHANGED));
+  }
+
+  @Test
+  void drainEndsInACleanShutdownIfOnlyAnotherStandbyHasTheWal(TestCluster cluster)
+      throws Exception {
+    TestServer primary = cluster.primary(Layout.PLAIN);
+    cluster.standbyOf(primary);
+    primary.poll(new Command.Drain("pg3", /* waitsForArchive= */ true));
+    primary.await("it has stopped", () -> primary.poll().server() instanceof Server.Stopped);
+    assertThat(primary.data().control().state()).isEqualTo(ControlFile.State.SHUT_DOWN);
   }
 
   private static Server.Sender sender(TestServer primary) {

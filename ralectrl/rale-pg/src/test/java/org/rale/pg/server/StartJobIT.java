@@ -6,12 +6,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.rale.pg.host.DataDirectory;
 import org.rale.pg.host.Runner;
 import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Job;
 import org.rale.pg.rules.Server;
 import org.rale.pg.server.data.PrivateServer;
+import org.rale.pg.server.data.UnmanagedFiles;
 import org.rale.pg.server.session.Tools;
 import org.slf4j.helpers.NOPLogger;
 
@@ -26,13 +28,39 @@ final class StartJobIT {
     server.configure("recovery_target = immediate", "recovery_target_action = promote");
     Files.deleteIfExists(server.data().file("standby.signal"));
     Files.createFile(server.data().file("promote"));
+    server.data().autoConf().set(ServerCommands.GRANT, "7");
+    server.data().autoConf().set("full_page_writes", "off");
+    Path replacedMark = Files.createFile(server.data().file(DataDirectory.REPLACED_MARK));
+    Path otherHistory =
+        Files.writeString(server.data().file("pg_wal/00000002.history"), "1\t0/100028\n");
+    Path notes = Files.writeString(server.data().file("notes"), "mine");
+    new UnmanagedFiles(server.data().path()).setAside(0);
 
     assertThat(server.poll(new Command.Resume("")).failure()).contains("not shut down cleanly");
     server.poll(new Command.Start(null, Command.NOBODY));
 
     server.await("it has replayed its WAL", () -> server.rows().equals(List.of("one")));
     assertThat(server.value("select pg_is_in_recovery()")).isEqualTo("t");
-    assertThat(server.value("show recovery_target")).isEmpty();
+    assertThat(
+            server.sql(
+                "select name from pg_settings where source = 'command line' and setting = ''"))
+        .contains(
+            "recovery_target",
+            "recovery_target_lsn",
+            "recovery_target_name",
+            "recovery_target_time",
+            "recovery_target_xid");
+    assertThat(
+            server.sql(
+                "select source from pg_settings where name in ('promote_trigger_file',"
+                    + " 'restore_command')"))
+        .containsOnly("command line");
+    assertThat(server.value("show " + ServerCommands.GRANT)).isEqualTo("0");
+    assertThat(List.of("full_page_writes", "wal_log_hints"))
+        .map(server.data().autoConf()::get)
+        .containsOnly("on");
+    assertThat(List.of(replacedMark, otherHistory)).noneMatch(Files::exists);
+    assertThat(notes).hasContent("mine");
     assertThat(server.value("show synchronous_standby_names")).isEqualTo(Command.NOBODY);
     assertThat(server.poll().data().role()).isEqualTo(Data.Role.PRIMARY);
   }
@@ -127,5 +155,26 @@ final class StartJobIT {
 
     Files.delete(signal);
     server.resume();
+  }
+
+  @Test
+  void p05PrimaryResumesOnlyOnItsOwnStoppedDataAndWaitsForItsStandby(TestCluster cluster)
+      throws Exception {
+    TestServer server = cluster.primary(Layout.PLAIN);
+    Command resume = new Command.Resume("pg2");
+    assertThat(server.poll(resume).failure()).contains("previous processes are running");
+    server.stop();
+
+    Path label = Files.createFile(server.data().file("backup_label"));
+    assertThat(server.poll(resume).failure()).contains("must start in recovery");
+    Files.delete(label);
+    server.configure("data_directory = '%s'".formatted(cluster.shared("other")));
+    assertThat(server.poll(resume).failure()).contains("names another data_directory");
+    server.configure("data_directory = '%s'".formatted(server.data().path()));
+
+    Path recovery = Files.createFile(server.data().file("recovery.signal"));
+    assertThat(server.poll(resume).failure()).isEmpty();
+    assertThat(recovery).doesNotExist();
+    assertThat(server.value("show synchronous_standby_names")).isEqualTo("\"pg2\"");
   }
 }

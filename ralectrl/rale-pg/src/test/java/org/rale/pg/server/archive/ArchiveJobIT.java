@@ -32,6 +32,12 @@ final class ArchiveJobIT {
   @Test
   void successorArchivesInheritedWalAndAHistoryForEachNumber(TestCluster cluster) throws Exception {
     TestServer successor = cluster.standbyOf(former);
+    successor.await(
+        "it retains WAL for the archive",
+        () ->
+            successor
+                .sql("select slot_name from pg_replication_slots where restart_lsn is not null")
+                .contains("rale_wal_archive"));
     String segment = former.switchWal();
     successor.catchUp(former);
 
@@ -58,6 +64,7 @@ final class ArchiveJobIT {
     former.complete(
         rewinds ? former.rewindTo(successor) : former.cloneOf(successor, /* keep= */ false));
     new UnarchivedWal(former.host(), former.poll().data(), cluster.state()).removeArchived();
+    assertThat(former.data().file(UnarchivedWal.DIRECTORY).resolve(segment)).exists();
     former.follow(successor);
 
     successor.awaitBackground(

@@ -159,6 +159,48 @@ final class SegmentArchiverTest {
     assertThat(archiver.backlog(SEGMENTS, null).lacking()).isEqualTo(from(8).plus(at(6), at(7)));
   }
 
+  @Test
+  void primarysOwnSegmentIsNeverPassedOver() throws IOException {
+    archive.add(name(8));
+    run();
+    assertThat(wal.ready()).containsExactly(name(8), name(9));
+    assertThat(stored.lacking()).isEqualTo(from(8));
+  }
+
+  @Test
+  void backlogIsNotRewrittenWithoutTheHistoryOfTheTimeline() {
+    Segments unknown = new Segments(new Wal(SEGMENTS.wal().end(), List.of()), SIZE);
+    assertThatIOException().isThrownBy(() -> archiver.backlog(unknown, stored));
+  }
+
+  @Test
+  void timelineCountsAsArchivedOnlyWithEveryHistoryWhichIsNotRewritten() throws IOException {
+    Path abandoned = Files.writeString(wal.file("00000002.history"), "1\t0/100028\n");
+    Files.writeString(wal.file("00000003.history"), "1\t0/800028\n");
+    Entry recorded = new Entry(1, "1");
+    HistoryArchiver disabled = new HistoryArchiver(wal, queue);
+    disabled.step(3, recorded, false);
+    assertThat(disabled.archivedTimeline()).isZero();
+
+    HistoryArchiver histories = new HistoryArchiver(wal, queue);
+    for (String name : List.of("00000003.history", "00000002.history")) {
+      histories.step(3, recorded, true);
+      histories.step(3, recorded, true);
+      assertThat(histories.archivedTimeline()).isZero();
+      run();
+      assertThat(archive).contains(name);
+    }
+    histories.step(3, recorded, true);
+    assertThat(histories.archivedTimeline()).isEqualTo(3);
+    assertThat(abandoned).hasContent("1\t0/100028\n");
+  }
+
+  @Test
+  void backupFromBeforeThePromotionClosesNoGap() throws IOException {
+    Files.writeString(wal.file(name(4) + ".00000028.backup"), "LABEL: nightly\n");
+    assertThat(new BackupWatch(wal).poll(false)).isFalse();
+  }
+
   private void restartAgent() {
     queue = new ArchiveQueue(wal, () -> {}, NOPLogger.NOP_LOGGER);
     archiver = new SegmentArchiver(wal, queue);

@@ -2,6 +2,11 @@ package org.rale.pg.server.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.rale.pg.host.PlainFiles.SEGMENT;
+import static org.rale.pg.host.PlainFiles.TABLE;
+import static org.rale.pg.host.PlainFiles.database;
+import static org.rale.pg.host.PlainFiles.tablespace;
+import static org.rale.pg.host.PlainFiles.write;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -10,18 +15,17 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.rale.pg.config.Settings;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.rale.pg.host.DataDirectory;
 import org.rale.pg.host.DataLayout;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
+import org.rale.pg.host.PlainFiles;
 import org.rale.pg.host.ReinitRequest;
-import org.slf4j.helpers.NOPLogger;
 
 /** What a clone and a rewind may delete, tried on directories that only look like databases. */
 class DataFilesTest {
-  private static final String TABLE = "PG_15_202209061/5/16400";
-  private static final String SEGMENT = "000000010000000000000001";
 
   @TempDir Path home;
   private Path data;
@@ -31,12 +35,8 @@ class DataFilesTest {
   @BeforeEach
   void createDatabase() throws Exception {
     home = home.toRealPath();
-    data = database(home.resolve("data"));
-    Path postgres = write(home.resolve("bin/postgres"), "#!/bin/sh\necho '(PostgreSQL) 15.1'\n");
-    assertThat(postgres.toFile().setExecutable(true)).isTrue();
-    String settings =
-        "node = a\ndata_directory = %s\nbin_directory = %s\n".formatted(data, postgres.getParent());
-    host = new Host(Settings.read(write(home.resolve("conf"), settings)), NOPLogger.NOP_LOGGER);
+    host = PlainFiles.host(home);
+    data = host.data().path();
     replacement = new Replacement(host);
   }
 
@@ -209,27 +209,86 @@ class DataFilesTest {
     assertThat(link.resolve(TABLE)).hasContent("rows");
   }
 
+  @Test
+  void certificatesAndIncludedFilesReplaceThoseOfThePrimary() throws Exception {
+    List<String> names =
+        List.of("postgresql.conf", "server.crt", "server.key", "ca.pem", "conf.d/memory");
+    Path copy = home.resolve("data.new");
+    for (String name : names) {
+      write(data.resolve(name), "local");
+      write(copy.resolve(name), "primary");
+    }
+    Path extra = write(copy.resolve("extra.conf"), "primary");
+    configurationAfterClone(DataDirectory.system(data));
+    names.forEach(name -> assertThat(copy.resolve(name)).hasContent("local"));
+    assertThat(extra).doesNotExist();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"PG_VERSION", "global/pg_control", "base", "pg_wal"})
+  void copyWithoutAnEssentialPartIsIncomplete(String part) throws Exception {
+    Disk.delete(data.resolve(part));
+    assertThat(new DataLayout(data).missingPart()).isEqualTo(part);
+  }
+
+  @Test
+  void emptyLocationIsChosenOnlyOnceAndNeverInsideAnotherDatabase() throws Exception {
+    Locations locations = new Locations(host);
+    assertThat(locations.choose("1", home.resolve("space")))
+        .isNotEqualTo(locations.choose("2", home.resolve("space")));
+    assertThat(locations.choose("3", database(home.resolve("data.replaced")).resolve("space")))
+        .isEqualTo(home.resolve("data.tablespace-3"));
+  }
+
+  @Test
+  void noFileOfTheOldDatabaseIsCarriedIntoTheNewOne() throws Exception {
+    String names =
+        """
+        pg_commit_ts pg_logical pg_multixact pg_replslot pg_serial pg_subtrans pg_twophase pg_xact
+        backup_label tablespace_map postmaster.pid standby.signal recovery.signal promote
+        rale-pg.replaced rale-pg.swapping pg_tde orioledb_data orioledb_undo
+        """;
+    for (String name : names.split("\\s")) {
+      write(data.resolve(name), "old");
+    }
+    write(data.resolve("base.tar"), "mine");
+    new UnmanagedFiles(data).setAside(0);
+    assertThat(Disk.list(home.resolve("data.aside/saved")))
+        .map(Disk::name)
+        .containsExactly("base.tar");
+  }
+
+  @Test
+  void savedFileWaitsForADatabaseAndIsNotOverwrittenByASecondAttempt() throws Exception {
+    Path notes = write(data.resolve("notes"), "mine");
+    UnmanagedFiles files = new UnmanagedFiles(data);
+    files.setAside(0);
+    Files.delete(data.resolve("PG_VERSION"));
+    files.putBack();
+    assertThat(notes).doesNotExist();
+
+    write(data.resolve("PG_VERSION"), "15");
+    write(notes, "the primary's");
+    files.setAside(0);
+    files.putBack();
+    assertThat(notes).hasContent("mine");
+  }
+
+  @Test
+  void savedFileWhoseNameATablespaceHasTakenIsKeptBesideIt() throws Exception {
+    write(data.resolve("space"), "mine");
+    new UnmanagedFiles(data).setAside(0);
+    Path link = tablespace(data, data.resolve("space"));
+    new UnmanagedFiles(data).putBack();
+    assertThat(link.resolve(TABLE)).hasContent("rows");
+    assertThat(Disk.list(data))
+        .filteredOn(file -> Disk.name(file).startsWith("space.kept-"))
+        .map(Disk::read)
+        .containsExactly("mine");
+  }
+
   private void swap(boolean keep) throws Exception {
     database(replacement.begin(keep));
     replacement.finish(keep);
-  }
-
-  private static Path database(Path directory) throws IOException {
-    for (String file :
-        List.of("PG_VERSION", "global/pg_control", "base/1/1", "pg_wal/" + SEGMENT)) {
-      write(directory.resolve(file), "15");
-    }
-    Files.createDirectory(directory.resolve("pg_tblspc"));
-    return directory;
-  }
-
-  private static Path tablespace(Path directory, Path location) throws IOException {
-    write(location.resolve(TABLE), "rows");
-    return Files.createSymbolicLink(directory.resolve("pg_tblspc/16384"), location);
-  }
-
-  private static Path write(Path file, String text) throws IOException {
-    Files.createDirectories(file.getParent());
-    return Files.writeString(file, text);
   }
 }

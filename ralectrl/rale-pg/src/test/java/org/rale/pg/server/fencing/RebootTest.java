@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -64,5 +65,25 @@ class RebootTest {
     Files.writeString(socketLock, "1\n/other/data\n0\n");
     host.data().removeLockFiles();
     assertThat(socketLock).exists();
+  }
+
+  @Test
+  void p05NoteOnTheSynchronousStandbyCountsOnlyIfTheLastAgentHasLeftIt() throws Exception {
+    Files.createDirectories(host.settings().stateDirectory());
+    assertThat(isObeyedAfter(locks -> locks.appoint(DirectoryLocks.SELF, true))).isTrue();
+    assertThat(isObeyedAfter(locks -> locks.rememberSync(false))).isFalse();
+    Files.writeString(host.state("lock"), Integer.MAX_VALUE + "\n");
+    assertThat(isObeyedAfter(locks -> locks.rememberSync(true))).isFalse();
+  }
+
+  private boolean isObeyedAfter(Consumer<DirectoryLocks> agent) throws Exception {
+    DirectoryLocks previous = new DirectoryLocks(host);
+    previous.acquire();
+    agent.accept(previous);
+    previous.release();
+    DirectoryLocks next = new DirectoryLocks(host);
+    next.acquire();
+    next.release();
+    return next.wasSyncObeyed();
   }
 }

@@ -8,6 +8,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.rale.pg.config.Sibling;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.ReinitRequest;
 import org.rale.pg.rules.Command;
@@ -133,12 +134,20 @@ final class CloneJobIT {
     assertThat(server.run(new Job.Initdb()).problem()).contains("a database has appeared");
     assertThat(server.poll().data().system()).isEqualTo(system);
 
-    // As pgbackrest restore --type=immediate leaves it.
+    Files.writeString(
+        script,
+        copy + " && mv pg_wal %1$s && ln -s %1$s pg_wal".formatted(server.data().file("base/wal")));
+    assertThat(server.run(clone).problem()).contains("which would be removed");
+
+    // As pgbackrest restore --type=immediate leaves it, and with a link that a rename would break.
     Files.writeString(
         script,
         copy
-            + " && touch recovery.signal && echo recovery_target=immediate >>postgresql.auto.conf");
+            + " && touch recovery.signal && echo recovery_target=immediate >>postgresql.auto.conf"
+            + " && mv pg_wal wal && ln -s $PWD/wal pg_wal");
     server.complete(clone);
+    assertThat(Disk.real(server.data().file("pg_wal")))
+        .isEqualTo(server.data().beside(Sibling.WAL));
     server.follow(primary);
     assertThat(server.rows()).containsExactly("one");
   }

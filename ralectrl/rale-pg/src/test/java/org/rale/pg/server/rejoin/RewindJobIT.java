@@ -4,22 +4,29 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.rale.pg.host.ControlFile;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Runner;
+import org.rale.pg.host.WalDirectory;
 import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Job;
+import org.rale.pg.rules.Wal;
 import org.rale.pg.server.JobTests;
 import org.rale.pg.server.Layout;
 import org.rale.pg.server.TestCluster;
 import org.rale.pg.server.TestServer;
+import org.rale.pg.server.data.PrivateServer;
 import org.rale.pg.server.data.Replacement;
+import org.rale.pg.server.session.Source;
+import org.rale.pg.server.session.Tools;
 import org.rale.postgres.Position;
 
 @JobTests
@@ -91,6 +98,13 @@ final class RewindJobIT {
     server.stop();
     Files.delete(server.data().file("pg_wal/" + needed));
 
+    Path original = primary.data().file("pg_wal/" + needed);
+    byte[] content = Files.readAllBytes(original);
+    Files.write(original, new byte[content.length]);
+    assertThat(server.run(server.rewindTo(primary)).problem()).contains("pg_rewind failed");
+    assertThat(server.poll().data().role()).as("nothing was changed").isEqualTo(Data.Role.PRIMARY);
+    Files.write(original, content);
+
     server.complete(server.rewindTo(primary));
 
     server.follow(primary);
@@ -102,6 +116,13 @@ final class RewindJobIT {
       throws Exception {
     TestServer server = cluster.primary(Layout.LINKED);
     TestServer primary = cluster.divergeFrom(server);
+    Path locked = Files.createDirectory(server.data().file("locked"));
+    Files.setPosixFilePermissions(locked, PosixFilePermissions.fromString("r-x------"));
+    for (Job job :
+        List.of(server.rewindTo(primary), new Job.Clone(primary.address(), null, false))) {
+      assertThat(server.run(job).problem()).contains("could not preserve " + locked);
+    }
+    Files.delete(locked);
     Path dump = Files.writeString(server.disk().resolve("space/dump"), "mine");
 
     assertThat(server.run(server.rewindTo(primary)).problem()).contains("would delete " + dump);
@@ -136,5 +157,62 @@ final class RewindJobIT {
     server.follow(primary);
     assertThat(server.rows()).containsExactly("shared", "new");
     assertThat(server.value("show work_mem")).isEqualTo("5MB");
+  }
+
+  @Test
+  void p07CommitsAreFoundOnEveryTimelineAndAssumedInWalThatIsUnreadable(TestCluster cluster)
+      throws Exception {
+    TestServer server = cluster.primary(Layout.PLAIN);
+    long beforeCommit = server.data().control().checkpoint();
+    server.insert("one");
+    server.stop();
+    ControlFile control = server.data().control();
+    promoteByHand(server, "select 1");
+    assertThat(hasCommits(server, Data.Role.PRIMARY, forkedAt(beforeCommit))).isTrue();
+    Wal complete = forkedAt(control.checkpoint());
+    assertThat(hasCommits(server, Data.Role.PRIMARY, complete)).isFalse();
+
+    Path segment =
+        server
+            .data()
+            .file(
+                "pg_wal/" + WalDirectory.segmentAt(1, control.checkpoint(), control.segmentSize()));
+    Files.writeString(segment, "damaged");
+    assertThat(hasCommits(server, Data.Role.PRIMARY, complete)).isTrue();
+    Files.delete(segment);
+    assertThat(hasCommits(server, Data.Role.PRIMARY, complete)).isTrue();
+
+    promoteByHand(server, "insert into twin values ('two')");
+    Wal sameNumber = server.poll().data().wal();
+    assertThat(hasCommits(server, Data.Role.STANDBY, sameNumber)).isFalse();
+    assertThat(hasCommits(server, Data.Role.UNMANAGED, sameNumber)).isTrue();
+  }
+
+  private static Wal forkedAt(long lsn) {
+    return new Wal(new Position(9, lsn), List.of(new Position(1, lsn)));
+  }
+
+  private static boolean hasCommits(TestServer server, Data.Role role, Wal primary)
+      throws Exception {
+    Data data = server.poll().data();
+    return new Divergence(
+            server.host(), new Runner(server.host()), new Data(data.system(), data.wal(), 0, role))
+        .hasCommits(new Source.Facts(data.system(), server.host().version(), primary, 0, 1 << 20));
+  }
+
+  private static void promoteByHand(TestServer server, String statement) throws Exception {
+    Path data = server.data().path();
+    Files.deleteIfExists(data.resolve("standby.signal"));
+    Files.createFile(data.resolve("recovery.signal"));
+    try (PrivateServer postgres =
+        PrivateServer.start(
+            new Tools(server.host(), new Runner(server.host())),
+            data,
+            data,
+            List.of("restore_command=false", "hot_standby=off", "shared_buffers=8MB"))) {
+      postgres.awaitReady(segment -> {});
+      postgres.query(statement);
+      postgres.stop();
+    }
   }
 }

@@ -8,6 +8,7 @@ import org.rale.pg.server.JobTests;
 import org.rale.pg.server.Layout;
 import org.rale.pg.server.TestCluster;
 import org.rale.pg.server.TestServer;
+import org.rale.postgres.ClusterState;
 import org.rale.postgres.ProblemCode;
 
 @JobTests
@@ -35,6 +36,10 @@ final class SlotsJobIT {
 
     standby.stop();
     cluster.forget(standby);
+    cluster.forget(primary);
+    primary.poll();
+    assertThat(primary.sql(SLOTS)).as("before the store has been read").contains("rale_pg2");
+    cluster.put(ClusterState.SERVER + primary.name(), "conn=" + primary.address());
     primary.await("the slot is dropped", () -> !primary.sql(SLOTS).contains("rale_pg2"));
     assertThat(primary.sql(SLOTS)).containsExactly("rale_by_hand");
   }
