@@ -3,12 +3,14 @@ package org.rale;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.Origin;
 import org.rale.dstore.StoreCommand;
 import org.rale.dstore.TxnOp;
+import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 
 final class BoundsTest {
@@ -19,9 +21,7 @@ final class BoundsTest {
         new Request.LeaseKeepAlive(-1),
         new Request.LeaseTime(-1),
         new Request.Change(new StoreCommand.LeaseRevoke(Origin.NONE, -1)),
-        new Request.Change(new StoreCommand.Compact(Origin.NONE, -1)),
         new Request.Change(new StoreCommand.Put(Origin.NONE, KEY, KEY, -1)),
-        new Request.Change(new StoreCommand.CompareAndSet(Origin.NONE, KEY, -1, KEY)),
         new Request.Change(new StoreCommand.CompareAndSet(Origin.NONE, KEY, 1, KEY, -1)),
         new Request.Change(
             new StoreCommand.Txn(
@@ -30,7 +30,19 @@ final class BoundsTest {
 
   @ParameterizedTest
   @MethodSource("negative")
-  void S_17_requestWithNegativeLeaseIdOrRevisionIsRejected(Request request) {
-    assertThat(Bounds.refuse(request, 1 << 20)).isNotNull();
+  void S_17_requestWithNegativeLeaseIdIsRejected(Request request) {
+    assertThat(Bounds.refuse(request, 1 << 20).code()).isEqualTo(ErrorCode.LEASE_NOT_FOUND);
+  }
+
+  @Test
+  void S_17_requestWithNegativeRevisionIsRejected() {
+    for (StoreCommand command :
+        List.of(
+            new StoreCommand.Advance(Origin.NONE, -1),
+            new StoreCommand.Compact(Origin.NONE, -1),
+            new StoreCommand.CompareAndSet(Origin.NONE, KEY, -1, KEY))) {
+      assertThat(Bounds.refuse(new Request.Change(command), 1 << 20).code())
+          .isEqualTo(ErrorCode.BAD_REQUEST);
+    }
   }
 }

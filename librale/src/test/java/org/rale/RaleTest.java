@@ -123,14 +123,18 @@ final class RaleTest {
   }
 
   @Test
-  void singleNodeClusterKeepsItsDataAfterCloseAndRestart() throws Exception {
+  void singleNodeClusterKeepsItsDataAfterCrash() throws Exception {
     Rale node = startAlone(1);
     assertThat(node.processCommand("PUT k hello world")).isEqualTo("OK: hello world");
     assertThat(node.processCommand("GET k")).isEqualTo("OK: hello world");
     assertThat(node.processCommand("DELETE k")).isEqualTo("OK: deleted 1");
     assertThat(node.processCommand("PUT k2 v2")).isEqualTo("OK: v2");
 
+    // The file as a kill would leave it, without what closing writes.
+    Path file = directory.resolve("node1/cluster.db");
+    byte[] open = Files.readAllBytes(file);
     crash(1);
+    Files.write(file, open);
     Rale again = start(1);
 
     assertThat(again.processCommand("GET k2")).isEqualTo("OK: v2");

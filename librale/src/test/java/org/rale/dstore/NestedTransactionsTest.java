@@ -80,9 +80,12 @@ final class NestedTransactionsTest {
     Outcome done = apply(withPut(List.of(new Step.Read(ALL, 95_000, 0))));
     assertThat(done).isInstanceOf(Outcome.NestedTxn.class);
     Outcome.NestedTxn txn = (Outcome.NestedTxn) done;
-    LinkCodec.encode(
-        new PeerMessage.ForwardReply(1, new Response.NestedTxn(txn.revision(), txn.result())),
-        new ByteWriter());
+    PeerMessage reply =
+        new PeerMessage.ForwardReply(1, new Response.NestedTxn(txn.revision(), txn.result()));
+    ByteWriter out = new ByteWriter();
+    LinkCodec.encode(reply, out);
+    assertThat(out.size()).isGreaterThan(3 << 20);
+    assertThat(LinkCodec.decode(out.array(), 0, out.size())).isEqualTo(reply);
   }
 
   @Test

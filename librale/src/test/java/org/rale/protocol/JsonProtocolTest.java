@@ -431,6 +431,8 @@ class JsonProtocolTest {
     String key = "k".repeat(Limits.MAX_KEY_BYTES + 1);
     assertThat(code("{\"command\":\"GET\",\"key\":\"" + key + "\"}"))
         .isEqualTo(ErrorCode.KEY_TOO_LONG);
+    assertThat(parse("{\"command\":\"GET\",\"key\":\"" + key.substring(1) + "\"}"))
+        .isInstanceOf(Parsed.class);
     String value = Base64.getEncoder().encodeToString(new byte[Limits.MAX_VALUE_BYTES]);
     assertThat(parse("{\"command\":\"PUT\",\"key\":\"k\",\"value_base64\":\"" + value + "\"}"))
         .isInstanceOf(Parsed.class);

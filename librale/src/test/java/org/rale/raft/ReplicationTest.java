@@ -60,6 +60,10 @@ class ReplicationTest {
     leader.receive(2, accepted(1, 3, 2, 2));
     assertThat(match(leader, 2)).isEqualTo(2);
     assertThat(match(leader, 3)).isEqualTo(1);
+    assertThat(Node.messages(leader.propose("y"), Message.AppendRequest.class).get(0).entries())
+        .as("the accepted entry is not sent again")
+        .extracting(Entry::index)
+        .containsExactly(3L);
   }
 
   /** Raft paper, figure 2, Leaders 3.2. */

@@ -14,7 +14,14 @@ class RestartTest {
   @Test
   void S_01_restartedNodeKeepsStoredVoteWhenRivalAsksInSameTerm() {
     Node node = node(1, 1, 2, 3).term(4).votedFor(3).start();
-    node.receive(2, new Message.VoteRequest(4, 9, 9, false, 0));
+    // A node that has just started might refuse any candidate.
+    node.ticks(Node.TIMEOUT);
+    assertThat(
+            Node.messages(
+                node.receive(2, new Message.VoteRequest(4, 9, 9, false, 0)),
+                Message.VoteResponse.class))
+        .extracting(Message.VoteResponse::denial)
+        .containsExactly(Denial.VOTED_OTHER);
     assertThat(node.status().votedFor()).isEqualTo(3);
     assertThat(node.raft().term()).isEqualTo(4);
   }

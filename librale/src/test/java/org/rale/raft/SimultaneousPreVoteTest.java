@@ -6,6 +6,8 @@ import static org.rale.raft.Node.node;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Two nodes of three ask for pre-votes at the same time; the third one is dead. */
 class SimultaneousPreVoteTest {
@@ -34,10 +36,11 @@ class SimultaneousPreVoteTest {
     assertThat(cluster.run("status").get(0)).startsWith("1: leader term 1");
   }
 
-  @Test
-  void lowerIdWinsWhenItsPreVoteRequestIsDeliveredFirst() {
+  @ParameterizedTest
+  @ValueSource(strings = {"deliver 1 2", "deliver 2 1"})
+  void lowerIdWinsRegardlessOfDeliveryOrder(String first) {
     bothAsk();
-    run("deliver 1 2", "settle");
+    run(first, "settle");
     assertThat(cluster.run("status").get(0)).startsWith("1: leader term 1");
   }
 

@@ -139,7 +139,7 @@ final class EntryCodecTest {
   }
 
   @Test
-  void membershipWithDuplicateMemberIdIsRejected() {
+  void membershipWithDuplicateOrDescendingIdsIsRejected() {
     ByteWriter out = new ByteWriter();
     EntryCodec.writeMembership(out, new Membership(List.of(FIRST)));
     byte[] one = out.toBytes().toByteArray();
@@ -150,6 +150,12 @@ final class EntryCodecTest {
     assertThatThrownBy(() -> whole(Bytes.wrap(twice), EntryCodec::readMembership))
         .isInstanceOf(MalformedException.class)
         .hasMessage("member 1 after member 1");
+
+    ByteWriter descending = new ByteWriter();
+    EntryCodec.writeMembership(descending, new Membership(List.of(LAST)));
+    descending.raw(one, 5, one.length - 5).array()[4] = 2;
+    assertThatThrownBy(() -> whole(descending.toBytes(), EntryCodec::readMembership))
+        .hasMessage("member 1 after member " + LAST.id());
   }
 
   @Test

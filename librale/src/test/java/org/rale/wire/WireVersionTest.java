@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.rale.bytes.ByteWriter;
 import org.rale.bytes.Bytes;
 import org.rale.bytes.MalformedException;
@@ -288,18 +289,19 @@ class WireVersionTest {
     assertThat(HandshakeCodec.decode(bytes, 0, bytes.length)).isEqualTo(refused);
   }
 
-  @Test
-  void datagramOfNewerVersionIsRejectedNamingBothVersions() {
+  @ParameterizedTest
+  @ValueSource(bytes = {0, 2})
+  void datagramOfAnotherVersionIsRejectedNamingBothVersions(byte version) {
     ByteWriter out = new ByteWriter();
     DatagramCodec.encode(
         new Datagram(IDENTITY, PROCESS, 7, 8, false, Stamps.NONE, new Message.TimeoutNow(5)), out);
     byte[] bytes = out.toBytes().slice(0, out.size() - 4).toByteArray();
-    bytes[3] = 2;
+    bytes[3] = version;
     ByteWriter other = new ByteWriter().raw(bytes, 0, bytes.length);
     other.i32(Frame.checksum(bytes, 0, bytes.length));
     assertThatThrownBy(() -> DatagramCodec.decode(other.array(), 0, other.size()))
         .isInstanceOf(MalformedException.class)
-        .hasMessage("a datagram of version 2, this program reads version 1");
+        .hasMessage("a datagram of version %d, this program reads version 1", version);
   }
 
   @Test

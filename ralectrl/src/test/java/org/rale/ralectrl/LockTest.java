@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.lang.reflect.Method;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -13,6 +14,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -299,11 +301,14 @@ class LockTest {
   }
 
   @Test
-  void unreachableServerExitsWith125() throws IOException {
+  void unreachableServerExitsWith125WithoutRunningTheCommand(@TempDir Path home)
+      throws IOException {
+    Path ran = home.resolve("ran");
     Program.Run run =
         new Program()
             .with("PATH", System.getenv("PATH"))
-            .run("-s", FakeServer.closedAddress(), "LOCK", "a", "--", "true");
+            .run("-s", FakeServer.closedAddress(), "LOCK", "a", "--", "touch", ran.toString());
+    assertThat(ran).doesNotExist();
     assertThat(run.exit()).isEqualTo(125);
     assertThat(run.err()).startsWith("ralectrl: error: no server could be reached\n");
   }

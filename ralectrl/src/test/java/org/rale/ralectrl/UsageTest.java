@@ -194,8 +194,14 @@ class UsageTest {
   }
 
   @Test
-  void argumentInvalidInTheLocaleEncodingIsReportedWithAHint() {
-    assertThat(new Program().run("PUT", "k", "caf\uFFFD").err())
+  void argumentInvalidInTheLocaleEncodingIsRefusedBeforeSending() throws IOException {
+    Program.Run run;
+    try (FakeServer server = FakeServer.tcp(FakeServer.replying("{}"))) {
+      run = new Program().run("-s", server.address(), "PUT", "k", "caf\uFFFD");
+      assertThat(server.requests()).isEmpty();
+    }
+    assertThat(run.exit()).isEqualTo(2);
+    assertThat(run.err())
         .isEqualTo(
             "ralectrl: error: an argument is not valid text in the locale's"
                 + " encoding\nralectrl: hint: Set LC_ALL=C.UTF-8, and pass binary values on"

@@ -1,11 +1,13 @@
 package org.rale.raled.listen;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -355,13 +357,18 @@ final class NetworkTest {
   }
 
   @Test
-  void portInUseIsReportedAndNoControlSocketIsLeftBehind() throws Exception {
+  void portInUseIsReportedAndOtherListenersAreReleased() throws Exception {
+    int free;
+    try (DatagramSocket probe = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
+      free = probe.getLocalPort();
+    }
     try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       int port = taken.getLocalPort();
-      assertThatThrownBy(() -> Network.bind(config(0, port)))
+      assertThatThrownBy(() -> Network.bind(config(free, port)))
           .isInstanceOf(PortException.class)
           .hasMessageContaining("port " + port + "/tcp")
           .hasMessageContaining("dstore_port");
+      assertThatCode(() -> Network.bind(config(free, 0)).close()).doesNotThrowAnyException();
     }
     assertThat(directory.toFile().list()).isEmpty();
   }

@@ -6,6 +6,7 @@ import io.netty.channel.embedded.EmbeddedChannel;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 final class PlainClientsTest {
@@ -64,6 +65,8 @@ final class PlainClientsTest {
     for (int host = 1; host <= 100; host++) {
       connect(host, false).close();
     }
-    assertThat(clients.hosts().split("; ")).hasSize(8).startsWith("10.0.0.100 (0 s ago)");
+    assertThat(clients.hosts().split("; "))
+        .containsExactlyElementsOf(
+            IntStream.range(0, 8).mapToObj(age -> "10.0.0." + (100 - age) + " (0 s ago)").toList());
   }
 }

@@ -206,15 +206,15 @@ final class DatagramsTest {
   }
 
   @Test
-  void nodeWhoseOutgoingUdpIsFilteredFallsBackToTcp() {
+  void bothNodesFallBackToTcpIfUdpIsFilteredInOneDirection() {
     udp(true);
     exchangeUntilUdpWorks();
     toOne.drop(true);
     TestNode.until(
-        "node 2, whose datagrams are lost, learns of it",
+        "both learn that the datagrams of node 2 are lost",
         () -> {
           exchange();
-          return !two.path(1).datagrams();
+          return !two.path(1).datagrams() && !one.path(2).datagrams();
         });
     long answered = ++round;
     two.send(1, new PeerMessage.Raft(new Message.HeartbeatResponse(1, answered, -1)));

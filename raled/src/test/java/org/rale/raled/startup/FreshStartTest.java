@@ -265,11 +265,13 @@ class FreshStartTest {
   @Test
   void forceNewClusterFailsIfDirectoryIsInUseOrDataFileIsDamaged() throws Exception {
     aNodeOfThree();
+    byte[] intact = bytes();
     try (FileStorage held = FileStorage.open(data)) {
       assertThat(held.exists("cluster.db")).isTrue();
       assertThat(run(null, "--force-new-cluster", "--confirm", OLD_ID)).isEqualTo(ExitCode.FAILED);
       assertThat(err()).contains("is in use");
     }
+    assertThat(bytes()).isEqualTo(intact);
     byte[] damaged = bytes();
     damaged[4096 + 30] ^= 4;
     Files.write(data.resolve("cluster.db"), damaged);

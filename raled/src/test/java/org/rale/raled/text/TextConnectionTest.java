@@ -378,7 +378,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  void S_17_randomBytesThrowNoExceptionAndLeaveTheConnectionUsable() {
+  void S_17_randomBytesAreAnsweredWithErrorsAndLeaveTheConnectionUsable() {
     Random random = new Random(7);
     for (int i = 0; i < 300; i++) {
       byte[] garbage = new byte[random.nextInt(2_000)];
@@ -387,7 +387,10 @@ final class TextConnectionTest {
     }
     client.channel.checkException();
     client.channel.runPendingTasks();
-    client.channel.releaseOutbound();
+    assertThat(client.replies())
+        .isNotEmpty()
+        .allMatch(
+            reply -> reply.startsWith("ERROR: ") || reply.startsWith("{\"status\":\"error\""));
     client.say("\nPING\n");
     assertThat(client.replies()).last().isEqualTo("OK: PONG");
   }

@@ -32,6 +32,7 @@ class SubprocessTest {
 
   @Test
   void commandWithOversizedOutputIsReportedAsFailed() throws IOException {
+    assertThat(shell("exec head -c 15M /dev/zero", "", LONG).succeeded()).isTrue();
     assertThat(shell("exec head -c 17M /dev/zero", "", LONG).succeeded()).isFalse();
   }
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.Closeable;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -13,6 +14,7 @@ import java.net.Socket;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -23,6 +25,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rale.pg.config.Settings;
+import org.rale.process.Until;
 import org.rale.ralectrl.output.Failure;
 import org.slf4j.event.Level;
 import org.slf4j.event.SubstituteLoggingEvent;
@@ -110,9 +113,21 @@ class HealthPortTest {
   }
 
   @Test
-  void silentConnectionIsClosedAfterTheRequestTimeout() throws Exception {
+  void silentOrTricklingConnectionIsClosedAfterTheRequestTimeout() throws Exception {
     listen(50);
     assertThat(reply(send(""))).isEmpty();
+    OutputStream trickling = send("GET /").getOutputStream();
+    Until.holds(
+        "a client that keeps sending is disconnected",
+        Duration.ofSeconds(10),
+        () -> {
+          try {
+            trickling.write('x');
+            return false;
+          } catch (IOException e) {
+            return true;
+          }
+        });
   }
 
   @Test

@@ -7,6 +7,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.rale.dstore.Origin;
+import org.rale.dstore.StoreCommand;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.request.ErrorCode;
@@ -23,11 +27,12 @@ final class PatientChannelTest {
         .isEqualTo(RESPONSE);
   }
 
-  @Test
-  void requestWithUnknownOutcomeIsNotRetried() {
-    assertThatThrownBy(
-            () -> failingOnce(ErrorCode.UNKNOWN_OUTCOME, Duration.ofMinutes(1)).ask(REQUEST))
-        .isInstanceOf(Failure.class);
+  @ParameterizedTest
+  @EnumSource(names = "NO_LEADER", mode = EnumSource.Mode.EXCLUDE)
+  void changeIsNotRetriedAfterAnyOtherError(ErrorCode code) {
+    Request change = new Request.Change(new StoreCommand.LeaseGrant(Origin.NONE, 1000));
+    assertThatThrownBy(() -> failingOnce(code, Duration.ofMinutes(1)).ask(change))
+        .isInstanceOfSatisfying(Failure.class, e -> assertThat(e.code()).isEqualTo(code));
   }
 
   @Test

@@ -38,13 +38,16 @@ final class SealedDatagramsTest {
   }
 
   @Test
-  void sequenceNumberIncrementsAndTamperedDatagramIsRejected() throws SealException {
+  void eachDatagramHasItsOwnNonceAndATamperedOneIsRejected() throws SealException {
     Pair pair = shakeHands();
     DatagramSealer sealer = pair.accepting().datagramsOut();
     DatagramOpener opener = pair.dialling().datagramsIn();
     byte[] first = sealer.seal(DATAGRAM, DATAGRAM.length);
     byte[] second = sealer.seal(DATAGRAM, DATAGRAM.length);
     assertThat(SealedDatagrams.number(second)).isEqualTo(SealedDatagrams.number(first) + 1);
+    int head = SealedDatagrams.HEAD_BYTES;
+    assertThat(Arrays.copyOfRange(second, head, head + DATAGRAM.length))
+        .isNotEqualTo(Arrays.copyOfRange(first, head, head + DATAGRAM.length));
     for (int at = Integer.BYTES + Long.BYTES; at < first.length; at++) {
       byte[] changed = first.clone();
       changed[at] ^= 1;

@@ -15,6 +15,7 @@ import org.rale.pg.host.Host;
 import org.rale.pg.host.Processes;
 import org.rale.pg.host.Runner;
 import org.rale.postgres.Progress;
+import org.rale.process.Until;
 import org.slf4j.helpers.NOPLogger;
 
 @Timeout(60)
@@ -48,8 +49,10 @@ class LongWorkTest {
   }
 
   @Test
-  void programWaitingForAHungChildFailsWithNoProgressEvenIfItIgnoresSigterm() throws Exception {
-    Runner.Output output = run("trap '' TERM; sleep 100; true");
+  void programWaitingForAHungChildIsKilledWithItEvenIfBothIgnoreSigterm() throws Exception {
+    Runner.Output output = run("trap '' TERM; sleep 1000 >/dev/null 2>&1 & echo $!; wait");
+    long child = Long.parseLong(messages.get(0));
+    Until.holds("the child has ended", () -> !Processes.status(child).alive());
     assertThat(output.succeeded()).isFalse();
     assertThat(output.error()).contains("no progress");
   }
