@@ -1,13 +1,15 @@
 package org.rale.pg.server.backup;
 
 import java.io.IOException;
-import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
@@ -22,13 +24,18 @@ import org.rale.postgres.Position;
 public final class ArchivedWal {
   private static final Pattern FILE =
       Pattern.compile(
-          "([0-9A-F]{8})\\.history|[0-9A-F]{16}/([0-9A-F]{24})-\\p{XDigit}{40}(\\.\\w+)?");
-  private static final int MAX_SEGMENTS = 1_000_000;
+          "([0-9A-F]{8})\\.history|[0-9A-F]{16}/([0-9A-F]{16})0{5}([0-9A-F]{3})-\\p{XDigit}{40}(\\.\\w+)?");
+
+  /** A directory has up to 4 GB of WAL. */
+  private static final int MAX_DIRECTORIES = 100_000;
 
   private final Reader repository;
   private final Catalog.Database database;
   private final List<Catalog.Backup> backups;
-  private final List<String> segments = new ArrayList<>();
+
+  /** The last part of each name, by the rest, which is its directory. */
+  private final Map<String, BitSet> segments = new TreeMap<>();
+
   private final Set<Long> histories = new HashSet<>();
   private final Map<Long, String> texts = new HashMap<>();
 
@@ -51,24 +58,27 @@ public final class ArchivedWal {
         database,
         path -> {
           Matcher file = FILE.matcher(path);
-          if (file.matches() && segments.size() + histories.size() < MAX_SEGMENTS) {
+          if (file.matches() && segments.size() + histories.size() < MAX_DIRECTORIES) {
             if (file.group(1) == null) {
-              segments.add(file.group(2));
+              segments
+                  .computeIfAbsent(file.group(2), directory -> new BitSet())
+                  .set(Integer.parseInt(file.group(3), 16));
             } else {
               histories.add(WalDirectory.timelineOf(path));
             }
           }
         });
-    if (segments.size() + histories.size() == MAX_SEGMENTS) {
+    if (segments.size() + histories.size() == MAX_DIRECTORIES) {
       throw new OperationException(
-          "the archive has more than a million WAL segments: keep fewer backups");
+          "the archive has more than 100,000 directories: lower --keep, and run rale-pg backup"
+              + " expire");
     }
   }
 
   /** Returns the timelines that have a segment, and the later ones that have a history file. */
   NavigableSet<Long> timelines() {
     NavigableSet<Long> timelines = new TreeSet<>();
-    segments.forEach(name -> timelines.add(WalDirectory.timelineOf(name)));
+    segments.keySet().forEach(name -> timelines.add(WalDirectory.timelineOf(name)));
     long first = timelines.isEmpty() ? 1 : timelines.first();
     timelines.add(first);
     Stream.concat(histories.stream(), texts.keySet().stream())
@@ -102,7 +112,18 @@ public final class ArchivedWal {
   }
 
   Lineage lineage(long timeline, String history) {
-    return new Lineage(timeline, history, backups, segments);
+    HexFormat hex = HexFormat.of().withUpperCase();
+    return new Lineage(
+        timeline,
+        history,
+        backups,
+        () ->
+            segments.entrySet().stream()
+                .flatMap(
+                    each ->
+                        each.getValue().stream()
+                            .mapToObj(last -> each.getKey() + hex.toHexDigits(last)))
+                .iterator());
   }
 
   String system() {

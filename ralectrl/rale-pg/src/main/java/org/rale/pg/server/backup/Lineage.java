@@ -1,13 +1,13 @@
 package org.rale.pg.server.backup;
 
 import java.time.Instant;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableSet;
+import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.TreeSet;
+import java.util.TreeMap;
 import org.rale.pg.host.Segments;
 import org.rale.pg.host.TimelineHistory;
 import org.rale.pg.host.WalDirectory;
@@ -19,8 +19,8 @@ public final class Lineage {
   private final Segments segments;
   private final List<Catalog.Backup> backups;
 
-  /** Where the archived segments begin. */
-  private final NavigableSet<Long> archived = new TreeSet<>();
+  /** Where each unbroken run of archived segments begins, and where it ends. */
+  private final NavigableMap<Long, Long> archived = new TreeMap<>();
 
   /** By segment, the last fork in it up to which the archive has an ancestor's file. */
   private final Map<Long, Position> substitutes = new HashMap<>();
@@ -30,7 +30,7 @@ public final class Lineage {
    * @param all the backups of the database, the oldest first
    * @param names the archived segments of all its timelines
    */
-  Lineage(long timeline, String history, List<Catalog.Backup> all, Collection<String> names) {
+  Lineage(long timeline, String history, List<Catalog.Backup> all, Iterable<String> names) {
     Wal wal = new Wal(new Position(timeline, Long.MAX_VALUE), TimelineHistory.parse(history));
     backups =
         all.stream().filter(each -> wal.endOn(each.end().timeline()) >= each.end().lsn()).toList();
@@ -39,7 +39,7 @@ public final class Lineage {
       long start = segments.startOf(name);
       long ancestor = WalDirectory.timelineOf(name);
       if (segments.nameAt(start).equals(name)) {
-        archived.add(start);
+        add(start);
       } else if (wal.endOn(ancestor) > start && segments.floor(wal.endOn(ancestor)) == start) {
         substitutes.merge(
             start,
@@ -47,6 +47,21 @@ public final class Lineage {
             (one, other) -> one.timeline() > other.timeline() ? one : other);
       }
     }
+  }
+
+  private void add(long start) {
+    Map.Entry<Long, Long> before = archived.floorEntry(start);
+    long end =
+        Objects.requireNonNullElse(
+            archived.remove(start + segments.size()), start + segments.size());
+    archived.merge(
+        before != null && before.getValue() >= start ? before.getKey() : start, end, Math::max);
+  }
+
+  /** Returns where the first missing segment begins, from that of this LSN on. */
+  private long firstMissing(long lsn) {
+    Map.Entry<Long, Long> run = archived.floorEntry(lsn);
+    return run == null ? segments.floor(lsn) : Math.max(segments.floor(lsn), run.getValue());
   }
 
   public long timeline() {
@@ -82,12 +97,12 @@ public final class Lineage {
 
   /** Returns where the first archived segment begins; 0 if there is none. */
   long firstSegment() {
-    return archived.isEmpty() ? 0 : archived.first();
+    return archived.isEmpty() ? 0 : archived.firstKey();
   }
 
   /** Returns where the last archived segment begins; 0 if there is none. */
   long lastSegment() {
-    return archived.isEmpty() ? 0 : archived.last();
+    return archived.isEmpty() ? 0 : archived.lastEntry().getValue() - segments.size();
   }
 
   /** Returns where the archived WAL ends, regardless of gaps. */
@@ -97,7 +112,7 @@ public final class Lineage {
 
   /** Returns the archived file that has the beginning of the segment with this LSN. */
   Optional<String> fileAt(long lsn) {
-    return archived.contains(segments.floor(lsn))
+    return firstMissing(lsn) > lsn
         ? Optional.of(segments.nameAt(lsn))
         : Optional.ofNullable(substitutes.get(segments.floor(lsn)))
             .map(fork -> WalDirectory.segmentAt(fork.timeline(), lsn, segments.size()));
@@ -119,10 +134,7 @@ public final class Lineage {
   }
 
   private long endFrom(long lsn) {
-    long start = segments.floor(lsn);
-    while (archived.contains(start)) {
-      start += segments.size();
-    }
+    long start = firstMissing(lsn);
     Position fork = substitutes.get(start);
     return fork == null ? start : fork.lsn();
   }
