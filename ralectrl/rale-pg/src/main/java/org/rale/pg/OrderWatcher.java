@@ -82,8 +82,13 @@ final class OrderWatcher {
     BackupPolicy policy = wanted.policy();
     if (run != null && run.reply().revision() != wanted.revision()) {
       run.cancel("the command has ended");
+      // Only a new backup is likely to have cured something.
+      if (run.reply().number("ended") > 0) {
+        timer.forget();
+      } else {
+        timer.lookAgain();
+      }
       run = null;
-      timer.forget();
     }
     if (order == null && policy == null && !staging.exists() && !schedule.exists()) {
       stop();
@@ -145,7 +150,7 @@ final class OrderWatcher {
       throws Failure {
     List<Problem> found = timer.step(policy, cluster);
     if (timer.isUninformed()) {
-      // An order may have cured the others, but damage should not vanish with each backup.
+      // A backup may have cured the others, but damage should not vanish with each backup.
       found = warnings.stream().filter(each -> each.code() == ProblemCode.BACKUP_DAMAGED).toList();
     }
     found.stream().filter(this::isNew).forEach(each -> host.log().warn(each.text()));

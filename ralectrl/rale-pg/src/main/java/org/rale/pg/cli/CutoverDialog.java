@@ -47,7 +47,7 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
       if (agree(
           "Continue?",
           Cutover.underWay(state) == null ? state.holder() : "",
-          After.NEXT_BACKUP,
+          last.kind() == Cutover.Kind.UPGRADE ? After.FULL_BACKUP : After.NEXT_BACKUP,
           List.of(
               "Finish the same "
                   + last.kind().word()
@@ -266,7 +266,9 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
       throws Failure, InterruptedException {
     List<String> plan = new ArrayList<>(steps);
     Optional<BackupPolicy> policy = policy();
-    if (policy.isPresent() && !server.isEmpty()) {
+    if (policy.isPresent() && server.isEmpty()) {
+      plan.add("Backups expire as the first plan has said.");
+    } else if (policy.isPresent()) {
       try {
         plan.addAll(
             BackupActions.expiry(

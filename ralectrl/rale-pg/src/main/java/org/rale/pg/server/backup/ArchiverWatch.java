@@ -17,7 +17,7 @@ final class ArchiverWatch {
   private static final String QUERY =
       """
       select current_setting('archive_mode') <> 'off' as enabled,
-          current_setting('archive_timeout') <> '0' as timed,
+          current_setting('archive_timeout')::interval between '1s' and '15min' as timed,
           coalesce(last_archived_wal, '') as archived,
           pg_snapshot_xmax(pg_current_snapshot()) as next_xid
         from pg_stat_archiver
@@ -60,7 +60,7 @@ final class ArchiverWatch {
       return Optional.of(
           Problem.of(
               ProblemCode.ARCHIVE_LAGGING,
-              "commits are not archived until their WAL segment is full",
+              "commits have waited over 15 minutes for their WAL segment to fill",
               "run rale-pg config set archive_timeout=60"));
     }
     return Optional.empty();

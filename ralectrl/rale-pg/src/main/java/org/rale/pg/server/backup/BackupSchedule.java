@@ -127,11 +127,14 @@ final class BackupSchedule {
     }
     Catalog.Backup backup = latest.get();
     String lacks = "the last backup can't be restored to the present, because the archive lacks ";
-    Optional<String> gap = lineage.gapAfter(backup);
+    boolean known =
+        WalDirectory.isSegment(archived) && WalDirectory.timelineOf(archived) == lineage.timeline();
+    // With archive-async, the segments that are still under way arrive in any order.
+    Optional<String> gap =
+        lineage.gapAfter(backup).filter(name -> !known || name.compareTo(archived) <= 0);
     if (gap.isPresent()) {
       faults.add(Problem.of(ProblemCode.ARCHIVE_GAP, lacks + gap.get(), hint));
-    } else if (WalDirectory.isSegment(archived)
-        && WalDirectory.timelineOf(archived) == lineage.timeline()
+    } else if (known
         && WalDirectory.startOf(archived, backup.segmentSize()) > lineage.lastSegment()) {
       faults.add(
           Problem.of(

@@ -87,7 +87,12 @@ public final class BackupTimer {
     return uninformed;
   }
 
-  /** Makes the next step look again. A backup that is under way goes on. */
+  /** Makes the next step look again. The findings stand until then. */
+  public void lookAgain() {
+    circumstances = List.of();
+  }
+
+  /** Like {@link #lookAgain}, but drops the findings. A backup that is under way goes on. */
   public void forget() {
     uninformed = false;
     last = new Look(Findings.NONE);
@@ -116,7 +121,11 @@ public final class BackupTimer {
       Survey survey = survey(repository, cluster);
       if (BackupSchedule.isDue(policy, survey.lineage(), needed)) {
         backingUp = true;
-        last = new Look(survey.findings());
+        // A failure stands until a backup has succeeded.
+        if (last.findings().found().stream()
+            .noneMatch(each -> each.code() == ProblemCode.BACKUP_FAILED)) {
+          last = new Look(survey.findings());
+        }
         BackupRun run = new BackupRun(host, repository, policy, host.log()::warn);
         host.log().info("took the backup " + run.take(false, progress -> {}).label());
         survey = survey(repository, cluster);

@@ -56,9 +56,11 @@ public final class Repository implements ArchivedWal.Reader {
   /** Returns all configured repositories. pgBackRest archives the WAL in each. */
   List<Repository> all() throws IOException, OperationException {
     String info = run(QUERY_SECONDS, "info", List.of("--output=json"), line -> {}).last();
-    return Catalog.repositories(info).stream()
-        .map(each -> new Repository(tools, base, each))
-        .toList();
+    return Catalog.repositories(info).stream().map(this::numbered).toList();
+  }
+
+  Repository numbered(long other) {
+    return new Repository(tools, base, other);
   }
 
   boolean isFirst() {

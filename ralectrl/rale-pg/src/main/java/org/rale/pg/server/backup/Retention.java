@@ -37,7 +37,8 @@ record Retention(Map<String, String> settings, boolean automatic) {
     Map<String, String> settings = new TreeMap<>();
     OPTION.matcher(options).results().forEach(each -> settings.put(each.group(1), each.group(2)));
     if (keep > 0) {
-      settings.putAll(Map.of("full", Long.toString(keep), "full-type", "count"));
+      // If the file counts days, so does this. Clusters of release 0.5 rely on that.
+      settings.put("full", Long.toString(keep));
     }
     return new Retention(settings, !options.contains(" --no-expire-auto"));
   }

@@ -12,16 +12,20 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.server.session.Tools;
 import org.rale.postgres.BackupPolicy;
+import org.rale.postgres.Text;
 
 /**
  * The backups and the WAL of all repositories that can be read. Like pgBackRest, a restore takes
  * each from wherever it is.
  */
 public final class Stanza implements ArchivedWal.Reader {
+  /** How many repositories to try if pgBackRest does not list them. */
+  private static final int GUESSED = 4;
+
   private final Map<Repository, Catalog> catalogs = new LinkedHashMap<>();
   private final Map<Catalog.Backup, Repository> holders = new LinkedHashMap<>();
   private final List<Catalog.Database> databases = new ArrayList<>();
@@ -37,6 +41,8 @@ public final class Stanza implements ArchivedWal.Reader {
       all = policy.location() == BackupPolicy.Location.DIRECTORY ? all : all.get(0).all();
     } catch (OperationException e) {
       faults.add(e.text());
+      // One that hangs must not hide the others.
+      all = LongStream.rangeClosed(1, GUESSED).mapToObj(all.get(0)::numbered).toList();
     }
     for (Repository each : all) {
       try {
@@ -46,9 +52,10 @@ public final class Stanza implements ArchivedWal.Reader {
       }
     }
     if (catalogs.isEmpty()) {
-      throw new OperationException(faults.stream().distinct().collect(Collectors.joining("; ")));
+      throw new OperationException(faults.get(0));
     }
     faults.forEach(warn);
+    databases.sort(Comparator.comparing(each -> Text.number(each.version())));
   }
 
   /** Each repository has its own numbers for the databases. Those of the first are used. */

@@ -146,4 +146,12 @@ final class BackupScheduleTest {
   private static BackupPolicy policy(LocalTime dailyAt) {
     return new BackupPolicy(BackupPolicy.Location.DIRECTORY, "/backups", "main", dailyAt, 2);
   }
+
+  @Test
+  void segmentThatIsStillUnderWayIsNoGap() {
+    ArchiveModel model = ArchiveModel.of("full lose work");
+    List<String> wal = model.hours.get(2).wal();
+    assertThat(BackupSchedule.faults(model.catalog(), model.lineage(), wal.get(0), "")).isEmpty();
+    assertThat(BackupSchedule.faults(model.catalog(), model.lineage(), wal.get(1), "")).hasSize(1);
+  }
 }

@@ -24,7 +24,7 @@ final class RetentionTest {
           full=5 full-type=time,    0, 1F 2I 3F 5F, true,  1F 2I, 5 days
           full=9 full-type=time,    0, 1F 2F,       true,  '',    9 days
           full-type=time,           0, 1F 2F,       true,  '',    all
-          full=9 full-type=time,    3, 1F 2F,       true,  '',    3 full
+          full=9 full-type=time,    3, 1F 2F,       true,  1F,    3 days
           diff=2,                   0, 1F 2I 3D 4I 5D, true, 3D 4I, among the last 2
           diff=2 archive-type=diff, 0, 1F 2D,       false, '',    last 2 backups of the type diff
           """)
