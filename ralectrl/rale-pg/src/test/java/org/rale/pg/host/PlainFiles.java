@@ -36,7 +36,10 @@ public final class PlainFiles {
     }
     Files.write(
         directory.resolve("global/pg_control"),
-        zeros(ControlFile.SIZE).putLong(Long.parseLong(SYSTEM)).array());
+        zeros(ControlFile.SIZE)
+            .putLong(Long.parseLong(SYSTEM))
+            .putInt(16, ControlFile.State.SHUT_DOWN.ordinal())
+            .array());
     Files.createDirectory(directory.resolve("pg_tblspc"));
     return directory;
   }

@@ -82,6 +82,20 @@ final class CutoverFilesTest {
   }
 
   @Test
+  void newDatabaseGetsTheLatestAlterationsButNotTheAgentsSettings() throws Exception {
+    staging.complete(
+        new Staging.Plan(ID, Cutover.Kind.RESTORE, host.programs(), 3, /* ownSettings= */ true));
+    // The control file of another version is read without pg_controldata.
+    write(staging.database().resolve("PG_VERSION"), "14");
+    data.autoConf().set("synchronous_commit", "remote_apply");
+    data.autoConf().set("primary_conninfo", "host=pg2");
+    run(new Job.Convert(ID));
+    run(new Job.Install());
+    assertThat(data.autoConf().get("synchronous_commit")).isEqualTo("remote_apply");
+    assertThat(data.autoConf().get("primary_conninfo")).isNull();
+  }
+
+  @Test
   void cancellationDoesNotReplaceTheControlFileByAnOldCopy() throws Exception {
     write(data.file("global/pg_control.old"), "stale");
     staging.beginConversion(ID);

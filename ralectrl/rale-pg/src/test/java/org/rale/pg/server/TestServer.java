@@ -269,10 +269,12 @@ public final class TestServer {
   /** Fences PostgreSQL, which is a crash. */
   public void kill() {
     poller.disconnect();
+    // One request must suffice, even if the processes take a while to end.
+    long fence = guard.requestFence();
     Until.holds(
         name() + " is fenced",
         () -> {
-          guard.fence(guard.requestFence());
+          guard.fence(fence);
           return !guard.isRunning();
         });
   }

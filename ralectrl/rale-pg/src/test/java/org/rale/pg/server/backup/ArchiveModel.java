@@ -40,16 +40,19 @@ final class ArchiveModel implements ArchivedWal.Reader, WalEvents {
   private long timeline = 1;
   private final Set<Long> promoted = new HashSet<>();
 
+  /** The segments that can be read only up to their first commit. */
+  private final Set<String> damaged = new HashSet<>();
+
   /** Hour 0 begins at midnight. */
   static Instant time(int hour, int minute) {
     return Instant.parse("2026-01-01T00:00:00Z").plus(Duration.ofHours(hour).plusMinutes(minute));
   }
 
   /**
-   * Takes a word for each hour: work, full, diff, lose (its segment), failover, or one that goes
-   * back to the end of an hour: failover:HOUR, restore:HOUR, restore05:HOUR (by release 0.5),
-   * byhand:HOUR, and, for a copy while the database is idle, stray:HOUR, drained:HOUR (without a
-   * target) and promoted:HOUR.
+   * Takes a word for each hour: work, full, diff, lose or damage (its segment), failover, or one
+   * that goes back to the end of an hour: failover:HOUR, restore:HOUR, restore05:HOUR (by release
+   * 0.5), byhand:HOUR, and, for a copy while the database is idle, stray:HOUR, drained:HOUR
+   * (without a target) and promoted:HOUR.
    */
   static ArchiveModel of(String events) {
     ArchiveModel model = new ArchiveModel();
@@ -89,6 +92,9 @@ final class ArchiveModel implements ArchivedWal.Reader, WalEvents {
     wal.add(segment);
     if (!event.equals("lose")) {
       archived.put(segment, time(hour, 59));
+    }
+    if (event.equals("damage")) {
+      damaged.add(segment);
     }
     if (words[0].matches("stray|drained|promoted")) {
       timeline = before.timeline();
@@ -165,10 +171,13 @@ final class ArchiveModel implements ArchivedWal.Reader, WalEvents {
   @Override
   public Found read(Lineage lineage, Kind kind, long from, long to) {
     long start = from - from % SEGMENT;
-    Instant hour = archived.get(lineage.fileAt(from).orElseThrow()).minus(Duration.ofMinutes(59));
+    String segment = lineage.fileAt(from).orElseThrow();
+    boolean whole = !damaged.contains(segment);
+    Instant hour = archived.get(segment).minus(Duration.ofMinutes(59));
     Stream<Event> all =
         kind == Kind.COMMIT
             ? Stream.of(5, 40)
+                .limit(whole ? 2 : 1)
                 .map(
                     minute ->
                         new Event(start + 20L * minute, hour.plus(Duration.ofMinutes(minute))))
@@ -176,6 +185,8 @@ final class ArchiveModel implements ArchivedWal.Reader, WalEvents {
                 .filter(event -> promoted.contains(lineage.timeline()));
     List<Event> events = all.filter(event -> event.lsn() >= from && event.lsn() < to).toList();
     return new Found(
-        events.stream().findFirst(), events.stream().reduce((earlier, later) -> later), "");
+        events.stream().findFirst(),
+        events.stream().reduce((earlier, later) -> later),
+        whole ? "" : "could not read " + segment);
   }
 }

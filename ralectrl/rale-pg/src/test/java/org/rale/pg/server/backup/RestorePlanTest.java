@@ -35,6 +35,9 @@ final class RestorePlanTest {
           full work lose work,                   3, '', 0, the archive lacks
           full work lose work,                    , '', 0, the archive lacks
           full lose diff work,                    , '', 0, backup 2 on timeline 1
+          full work damage,                      1, '', 0, backup 0 on timeline 1
+          full work damage,                      2, '', 0, could not read
+          full work damage,                       , '', 0, could not read
           work full,                             0, '', 0, the earliest time
           full,                                   ,  9, 0, there is no backup 9
           """)
