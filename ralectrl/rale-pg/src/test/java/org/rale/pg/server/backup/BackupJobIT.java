@@ -68,7 +68,7 @@ final class BackupJobIT {
 
     assertThat(
             primary.complete(Order.Task.TAKE_BACKUP, repository.argument(), "full=true").warnings())
-        .hasSize(2)
+        .noneMatch(each -> each.contains("retention"))
         .anyMatch(each -> each.contains("invalid page checksum"))
         .anyMatch(each -> each.contains(sound) && each.contains("rale-pg backup expire"));
     // An expiry that is cut short leaves the sound backup, and the next one completes it.
