@@ -64,8 +64,17 @@ record BackupRun(Host host, Repository repository, BackupPolicy policy, Consumer
       sound = Retention.lastSound(catalog, lineage);
       warn.accept(BackupSchedule.damage(backup, catalog, lineage).text());
     }
-    if (retention.automatic()) {
+    if (!retention.automatic()) {
+      return backup;
+    }
+    if (backup.damaged()) {
       expire(retention, catalog, sound);
+    } else if (repository.tryExpire(retention)) {
+      logDeleted(retention.expired(catalog.ends(), Instant.now()));
+    } else {
+      warn.accept(
+          "pgBackRest has deleted nothing, because the oldest backup to keep is damaged: wait for"
+              + " that to expire too, or run rale-pg backup expire");
     }
     return backup;
   }
@@ -89,6 +98,10 @@ record BackupRun(Host host, Repository repository, BackupPolicy policy, Consumer
       // It removes the files that an interrupted expiry has left.
       repository.expire(Retention.EVERYTHING);
     }
+    logDeleted(expired);
+  }
+
+  private void logDeleted(List<String> expired) {
     if (!expired.isEmpty()) {
       host.log().info("deleted " + names(expired));
     }

@@ -25,6 +25,7 @@ public final class Repository implements ArchivedWal.Reader {
   private static final long UNLIMITED = 0;
   private static final int NOT_FOUND = 127;
   private static final int LOCK_HELD = 50;
+  private static final String CHECKSUM_ERROR = "[026]";
   private static final Duration LOCK_RETRY = Duration.ofMillis(200);
   private static final int MAX_WARNINGS = 10;
 
@@ -194,13 +195,33 @@ public final class Repository implements ArchivedWal.Reader {
     copy("backup", options, "backing up", progress).forEach(warn);
   }
 
-  /** Deletes the backups and the WAL that are not to be kept. */
+  /**
+   * Deletes the backups and the WAL that are not to be kept. It returns false if pgBackRest
+   * refuses, as release 2.60 does if the oldest backup that would remain is damaged.
+   */
+  boolean tryExpire(Retention retention) throws IOException, OperationException {
+    Runner.Output output = attempt(UNLIMITED, "expire", expiry(retention), line -> {});
+    if (!output.succeeded() && !output.error().startsWith(CHECKSUM_ERROR)) {
+      throw failure("expire", output);
+    }
+    return output.succeeded();
+  }
+
+  /** Like {@link #tryExpire}, whatever remains. */
   void expire(Retention retention, String... more) throws IOException, OperationException {
+    // Earlier releases ignore the variable, but would reject the option.
+    List<String> lenient = new ArrayList<>(List.of("env", "PGBACKREST_CHECKSUM_PAGE_ERROR=n"));
+    lenient.addAll(base);
+    new Repository(tools, lenient, number)
+        .run(UNLIMITED, "expire", expiry(retention, more), line -> {});
+  }
+
+  private List<String> expiry(Retention retention, String... more) {
     List<String> options = ownFiles();
     options.add(repo());
     options.addAll(retention.options());
     options.addAll(List.of(more));
-    run(UNLIMITED, "expire", options, line -> {});
+    return options;
   }
 
   /** Deletes a backup and those that depend on it, but no WAL. */

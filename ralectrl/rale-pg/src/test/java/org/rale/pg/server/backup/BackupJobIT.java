@@ -88,6 +88,11 @@ final class BackupJobIT {
     primary.complete(Order.Task.EXPIRE_BACKUPS, repository.argument());
     assertThat(repository.backups()).hasSize(2).allMatch(Catalog.Backup::damaged);
     assertThat(wal).doesNotExist();
+
+    // That the oldest backup to keep is damaged must not fail a sound one.
+    primary.sql("drop table rotten");
+    assertThat(repository.backUp()).isNotEqualTo(heir);
+    assertThat(look(cluster)).isEmpty();
   }
 
   @Test
