@@ -209,11 +209,14 @@ public final class Repository implements ArchivedWal.Reader {
 
   /** Like {@link #tryExpire}, whatever remains. */
   void expire(Retention retention, String... more) throws IOException, OperationException {
-    // Earlier releases ignore the variable, but would reject the option.
-    List<String> lenient = new ArrayList<>(List.of("env", "PGBACKREST_CHECKSUM_PAGE_ERROR=n"));
-    lenient.addAll(base);
-    new Repository(tools, lenient, number)
-        .run(UNLIMITED, "expire", expiry(retention, more), line -> {});
+    acceptingDamage().run(UNLIMITED, "expire", expiry(retention, more), line -> {});
+  }
+
+  /** Makes pgBackRest 2.60 only warn of corrupt pages. Earlier releases would reject an option. */
+  private Repository acceptingDamage() {
+    List<String> words = new ArrayList<>(List.of("env", "PGBACKREST_CHECKSUM_PAGE_ERROR=n"));
+    words.addAll(base);
+    return new Repository(tools, words, number);
   }
 
   private List<String> expiry(Retention retention, String... more) {
@@ -253,7 +256,9 @@ public final class Repository implements ArchivedWal.Reader {
             "--reset-db-exclude",
             "--spool-path=" + directory.resolveSibling("spool")));
     tablespaces.forEach((oid, location) -> options.add("--tablespace-map=" + oid + "=" + location));
-    copy("restore", options, "copying the backup " + backup.label(), progress);
+    // A damaged backup may be all there is, and the plan has warned of it.
+    (backup.damaged() ? acceptingDamage() : this)
+        .copy("restore", options, "copying the backup " + backup.label(), progress);
   }
 
   /** Returns the first warnings. */

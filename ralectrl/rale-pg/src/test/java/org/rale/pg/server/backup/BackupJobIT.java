@@ -88,6 +88,11 @@ final class BackupJobIT {
     primary.complete(Order.Task.EXPIRE_BACKUPS, repository.argument());
     assertThat(repository.backups()).hasSize(2).allMatch(Catalog.Backup::damaged);
     assertThat(wal).doesNotExist();
+    assertThat(
+            primary
+                .complete(Order.Task.PREPARE_RESTORE, repository.argument(), "reserved=2")
+                .warnings())
+        .anyMatch(each -> each.contains(heir));
 
     // That the oldest backup to keep is damaged must not fail a sound one.
     primary.sql("drop table rotten");
