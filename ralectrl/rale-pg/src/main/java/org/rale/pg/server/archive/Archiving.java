@@ -1,6 +1,7 @@
 package org.rale.pg.server.archive;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
@@ -72,7 +73,9 @@ public final class Archiving {
     enabled = fixed.isTrue("enabled");
     segmentSize = fixed.number("segment_size");
     queue = new ArchiveQueue(wal, wake, host.log());
-    histories = new HistoryArchiver(wal, queue);
+    histories =
+        new HistoryArchiver(
+            wal, queue, name -> CompletableFuture.supplyAsync(() -> isArchived(name), background));
     archiver = new SegmentArchiver(wal, queue);
     backups = new BackupWatch(wal);
   }
@@ -138,6 +141,16 @@ public final class Archiving {
       archiver.giveUp(segments, absent);
     }
     return backedUp ? null : gap(segments, absent);
+  }
+
+  private boolean isArchived(String history) {
+    Path scratch = host.state("archived-history");
+    try {
+      Files.deleteIfExists(scratch);
+      return restorer.restore(history, scratch) && Files.deleteIfExists(scratch);
+    } catch (IOException e) {
+      return false; // Recovery would stop at a missing file.
+    }
   }
 
   private static boolean hasMemberIn(ClusterState cluster, Member.State state) {

@@ -1,9 +1,13 @@
 package org.rale.pg.server.archive;
 
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.TimelineHistory;
 import org.rale.pg.host.WalDirectory;
@@ -20,10 +24,19 @@ final class HistoryArchiver {
   private final WalDirectory wal;
   private final ArchiveQueue queue;
   private final Set<String> submitted = new HashSet<>();
+  private final Function<String, CompletableFuture<Boolean>> isArchived;
+  private final Map<String, CompletableFuture<Boolean>> lookups = new HashMap<>();
   private boolean done;
   private long archivedTimeline;
 
-  HistoryArchiver(WalDirectory wal, ArchiveQueue queue) {
+  /**
+   * @param isArchived begins to look for a file in the archive
+   */
+  HistoryArchiver(
+      WalDirectory wal,
+      ArchiveQueue queue,
+      Function<String, CompletableFuture<Boolean>> isArchived) {
+    this.isArchived = isArchived;
     this.wal = wal;
     this.queue = queue;
   }
@@ -61,11 +74,18 @@ final class HistoryArchiver {
         return;
       }
       complete &= !queue.isDeferred(name);
+      boolean keptFree = TimelineHistory.parse(Disk.read(wal.file(name))).isEmpty();
       // Without a record, the earlier primaries are assumed to have archived their own files.
-      boolean needed =
-          number == timeline
-              ? !queue.isDone(name)
-              : recorded.exists() || TimelineHistory.parse(Disk.read(wal.file(name))).isEmpty();
+      boolean needed = number == timeline ? !queue.isDone(name) : recorded.exists() || keptFree;
+      if (needed && keptFree) {
+        // The number may belong to a timeline that a restore has abandoned, and pgBackRest would
+        // overwrite its file.
+        CompletableFuture<Boolean> lookup = lookups.computeIfAbsent(name, isArchived);
+        if (!lookup.isDone()) {
+          return;
+        }
+        needed = !lookup.join();
+      }
       if (needed && !submitted.contains(name) && !queue.hasFailed(name)) {
         queue.submit(List.of(name));
         submitted.add(name);

@@ -44,7 +44,7 @@ final class ArchiveJobIT {
     failOverTo(successor, 3);
 
     for (String name : List.of(segment, "00000002.history", "00000003.history")) {
-      successor.await(name + " is archived", () -> Files.exists(archive.resolve(name)));
+      successor.awaitBackground(name + " is archived", () -> Files.exists(archive.resolve(name)));
     }
     assertThat(archive.resolve(segment))
         .hasSameBinaryContentAs(former.data().file("pg_wal/" + segment));

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -135,7 +136,7 @@ final class SegmentArchiverTest {
     assertThat(stored.lacking()).isEqualTo(from(5));
 
     restartAgent();
-    new HistoryArchiver(wal, queue).step(3, new Entry(1, "2"), true);
+    histories().step(3, new Entry(1, "2"), true);
     command = archive::add;
     run();
     assertThat(archive).hasSize(6).contains("00000003.history");
@@ -178,11 +179,11 @@ final class SegmentArchiverTest {
     Path abandoned = Files.writeString(wal.file("00000002.history"), "1\t0/100028\n");
     Files.writeString(wal.file("00000003.history"), "1\t0/800028\n");
     Entry recorded = new Entry(1, "1");
-    HistoryArchiver disabled = new HistoryArchiver(wal, queue);
+    HistoryArchiver disabled = histories();
     disabled.step(3, recorded, false);
     assertThat(disabled.archivedTimeline()).isZero();
 
-    HistoryArchiver histories = new HistoryArchiver(wal, queue);
+    HistoryArchiver histories = histories();
     for (String name : List.of("00000003.history", "00000002.history")) {
       histories.step(3, recorded, true);
       histories.step(3, recorded, true);
@@ -199,6 +200,22 @@ final class SegmentArchiverTest {
   void backupFromBeforeThePromotionClosesNoGap() throws IOException {
     Files.writeString(wal.file(name(4) + ".00000028.backup"), "LABEL: nightly\n");
     assertThat(new BackupWatch(wal).poll(false)).isFalse();
+  }
+
+  @Test
+  void placeholderDoesNotReplaceTheHistoryOfAnAbandonedTimeline() throws IOException {
+    Files.writeString(wal.file("00000004.history"), "1\t0/800028\n");
+    Files.createFile(wal.status("00000004.history.done"));
+    archive.add("00000003.history");
+
+    histories().step(4, new Entry(1, "1"), true);
+
+    assertThat(wal.ready()).contains("00000002.history").doesNotContain("00000003.history");
+  }
+
+  private HistoryArchiver histories() {
+    return new HistoryArchiver(
+        wal, queue, name -> CompletableFuture.completedFuture(archive.contains(name)));
   }
 
   private void restartAgent() {

@@ -118,10 +118,18 @@ final class Life {
     }
     former.kill();
     cluster.forget(former);
+    // With all of the archive, it would fetch the commit that it is meant to lack.
+    successor.configure(
+        "restore_command = 'echo %f | grep -q history && "
+            + repository.policy().restoreCommand()
+            + "'");
     successor.poll(new Command.Start(former.address(), ""));
     successor.await("it is a standby", () -> successor.poll().server() instanceof Server.Standby);
     timeline = nextTimeline();
     successor.promote(timeline);
+    successor.awaitBackground(
+        "each timeline has a history file",
+        () -> successor.poll().notes().archived().timeline() == timeline);
     repository = new TestRepository(repository.policy(), successor);
     enter(diverging ? "failover that loses a commit" : "failover", null);
   }
