@@ -47,7 +47,7 @@ public sealed interface Job {
    */
   record Clone(Address source, @Nullable Position fork, boolean keep) implements Job {}
 
-  /** A step of {@link CutoverRole}. */
+  /** A step of {@link CuttingOver}. */
   sealed interface OfCutover extends Job {}
 
   /**

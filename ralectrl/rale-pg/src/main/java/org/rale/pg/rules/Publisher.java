@@ -263,7 +263,7 @@ final class Publisher {
 
   private Member.State state(Observation seen) {
     Server server = seen.server();
-    if (CutoverRole.occupiesData(seen, jobs)) {
+    if (CuttingOver.occupiesData(seen, jobs)) {
       return Member.State.DEAD;
     } else if (jobs.isReplacingData()) {
       return jobs.current() instanceof Job.Initdb

@@ -5,7 +5,7 @@ package org.rale.pg.rules;
  * nothing that a role has noted outlasts it.
  */
 sealed interface Role
-    permits Joining, Follower, Candidate, Leader, Restoring, CutoverRole, Leaving {
+    permits Joining, Follower, Candidate, Leader, Restoring, CuttingOver, Leaving {
   /** Runs before each decision, even while the store is unreachable or PostgreSQL is stopping. */
   default void observe(Observation seen) {}
 

@@ -152,8 +152,8 @@ final class Roles {
       become(Joining.class, () -> new Joining(parts));
       return;
     }
-    if (CutoverRole.occupiesData(seen, jobs)) {
-      become(CutoverRole.class, () -> new CutoverRole(parts));
+    if (CuttingOver.occupiesData(seen, jobs)) {
+      become(CuttingOver.class, () -> new CuttingOver(parts));
       return;
     }
     if (seen.cluster().has(Key.RESTORED) || roster.isForgottenByStore(seen)) {
@@ -162,8 +162,8 @@ final class Roles {
     }
     boolean ownsLock = lock.isOwned(seen);
     if (Cutover.underWay(seen.cluster()) != null
-        || (ownsLock && role.get() instanceof CutoverRole)) {
-      become(CutoverRole.class, () -> new CutoverRole(parts));
+        || (ownsLock && role.get() instanceof CuttingOver)) {
+      become(CuttingOver.class, () -> new CuttingOver(parts));
       return;
     }
     if (role.get() instanceof Restoring

@@ -21,12 +21,12 @@ final class Transitions {
       List.of(
           new Rule(
               "role",
-              from(Joining.class, Candidate.class, Leader.class, CutoverRole.class),
+              from(Joining.class, Candidate.class, Leader.class, CuttingOver.class),
               Follower.class,
               "another server holds the lock"),
           new Rule(
               "role",
-              from(Joining.class, Follower.class, Leader.class, CutoverRole.class),
+              from(Joining.class, Follower.class, Leader.class, CuttingOver.class),
               Candidate.class,
               "the lock is free"),
           new Rule(
@@ -42,28 +42,28 @@ final class Transitions {
                   Candidate.class,
                   Leader.class,
                   Restoring.class,
-                  CutoverRole.class),
+                  CuttingOver.class),
               Joining.class,
               "the keys were replaced, or the name is in use"),
           new Rule(
-              "role", ANY, CutoverRole.class, "a restore or an upgrade is replacing the database"),
+              "role", ANY, CuttingOver.class, "a restore or an upgrade is replacing the database"),
           new Rule("role", ANY, Leaving.class, "rale-pg is stopping"),
           new Rule(
               "cutover",
-              from(CutoverRole.Waiting.class),
-              CutoverRole.Pausing.class,
+              from(CuttingOver.Waiting.class),
+              CuttingOver.Pausing.class,
               "the poolers must be paused"),
-          new Rule("cutover", ANY, CutoverRole.Stopping.class, "the old database must stop"),
-          new Rule("cutover", ANY, CutoverRole.Converting.class, "the old database has stopped"),
+          new Rule("cutover", ANY, CuttingOver.Stopping.class, "the old database must stop"),
+          new Rule("cutover", ANY, CuttingOver.Converting.class, "the old database has stopped"),
           new Rule(
               "cutover",
-              from(CutoverRole.Converting.class),
-              CutoverRole.Deciding.class,
+              from(CuttingOver.Converting.class),
+              CuttingOver.Deciding.class,
               "the conversion has ended"),
           new Rule(
               "cutover",
               ANY,
-              CutoverRole.Concluding.class,
+              CuttingOver.Concluding.class,
               "the store has decided which database stays"),
           new Rule(
               "leader",
@@ -296,7 +296,7 @@ final class Transitions {
           new Event(Candidate.class, Level.WARN, "there is no primary: "),
           new Event(Leader.class, Level.INFO, ""),
           new Event(Restoring.class, Level.WARN, ""),
-          new Event(CutoverRole.class, Level.INFO, ""),
+          new Event(CuttingOver.class, Level.INFO, ""),
           new Event(Joining.class, Level.WARN, "joining the cluster again: "),
           new Event(Leaving.class, Level.INFO, ""),
           new Event(Leader.Promoting.class, Level.INFO, ""),

@@ -17,7 +17,7 @@ import org.rale.postgres.Update;
  *       reads that.
  * </ol>
  */
-final class CutoverRole implements Role {
+final class CuttingOver implements Role {
   private static final long POOLERS_MS = 8000;
   private static final long HANDOVER_MS = 10_000;
   private static final long RETRY_MS = 2000;
@@ -46,7 +46,7 @@ final class CutoverRole implements Role {
   private final Eligibility eligibility;
   private final StateMachine<Phase> phase;
 
-  CutoverRole(Components parts) {
+  CuttingOver(Components parts) {
     out = parts.out;
     lock = parts.lock;
     jobs = parts.jobs;
