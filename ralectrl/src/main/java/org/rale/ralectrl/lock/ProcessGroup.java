@@ -89,10 +89,11 @@ final class ProcessGroup {
    * process.
    */
   private static void awaitOwnGroup(Process process) throws IOException {
-    ProcessStatus status;
-    while (process.isAlive()
-        && (status = ProcessStatus.read(process.pid())).alive()
-        && status.group() != process.pid()) {
+    while (process.isAlive()) {
+      ProcessStatus status = ProcessStatus.read(process.pid());
+      if (!status.alive() || status.group() == process.pid()) {
+        return;
+      }
       LockSupport.parkNanos(PAUSE_NANOS / 5);
     }
   }
