@@ -98,7 +98,9 @@ final class ArchiveCommandJobIT {
 
     Path copy = cluster.shared("copy");
     Files.writeString(copy.resolve("postgresql.conf"), ArchiveCommand.restrictTo(data, managed));
-    assertThat(archiveIn(copy, server).error()).contains("is not the same as option pg1-path");
+    assertThat(archiveIn(copy, server).code())
+        .as("pgBackRest rejects the value of pg1-path")
+        .isEqualTo(32);
   }
 
   /** Runs a directory's archive_command as PostgreSQL would. */
