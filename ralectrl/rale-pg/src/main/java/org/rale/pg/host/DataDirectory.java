@@ -214,7 +214,7 @@ public final class DataDirectory {
    */
   public void markCopied() throws IOException, OperationException {
     leaveStandbySignal();
-    // pg_rewind copies one that the primary has.
+    // pg_rewind copies this file if the primary has it.
     Disk.unmark(file("recovery.signal"));
     ControlFile current = control();
     if (wasWritten(current)) {

@@ -43,7 +43,7 @@ public final class Restore implements AutoCloseable {
   private final WalDump events;
 
   /**
-   * @param timeline the one that it begins; 0 if it is only verified
+   * @param timeline the new timeline of the restored database; 0 for a verification
    */
   private record Copy(long timeline, boolean ownSettings, boolean force) {
     boolean isScratch() {

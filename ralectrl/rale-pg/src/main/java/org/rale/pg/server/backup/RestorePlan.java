@@ -25,7 +25,7 @@ record RestorePlan(
    *
    * @param time {@link Instant#MAX} for the end of the archive
    * @param label of the backup; empty for the latest that will do
-   * @param timeline 0 for the one that was the cluster's at that time
+   * @param timeline 0 for the timeline that was in use at that time
    */
   record Target(Instant time, String label, long timeline) {
     boolean isLatest() {

@@ -41,7 +41,7 @@ public final class Stanza implements ArchivedWal.Reader {
       all = policy.location() == BackupPolicy.Location.DIRECTORY ? all : all.get(0).all();
     } catch (OperationException e) {
       faults.add(e.text());
-      // One that hangs must not hide the others.
+      // A repository that hangs must not hide the others.
       all = LongStream.rangeClosed(1, GUESSED).mapToObj(all.get(0)::numbered).toList();
     }
     for (Repository each : all) {
