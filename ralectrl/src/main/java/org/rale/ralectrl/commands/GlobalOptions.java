@@ -53,6 +53,8 @@ public record GlobalOptions(ParsedArguments before, ParsedArguments after) {
   private static final Option KEY_FILE =
       Option.text(
           "FILE", "The certificate's private key, if it is in a separate file.", "--tls-key-file");
+  private static final Option YES =
+      Option.flag("Ask for nothing but a password, as in a script.", "--yes");
   private static final Option HELP =
       Option.flag("Show general help, or help for the command, and exit.", "-h", "--help");
   private static final Option VERSION =
@@ -65,7 +67,7 @@ public record GlobalOptions(ParsedArguments before, ParsedArguments after) {
           "ralectrl [GLOBAL OPTIONS] COMMAND [OPTIONS]",
           List.of(
               SERVER, HOST, PORT, SOCKET, CONFIG, TIMEOUT, OUTPUT, API_KEY, CA_FILE, CERT_FILE,
-              KEY_FILE, HELP, VERSION),
+              KEY_FILE, YES, HELP, VERSION),
           "ralectrl HELP%s",
           /* allowsRepeats= */ false);
 
@@ -113,6 +115,10 @@ public record GlobalOptions(ParsedArguments before, ParsedArguments after) {
 
   @Nullable String keyFile() {
     return text(KEY_FILE);
+  }
+
+  boolean yes() {
+    return has(YES);
   }
 
   public boolean help() {

@@ -180,7 +180,10 @@ record NodeSetup(
     if (isConfigured()) {
       node = options.applyTo(configured());
     } else {
-      boolean canAsk = context.terminal() && Boolean.getBoolean(Passwords.TERMINAL_INPUT);
+      boolean canAsk =
+          !context.options().yes()
+              && context.terminal()
+              && Boolean.getBoolean(Passwords.TERMINAL_INPUT);
       node =
           options.choose(
               options.address(

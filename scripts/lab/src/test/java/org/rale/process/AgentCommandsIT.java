@@ -81,6 +81,8 @@ class AgentCommandsIT {
     assertThat(run("check").exitCode()).isEqualTo(1);
     assertThat(run("check", "--output", "json").out()).contains("\"code\":\"maintenance\"");
     assertThat(run("resume")).extracting("exitCode", "out").containsExactly(0, "");
+    assertThat(json(run("resume", "--yes", "--output", "json")))
+        .contains("\"changed\":false", "\"warnings\":[\"pg1 cannot confirm");
     assertThat(run("restart").err()).contains("names no node");
     assertThat(run("reinit").exitCode()).isEqualTo(2);
 
@@ -124,7 +126,7 @@ class AgentCommandsIT {
     put("node/pg1", "state=primary maintenance=0");
     put("node/pg2", "state=replica maintenance=1");
     try (ClusterAdmin admin = admin()) {
-      assertThatThrownBy(() -> Maintenance.RESUME.run(admin, Duration.ZERO))
+      assertThatThrownBy(() -> Maintenance.RESUME.run(admin, Duration.ZERO, warning -> {}))
           .hasMessageContaining("not confirmed by pg2");
     }
     assertThat(get("pause")).isEmpty();
@@ -178,11 +180,12 @@ class AgentCommandsIT {
     delete("switchover");
     assertThat(first.end().err()).contains("canceled the switchover", "the archive is slow");
 
-    RalePg second = start("", "switchover");
+    RalePg second = start("", "switchover", "--yes", "--output", "json");
     await("switchover", "to=any");
     delete("switchover");
     assertThat(second.end().exitCode()).isEqualTo(1);
     assertThat(second.end().err()).contains("no reason was given").doesNotContain("archive");
+    assertThat(json(second.end())).contains("\"error\":\"pg1 canceled the switchover");
   }
 
   @Test
@@ -239,7 +242,8 @@ class AgentCommandsIT {
                 "pg2: all fine\npg1: all fine\n",
                 "rale-pg: pg3 is skipped, because its agent is not running\n"));
     assertThat(run("forget", "--node", "pg2").exitCode()).isEqualTo(1);
-    assertThat(run("forget", "--node", "pg3").exitCode()).isZero();
+    assertThat(json(run("forget", "--node", "pg3", "--yes", "--output", "json")))
+        .contains("\"changed\":true");
     assertThat(get("server/pg3")).isEmpty();
   }
 
@@ -323,7 +327,10 @@ class AgentCommandsIT {
     put("server/pg2", "conn=db2:5432 tl=2 acknowledged=9000");
     assertThat(run("adopt", "--yes").err()).contains("pg1 holds the lock");
     delete("primary");
-    assertThat(run("adopt").exitCode()).isEqualTo(1);
+    Cli.Ended unconfirmed = run("adopt", "--output", "json");
+    assertThat(unconfirmed.exitCode()).isEqualTo(1);
+    assertThat(unconfirmed.err()).contains("If it is adopted", "Type yes");
+    assertThat(json(unconfirmed)).contains("\"error\":\"no answer");
     assertThat(get("system")).isEqualTo("17");
 
     assertThat(run("adopt", "--yes").out()).contains("rale-pg reinit");
@@ -343,6 +350,12 @@ class AgentCommandsIT {
     settings += "node = pg2\n";
     assertThat(run("reinit").err()).contains("pg2 will be cloned");
     assertThat(marker).exists();
+  }
+
+  /** Returns the standard output, which must be nothing but one object. */
+  private static String json(Cli.Ended ended) {
+    assertThat(ended.out()).matches("\\{.*}\n");
+    return ended.out();
   }
 
   private ClusterAdmin admin() throws Exception {

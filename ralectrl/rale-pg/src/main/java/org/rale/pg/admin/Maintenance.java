@@ -3,6 +3,7 @@ package org.rale.pg.admin;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Consumer;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
@@ -26,22 +27,28 @@ public enum Maintenance {
 
   private final String command = "rale-pg " + name().toLowerCase(Locale.ROOT);
 
-  /** Makes the change, and waits until every running agent reports that it obeys. */
-  public void run(ClusterAdmin admin, Duration patience) throws Failure, InterruptedException {
+  /**
+   * Makes the change, and waits until every running agent reports that it obeys.
+   *
+   * @return false if the cluster was in that state already
+   */
+  public boolean run(ClusterAdmin admin, Duration patience, Consumer<String> warn)
+      throws Failure, InterruptedException {
     // A change is sent only once, so a read first finds an endpoint that works.
-    admin.store.read();
+    boolean wasPaused = admin.store.read().has(Key.PAUSE);
     String by = admin.settings.node().isEmpty() ? "-" : admin.settings.node();
     admin.write(this == PAUSE ? Update.NONE.put(Key.PAUSE, by) : Update.NONE.delete(Key.PAUSE));
 
     ClusterState state = awaitAgents(admin, Deadline.in(patience));
     for (String server : state.missing()) {
-      warn(admin, server, "is not running or does not reach raled");
+      warn.accept(warning(server, "is not running or does not reach raled"));
     }
     for (Member member : state.members()) {
       if (member.maintenance() == Text.UNKNOWN) {
-        warn(admin, member.name(), "is older than release 0.5");
+        warn.accept(warning(member.name(), "is older than release 0.5"));
       }
     }
+    return wasPaused != (this == PAUSE);
   }
 
   private ClusterState awaitAgents(ClusterAdmin admin, Deadline deadline)
@@ -72,8 +79,7 @@ public enum Maintenance {
         .toList();
   }
 
-  private void warn(ClusterAdmin admin, String server, String reason) {
-    admin.listener.note(
-        "warning: %s cannot confirm %s, because its agent %s".formatted(server, command, reason));
+  private String warning(String server, String reason) {
+    return "%s cannot confirm %s, because its agent %s".formatted(server, command, reason);
   }
 }

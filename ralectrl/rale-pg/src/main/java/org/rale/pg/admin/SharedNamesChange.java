@@ -14,7 +14,10 @@ import org.rale.ralectrl.client.Deadline;
 import org.rale.ralectrl.os.Subprocess;
 import org.rale.ralectrl.output.Failure;
 
-/** Stores the shared names, from which each raled reissues its PostgreSQL's certificate. */
+/**
+ * Follows a change of the shared names, from which each raled reissues its PostgreSQL's
+ * certificate.
+ */
 public final class SharedNamesChange {
   /** raled looks at the certificates every 10 s. */
   private static final Duration PATIENCE = Duration.ofSeconds(40);
@@ -24,15 +27,14 @@ public final class SharedNamesChange {
   private SharedNamesChange() {}
 
   /**
-   * Replaces the names, and waits until each running server presents them.
+   * Waits until each running server presents the names that were stored.
    *
    * @param authority verifies the servers
    * @return the servers that were verified
    * @throws Failure if a server does not present them in time; the names stay stored
    */
-  public static List<String> run(ClusterAdmin admin, SharedNames next, Path authority)
+  public static List<String> await(ClusterAdmin admin, SharedNames next, Path authority)
       throws Failure, InterruptedException {
-    admin.configuration().setSharedNames(next);
     ClusterState state = admin.state();
     for (String server : state.missing()) {
       admin.progress(server + " is not running, and gets the names when it returns");

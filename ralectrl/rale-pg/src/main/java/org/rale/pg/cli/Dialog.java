@@ -15,10 +15,7 @@ import org.rale.ralectrl.output.Output;
 import org.rale.ralectrl.syntax.Option;
 import org.rale.ralectrl.syntax.ValueParser;
 
-/**
- * What backup, restore and upgrade have in common: they show a plan, ask, and report in text or in
- * one JSON object.
- */
+/** How a {@link ChangeCommand} shows a plan, asks, and reports in text or in one JSON object. */
 final class Dialog {
   final Arguments arguments;
   final Terminal terminal;
@@ -57,15 +54,37 @@ final class Dialog {
   boolean agree(String question, List<String> steps) throws Failure {
     plan.addAll(steps);
     boolean dryRun = arguments.has(CommonOptions.DRY_RUN);
-    PrintStream stream = arguments.json() ? terminal.err() : terminal.out();
+    PrintStream stream = forPeople();
     stream.println("Plan:");
     steps.forEach(step -> stream.println("  - " + Output.printable(step)));
     if (dryRun) {
       say("Nothing was changed.");
-    } else if (!arguments.yes()) {
-      terminal.confirm(question);
+    } else {
+      confirm(question);
     }
     return !dryRun;
+  }
+
+  /** Shows what follows from a yes, in sentences. It fails if the administrator declines. */
+  void confirm(String question, List<String> consequences) throws Failure {
+    plan.addAll(consequences);
+    consequences.forEach(this::progress);
+    confirm(question);
+  }
+
+  private void confirm(String question) throws Failure {
+    if (!arguments.yes()) {
+      terminal.confirm(question);
+    }
+  }
+
+  /** Shows a line for which the JSON object has no member. */
+  void progress(String line) {
+    forPeople().println(Output.printable(line));
+  }
+
+  private PrintStream forPeople() {
+    return arguments.json() ? terminal.err() : terminal.out();
   }
 
   void say(String line) {

@@ -1,25 +1,22 @@
 package org.rale.pg.cli;
 
 import static org.rale.pg.cli.CommonOptions.TO;
-import static org.rale.pg.cli.CommonOptions.YES;
 
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.admin.ForcedFailover;
-import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.syntax.Syntax;
 
 /** Forces a promotion, after showing what it loses. */
-final class FailoverCommand extends ClusterCommand {
+final class FailoverCommand extends ChangeCommand {
 
   @Override
   public Syntax syntax() {
-    return Subcommand.describe(
+    return describe(
         "failover --to NODE [--yes]",
         "promote a standby even if it lacks commits",
         "Use it when there is no primary. It shows what would be lost, and asks first.",
-        TO,
-        YES);
+        TO);
   }
 
   @Override
@@ -30,12 +27,12 @@ final class FailoverCommand extends ClusterCommand {
   }
 
   @Override
-  int run(CommandContext context, ClusterAdmin admin) throws Failure, InterruptedException {
+  void change(Dialog dialog, CommandContext context, ClusterAdmin admin)
+      throws Failure, InterruptedException {
     ForcedFailover failover = ForcedFailover.plan(admin.state(), context.arguments().to());
-    failover.consequences().forEach(context.out()::println);
-    context.confirm("Promote " + context.arguments().to() + "?");
+    dialog.confirm("Promote " + context.arguments().to() + "?", failover.consequences());
     failover.run(admin);
-    context.out().println("primary is " + context.arguments().to());
-    return ExitCode.DONE;
+    dialog.json.field("changed", true).field("primary", context.arguments().to());
+    dialog.say("primary is " + context.arguments().to());
   }
 }

@@ -3,16 +3,15 @@ package org.rale.pg.cli;
 import static org.rale.pg.cli.CommonOptions.NODE;
 
 import org.rale.pg.admin.ClusterAdmin;
-import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.syntax.Syntax;
 
 /** Drops a stopped server from the cluster. */
-final class ForgetCommand extends ClusterCommand {
+final class ForgetCommand extends ChangeCommand {
 
   @Override
   public Syntax syntax() {
-    return Subcommand.describe(
+    return describe(
         "forget --node NODE",
         "stop reporting a removed server as missing",
         "Stop its agent first.",
@@ -27,9 +26,9 @@ final class ForgetCommand extends ClusterCommand {
   }
 
   @Override
-  int run(CommandContext context, ClusterAdmin admin) throws Failure {
+  void change(Dialog dialog, CommandContext context, ClusterAdmin admin) throws Failure {
     admin.forget(context.arguments().node());
-    context.out().println(context.arguments().node() + " is no longer part of the cluster");
-    return ExitCode.DONE;
+    dialog.json.field("changed", true).field("server", context.arguments().node());
+    dialog.say(context.arguments().node() + " is no longer part of the cluster");
   }
 }

@@ -4,15 +4,14 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.config.ClientSettings;
-import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.syntax.Option;
 
 /** A command that gives the agents orders, after a {@link Dialog} with the administrator. */
-abstract class OperationCommand extends ClusterCommand {
+abstract class OperationCommand extends ChangeCommand {
   static final String ADMINISTRATOR = " It needs an administrator: run it as root on a node.";
 
-  /** Adds the options that every dialog has. */
+  /** Adds the options that every operation has. */
   static List<Option> options(Option... own) {
     return Stream.concat(
             Stream.of(own),
@@ -30,22 +29,14 @@ abstract class OperationCommand extends ClusterCommand {
   }
 
   @Override
-  final int run(CommandContext context, ClusterAdmin agents) throws Failure, InterruptedException {
-    Dialog dialog = new Dialog(context.arguments(), context.terminal());
-    dialog.conduct(
-        context.settings().cluster(),
-        () -> {
-          ClientSettings privileged =
-              Administrator.settings(
-                  context.arguments(), context.settings(), agents, writes(dialog));
-          try (ClusterAdmin admin = ClusterAdmin.patient(privileged, context)) {
-            operate(
-                dialog,
-                new CommandContext(context.arguments(), context.terminal(), privileged),
-                admin);
-          }
-        });
-    return ExitCode.DONE;
+  final void change(Dialog dialog, CommandContext context, ClusterAdmin agents)
+      throws Failure, InterruptedException {
+    ClientSettings privileged =
+        Administrator.settings(context.arguments(), context.settings(), agents, writes(dialog));
+    try (ClusterAdmin admin = ClusterAdmin.patient(privileged, context)) {
+      operate(
+          dialog, new CommandContext(context.arguments(), context.terminal(), privileged), admin);
+    }
   }
 
   /** Returns false if the right to read is enough. */

@@ -2,16 +2,15 @@ package org.rale.pg.cli;
 
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.admin.Maintenance;
-import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.syntax.Syntax;
 
 /** Begins maintenance. */
-final class PauseCommand extends ClusterCommand {
+final class PauseCommand extends ChangeCommand {
 
   @Override
   public Syntax syntax() {
-    return Subcommand.describe(
+    return describe(
         "pause",
         "begin maintenance",
         "No server is promoted, restarted, rewound or cloned until rale-pg resume. The"
@@ -19,8 +18,8 @@ final class PauseCommand extends ClusterCommand {
   }
 
   @Override
-  int run(CommandContext context, ClusterAdmin admin) throws Failure, InterruptedException {
-    Maintenance.PAUSE.run(admin, Maintenance.PATIENCE);
-    return ExitCode.DONE;
+  void change(Dialog dialog, CommandContext context, ClusterAdmin admin)
+      throws Failure, InterruptedException {
+    dialog.json.field("changed", Maintenance.PAUSE.run(admin, Maintenance.PATIENCE, dialog::warn));
   }
 }

@@ -3,22 +3,22 @@ package org.rale.pg.cli;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
-import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.syntax.Syntax;
 
 /** Asks for a new clone of the local standby. */
-final class ReinitCommand extends ClusterCommand {
+final class ReinitCommand extends ChangeCommand {
 
   @Override
   public Syntax syntax() {
-    return Subcommand.describe(
+    return describe(
         "reinit", "replace this standby's data with a new clone", "Its agent must be running.");
   }
 
   @Override
-  int run(CommandContext context, ClusterAdmin admin) throws Failure {
+  void change(Dialog dialog, CommandContext context, ClusterAdmin admin) throws Failure {
     ClusterState state = admin.reinit();
+    dialog.json.field("changed", true).field("server", context.settings().node());
     String when =
         state.member(context.settings().node()) == null
             ? " when its agent runs"
@@ -28,6 +28,5 @@ final class ReinitCommand extends ClusterCommand {
             + " will be cloned"
             + when
             + "; rale-pg status shows the progress");
-    return ExitCode.DONE;
   }
 }

@@ -1,5 +1,6 @@
 package org.rale.pg.cli;
 
+import static org.rale.pg.cli.CommonOptions.OUTPUT;
 import static org.rale.pg.cli.CommonOptions.YES;
 
 import org.rale.pg.setup.Release;
@@ -16,7 +17,8 @@ public final class ReleaseCommand implements Subcommand {
         "leave rale-pg, and keep plain replication",
         "Run it on each standby, and then on the primary. It restarts PostgreSQL without the"
             + " agent.",
-        YES);
+        YES,
+        OUTPUT);
   }
 
   @Override
@@ -26,6 +28,11 @@ public final class ReleaseCommand implements Subcommand {
 
   public void execute(Arguments arguments, Terminal terminal) throws Failure, InterruptedException {
     SetupOutput output = new SetupOutput(arguments, terminal);
-    terminal.out().print(Release.run(arguments.config(), arguments.yes(), output));
+    try {
+      output.print(Release.run(arguments.config(), arguments.yes(), output));
+    } catch (Failure e) {
+      output.print(e);
+      throw e;
+    }
   }
 }

@@ -3,18 +3,18 @@ package org.rale.pg.cli;
 import static org.rale.pg.cli.CommonOptions.ALL;
 import static org.rale.pg.cli.CommonOptions.NODE;
 
+import java.util.List;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.postgres.ServerRequest;
-import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.syntax.Syntax;
 
 /** Has the agents reload PostgreSQL's settings and their own. */
-final class ReloadCommand extends ClusterCommand {
+final class ReloadCommand extends ChangeCommand {
 
   @Override
   public Syntax syntax() {
-    return Subcommand.describe(
+    return describe(
         "reload [--node NODE | --all]",
         "reload the settings of PostgreSQL and rale-pg",
         "Fails if either has an error.",
@@ -28,9 +28,10 @@ final class ReloadCommand extends ClusterCommand {
   }
 
   @Override
-  int run(CommandContext context, ClusterAdmin admin) throws Failure, InterruptedException {
-    new ServerRequests(admin, context.out()::println)
-        .ask(ServerRequest.Verb.RELOAD, ServerSelection.of(context, admin));
-    return ExitCode.DONE;
+  void change(Dialog dialog, CommandContext context, ClusterAdmin admin)
+      throws Failure, InterruptedException {
+    List<String> servers = ServerSelection.of(context, admin);
+    new ServerRequests(admin, dialog::progress).ask(ServerRequest.Verb.RELOAD, servers);
+    dialog.json.field("changed", true).strings("servers", servers);
   }
 }

@@ -4,18 +4,18 @@ import static org.rale.pg.cli.CommonOptions.ALL;
 import static org.rale.pg.cli.CommonOptions.NODE;
 import static org.rale.pg.cli.CommonOptions.SWITCHOVER;
 
+import java.util.List;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.postgres.ServerRequest;
-import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.syntax.Syntax;
 
 /** Has the agents restart PostgreSQL. */
-final class RestartCommand extends ClusterCommand {
+final class RestartCommand extends ChangeCommand {
 
   @Override
   public Syntax syntax() {
-    return Subcommand.describe(
+    return describe(
         "restart [--node NODE | --all] [--switchover]",
         "restart PostgreSQL",
         "Standbys restart first, and the primary keeps its role unless you add --switchover.",
@@ -33,13 +33,15 @@ final class RestartCommand extends ClusterCommand {
   }
 
   @Override
-  int run(CommandContext context, ClusterAdmin admin) throws Failure, InterruptedException {
-    ServerRequests requests = new ServerRequests(admin, context.out()::println);
+  void change(Dialog dialog, CommandContext context, ClusterAdmin admin)
+      throws Failure, InterruptedException {
+    ServerRequests requests = new ServerRequests(admin, dialog::progress);
+    List<String> servers = ServerSelection.of(context, admin);
     if (context.arguments().all()) {
-      requests.restartAll(ServerSelection.of(context, admin), context.arguments().has(SWITCHOVER));
+      requests.restartAll(servers, context.arguments().has(SWITCHOVER));
     } else {
-      requests.ask(ServerRequest.Verb.RESTART, ServerSelection.of(context, admin));
+      requests.ask(ServerRequest.Verb.RESTART, servers);
     }
-    return ExitCode.DONE;
+    dialog.json.field("changed", true).strings("servers", servers);
   }
 }

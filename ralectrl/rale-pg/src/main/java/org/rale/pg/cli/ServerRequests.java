@@ -90,8 +90,9 @@ record ServerRequests(ClusterAdmin admin, Consumer<String> print) {
 
   /**
    * @param standby empty to let the primary choose
+   * @return the new primary
    */
-  void switchOver(String standby, boolean force) throws Failure, InterruptedException {
+  String switchOver(String standby, boolean force) throws Failure, InterruptedException {
     PlannedSwitchover.Result result = PlannedSwitchover.run(admin, standby, force);
     if (result instanceof PlannedSwitchover.Result.Refused refused) {
       throw Failure.failed(
@@ -101,6 +102,7 @@ record ServerRequests(ClusterAdmin admin, Consumer<String> print) {
           null);
     }
     print.accept("primary is " + result.primary());
+    return result.primary();
   }
 
   /**

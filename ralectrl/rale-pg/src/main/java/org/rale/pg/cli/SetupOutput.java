@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import org.rale.pg.setup.Release;
 import org.rale.pg.setup.SetupListener;
 import org.rale.pg.setup.Summary;
 import org.rale.pg.setup.TakeoverPlan;
@@ -25,6 +26,12 @@ final class SetupOutput implements SetupListener {
 
   void print(Summary summary) {
     terminal.out().print(arguments.json() ? summary.addTo(json()).end() + "\n" : summary.text());
+  }
+
+  void print(Release.Result result) {
+    terminal
+        .out()
+        .print(arguments.json() ? json().field("role", result.role()).end() + "\n" : result.text());
   }
 
   void print(Failure failure) {

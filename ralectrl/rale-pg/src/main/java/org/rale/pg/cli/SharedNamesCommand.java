@@ -1,6 +1,8 @@
 package org.rale.pg.cli;
 
+import static org.rale.pg.cli.CommonOptions.OUTPUT;
 import static org.rale.pg.cli.CommonOptions.RALED_CONFIG;
+import static org.rale.pg.cli.CommonOptions.YES;
 
 import java.nio.file.Path;
 import java.util.List;
@@ -10,14 +12,13 @@ import org.rale.pg.admin.SharedNamesChange;
 import org.rale.pg.clients.Connection;
 import org.rale.pg.config.ClientSettings;
 import org.rale.postgres.SharedNames;
-import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.syntax.Syntax;
 import org.rale.ralectrl.syntax.ValueParser;
 import org.rale.tls.Certificates;
 
 /** Shows or changes the names that all servers' certificates have. */
-final class SharedNamesCommand extends ClusterCommand {
+final class SharedNamesCommand extends ChangeCommand {
 
   @Override
   public Syntax syntax() {
@@ -31,23 +32,25 @@ final class SharedNamesCommand extends ClusterCommand {
                 + " running server presents them. It needs an administrator: run it as root"
                 + " on a database server."),
         new Syntax.Positions("ACTION", "show, set NAME..., or reset."),
-        List.of(RALED_CONFIG));
+        List.of(YES, OUTPUT, RALED_CONFIG));
   }
 
   @Override
-  int run(CommandContext context, ClusterAdmin admin) throws Failure, InterruptedException {
+  void change(Dialog dialog, CommandContext context, ClusterAdmin admin)
+      throws Failure, InterruptedException {
     List<String> words = context.arguments().operands();
     String action = words.isEmpty() ? "show" : words.get(0).toLowerCase(Locale.ROOT);
     if (action.equals("show") && words.size() <= 1) {
-      admin.configuration().sharedNames().names().forEach(context.out()::println);
+      List<String> names = admin.configuration().sharedNames().names();
+      dialog.json.field("changed", false).strings("names", names);
+      names.forEach(dialog::say);
     } else if (action.equals("set")
         ? words.size() > 1
         : action.equals("reset") && words.size() == 1) {
-      change(context, admin, parse(context.arguments(), words.subList(1, words.size())));
+      replace(dialog, context, admin, parse(context.arguments(), words.subList(1, words.size())));
     } else {
       throw context.arguments().usage("shared-names takes show, set NAME... or reset");
     }
-    return ExitCode.DONE;
   }
 
   @Override
@@ -76,7 +79,8 @@ final class SharedNamesCommand extends ClusterCommand {
     return new SharedNames(names);
   }
 
-  private static void change(CommandContext context, ClusterAdmin admin, SharedNames next)
+  private static void replace(
+      Dialog dialog, CommandContext context, ClusterAdmin admin, SharedNames next)
       throws Failure, InterruptedException {
     Path authority = Connection.authority(context.settings().ofServer());
     if (authority == null) {
@@ -87,12 +91,17 @@ final class SharedNamesCommand extends ClusterCommand {
     ClientSettings privileged =
         Administrator.settings(context.arguments(), context.settings(), admin, true);
     try (ClusterAdmin used = new ClusterAdmin(privileged, context)) {
-      List<String> verified = SharedNamesChange.run(used, next, authority);
+      dialog
+          .json
+          .field("changed", used.configuration().setSharedNames(next))
+          .strings("names", next.names());
+      List<String> verified = SharedNamesChange.await(used, next, authority);
+      dialog.json.strings("servers", verified);
       if (next.names().isEmpty() || verified.isEmpty()) {
-        context.out().println("stored; each raled replaces its server's certificate within 10 s");
+        dialog.say("stored; each raled replaces its server's certificate within 10 s");
       } else {
         for (String server : verified) {
-          context.out().println(server + " presents " + String.join(", ", next.names()));
+          dialog.say(server + " presents " + String.join(", ", next.names()));
         }
       }
     }

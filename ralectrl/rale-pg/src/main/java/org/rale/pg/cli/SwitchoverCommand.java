@@ -8,16 +8,15 @@ import org.rale.pg.admin.ClusterAdmin;
 import org.rale.postgres.Diagnosis;
 import org.rale.postgres.ProblemCode;
 import org.rale.postgres.SwitchoverRequest;
-import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.syntax.Syntax;
 
 /** Asks the primary to hand over to a standby. */
-final class SwitchoverCommand extends ClusterCommand {
+final class SwitchoverCommand extends ChangeCommand {
 
   @Override
   public Syntax syntax() {
-    return Subcommand.describe(
+    return describe(
         "switchover [--to NODE] [--force]",
         "change the primary without losing a commit",
         "By default, the agent chooses by zone, health and priority.",
@@ -26,7 +25,8 @@ final class SwitchoverCommand extends ClusterCommand {
   }
 
   @Override
-  int run(CommandContext context, ClusterAdmin admin) throws Failure, InterruptedException {
+  void change(Dialog dialog, CommandContext context, ClusterAdmin admin)
+      throws Failure, InterruptedException {
     String standby =
         context.arguments().to().equals(SwitchoverRequest.ANY) ? "" : context.arguments().to();
     // Even an accepted warning names something that is about to stop working.
@@ -36,9 +36,9 @@ final class SwitchoverCommand extends ClusterCommand {
             each ->
                 each.code() == ProblemCode.SLOT_LOST_AT_FAILOVER
                     || each.code() == ProblemCode.AGENT_SETTING_DIFFERS)
-        .forEach(each -> context.note("warning: " + each.summary()));
-    new ServerRequests(admin, context.out()::println)
-        .switchOver(standby, context.arguments().force());
-    return ExitCode.DONE;
+        .forEach(each -> dialog.warn(each.summary()));
+    String primary =
+        new ServerRequests(admin, dialog::say).switchOver(standby, context.arguments().force());
+    dialog.json.field("changed", true).field("primary", primary);
   }
 }

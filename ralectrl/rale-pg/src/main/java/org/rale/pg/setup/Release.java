@@ -78,6 +78,27 @@ public final class Release {
   private final SetupListener listener;
   private final RetainedFiles files;
 
+  /** What the released server is now. */
+  public record Result(String node, boolean standby) {
+    public String role() {
+      return standby ? "standby" : "primary";
+    }
+
+    public String text() {
+      return """
+
+      %s is a plain %s, with asynchronous replication. Nothing starts it after a reboot.
+      %s
+      """
+          .formatted(
+              node,
+              role(),
+              standby
+                  ? "Run rale-pg release on any other standby, and then on the primary."
+                  : "To hand the servers to Patroni or to systemd, see ADOPTION.md.");
+    }
+  }
+
   private Release(Path config, Settings settings, ClusterStore store, SetupListener listener) {
     this.config = config;
     this.settings = settings;
@@ -87,10 +108,10 @@ public final class Release {
   }
 
   /**
-   * Releases the local server, and returns the text for the user. It can be repeated after an
-   * interruption. The process becomes the owner of the data.
+   * Releases the local server. It can be repeated after an interruption. The process becomes the
+   * owner of the data.
    */
-  public static String run(Path named, boolean confirmed, SetupListener listener) throws Failure {
+  public static Result run(Path named, boolean confirmed, SetupListener listener) throws Failure {
     Path config = named.toAbsolutePath().normalize();
     Path retired = Disk.withSuffix(config, RETIRED);
     Settings settings =
@@ -109,7 +130,7 @@ public final class Release {
     }
   }
 
-  private String run(boolean confirmed) throws Failure, IOException, OperationException {
+  private Result run(boolean confirmed) throws Failure, IOException, OperationException {
     check(store.read());
     requireReadable();
     if (!confirmed) {
@@ -185,17 +206,7 @@ public final class Release {
     } else {
       store.write(Update.NONE.delete(ClusterState.SERVER + settings.node()));
     }
-    return """
-
-    %s is a plain %s, with asynchronous replication. Nothing starts it after a reboot.
-    %s
-    """
-        .formatted(
-            settings.node(),
-            standby ? "standby" : "primary",
-            standby
-                ? "Run rale-pg release on any other standby, and then on the primary."
-                : "To hand the servers to Patroni or to systemd, see ADOPTION.md.");
+    return new Result(settings.node(), standby);
   }
 
   /** The agent's unit may have a group that PostgreSQL's user lacks. */

@@ -107,8 +107,11 @@ public final class ConfigurationStore {
     return names;
   }
 
-  public void setSharedNames(SharedNames names) throws Failure {
+  /** Returns whether other names were stored before. */
+  public boolean setSharedNames(SharedNames names) throws Failure {
+    Entry before = keys.getExact(List.of(SharedNames.PATH)).get(SharedNames.PATH);
     keys.write(Update.NONE.put(SharedNames.PATH, names.encode(), 0));
+    return before == null ? !names.names().isEmpty() : !before.value().equals(names.encode());
   }
 
   /**

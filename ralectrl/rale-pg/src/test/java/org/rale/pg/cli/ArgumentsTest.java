@@ -47,7 +47,7 @@ class ArgumentsTest {
           reinit --node pg2 | --node is for setup, restart
           reload --all --node pg2 | not both
           status --output xml | text or json
-          pause --output json | --output is for setup, status
+          run --output json | --output is for setup
           failover --yes | failover needs --to
           failover --to pg2 --force | --force is for switchover
           status --port 5433 | --port is for setup
@@ -66,6 +66,16 @@ class ArgumentsTest {
     assertThatThrownBy(() -> parse(line))
         .isInstanceOfSatisfying(Failure.class, e -> assertThat(e.sentence()).contains(message))
         .isInstanceOfSatisfying(Failure.class, e -> assertThat(e.exitCode()).isEqualTo(2));
+  }
+
+  @Test
+  void everyCommandThatChangesSomethingHasYesAndOutput() {
+    List<String> others = List.of("run", "list", "status", "check", "history", "client-config");
+    assertThat(CommandTable.COMMANDS)
+        .filteredOn(command -> !others.contains(command.name()))
+        .allSatisfy(
+            command ->
+                assertThat(command.options()).contains(CommonOptions.YES, CommonOptions.OUTPUT));
   }
 
   @Test
