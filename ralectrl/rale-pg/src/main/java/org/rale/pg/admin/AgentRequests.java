@@ -75,7 +75,7 @@ public final class AgentRequests {
         throw Failure.failed(
             node + " has not returned as a standby", "See rale-pg status and its log.");
       }
-      admin.progress(member);
+      admin.progress(member, "stream from the primary");
     }
   }
 
@@ -127,7 +127,7 @@ public final class AgentRequests {
       do {
         lease.keepAlive();
         state = admin.next();
-        admin.progress(state.member(node));
+        admin.progress(state.member(node), verb.word() + " PostgreSQL");
       } while (request.isPendingIn(state) && state.member(node) != null);
     }
     Answer answer = request.answerIn(state);

@@ -32,6 +32,7 @@ import org.rale.postgres.Member;
 import org.rale.postgres.PrimaryChange;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
+import org.rale.postgres.Progress;
 import org.rale.postgres.Severity;
 import org.rale.postgres.Update;
 import org.rale.postgres.Zones;
@@ -267,20 +268,33 @@ public final class ClusterAdmin implements AutoCloseable {
   }
 
   /**
-   * Shows what a server is waiting for, unless that was the last thing shown. If there has been
-   * nothing to show for a while, it shows the server's state.
+   * Shows what a server is waiting for, unless that was the last thing shown. It leaves out the
+   * hint, since the command has not failed.
+   *
+   * @param goal what the server is to do, such as "restart PostgreSQL"; shown after a silence
    */
-  void progress(@Nullable Member member) {
-    if (member != null && !member.agent().problemText().isEmpty()) {
-      progress(member.name() + ": " + member.agent().problemText());
+  void progress(@Nullable Member member, String goal) {
+    if (member != null && !obstacle(member).isEmpty()) {
+      progress(obstacle(member));
     } else if (member != null && silence.isOver()) {
-      progress("waiting for %s, whose state is %s".formatted(member.name(), member.state().word()));
+      Progress work = member.agent().progress();
+      progress(
+          "waiting for "
+              + member.name()
+              + " to "
+              + goal
+              + (work == null ? "" : ": " + work.text()));
     }
+  }
+
+  private static String obstacle(Member member) {
+    Problem problem = member.agent().problem();
+    return problem == null ? "" : problem.about(member.name()).summary();
   }
 
   /** Keeps {@link #progress} from showing a problem that the command has just solved. */
   void hide(Member member) {
-    progress = member.name() + ": " + member.agent().problemText();
+    progress = obstacle(member);
   }
 
   void progress(String text) {

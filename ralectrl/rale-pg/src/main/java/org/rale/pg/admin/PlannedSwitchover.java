@@ -91,7 +91,7 @@ public final class PlannedSwitchover {
         if (patience.isOver() && (reporter == null || !reporter.name().equals(state.holder()))) {
           throw Failure.failed("no switchover within a minute", "See the primary's log.");
         }
-        admin.progress(state.leader());
+        admin.progress(state.leader(), "hand over");
         lease.keepAlive();
       }
     }
@@ -120,7 +120,7 @@ public final class PlannedSwitchover {
       if (leftNanos <= 0) {
         throw Failure.failed("no server was promoted within a minute", "See rale-pg status.");
       }
-      admin.progress(state.leader());
+      admin.progress(state.leader(), "accept writes");
       long began = System.nanoTime();
       state = admin.next();
       leftNanos -= state.leader() == null ? System.nanoTime() - began : 0;
