@@ -41,7 +41,7 @@ class RestartScriptTest {
         "ralectrl",
         """
         case $* in
-          *' LOCK '*) while [ "$1" != -- ]; do shift; done; shift; exec "$@" ;;
+          *' LOCK '*) ./acquire || exit; while [ "$1" != -- ]; do shift; done; shift; exec "$@" ;;
           *' GET '*) exec ./lock ;;
           *LIST) printf '%s\\n' 'id name ip' '1 a 10.0.0.1 7400 7401' '2 b 10.0.0.2 7400 7401' '3 c 10.0.0.3 7400 7401' ;;
           *--server=*) test -f "$RALE_NODE_CONFIG" && address=${3%:*} && exec "./node${address##*.}" ;;
@@ -49,6 +49,7 @@ class RestartScriptTest {
         esac
         """);
     script("lock", "exit 4");
+    script("acquire", "true");
     for (int id = 1; id <= 3; id++) {
       node(id, WELL);
     }
@@ -158,5 +159,14 @@ class RestartScriptTest {
   void unreleasedLockPreventsTheRestartAndItsHolderIsNamed() throws Exception {
     script("lock", "echo c");
     assertRefused("another node is being restarted: c");
+  }
+
+  @Test
+  void losingTheRaceForTheLockIsNotReportedAsAnError() throws Exception {
+    script("acquire", "[ $(cat now) -ge 200 ] || { echo 'ralectrl: error: held' >&2; exit 121; }");
+    assertThat(run()).isZero();
+    assertThat(output)
+        .contains("another node is being restarted", "node 1 was restarted")
+        .doesNotContain("error");
   }
 }
