@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.rale.protocol.MessageWord;
 
@@ -270,6 +271,16 @@ public record Member(
   /** Returns the problems that applications would meet if this server were the primary. */
   public List<Problem> impairments() {
     return agent.warnings().stream().filter(each -> each.code().impairsPrimary()).toList();
+  }
+
+  /** Returns why PostgreSQL last failed to start or exited, unless it has answered since. */
+  public Optional<Problem> startFailure() {
+    // Agents report that first among their failed tasks.
+    return state == State.DEAD || state == State.STARTING
+        ? agent.warnings().stream()
+            .filter(each -> each.code() == ProblemCode.TASK_FAILED)
+            .findFirst()
+        : Optional.empty();
   }
 
   public Position position() {

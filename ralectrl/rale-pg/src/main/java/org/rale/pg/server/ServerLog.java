@@ -6,6 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.host.Disk;
@@ -20,6 +21,10 @@ final class ServerLog {
   /** Errors that end a session or the WAL receiver, and not the server. */
   private static final Pattern ROUTINE =
       Pattern.compile("the database system is|terminating |the primary server|too many clients");
+
+  /** How the postmaster reports an entry of shared_preload_libraries that is not installed. */
+  private static final Pattern MISSING_LIBRARY =
+      Pattern.compile("could not access file \"(?:\\$libdir/)?([\\w.-]+)\": No such file");
 
   private final Host host;
   private final Path file;
@@ -88,6 +93,11 @@ final class ServerLog {
       if (label >= 0 && !ROUTINE.matcher(line).find()) {
         error = line.substring(label + "FATAL: ".length()).strip();
       }
+    }
+    Matcher library = MISSING_LIBRARY.matcher(error);
+    if (library.find()) {
+      return "PostgreSQL cannot start without the library %s (%s): install that extension's package"
+          .formatted(library.group(1), error);
     }
     return error.isEmpty()
         ? "PostgreSQL has failed: see " + file + ", or its own log"

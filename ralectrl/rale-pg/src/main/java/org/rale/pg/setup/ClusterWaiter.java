@@ -12,6 +12,7 @@ import org.rale.postgres.Address;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
+import org.rale.postgres.Problem;
 import org.rale.postgres.Text;
 import org.rale.ralectrl.client.Deadline;
 import org.rale.ralectrl.os.Subprocess;
@@ -110,6 +111,7 @@ record ClusterWaiter(
   /** Waits until this server is the primary, or streams from it. */
   ClusterState forService() throws Failure, InterruptedException {
     Deadline deadline = Deadline.in(PATIENCE);
+    Deadline failing = Deadline.in(SHORT_PATIENCE);
     long replayed = 0;
     while (true) {
       ClusterState state = store.read();
@@ -122,7 +124,12 @@ record ClusterWaiter(
       } else if (self.state() == Member.State.REPLICA && self.streaming()) {
         return forFailover(state);
       } else {
-        doing = activity(self);
+        doing = self.startFailure().map(Problem::text).orElse(activity(self));
+        if (self.startFailure().isEmpty()) {
+          failing = Deadline.in(SHORT_PATIENCE);
+        } else if (failing.isOver() && self.state() == Member.State.DEAD) {
+          throw Failure.failed(doing, "Correct that, and run rale-pg setup again.");
+        }
         // A copy takes as long as the database is large, and the agent reports if it fails.
         boolean copying = self.state() == Member.State.CLONE || self.state() == Member.State.REWIND;
         if ((copying && self.agent().problemText().isEmpty()) || self.replayed() > replayed) {

@@ -388,7 +388,10 @@ public final class Setup {
               + " more with ralectrl "
               + (raled.enrollment == Enrollment.BY_HAND ? "ADD" : "JOIN"));
     }
-    Summary summary = new Summary(draft.settings(), state, patroni != null);
+    boolean created = draft.fresh && adoption == null && state.holder().equals(draft.get("node"));
+    Summary.Origin origin = created ? Summary.Origin.CREATED : Summary.Origin.EXISTING;
+    Summary summary =
+        new Summary(draft.settings(), state, patroni != null ? Summary.Origin.PATRONI : origin);
     if (patroni == null
         && adoption != null
         && Program.PATRONI.hasUsed(adoption.database().data())) {

@@ -13,9 +13,19 @@ import org.rale.protocol.JsonLine;
 /**
  * What a finished set-up tells the user.
  *
- * @param takenOver whether the cluster was Patroni's, and so has its applications and other servers
+ * @param origin decides which next steps are advised
  */
-public record Summary(Settings settings, ClusterState state, boolean takenOver) {
+public record Summary(Settings settings, ClusterState state, Origin origin) {
+  /** Where this server's database has come from. */
+  public enum Origin {
+    /** This run has created it, so it has no roles for applications. */
+    CREATED,
+    /** It was adopted, cloned, or set up before. */
+    EXISTING,
+    /** The cluster was Patroni's, and so has its applications and other servers. */
+    PATRONI
+  }
+
   private static final String GUARANTEE =
       """
       With synchronous_mode = on and failover = fast, a standby takes over about a second after the
@@ -64,38 +74,36 @@ public record Summary(Settings settings, ClusterState state, boolean takenOver) 
     text.append("\nThis server's postgresql.conf and pg_hba.conf are in ");
     text.append(settings.dataDirectory()).append(".\n");
     return text
-        + (takenOver
+        + (origin == Origin.PATRONI
             ? "When this command has finished on all servers, run ralectrl DOCTOR.\n"
             : firstSteps());
   }
 
-  private String firstSteps() {
-    StringBuilder text = new StringBuilder();
-    String as = Account.isRoot() ? "runuser -u postgres -- " : "";
-    Member leader = state.leader();
-    int port =
-        (leader == null || leader.address() == null ? settings.address() : leader.address()).port();
+  private String firstRole() {
+    int port = settings.address().port();
     boolean usualSocket = settings.socketDirectory().equals(Path.of("/var/run/postgresql"));
-    String where =
-        (usualSocket || !isPrimary() ? "" : " -h " + settings.socketDirectory())
-            + (port == 5432 ? "" : " -p " + port);
+    return """
+    To create a role and a database for an application, run on %1$s:
+      %2$screateuser%3$s --pwprompt app
+      %2$screatedb%3$s --owner app app
+    """
+        .formatted(
+            settings.node(),
+            Account.isRoot() ? "runuser -u postgres -- " : "",
+            (usualSocket ? "" : " -h " + settings.socketDirectory())
+                + (port == 5432 ? "" : " -p " + port));
+  }
+
+  private String firstSteps() {
+    StringBuilder text = new StringBuilder(origin == Origin.CREATED ? firstRole() : "");
     text.append(
         """
-        To create a role and a database for an application, run on %s:
-          %screateuser%s --pwprompt app
-          %screatedb%s --owner app app
         This connection string follows the primary%s:
           dbname=app user=app %s
         For bulk loads, JDBC and the faster way through HAProxy, see rale-pg client-config --help.
         """
             .formatted(
-                state.holder(),
-                as,
-                where,
-                as,
-                where,
-                caFile().isEmpty() ? "" : " (copy " + caFile() + " to the client)",
-                connection()));
+                caFile().isEmpty() ? "" : " (copy " + caFile() + " to the client)", connection()));
     if (Servers.of(settings, state).all().size() == 1) {
       text.append("\nNext, run rale-pg setup on another server");
       text.append(
