@@ -20,6 +20,8 @@ public record ChangeCause(Code code, String message) {
     DATABASE_RESTORED,
     /** The database was upgraded to another major version. */
     DATABASE_UPGRADED,
+    /** An administrator made the data of one server the cluster's database. */
+    DATABASE_ADOPTED,
     /** The primary was stopped for a restore or an upgrade, which was then canceled. */
     CUTOVER_CANCELED,
     /** The primary had to stop because raled did not answer, or had no majority. */
@@ -43,6 +45,9 @@ public record ChangeCause(Code code, String message) {
       new ChangeCause(Code.DATABASE_RESTORED, "restore of the database from a backup");
   public static final ChangeCause DATABASE_UPGRADED =
       new ChangeCause(Code.DATABASE_UPGRADED, "upgrade to a new major version");
+  public static final ChangeCause DATABASE_ADOPTED =
+      new ChangeCause(
+          Code.DATABASE_ADOPTED, "adoption of this server's data in place of the former database");
 
   static ChangeCause parse(String code, String message) {
     ChangeCause legacy = LegacyMessages.cause(message);
@@ -55,7 +60,9 @@ public record ChangeCause(Code code, String message) {
   }
 
   public boolean replacesDatabase() {
-    return code == Code.DATABASE_RESTORED || code == Code.DATABASE_UPGRADED;
+    return code == Code.DATABASE_RESTORED
+        || code == Code.DATABASE_UPGRADED
+        || code == Code.DATABASE_ADOPTED;
   }
 
   /** Returns a copy whose message goes on with this text. */

@@ -56,6 +56,11 @@ public enum Key {
   LEASE_EXTENSION("lease-extension"),
   /** The {@link IncidentLog}. No decision depends on it. */
   INCIDENTS("incidents"),
+  /**
+   * How many timelines the databases before this one had. It only numbers each {@link
+   * PrimaryChange}.
+   */
+  FORMER_TIMELINES("former-timelines"),
   /** The latest {@link Cutover}. */
   CUTOVER("cutover"),
   /**

@@ -28,8 +28,13 @@ public record PrimaryChange(
   }
 
   /** Returns the name of its key below {@code pg/CLUSTER/}. */
-  public String path() {
-    return ClusterState.HISTORY + timeline % KEPT;
+  public String path(ClusterState state) {
+    return ClusterState.HISTORY + serial(state, timeline) % KEPT;
+  }
+
+  /** Counts on where an upgrade begins at timeline 1 again, so that no record is replaced early. */
+  public static long serial(ClusterState state, long timeline) {
+    return Math.max(0, state.get(Key.FORMER_TIMELINES).number()) + Math.max(0, timeline);
   }
 
   /** Returns the value for the store. */

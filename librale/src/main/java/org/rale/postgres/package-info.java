@@ -58,6 +58,11 @@
  * <p>The keys {@code cutover} and {@code detail/order/NAME}, and {@code order} and {@code backup}
  * under {@code pg-config/CLUSTER/}, have version 1. A cutover begins only after every server has
  * answered an order, which earlier agents don't.
+ *
+ * <h2>New in release 0.6</h2>
+ *
+ * <p>The number in {@code former-timelines} is added to a timeline to give the N of {@code
+ * history/N}. No reader depends on N.
  */
 @NullMarked
 package org.rale.postgres;

@@ -11,6 +11,7 @@ import org.rale.postgres.ClusterState;
 import org.rale.postgres.Incident;
 import org.rale.postgres.IncidentLog;
 import org.rale.postgres.Key;
+import org.rale.postgres.Member;
 import org.rale.postgres.Quorum;
 import org.rale.postgres.Text;
 import org.rale.postgres.Update;
@@ -94,7 +95,7 @@ final class Incidents {
   }
 
   /** Writes at most one change to the store, and returns whether there was one. */
-  boolean record(Observation seen, Server.Primary primary) {
+  boolean record(Observation seen, StandbyProgress standbys) {
     ClusterState cluster = seen.cluster();
     IncidentLog log = IncidentLog.of(cluster);
     Update update = seen.asHolder().ifUnchanged(cluster, Key.INCIDENTS);
@@ -103,7 +104,7 @@ final class Incidents {
     boolean alone = isAlone(seen);
     sawAlone |= alone;
     if (alone && open == null) {
-      write(seen, log.begin(update, beginAlone(seen, primary)), () -> {});
+      write(seen, log.begin(update, beginAlone(seen, standbys)), () -> {});
     } else if (!alone && open != null) {
       long ms = sawAlone ? Math.max(0, seen.epochMs() - open.epochMs()) : Text.UNKNOWN;
       write(seen, log.end(update, open.lasting(ms)), () -> sawAlone = false);
@@ -140,14 +141,10 @@ final class Incidents {
         && seen.cluster().servers().stream().anyMatch(each -> !each.name().equals(seen.node()));
   }
 
-  private Incident beginAlone(Observation seen, Server.Primary primary) {
+  private Incident beginAlone(Observation seen, StandbyProgress standbys) {
     List<String> reasons = new ArrayList<>();
     for (String standby : lastQuorum.standbys()) {
-      reasons.add(
-          standby
-              + (primary.sender(standby) == null
-                  ? " stopped streaming"
-                  : " was connected, but had stalled or was being replaced"));
+      reasons.add(standby + " " + whyDropped(seen, standbys, standby));
     }
     return new Incident(
         Incident.Kind.NO_SYNCHRONOUS_STANDBY,
@@ -159,5 +156,19 @@ final class Incidents {
         new ChangeCause(
             ChangeCause.Code.STANDBY_UNAVAILABLE,
             reasons.isEmpty() ? "no standby was ready yet" : String.join(", ", reasons)));
+  }
+
+  private static String whyDropped(Observation seen, StandbyProgress standbys, String name) {
+    Member member = seen.cluster().member(name);
+    if (standbys.isStalled(name)) {
+      return "did not confirm WAL in time";
+    } else if (!standbys.isStreaming(name)) {
+      return "stopped streaming";
+    } else if (member == null) {
+      return "lost its agent";
+    }
+    return member.mayLead()
+        ? "was streaming, but commits could not rely on it"
+        : "had may_lead turned off";
   }
 }

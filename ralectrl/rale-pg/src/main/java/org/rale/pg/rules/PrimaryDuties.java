@@ -57,7 +57,7 @@ final class PrimaryDuties {
       checkpointAt = seen.now() + CHECKPOINT_DELAY_MS;
       return;
     }
-    if (history.record(seen, primary)) {
+    if (history.record(seen, progress)) {
       return;
     }
     if (primary.rewindTimeline() != position.timeline()) {

@@ -161,13 +161,15 @@ final class PromotionHistory {
   }
 
   /** Writes a promotion or an incident to the store, and returns whether there was one to write. */
-  boolean record(Observation seen, Server.Primary primary) {
+  boolean record(Observation seen, StandbyProgress standbys) {
     PrimaryChange change = unrecorded;
     if (change == null) {
-      return incidents.record(seen, primary);
+      return incidents.record(seen, standbys);
     }
     out.write(
-        seen, seen.asHolder().put(change.path(), change.encode(), 0), later -> unrecorded = null);
+        seen,
+        seen.asHolder().put(change.path(seen.cluster()), change.encode(), 0),
+        later -> unrecorded = null);
     return true;
   }
 }

@@ -7,6 +7,7 @@ import org.rale.postgres.Cutover;
 import org.rale.postgres.Key;
 import org.rale.postgres.KnownServer;
 import org.rale.postgres.Position;
+import org.rale.postgres.PrimaryChange;
 import org.rale.postgres.Quorum;
 import org.rale.postgres.Update;
 
@@ -116,14 +117,22 @@ public final class Protocol {
 
   /** Gives a cluster without a primary another database, which no promise covers. */
   public static Update replaceDatabase(ClusterState state, String system) {
+    Update update = Update.NONE.ifUnchanged(state, Key.CUTOVER);
     return withDatabase(
-        Update.NONE.ifUnchanged(state, Key.CUTOVER).delete(Key.REASON), state, system);
+        state.has(Key.LAST)
+            ? update.put(
+                Key.REASON, ChangeCause.DATABASE_ADOPTED.encode(state.get(Key.LAST).revision()))
+            : update.delete(Key.REASON),
+        state,
+        system);
   }
 
   private static Update withDatabase(Update base, ClusterState state, String system) {
     Update update =
         base.ifUnchanged(state, Key.PRIMARY, Key.LAST, Key.SYSTEM)
             .put(Key.SYSTEM, system)
+            .put(
+                Key.FORMER_TIMELINES, PrimaryChange.serial(state, state.get(Key.TIMELINE).number()))
             .delete(Key.SYNC);
     for (Key key : OF_DATABASE) {
       update = update.delete(key);
