@@ -30,6 +30,10 @@ public record Problem(
     return new Problem(code, severity, server, message, hint);
   }
 
+  public Problem withHint(String other) {
+    return new Problem(code, severity, subject, message, other);
+  }
+
   public Problem withSeverity(Severity other) {
     return new Problem(code, other, subject, message, hint);
   }

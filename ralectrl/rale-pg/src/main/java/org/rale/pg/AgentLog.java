@@ -5,11 +5,16 @@ import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.Appender;
 import ch.qos.logback.core.UnsynchronizedAppenderBase;
+import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.event.Level;
 import org.slf4j.helpers.NOPMDCAdapter;
@@ -27,10 +32,32 @@ final class AgentLog implements AutoCloseable {
       DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss.SSS zzz", Locale.ROOT)
           .withZone(ZoneId.systemDefault());
 
+  enum Destination {
+    PLAIN,
+    /** systemd's journal, which adds the time and the host itself. */
+    JOURNAL;
+
+    static Destination ofDescriptor(int descriptor) {
+      return of(Path.of("/proc/self/fd/" + descriptor), System.getenv("JOURNAL_STREAM"));
+    }
+
+    /**
+     * The variable is inherited even if the output is redirected, so it has a device and an inode.
+     */
+    static Destination of(Path output, @Nullable String journalStream) {
+      try {
+        Map<String, Object> file = Files.readAttributes(output, "unix:dev,ino");
+        return (file.get("dev") + ":" + file.get("ino")).equals(journalStream) ? JOURNAL : PLAIN;
+      } catch (IOException e) {
+        return PLAIN;
+      }
+    }
+  }
+
   private final AsyncAppender queue = new AsyncAppender();
   private final ch.qos.logback.classic.Logger logger;
 
-  AgentLog(PrintStream out, String node, Level level) {
+  AgentLog(PrintStream out, Destination destination, String node, Level level) {
     LoggerContext context = new LoggerContext();
     context.setMDCAdapter(new NOPMDCAdapter());
     Appender<ILoggingEvent> output =
@@ -38,7 +65,7 @@ final class AgentLog implements AutoCloseable {
           @Override
           protected void append(ILoggingEvent event) {
             // A single write, because hooks and jobs share the stream.
-            out.writeBytes(line(node, event).getBytes(StandardCharsets.UTF_8));
+            out.writeBytes(line(destination, node, event).getBytes(StandardCharsets.UTF_8));
           }
         };
     output.setContext(context);
@@ -63,10 +90,13 @@ final class AgentLog implements AutoCloseable {
     logger.setLevel(ch.qos.logback.classic.Level.convertAnSLF4JLevel(level));
   }
 
-  private static String line(String node, ILoggingEvent event) {
-    StringBuilder line = new StringBuilder(TIME.format(event.getInstant()));
+  private static String line(Destination destination, String node, ILoggingEvent event) {
+    StringBuilder line = new StringBuilder();
+    if (destination == Destination.PLAIN) {
+      line.append(TIME.format(event.getInstant())).append(' ').append(node).append(' ');
+    }
     String level = event.getLevel().toString().replace("WARN", "WARNING");
-    line.append(' ').append(node).append(' ').append(level).append(": ");
+    line.append(level).append(": ");
     for (char each : event.getFormattedMessage().strip().toCharArray()) {
       line.append(Character.isISOControl(each) ? ' ' : each);
     }

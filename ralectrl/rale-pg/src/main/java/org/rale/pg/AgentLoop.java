@@ -145,7 +145,11 @@ final class AgentLoop {
     Preloader.SOCKETS.run();
     StartupSettings startup = StartupSettings.read(config, LocalServer::canInherit);
     try (AgentLog log =
-        new AgentLog(out, startup.settings().node(), startup.settings().logLevel())) {
+        new AgentLog(
+            out,
+            AgentLog.Destination.ofDescriptor(1),
+            startup.settings().node(),
+            startup.settings().logLevel())) {
       return run(startup, inbox, log);
     }
   }
@@ -156,7 +160,7 @@ final class AgentLoop {
     Settings settings = startup.settings();
     Policy policy = settings.policy();
     log.info(
-        "runs for cluster "
+        "the agent has started for cluster "
             + settings.cluster()
             + ", ttl "
             + policy.ttlMs() / 1000

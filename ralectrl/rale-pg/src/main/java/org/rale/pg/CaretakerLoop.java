@@ -60,7 +60,12 @@ final class CaretakerLoop {
     Thread.setDefaultUncaughtExceptionHandler(AgentLoop::crash);
     InstalledFiles.pin();
     Settings settings = StartupSettings.read(config, LocalServer::canInherit).settings();
-    try (AgentLog output = new AgentLog(terminal.err(), settings.node(), settings.logLevel())) {
+    try (AgentLog output =
+        new AgentLog(
+            terminal.err(),
+            AgentLog.Destination.ofDescriptor(2),
+            settings.node(),
+            settings.logLevel())) {
       try {
         CaretakerLoop loop = new CaretakerLoop(settings, output.logger());
         loop.prepare();

@@ -34,7 +34,9 @@ final class ShellAgent {
     }
     Settings settings = Settings.read(arguments.config());
     Optional<ProcessHandle> agent = find(Sibling.LOCK.of(settings.dataDirectory()));
-    try (AgentLog log = new AgentLog(out, settings.node(), settings.logLevel())) {
+    try (AgentLog log =
+        new AgentLog(
+            out, AgentLog.Destination.ofDescriptor(1), settings.node(), settings.logLevel())) {
       log.logger()
           .error(
               "rale-pg was upgraded, and the previous agent can't start PostgreSQL or a job: "

@@ -3,10 +3,15 @@ package org.rale.pg;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.rale.pg.AgentLog.Destination;
 import org.rale.process.Until;
 import org.slf4j.event.Level;
 
@@ -15,7 +20,8 @@ final class AgentLogTest {
 
   @Test
   void messageIsOneLineWithZoneNodeAndLevel() {
-    try (AgentLog log = new AgentLog(new PrintStream(written), "pg1", Level.INFO)) {
+    try (AgentLog log =
+        new AgentLog(new PrintStream(written), Destination.PLAIN, "pg1", Level.INFO)) {
       log.logger().warn("one {}\ntwo");
     }
     assertThat(written.toString(StandardCharsets.UTF_8))
@@ -24,7 +30,8 @@ final class AgentLogTest {
 
   @Test
   void levelCanChangeWhileTheAgentRuns() {
-    try (AgentLog log = new AgentLog(new PrintStream(written), "pg1", Level.INFO)) {
+    try (AgentLog log =
+        new AgentLog(new PrintStream(written), Destination.PLAIN, "pg1", Level.INFO)) {
       log.logger().debug("hidden");
       log.setLevel(Level.DEBUG);
       log.logger().debug("shown");
@@ -36,7 +43,7 @@ final class AgentLogTest {
   @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
   void blockedOutputDoesNotBlockLoggingAndErrorsSurviveAFloodOfInfoLines() {
     PrintStream out = new PrintStream(written);
-    try (AgentLog log = new AgentLog(out, "pg1", Level.INFO)) {
+    try (AgentLog log = new AgentLog(out, Destination.PLAIN, "pg1", Level.INFO)) {
       // The stream's methods need its monitor, so it hangs meanwhile.
       synchronized (written) {
         for (int line = 0; line < 20_000; line++) {
@@ -50,5 +57,18 @@ final class AgentLogTest {
           "an error is written",
           () -> written.toString(StandardCharsets.UTF_8).contains("ERROR: fenced"));
     }
+  }
+
+  @Test
+  void timeAndNodeAreLeftOutOnlyIfTheOutputIsTheJournal(@TempDir Path journal) throws IOException {
+    String stream =
+        Files.getAttribute(journal, "unix:dev") + ":" + Files.getAttribute(journal, "unix:ino");
+    try (AgentLog log =
+        new AgentLog(
+            new PrintStream(written), Destination.of(journal, stream), "pg1", Level.INFO)) {
+      log.logger().warn("one");
+    }
+    assertThat(written.toString(StandardCharsets.UTF_8)).isEqualTo("WARNING: one\n");
+    assertThat(Destination.of(journal.getParent(), stream)).isEqualTo(Destination.PLAIN);
   }
 }

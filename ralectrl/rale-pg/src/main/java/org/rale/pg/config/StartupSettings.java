@@ -35,7 +35,8 @@ public record StartupSettings(Settings settings, List<Problem> skipped) {
         skipped.add(
             Problem.of(
                 ProblemCode.STORE_ENDPOINT_UNUSABLE,
-                "the address \"%s\" in rale is ignored: %s".formatted(item, e.reason()),
+                "the address \"%s\" in the setting \"rale\" is ignored: %s"
+                    .formatted(item, e.reason()),
                 "correct it in %s and run rale-pg reload, or the agent will not start after a stop or reboot"
                     .formatted(path)));
       }

@@ -17,6 +17,11 @@ import org.rale.postgres.ProblemCode;
  * {@code primary_start_timeout}, and a standby that dies during a switchover adds 10 s.
  */
 final class Candidate implements Role {
+  /**
+   * How long another server gets to take over before an administrator is told how to overrule it.
+   */
+  private static final long ADVICE_DELAY_MS = 30_000;
+
   private final Outbox out;
   private final PrimaryLock lock;
   private final JobSlot jobs;
@@ -62,10 +67,7 @@ final class Candidate implements Role {
       out.report(ProblemCode.INVALID_DATA_DIRECTORY, foreign.problem());
     } else if (seen.isOtherSystem()) {
       out.report(
-          ProblemCode.SYSTEM_ID_MISMATCH,
-          Eligibility.otherSystem(seen),
-          "after pg_upgrade, run rale-pg adopt here; otherwise start the last primary, or correct"
-              + " data_directory");
+          ProblemCode.SYSTEM_ID_MISMATCH, Eligibility.otherSystem(seen), otherSystemHint(seen));
     } else if (seen.data().role() == Data.Role.HALF_REWOUND) {
       out.report(
           ProblemCode.NO_CLONE_SOURCE,
@@ -78,6 +80,29 @@ final class Candidate implements Role {
     } else {
       recovery.awaitSession(seen, election.vacantSince());
     }
+  }
+
+  /** On the wrong server, adopt would replace the database that the administrator has chosen. */
+  private static String otherSystemHint(Observation seen) {
+    if (!seen.cluster().has(Key.TIMELINE)) {
+      return "the cluster has taken another server's database: once that is the primary, run"
+          + " rale-pg reinit here, which keeps the old data";
+    }
+    return seen.cluster().lastHolder().equals(seen.node())
+        ? "correct data_directory or, if you have just run pg_upgrade here, run rale-pg adopt"
+        : "start the last primary, or correct data_directory";
+  }
+
+  /** Returns whether a server that may have the WAL is running, as when all machines start. */
+  private boolean isTurnOfAnother(Observation seen) {
+    return seen.since(election.vacantSince()) < ADVICE_DELAY_MS
+        && seen.cluster().members().stream()
+            .map(Member::name)
+            .anyMatch(
+                name ->
+                    !name.equals(seen.node())
+                        && (name.equals(seen.cluster().lastHolder())
+                            || seen.cluster().quorum().contains(name)));
   }
 
   /** Without any database, the first agent to take the lock creates one. */
@@ -141,7 +166,7 @@ final class Candidate implements Role {
               "there is no primary, and this server is still replaying WAL"));
       return;
     }
-    out.report(obstacle.get());
+    out.report(isTurnOfAnother(seen) ? obstacle.get().withHint("") : obstacle.get());
     // After a restart, the WAL that it has received counts only once it is replayed.
     if (standby.replay() == Server.Replay.IDLE) {
       recovery.useArchive(!fast);

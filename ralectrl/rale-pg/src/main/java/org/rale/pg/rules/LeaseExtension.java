@@ -99,7 +99,7 @@ final class LeaseExtension {
             : update.put(Key.LEASE_EXTENSION, "version=1 token=" + seen.token() + " ms=" + ms),
         later -> {
           certainMs = ms;
-          out.info("the short lease lasts " + (Action.ShortLease.LENGTH_MS + ms) + " ms");
+          out.debug("the short lease lasts " + (Action.ShortLease.LENGTH_MS + ms) + " ms");
         });
   }
 }

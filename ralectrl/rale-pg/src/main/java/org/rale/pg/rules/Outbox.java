@@ -40,6 +40,10 @@ final class Outbox {
     actions.add(action);
   }
 
+  void debug(String message) {
+    emit(new Action.Log(Level.DEBUG, message));
+  }
+
   void info(String message) {
     emit(new Action.Log(Level.INFO, message));
   }
@@ -57,9 +61,9 @@ final class Outbox {
     reportQuietly(next);
     if (next.equals(problem) && !next.equals(logged)) {
       logged = next;
-      emit(
-          new Action.Log(
-              next.severity() == Severity.CRITICAL ? Level.ERROR : Level.WARN, next.text()));
+      // Servers take turns at every switchover and start.
+      Level level = next.code() == ProblemCode.WAITING_FOR_OTHER_SERVER ? Level.INFO : Level.WARN;
+      emit(new Action.Log(next.severity() == Severity.CRITICAL ? Level.ERROR : level, next.text()));
     }
   }
 

@@ -114,7 +114,7 @@ final class Poolers {
    */
   boolean finish(Observation seen, boolean awaitsPrimary) {
     if (phase.get() instanceof Paused && !awaitsPrimary) {
-      resume(revision);
+      resume(revision, "rale-pg is stopping, and no server is about to take over");
     }
     if (phase.get() instanceof Resuming resuming) {
       return resuming.retryAt() != Long.MAX_VALUE;
@@ -156,7 +156,7 @@ final class Poolers {
     } else if (answer.problem().isEmpty()) {
       phase.enter(new Paused(seen.now()));
     } else {
-      resume(attempted);
+      resume(attempted, "not all of them could be paused");
     }
   }
 
@@ -178,7 +178,7 @@ final class Poolers {
     boolean canResume = isIdle() && !seen.policy().poolers().isEmpty();
     if (canResume && recordMayBeLost) {
       restoredSeen = restored;
-      resume(revision);
+      resume(revision, "raled was restored, and may have forgotten a pause");
     } else if (phase.get() instanceof Resuming resuming && seen.now() >= resuming.retryAt()) {
       retry(seen, resuming);
     } else if (phase.get() instanceof Paused paused) {
@@ -194,7 +194,7 @@ final class Poolers {
       // A late attempt could end that agent's next pause.
       phase.enter(new Idle());
     } else {
-      resume(resuming.revision());
+      resume(resuming.revision(), "the last attempt has failed");
     }
   }
 
@@ -232,13 +232,15 @@ final class Poolers {
 
   private void resumeIfDue(Observation seen, long pausedAt, boolean over, long delayMs) {
     out.pollSoon();
-    if ((over && seen.since(unservedAt) >= delayMs) || seen.since(pausedAt) >= LONGEST_PAUSE_MS) {
-      resume(revision);
+    if (over && seen.since(unservedAt) >= delayMs) {
+      resume(revision, "a primary accepts writes");
+    } else if (seen.since(pausedAt) >= LONGEST_PAUSE_MS) {
+      resume(revision, "their clients have waited for " + LONGEST_PAUSE_MS / 1000 + " s");
     }
   }
 
-  private void resume(long recorded) {
-    phase.enter(new Resuming(recorded, Long.MAX_VALUE));
+  private void resume(long recorded, String reason) {
+    phase.enter(new Resuming(recorded, Long.MAX_VALUE), reason);
     out.emit(new Action.ResumePoolers());
   }
 }

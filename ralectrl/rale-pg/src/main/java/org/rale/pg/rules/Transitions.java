@@ -230,11 +230,7 @@ final class Transitions {
               from(Poolers.Pausing.class),
               Poolers.Paused.class,
               "all clients are between transactions"),
-          new Rule(
-              "poolers",
-              ANY,
-              Poolers.Resuming.class,
-              "a primary serves, or the pause has failed or expired"),
+          new Rule("poolers", ANY, Poolers.Resuming.class, "the pause is to end"),
           new Rule("poolers", ANY, Poolers.Idle.class, "no pooler is paused"),
           new Rule(
               "repair", ANY, Repair.Rewinding.class, "the server has WAL that the primary lacks"),
@@ -293,7 +289,7 @@ final class Transitions {
   /** The states whose beginning concerns an operator. */
   private static final List<Event> EVENTS =
       List.of(
-          new Event(Candidate.class, Level.WARN, "there is no primary: "),
+          new Event(Candidate.class, Level.INFO, "there is no primary: "),
           new Event(Leader.class, Level.INFO, ""),
           new Event(Restoring.class, Level.WARN, ""),
           new Event(CuttingOver.class, Level.INFO, ""),

@@ -369,11 +369,15 @@ final class SqlMaintenance {
     } else if (primary && configuration.archives()) {
       for (Row failed : session.query(ARCHIVE_FAILURE)) {
         if (Files.exists(wal.status(failed.text() + ".ready"))) {
+          long waiting =
+              wal.ready().stream().mapToLong(name -> wal.file(name).toFile().length()).sum();
           warning =
               Problem.of(
                   ProblemCode.ARCHIVE_FAILING,
-                  "archive_command fails for " + failed.text() + ", so WAL accumulates",
-                  "see the server log");
+                  "archive_command fails for %s, so WAL accumulates (%s so far)"
+                      .formatted(failed.text(), Text.size(waiting)),
+                  "correct the error that it writes to PostgreSQL's log; archiving resumes by"
+                      + " itself");
         }
       }
     }

@@ -24,13 +24,7 @@ public final class EndpointCheck {
   public static Map<String, Problem> unusable(StoreChannel channel, String cluster) {
     Map<String, Problem> warnings = new LinkedHashMap<>();
     for (Endpoint each : channel.endpoints()) {
-      String problem = problem(each.copy(), cluster);
-      if (!problem.isEmpty()) {
-        warnings.put(
-            each.name(),
-            Problem.of(
-                ProblemCode.STORE_ENDPOINT_UNUSABLE, "an address in rale is unusable: " + problem));
-      }
+      problem(each.copy(), cluster).ifPresent(problem -> warnings.put(each.name(), problem));
     }
     return warnings;
   }
@@ -47,23 +41,30 @@ public final class EndpointCheck {
   }
 
   /** Returns why a read through the endpoint fails; empty if it succeeds. Closes it. */
-  private static String problem(Endpoint endpoint, String cluster) {
+  private static Optional<Problem> problem(Endpoint endpoint, String cluster) {
     Request read =
         new Request.Get(Bytes.utf8(ClusterStore.prefix(cluster) + Key.PRIMARY.path()), false);
-    String problem = "";
+
     try (endpoint) {
       if (endpoint.ask(read, Endpoint.TIMEOUT) instanceof Response.Failed failed
           && failed.code() != ErrorCode.KEY_NOT_FOUND) {
-        problem = endpoint.name() + ": raled refuses: " + failed.text();
+        return failure(endpoint.name() + ": it refuses: " + failed.text(), "");
       }
     } catch (Endpoint.Unusable e) {
-      problem =
-          e.getMessage()
-              + (e.misconfigured
-                  ? ""
-                  : "; check that raled is running there, or correct the address");
+      return failure(
+          String.valueOf(e.getMessage()),
+          e.misconfigured
+              ? ""
+              : "start that machine and its raled or, if the address is wrong, correct the setting"
+                  + " \"rale\"");
     }
-    return problem;
+    return Optional.empty();
+  }
+
+  private static Optional<Problem> failure(String addressAndReason, String hint) {
+    return Optional.of(
+        Problem.of(
+            ProblemCode.STORE_ENDPOINT_UNUSABLE, "raled is unusable at " + addressAndReason, hint));
   }
 
   /** Returns a warning if there is only one endpoint, although raled has more members. */

@@ -42,17 +42,28 @@ public final class ArchiveCheck {
         archives ? List.of("archive_command", "restore_command") : List.of("restore_command")) {
       try {
         for (List<String> command : commandsOf(files.unescaped(setting))) {
+          if (!isInstalled(command.get(0))) {
+            return unusable(
+                setting, "the program " + command.get(0) + " is not installed", "install it");
+          }
           rehearse(command, setting.equals("archive_command"));
         }
       } catch (OperationException e) {
-        return Optional.of(
-            Problem.of(
-                ProblemCode.ARCHIVE_UNUSABLE,
-                "%s would fail here, so the archive is unusable (%s)".formatted(setting, e.text()),
-                "correct that on this server, and run rale-pg reload"));
+        return unusable(
+            setting,
+            e.text(),
+            "check that the archive is reachable, mounted and correctly configured");
       }
     }
     return Optional.empty();
+  }
+
+  private static Optional<Problem> unusable(String setting, String reason, String remedy) {
+    return Optional.of(
+        Problem.of(
+            ProblemCode.ARCHIVE_UNUSABLE,
+            "the WAL archive is unusable, so %s would fail (%s)".formatted(setting, reason),
+            remedy + "; then run rale-pg reload --all, which repeats this test"));
   }
 
   /**
@@ -80,16 +91,14 @@ public final class ArchiveCheck {
             .toList();
   }
 
+  private boolean isInstalled(String program) throws IOException {
+    return program.contains("/")
+        ? Files.isExecutable(host.data().file(program))
+        : new Runner(host).run(30, "sh", "-c", "command -v \"$0\"", program).succeeded();
+  }
+
   private void rehearse(List<String> words, boolean writes) throws IOException, OperationException {
-    String program = words.get(0);
-    boolean found =
-        program.contains("/")
-            ? Files.isExecutable(host.data().file(program))
-            : new Runner(host).run(30, "sh", "-c", "command -v \"$0\"", program).succeeded();
-    if (!found) {
-      throw new OperationException("the program " + program + " is not installed");
-    }
-    String name = Disk.name(Path.of(program));
+    String name = Disk.name(Path.of(words.get(0)));
     String last = words.get(words.size() - 1);
     if (name.equals("pgbackrest")) {
       rehearsePgBackRest(words, writes);

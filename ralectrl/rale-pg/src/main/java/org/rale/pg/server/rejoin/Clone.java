@@ -223,6 +223,6 @@ public final class Clone {
 
   private void logBegin() {
     progress.accept(Progress.begun(Progress.Task.CLONE));
-    host.log().info("clone of " + job.source() + " begins");
+    host.log().info("cloning the primary at " + job.source().display());
   }
 }

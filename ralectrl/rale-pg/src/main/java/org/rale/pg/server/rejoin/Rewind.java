@@ -74,7 +74,7 @@ public final class Rewind {
     unarchived.save(primary, data.path());
     ConfigurationFiles own = new ConfigurationFiles(host);
     own.save(primary.system());
-    host.log().info("rewind of " + job.source() + " begins");
+    host.log().info("rewinding this server to the primary at " + job.source().display());
     moveInnerTablespaces();
     data.removeLockFiles();
     String failure = new CrashRecovery(host, runner, progress, local.wal().end().lsn()).run();

@@ -150,7 +150,7 @@ public final class SlotSettings {
       avoided = true;
       blockedMs = Math.min(2 * blockedMs, host.settings().policy().ttlMs());
       avoidedUntil = now + 2 * host.settings().policy().ttlMs();
-      host.log().warn("no WAL arrives through the replication slot: trying without it");
+      host.log().info("no WAL arrives through the replication slot: trying without it");
     }
     boolean changed = conf.manage(Map.of(SLOT_NAME, slotAt(primary)));
     movedAt = changed ? now : movedAt;
