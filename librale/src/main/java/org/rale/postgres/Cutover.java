@@ -13,6 +13,7 @@ import org.rale.protocol.MessageWord;
  * @param node the server that makes the exchange, which is the last one to have held the lock
  * @param formerSystem the system identifier of the database that is replaced
  * @param target a hash of the command's arguments, by which a repetition is recognized
+ * @param method release 0.5 knows only {@link Method#BESIDE}
  * @param reason why it was canceled; otherwise empty
  */
 public record Cutover(
@@ -23,7 +24,19 @@ public record Cutover(
     String formerSystem,
     String target,
     boolean pausesPoolers,
+    Method method,
     String reason) {
+
+  /** What becomes of the former database. The names are stored. */
+  public enum Method {
+    /** It is kept. */
+    BESIDE,
+    /** It is overwritten. */
+    IN_PLACE,
+    /** It is overwritten, but only once a standby that could be promoted has all of it. */
+    IN_PLACE_WITH_STANDBY
+  }
+
   /** The command that has begun it. */
   public enum Kind {
     RESTORE,
@@ -65,6 +78,7 @@ public record Cutover(
         fields.getOrDefault("former", ""),
         fields.getOrDefault("target", ""),
         "true".equals(fields.get("poolers")),
+        Text.constant(fields.getOrDefault("method", ""), Method.BESIDE),
         MessageWord.decode(fields.getOrDefault("reason", "")));
   }
 
@@ -85,11 +99,12 @@ public record Cutover(
   }
 
   public Cutover in(Phase next) {
-    return new Cutover(id, kind, next, node, formerSystem, target, pausesPoolers, "");
+    return new Cutover(id, kind, next, node, formerSystem, target, pausesPoolers, method, "");
   }
 
   public Cutover canceled(String why) {
-    return new Cutover(id, kind, Phase.CANCELED, node, formerSystem, target, pausesPoolers, why);
+    return new Cutover(
+        id, kind, Phase.CANCELED, node, formerSystem, target, pausesPoolers, method, why);
   }
 
   /**
@@ -101,15 +116,16 @@ public record Cutover(
         .put(
             Key.CUTOVER,
             "version=1 id=%s kind=%s phase=%s node=%s former=%s target=%s poolers=%s reason=%s"
-                .formatted(
-                    id,
-                    kind.word(),
-                    Text.word(phase),
-                    node,
-                    formerSystem,
-                    target,
-                    pausesPoolers,
-                    MessageWord.encode(reason)));
+                    .formatted(
+                        id,
+                        kind.word(),
+                        Text.word(phase),
+                        node,
+                        formerSystem,
+                        target,
+                        pausesPoolers,
+                        MessageWord.encode(reason))
+                + (method == Method.BESIDE ? "" : " method=" + Text.word(method)));
   }
 
   /** Returns what the administrator has to know, unless it has ended. */

@@ -22,6 +22,7 @@ import org.rale.protocol.MessageWord;
  * @param lagSeconds how long a standby has been behind the primary's reported position
  * @param yields whether the server has released the lock, and lets the others go first
  * @param fast whether the agent takes part in fast failover
+ * @param overwrites whether the agent knows the option --in-place, which came with release 0.6
  * @param revoked the revision of {@link Key#SUSPECT} or {@link Key#RESTORED} for which the standby
  *     has stopped receiving WAL, otherwise 0. The position is then final, and for the former on the
  *     last primary's timeline
@@ -50,6 +51,7 @@ public record Member(
     boolean mayLead,
     boolean yields,
     boolean fast,
+    boolean overwrites,
     long revoked,
     long maintenance,
     DiskState disk,
@@ -145,6 +147,7 @@ public record Member(
         !"off".equals(fields.get("lead")),
         "1".equals(fields.get("yields")),
         "1".equals(fields.get("fast")),
+        "1".equals(fields.get("overwrites")),
         Math.max(0, Text.number(fields.getOrDefault("revoked", ""))),
         Text.number(fields.getOrDefault("maintenance", "")),
         Text.constant(fields.getOrDefault("disk", ""), DiskState.UNKNOWN),
@@ -217,6 +220,9 @@ public record Member(
     if (!accessRules.isEmpty()) {
       text.append(" hba=").append(accessRules);
     }
+    if (overwrites) {
+      text.append(" overwrites=1");
+    }
     text.append(slots.encode()).append(traits.encode());
     if (!durabilityRisks.isEmpty()) {
       text.append(" risks=").append(MessageWord.encode(durabilityRisks));
@@ -251,6 +257,7 @@ public record Member(
         mayLead,
         yields,
         fast,
+        overwrites,
         revoked,
         maintenance,
         disk,

@@ -31,6 +31,7 @@ public record Order(String id, Task task, List<String> servers, Map<String, Stri
     CHECK_STANZA,
     TAKE_BACKUP,
     EXPIRE_BACKUPS,
+    ARCHIVE_WAL,
     VERIFY_BACKUP,
     CHECK_RESTORE,
     PREPARE_RESTORE,

@@ -17,6 +17,8 @@ public record Progress(Task task, long done, long total) {
     REWIND,
     REPLAY,
     CHECKPOINT,
+    /** A backup is copied over the data of a stopped primary. */
+    RESTORE,
     /** A task of a later release. */
     OTHER;
 

@@ -59,6 +59,14 @@ public sealed interface TypedOrder {
     }
   }
 
+  /** Has the primary archive its latest commits now, instead of within archive_timeout. */
+  record ArchiveWal(BackupPolicy policy) implements TypedOrder {
+    @Override
+    public Order toOrder(String id, List<String> servers) {
+      return new Order(id, Order.Task.ARCHIVE_WAL, servers, Map.of("policy", policy.encode()));
+    }
+  }
+
   record TakeBackup(BackupPolicy policy, boolean full) implements TypedOrder {
     @Override
     public Order toOrder(String id, List<String> servers) {
@@ -85,6 +93,16 @@ public sealed interface TypedOrder {
   }
 
   /**
+   * The terms on which a restore may overwrite the database.
+   *
+   * @param archive the repository that must have all present commits by then; empty if the plan has
+   *     promised none
+   * @param alone whether no standby could take over, so that only the repository can bring them
+   *     back
+   */
+  record InPlace(Optional<BackupPolicy> archive, boolean alone) {}
+
+  /**
    * @param leader the server that is to make the cutover
    * @param time empty for the end of the archive
    * @param timeline 0 leaves the choice to the agent
@@ -98,7 +116,8 @@ public sealed interface TypedOrder {
       long timeline,
       String label,
       boolean keepSettings,
-      boolean force)
+      boolean force,
+      Optional<InPlace> inPlace)
       implements TypedOrder {
     @Override
     public Order toOrder(String id, List<String> servers) {
@@ -112,12 +131,35 @@ public sealed interface TypedOrder {
       if (force) {
         arguments.put("force", "true");
       }
+      inPlace.ifPresent(
+          terms ->
+              arguments.putAll(
+                  Map.of(
+                      "in-place",
+                      "true",
+                      "archive",
+                      encode(terms.archive()),
+                      "alone",
+                      Boolean.toString(terms.alone()))));
       time.ifPresent(at -> arguments.put("micros", Long.toString(toMicros(at))));
       return new Order(id, Order.Task.CHECK_RESTORE, servers, arguments);
     }
 
     public CheckRestore along(long chosen) {
-      return new CheckRestore(leader, policy, time, chosen, label, keepSettings, force);
+      return new CheckRestore(leader, policy, time, chosen, label, keepSettings, force, inPlace);
+    }
+
+    /** Drops the promise of {@link InPlace#archive}. */
+    public CheckRestore withoutArchive() {
+      return new CheckRestore(
+          leader,
+          policy,
+          time,
+          timeline,
+          label,
+          keepSettings,
+          force,
+          inPlace.map(terms -> new InPlace(Optional.empty(), terms.alone())));
     }
   }
 
@@ -136,15 +178,16 @@ public sealed interface TypedOrder {
   /**
    * @param to a major version, or the directory of its programs
    */
-  record CheckUpgrade(String leader, Optional<BackupPolicy> policy, String to)
+  record CheckUpgrade(String leader, Optional<BackupPolicy> policy, String to, boolean inPlace)
       implements TypedOrder {
     @Override
     public Order toOrder(String id, List<String> servers) {
-      return new Order(
-          id,
-          Order.Task.CHECK_UPGRADE,
-          servers,
-          Map.of("leader", leader, "policy", encode(policy), "to", to));
+      Map<String, String> arguments =
+          new TreeMap<>(Map.of("leader", leader, "policy", encode(policy), "to", to));
+      if (inPlace) {
+        arguments.put("in-place", "true");
+      }
+      return new Order(id, Order.Task.CHECK_UPGRADE, servers, arguments);
     }
   }
 
@@ -174,6 +217,7 @@ public sealed interface TypedOrder {
               ? planExpiry(order)
               : new CheckRepository(policy(order));
       case EXPIRE_BACKUPS -> new ExpireBackups(policy(order));
+      case ARCHIVE_WAL -> new ArchiveWal(policy(order));
       case CREATE_STANZA -> new CreateStanza(policy(order));
       case CHECK_STANZA -> new CheckStanza(policy(order));
       case TAKE_BACKUP -> new TakeBackup(policy(order), flag(order, "full"));
@@ -183,7 +227,7 @@ public sealed interface TypedOrder {
       case PREPARE_RESTORE -> new PrepareRestore(restore(order), number(order, "reserved", 1));
       case CHECK_UPGRADE -> upgrade(order);
       case PREPARE_UPGRADE -> new PrepareUpgrade(upgrade(order));
-      case FINISH_UPGRADE -> new FinishUpgrade(optionalPolicy(order));
+      case FINISH_UPGRADE -> new FinishUpgrade(optionalPolicy(order, "policy"));
       case UNKNOWN -> throw new MalformedException("unknown task");
     };
   }
@@ -210,7 +254,10 @@ public sealed interface TypedOrder {
         timeline,
         order.argument("backup"),
         flag(order, "keep-settings"),
-        flag(order, "force"));
+        flag(order, "force"),
+        flag(order, "in-place")
+            ? Optional.of(new InPlace(optionalPolicy(order, "archive"), flag(order, "alone")))
+            : Optional.empty());
   }
 
   private static long toMicros(Instant time) {
@@ -224,20 +271,22 @@ public sealed interface TypedOrder {
   private static CheckUpgrade upgrade(Order order) throws MalformedException {
     return new CheckUpgrade(
         text(order, "leader", Text::isName),
-        optionalPolicy(order),
-        text(order, "to", to -> Text.number(to) > 0 || BackupPolicy.isValidPath(to)));
+        optionalPolicy(order, "policy"),
+        text(order, "to", to -> Text.number(to) > 0 || BackupPolicy.isValidPath(to)),
+        flag(order, "in-place"));
   }
 
   private static BackupPolicy policy(Order order) throws MalformedException {
-    BackupPolicy policy = BackupPolicy.parse(order.argument("policy"));
-    if (policy == null) {
-      throw invalid("policy");
-    }
-    return policy;
+    return optionalPolicy(order, "policy").orElseThrow(() -> invalid("policy"));
   }
 
-  private static Optional<BackupPolicy> optionalPolicy(Order order) throws MalformedException {
-    return order.argument("policy").isEmpty() ? Optional.empty() : Optional.of(policy(order));
+  private static Optional<BackupPolicy> optionalPolicy(Order order, String name)
+      throws MalformedException {
+    BackupPolicy policy = BackupPolicy.parse(order.argument(name));
+    if (policy == null && !order.argument(name).isEmpty()) {
+      throw invalid(name);
+    }
+    return Optional.ofNullable(policy);
   }
 
   private static String encode(Optional<BackupPolicy> policy) {

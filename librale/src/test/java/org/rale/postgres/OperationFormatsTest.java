@@ -20,7 +20,15 @@ final class OperationFormatsTest {
     ClusterState state = state(Key.CUTOVER, stored);
     Cutover cutover =
         new Cutover(
-            "7f", Cutover.Kind.UPGRADE, Cutover.Phase.CONVERTING, "pg1", "71", "ab", true, "");
+            "7f",
+            Cutover.Kind.UPGRADE,
+            Cutover.Phase.CONVERTING,
+            "pg1",
+            "71",
+            "ab",
+            true,
+            Cutover.Method.BESIDE,
+            "");
     assertThat(Cutover.underWay(state)).isEqualTo(cutover);
     assertThat(cutover.replacing(state).changes().get(0).value()).isEqualTo(stored);
   }

@@ -32,8 +32,9 @@ final class TypedOrderTest {
             3,
             "",
             true,
-            false);
-    var upgrade = new TypedOrder.CheckUpgrade("pg1", Optional.of(POLICY), "18");
+            false,
+            Optional.empty());
+    var upgrade = new TypedOrder.CheckUpgrade("pg1", Optional.of(POLICY), "18", false);
 
     assertStored(new TypedOrder.CheckRepository(POLICY), "CHECK_REPOSITORY");
     assertStored(
@@ -47,10 +48,12 @@ final class TypedOrderTest {
         new TypedOrder.VerifyBackup(POLICY, "1F", true), "VERIFY_BACKUP backup=1F dry-run=true");
     assertStored(restore, "CHECK_RESTORE " + RESTORE);
     assertStored(
-        new TypedOrder.CheckRestore("pg1", POLICY, Optional.empty(), 0, "", false, false),
+        new TypedOrder.CheckRestore(
+            "pg1", POLICY, Optional.empty(), 0, "", false, false, Optional.empty()),
         "CHECK_RESTORE leader=pg1 timeline=0 keep-settings=false");
     assertStored(
-        new TypedOrder.CheckRestore("pg1", POLICY, Optional.empty(), 0, "1F", false, true),
+        new TypedOrder.CheckRestore(
+            "pg1", POLICY, Optional.empty(), 0, "1F", false, true, Optional.empty()),
         "CHECK_RESTORE leader=pg1 timeline=0 backup=1F force=true keep-settings=false");
     assertStored(
         new TypedOrder.PrepareRestore(restore.along(2), 5),
@@ -105,5 +108,28 @@ final class TypedOrderTest {
         .map(word -> word.split("=", 2))
         .forEach(pair -> arguments.put(pair[0], pair[1]));
     return new Order("7f", Order.Task.valueOf(words.split(" ")[0]), List.of("pg1"), arguments);
+  }
+
+  @Test
+  void termsOfOverwritingSurviveTheStore() throws Exception {
+    var restore =
+        new TypedOrder.CheckRestore(
+            "pg1",
+            POLICY,
+            Optional.empty(),
+            0,
+            "",
+            false,
+            false,
+            Optional.of(new TypedOrder.InPlace(Optional.of(POLICY.withKeep(9)), true)));
+    for (TypedOrder order :
+        List.of(
+            restore,
+            new TypedOrder.PrepareRestore(restore.withoutArchive(), 4),
+            new TypedOrder.CheckUpgrade("pg1", Optional.empty(), "18", true),
+            new TypedOrder.ArchiveWal(POLICY))) {
+      assertThat(TypedOrder.decode(Order.parse(order.toOrder("7f", List.of("pg1")).encode())))
+          .isEqualTo(order);
+    }
   }
 }

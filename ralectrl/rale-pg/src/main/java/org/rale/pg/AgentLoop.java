@@ -293,6 +293,7 @@ final class AgentLoop {
         report.data(),
         report.sessions(),
         report.reinit(),
+        report.consent(),
         report.scanningArchive(),
         report.failure(),
         new Report.Notes(

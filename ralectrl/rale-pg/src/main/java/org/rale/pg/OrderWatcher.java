@@ -74,8 +74,9 @@ final class OrderWatcher {
    * should follow soon.
    */
   boolean step(ConfigurationStore orders, ClusterStore keys, long lease) throws Failure {
-    if (run != null && staging.isShortOfRoom()) {
-      run.cancel("the disk is nearly full: free up space, or enlarge the file system");
+    if (run != null && staging.isShortOfRoom() && run.needsRoom()) {
+      run.cancel(
+          "the disk is nearly full: free up space, or see --in-place and --into in BACKUP.md");
     }
     ConfigurationStore.Instructions wanted = orders.instructions();
     Order order = wanted.order();

@@ -56,7 +56,13 @@ final class OrderWatcherTest {
     staging = new Staging(host);
     staging.begin(15);
     staging.complete(
-        new Staging.Plan(ID, Cutover.Kind.RESTORE, host.programs(), 1, /* ownSettings= */ true));
+        new Staging.Plan(
+            ID,
+            Cutover.Kind.RESTORE,
+            host.programs(),
+            1,
+            /* ownSettings= */ true,
+            /* inPlace= */ false));
     watcher = new OrderWatcher(host, worker::add);
   }
 
@@ -152,7 +158,16 @@ final class OrderWatcherTest {
 
   private void cutOver(String id, Cutover.Phase phase) throws Failure {
     keys.write(
-        new Cutover(id, Cutover.Kind.RESTORE, phase, "b", PlainFiles.SYSTEM, "", false, "")
+        new Cutover(
+                id,
+                Cutover.Kind.RESTORE,
+                phase,
+                "b",
+                PlainFiles.SYSTEM,
+                "",
+                false,
+                Cutover.Method.BESIDE,
+                "")
             .replacing(keys.read()));
   }
 

@@ -1,6 +1,5 @@
 package org.rale.pg.admin;
 
-import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -9,12 +8,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
-import org.rale.owner.Owner;
-import org.rale.owner.Root;
 import org.rale.pg.config.ClientSettings;
-import org.rale.pg.config.Settings;
-import org.rale.pg.host.OperationException;
-import org.rale.pg.host.ReinitRequest;
 import org.rale.pg.store.ClusterStore;
 import org.rale.pg.store.ConfigurationStore;
 import org.rale.pg.store.EndpointCheck;
@@ -161,39 +155,6 @@ public final class ClusterAdmin implements AutoCloseable {
       Problem problem = Problem.of(ProblemCode.STORE_UNREACHABLE, e.sentence());
       return new Diagnosis(List.of(problem.withSeverity(Severity.CRITICAL)));
     }
-  }
-
-  /**
-   * Asks the local agent to clone its server, and returns the state at that time. The process
-   * becomes the owner of the state directory.
-   */
-  public ClusterState reinit() throws Failure {
-    Settings local = Settings.read(settings.file());
-    ClusterState state = store.read();
-    if (state.holder().equals(local.node())) {
-      throw Failure.failed(local.node() + " is the primary", "Run rale-pg switchover first.");
-    }
-
-    try {
-      Optional<Owner> owner = Owner.along(local.stateDirectory());
-      if (owner.isEmpty()) {
-        owner = Owner.along(local.dataDirectory());
-      }
-      if (owner.isPresent()) {
-        Root.become(owner.get());
-      }
-    } catch (IOException e) {
-      throw Failure.failed(String.valueOf(e.getMessage()), null);
-    }
-    try {
-      new ReinitRequest(local).submit();
-    } catch (IOException e) {
-      throw Failure.failed(
-          "could not record the request as user %s (%s): start the agent, check that state_directory belongs to its user, and run this as that user or as root"
-              .formatted(System.getProperty("user.name"), OperationException.of(e).text()),
-          null);
-    }
-    return state;
   }
 
   /** Removes the record of a server whose agent is not running. */

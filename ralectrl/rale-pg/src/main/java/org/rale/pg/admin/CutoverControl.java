@@ -3,14 +3,18 @@ package org.rale.pg.admin;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import org.rale.pg.rules.Protocol;
+import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Cutover;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
 import org.rale.postgres.Progress;
 import org.rale.postgres.Successors;
+import org.rale.postgres.TypedOrder;
 import org.rale.postgres.Update;
 import org.rale.ralectrl.client.Deadline;
 import org.rale.ralectrl.output.Failure;
@@ -66,6 +70,37 @@ public final class CutoverControl {
     }
   }
 
+  /** Returns how the present database could return after a failed restore in place. */
+  public static TypedOrder.InPlace termsInPlace(ClusterState state, @Nullable BackupPolicy archive)
+      throws Failure {
+    if (state.hasPrimary()
+        && state.members().size() > 1
+        && state.members().stream().noneMatch(Member::streaming)) {
+      throw Failure.failed(
+          "no standby streams, so none would keep the present database",
+          "Repair one, or stop their agents and drop them with rale-pg forget.");
+    }
+    return new TypedOrder.InPlace(Optional.ofNullable(archive), !hasSuccessor(state));
+  }
+
+  private static boolean hasSuccessor(ClusterState state) {
+    return state.hasPrimary()
+        && !Successors.ready(state).isEmpty()
+        && Successors.canReplace(state, state.holder());
+  }
+
+  private static void requireSameTerms(
+      ClusterState planned, ClusterState state, Cutover.Method method) throws Failure {
+    Reinit.requireOverwriting(state);
+    if ((planned.hasPrimary() && !planned.get(Key.LAST).equals(state.get(Key.LAST)))
+        || (method == Cutover.Method.IN_PLACE_WITH_STANDBY && !hasSuccessor(state))) {
+      throw Failure.failed(
+          "the primary or its standbys have changed since the plan, so the database was not"
+              + " stopped",
+          "Try again.");
+    }
+  }
+
   /** Gives out a timeline beyond the cluster's and this one (P-04). */
   public long reserveTimeline(long highest) throws Failure {
     ClusterState state = admin.state();
@@ -81,7 +116,12 @@ public final class CutoverControl {
    * @param reserved the timeline of a restored database; 0 for an upgrade
    */
   public Cutover begin(
-      ClusterState planned, Cutover.Kind kind, String target, long reserved, boolean pausesPoolers)
+      ClusterState planned,
+      Cutover.Kind kind,
+      Cutover.Method method,
+      String target,
+      long reserved,
+      boolean pausesPoolers)
       throws Failure {
     ClusterState state = admin.state();
     if (!leader(state).equals(planned.lastHolder())
@@ -96,6 +136,9 @@ public final class CutoverControl {
     if (kind == Cutover.Kind.UPGRADE) {
       requireStreaming(state);
     }
+    if (method != Cutover.Method.BESIDE) {
+      requireSameTerms(planned, state, method);
+    }
     orders.requireCurrent();
     Cutover cutover =
         new Cutover(
@@ -106,6 +149,7 @@ public final class CutoverControl {
             state.system(),
             target,
             pausesPoolers,
+            method,
             "");
     admin.write(Protocol.beginCutover(state, cutover).ifUnchanged(state, Key.TIMELINE));
     return cutover;
@@ -114,14 +158,16 @@ public final class CutoverControl {
   /** Returns the primary of the new database, or fails once the former database is back. */
   public String awaitPrimary(Cutover begun) throws Failure, InterruptedException {
     ClusterState state = admin.state();
+    Deadline nextNote = Deadline.in(Duration.ZERO);
     for (Cutover now; (now = Cutover.underWay(state)) != null; state = orders.next()) {
-      admin.progress(
-          now.node()
-              + (now.phase() == Cutover.Phase.STOPPING
-                  ? ": stopping the database"
-                  : now.kind() == Cutover.Kind.UPGRADE
-                      ? ": running pg_upgrade"
-                      : ": exchanging the data"));
+      Member member = state.member(now.node());
+      Progress progress = member == null ? null : member.agent().progress();
+      if (progress == null || now.phase() == Cutover.Phase.STOPPING) {
+        admin.progress(now.node() + ": " + activity(now));
+      } else if (nextNote.isOver()) {
+        admin.progress(now.node() + ": " + progress.text());
+        nextNote = Deadline.in(Duration.ofSeconds(3));
+      }
     }
     if (Cutover.isCommitted(state, begun.id())) {
       return await("the new database has no primary", ClusterState::hasPrimary).holder();
@@ -137,6 +183,17 @@ public final class CutoverControl {
         "The former database accepts writes on "
             + awaitFormer(canceled)
             + ". Correct the cause, and try again.");
+  }
+
+  private static String activity(Cutover cutover) {
+    if (cutover.phase() == Cutover.Phase.STOPPING) {
+      return "stopping the database";
+    } else if (cutover.kind() == Cutover.Kind.UPGRADE) {
+      return "running pg_upgrade";
+    }
+    return cutover.method() == Cutover.Method.BESIDE
+        ? "exchanging the data"
+        : "recovering the backup";
   }
 
   /** Cancels the cutover that is under way, and returns the primary of the former database. */

@@ -70,13 +70,20 @@ public record Arguments(
     if (ValueParser.format(given.get(OUTPUT.name())) == Output.Format.TEXT) {
       given.remove(OUTPUT.name());
     }
+    // An unset variable in a script must not turn a copy into a restore of the whole cluster.
+    if (given.getOrDefault(CommonOptions.INTO.name(), "/").isBlank()) {
+      throw usage(verb, "--into needs a directory");
+    }
     given.values().removeAll(Set.of(""));
     requireOwnOptions(verb, given.keySet());
     if (command != null) {
       command.check(new Arguments(verb, Path.of(""), given, operands));
     }
     Path file =
-        config(config != null ? config : defaultConfig, command == null || command.needsSettings());
+        config(
+            config != null ? config : defaultConfig,
+            (command == null || command.needsSettings())
+                && !given.containsKey(CommonOptions.INTO.name()));
     return new Arguments(verb, file, Map.copyOf(given), operands);
   }
 

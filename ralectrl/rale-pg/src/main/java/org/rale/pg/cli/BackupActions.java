@@ -257,9 +257,7 @@ record BackupActions(
           .field("server", server)
           .field("timeline", reply.number("timeline"))
           .field("lsn", reply.text("lsn"));
-      dialog.say(
-          "The backup %s was restored and opened, with the WAL up to %s on timeline %d."
-              .formatted(reply.text("backup"), reply.text("lsn"), reply.number("timeline")));
+      dialog.say(RestoreOutput.verified(reply));
       RestoreOutput.reportLastCommit(dialog, reply);
     }
   }

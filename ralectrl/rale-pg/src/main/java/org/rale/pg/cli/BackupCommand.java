@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import org.rale.pg.admin.ClusterAdmin;
+import org.rale.pg.server.backup.SideCopy;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.syntax.Option;
 import org.rale.ralectrl.syntax.ProgramSyntax;
@@ -46,6 +47,8 @@ final class BackupCommand extends OperationCommand {
           List.of("enable"),
           "--full",
           List.of("take"),
+          "--into",
+          List.of("verify"),
           "--node",
           List.of("verify"));
 
@@ -68,13 +71,28 @@ final class BackupCommand extends OperationCommand {
             AT,
             KEEP,
             FULL,
+            CommonOptions.INTO,
+            CommonOptions.BIN_DIRECTORY,
             Option.text("NODE", "For verify: the server that does the work (a standby).", "--node"),
             Option.flag("For enable: replace another archive_command.", "--force")));
   }
 
   @Override
+  public void check(Arguments arguments) throws Failure {
+    CopyDialog.check(arguments);
+  }
+
+  @Override
   boolean writes(Dialog dialog) throws Failure {
     return !action(dialog).equals("list");
+  }
+
+  @Override
+  public int execute(Arguments arguments, Terminal terminal) throws Failure, InterruptedException {
+    return arguments.has(CommonOptions.INTO)
+            && action(new Dialog(arguments, terminal)).equals("verify")
+        ? CopyDialog.execute(arguments, terminal, SideCopy.Purpose.VERIFY)
+        : super.execute(arguments, terminal);
   }
 
   @Override

@@ -9,8 +9,7 @@ public abstract non-sealed class ClusterCommand implements Subcommand {
   ClusterCommand() {}
 
   /** Connects, runs the command, and returns its exit code. */
-  public final int execute(Arguments arguments, Terminal terminal)
-      throws Failure, InterruptedException {
+  public int execute(Arguments arguments, Terminal terminal) throws Failure, InterruptedException {
     ClientSettings configured = ClientSettings.read(arguments.config());
     ClientSettings settings =
         connectsAsAgent() ? configured : configured.withLocalSocket(System.getenv());

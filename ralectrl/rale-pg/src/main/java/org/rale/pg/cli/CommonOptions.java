@@ -34,5 +34,14 @@ final class CommonOptions {
       Option.flag(
           "Return to the former database while it is stopped for the exchange.", "--cancel");
 
+  static final Option IN_PLACE =
+      Option.flag(
+          "Overwrite the present data, which needs no room for a second copy.", "--in-place");
+  static final Option INTO =
+      Option.text(
+          "DIRECTORY", "Recover a copy in this empty directory, on this machine.", "--into");
+  static final Option BIN_DIRECTORY =
+      Option.text("DIR", "With --into: the programs of the backup's version.", "--bin-directory");
+
   private CommonOptions() {}
 }

@@ -2,7 +2,6 @@ package org.rale.pg.cli;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
-import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -14,8 +13,9 @@ import java.util.stream.Stream;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.admin.CutoverControl;
 import org.rale.pg.admin.Orders;
+import org.rale.pg.admin.Reinit;
 import org.rale.pg.config.ClientSettings;
-import org.rale.pg.managers.ServerConfiguration;
+import org.rale.pg.config.Settings;
 import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Cutover;
@@ -79,6 +79,11 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
   }
 
   private void cancel(Cutover cutover) throws Failure, InterruptedException {
+    if (cutover.kind() == Cutover.Kind.RESTORE && cutover.method() == Cutover.Method.IN_PLACE) {
+      dialog.warn(
+          "the former database may be overwritten already, and returns only if the first plan has"
+              + " promised that");
+    }
     if (dialog.agree(
         "Cancel it?",
         List.of(
@@ -93,7 +98,8 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
   }
 
   void restore(ClusterState state, ClientSettings settings) throws Failure, InterruptedException {
-    Optional<Instant> target = target(state, settings);
+    Optional<Instant> target =
+        RestoreTarget.of(dialog, admin.serverSettings(state), state, server(settings));
     BackupPolicy stored = admin.configuration().instructions().policy();
     BackupPolicy policy = dialog.policy(stored, cluster);
     List<String> servers = Orders.allServers(state);
@@ -107,7 +113,10 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
             dialog.number(RestoreCommand.TIMELINE),
             dialog.value(RestoreCommand.BACKUP, ""),
             keepsSettings,
-            dialog.arguments.has(RestoreCommand.FORCE));
+            dialog.arguments.has(RestoreCommand.FORCE),
+            isInPlace(state)
+                ? Optional.of(CutoverControl.termsInPlace(state, stored))
+                : Optional.empty());
     Map<String, Order.Reply> replies = check(restore, servers);
     Order.Reply found = Objects.requireNonNull(replies.get(leader));
     if (!restore.label().isEmpty() && !restore.label().equals(found.text("backup"))) {
@@ -121,8 +130,21 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
           "the backup is of another database, whose WAL this cluster's stanza would refuse",
           "Run rale-pg backup disable first.");
     }
+    if (!found.text("archived").equals("true")) {
+      restore = restore.withoutArchive();
+    }
+    Cutover.Method method =
+        restore
+            .inPlace()
+            .map(
+                terms ->
+                    terms.alone() ? Cutover.Method.IN_PLACE : Cutover.Method.IN_PLACE_WITH_STANDBY)
+            .orElse(Cutover.Method.BESIDE);
+    boolean backsUp =
+        restore.inPlace().filter(terms -> terms.alone() && terms.archive().isPresent()).isPresent();
     List<String> plan = RestoreOutput.plan(dialog, restore, replies, own);
-    if (!agree("Restore the database?", leader, After.NEXT_BACKUP, plan)) {
+    if (!agree(
+        "Restore the database?", leader, backsUp ? After.FULL_BACKUP : After.NEXT_BACKUP, plan)) {
       return;
     }
     try (Orders orders = new Orders(admin, dialog::warn)) {
@@ -132,12 +154,19 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
           new TypedOrder.PrepareRestore(restore.along(found.number("timeline")), reserved);
       Order.Reply prepared =
           Objects.requireNonNull(prepare(orders, preparation, servers).get(leader));
-      dialog.json.field("restored_backup", prepared.text("backup"));
-      RestoreOutput.reportLastCommit(dialog, prepared);
+      if (method == Cutover.Method.BESIDE) {
+        dialog.json.field("restored_backup", prepared.text("backup"));
+        RestoreOutput.reportLastCommit(dialog, prepared);
+      }
       complete(
           orders,
           control.begin(
-              state, Cutover.Kind.RESTORE, fingerprint(), reserved, /* pausesPoolers= */ false));
+              state,
+              Cutover.Kind.RESTORE,
+              method,
+              fingerprint(),
+              reserved,
+              /* pausesPoolers= */ false));
     }
     if (!own) {
       dialog.warn(
@@ -146,43 +175,34 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
     }
   }
 
-  /** Returns empty for the end of the archive. */
-  private Optional<Instant> target(ClusterState state, ClientSettings settings) throws Failure {
-    String text = dialog.value(CommonOptions.TO, "");
-    if (text.equalsIgnoreCase("latest")) {
+  private static Optional<Settings> server(ClientSettings settings) {
+    try {
+      return Optional.of(settings.ofServer());
+    } catch (Failure noServer) {
       return Optional.empty();
     }
-    List<String> servers = new ArrayList<>();
-    admin
-        .serverSettings(state)
-        .values()
-        .forEach(each -> servers.add(each.getOrDefault("TimeZone", "GMT")));
-    // A time may have been read in a shell or in a session, and another cluster's zone is unknown.
-    List<String> assumed = new ArrayList<>();
-    if (state.hasPrimary()
-        && !dialog.arguments.has(CommonOptions.REPOSITORY)
-        && !dialog.arguments.has(CommonOptions.PGBACKREST_CONFIG)) {
-      assumed.add(ZoneId.systemDefault().getId());
-      assumed.addAll(servers);
-    }
-    servers.addAll(localZones(settings));
-    Instant time = RestoreTarget.parse(text, assumed, servers);
-    if (time.isAfter(Instant.now()) || time.isBefore(Instant.EPOCH)) {
-      throw Failure.failed(
-          RestoreTarget.format(time) + " is in the future, or before any backup",
-          "Check the time zone, and see rale-pg backup list.");
-    }
-    return Optional.of(time);
   }
 
-  /** The agents don't report the zone of the log, and report nothing while PostgreSQL is down. */
-  private static List<String> localZones(ClientSettings settings) {
-    try {
-      ServerConfiguration files = ServerConfiguration.ofData(settings.ofServer().dataDirectory());
-      return List.of(files.value("log_timezone"), files.value("timezone"));
-    } catch (Failure noServer) {
-      return List.of();
+  private boolean isInPlace(ClusterState state) throws Failure {
+    boolean inPlace = dialog.arguments.has(CommonOptions.IN_PLACE);
+    if (inPlace) {
+      Reinit.requireOverwriting(state);
     }
+    return inPlace;
+  }
+
+  private static String fateOfOldData(TypedOrder.CheckUpgrade upgrade, int servers) {
+    String meanwhile = " Until then there is no failover, and in mode strict commits wait.";
+    if (upgrade.inPlace()) {
+      return (servers == 1 ? "" : "Overwrite the standbys with clones." + meanwhile + " ")
+          + "NO SERVER KEEPS THE OLD VERSION'S DATA"
+          + (upgrade.policy().isPresent()
+              ? ", so back it up before the database stops."
+              : ". Backups are not enabled, so THERE IS NO WAY BACK unless you have your own.");
+    }
+    return servers == 1
+        ? "There is no standby, so afterwards only a backup has the old version's data."
+        : "Clone the standbys, which keep the old version's data in DATA.kept-TIME." + meanwhile;
   }
 
   void upgrade(ClusterState state) throws Failure, InterruptedException {
@@ -194,7 +214,10 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
     Optional<BackupPolicy> policy = policy();
     var upgrade =
         new TypedOrder.CheckUpgrade(
-            primary, policy, Text.number(given) > 0 ? given : dialog.path(CommonOptions.TO));
+            primary,
+            policy,
+            Text.number(given) > 0 ? given : dialog.path(CommonOptions.TO),
+            isInPlace(state));
     dialog.terminal.note(
         "the rehearsal, like pg_upgrade, can run functions of the database's users as the"
             + " superuser");
@@ -240,10 +263,7 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
             "On %s, upgrade from PostgreSQL %d to %d with pg_upgrade --link, which took %d s in the rehearsal."
                 .formatted(primary, found.number("from"), found.number("to"), seconds),
             "Start the new version. If anything fails before that, start the old one.",
-            servers.size() == 1
-                ? "There is no standby, so afterwards only a backup has the old version's data."
-                : "Clone the standbys, which keep the old version's data in DATA.kept-TIME. Until"
-                    + " then there is no failover, and in mode strict commits wait.",
+            fateOfOldData(upgrade, servers.size()),
             policy.isEmpty()
                 ? "Refresh the statistics."
                 : "Refresh the statistics, and take a full backup."))) {
@@ -253,7 +273,14 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
       prepare(orders, new TypedOrder.PrepareUpgrade(upgrade), servers);
       complete(
           orders,
-          new CutoverControl(orders).begin(state, Cutover.Kind.UPGRADE, fingerprint(), 0, pauses));
+          new CutoverControl(orders)
+              .begin(
+                  state,
+                  Cutover.Kind.UPGRADE,
+                  upgrade.inPlace() ? Cutover.Method.IN_PLACE : Cutover.Method.BESIDE,
+                  fingerprint(),
+                  0,
+                  pauses));
     }
   }
 
@@ -325,7 +352,9 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
           .with(e.details());
     }
     dialog.say(
-        "The %s is complete. rale-pg check names the previous data until you remove it."
-            .formatted(cutover.kind().word()));
+        "The %s is complete.".formatted(cutover.kind().word())
+            + (cutover.method() == Cutover.Method.BESIDE
+                ? " rale-pg check names the previous data until you remove it."
+                : ""));
   }
 }

@@ -52,6 +52,15 @@ final class Dialog {
 
   /** Shows the plan, and returns false for a dry run. It fails if the administrator declines. */
   boolean agree(String question, List<String> steps) throws Failure {
+    boolean goesOn = show(steps);
+    if (goesOn) {
+      confirm(question);
+    }
+    return goesOn;
+  }
+
+  /** Like {@link #agree}, for work that needs no consent. */
+  boolean show(List<String> steps) {
     plan.addAll(steps);
     boolean dryRun = arguments.has(CommonOptions.DRY_RUN);
     PrintStream stream = forPeople();
@@ -59,8 +68,6 @@ final class Dialog {
     steps.forEach(step -> stream.println("  - " + Output.printable(step)));
     if (dryRun) {
       say("Nothing was changed.");
-    } else {
-      confirm(question);
     }
     return !dryRun;
   }
@@ -163,6 +170,11 @@ final class Dialog {
         stanza,
         at.contains(":") ? LocalTime.parse(at.length() == 4 ? "0" + at : at) : null,
         arguments.has(BackupCommand.KEEP) ? number(BackupCommand.KEEP) : base.keep());
+  }
+
+  boolean namesRepository() {
+    return arguments.has(CommonOptions.REPOSITORY)
+        || arguments.has(CommonOptions.PGBACKREST_CONFIG);
   }
 
   Failure usage(String message) {

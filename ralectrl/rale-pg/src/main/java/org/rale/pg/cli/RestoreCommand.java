@@ -8,6 +8,7 @@ import static org.rale.pg.cli.CommonOptions.TO;
 
 import java.util.List;
 import org.rale.pg.admin.ClusterAdmin;
+import org.rale.pg.server.backup.SideCopy;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.syntax.Option;
 import org.rale.ralectrl.syntax.Syntax;
@@ -19,7 +20,10 @@ final class RestoreCommand extends OperationCommand {
   static final Option BACKUP =
       Option.text("LABEL", "The backup to begin with (the latest sound one).", "--backup");
   static final Option FORCE =
-      Option.flag("Restore even if one of the databases does not open.", "--force");
+      Option.flag(
+          "Restore even if one of the databases does not open, or the backup before --in-place"
+              + " fails.",
+          "--force");
   static final Option KEEP_SETTINGS =
       Option.flag(
           "Use this cluster's settings and access rules for another cluster's backup.",
@@ -35,7 +39,8 @@ final class RestoreCommand extends OperationCommand {
             "Restore the database on all servers. The backup is recovered beside the running"
                 + " database, which stops only when the target has been reached. Every server keeps"
                 + " its previous data. On new machines, run rale-pg setup first, and name the"
-                + " --repository. See BACKUP.md."
+                + " --repository. With --into, only open a copy, from which you can get a table"
+                + " back. See BACKUP.md."
                 + ADMINISTRATOR),
         null,
         options(
@@ -43,6 +48,9 @@ final class RestoreCommand extends OperationCommand {
                 "TIME|latest",
                 "A time such as '2027-03-01 14:30:00+01', or the end of the archive.",
                 "--to"),
+            CommonOptions.INTO,
+            CommonOptions.BIN_DIRECTORY,
+            CommonOptions.IN_PLACE,
             TIMELINE,
             BACKUP,
             REPOSITORY,
@@ -58,6 +66,19 @@ final class RestoreCommand extends OperationCommand {
     if (arguments.has(TO) == arguments.has(CANCEL)) {
       throw arguments.usage("restore needs either --to or --cancel");
     }
+    for (Option other : List.of(CommonOptions.IN_PLACE, KEEP_SETTINGS, CANCEL)) {
+      if (arguments.has(CommonOptions.INTO) && arguments.has(other)) {
+        throw arguments.usage("--into and " + other.name() + " exclude each other");
+      }
+    }
+    CopyDialog.check(arguments);
+  }
+
+  @Override
+  public int execute(Arguments arguments, Terminal terminal) throws Failure, InterruptedException {
+    return arguments.has(CommonOptions.INTO)
+        ? CopyDialog.execute(arguments, terminal, SideCopy.Purpose.OPEN)
+        : super.execute(arguments, terminal);
   }
 
   @Override

@@ -39,13 +39,16 @@ final class RestoreOutput {
         .strings("lost_slots", slots);
     List<String> steps = new ArrayList<>();
     steps.add(
-        "On %s, recover the backup %s (%s) along timeline %d, up to %s. The database keeps running."
+        "On %s, recover the backup %s (%s) along timeline %d, up to %s. %s"
             .formatted(
                 restore.leader(),
                 found.text("backup"),
                 Text.size(found.number("bytes")),
                 found.number("timeline"),
-                restore.time().map(RestoreTarget::format).orElse("the end of the archive")));
+                restore.time().map(RestoreTarget::format).orElse("the end of the archive"),
+                restore.inPlace().isEmpty()
+                    ? "The database keeps running."
+                    : "THE DATABASE IS STOPPED FOR ALL OF THAT TIME."));
     if (found.text("history").isEmpty()) {
       dialog.warn(
           "the agent of %s is of release 0.5, which may follow the timeline of a copy, and does not check the result: upgrade RALE there first"
@@ -60,9 +63,14 @@ final class RestoreOutput {
                       : "Its commits are archived up to " + found.text("last-archived") + "."));
     }
     steps.add(
-        "Stop the database, and replace it. "
+        (restore.inPlace().isEmpty()
+                ? "Stop the database, and replace it. "
+                : "Overwrite the database. ")
             + (own
-                ? "IT LOSES EVERY LATER COMMIT, including those made during the recovery."
+                ? "IT LOSES EVERY LATER COMMIT"
+                    + (restore.inPlace().isEmpty()
+                        ? ", including those made during the recovery."
+                        : ".")
                 : "THE BACKUP IS OF ANOTHER DATABASE, so none of the present rows stay."));
     if (!slots.isEmpty()) {
       steps.add(
@@ -74,8 +82,48 @@ final class RestoreOutput {
         own || restore.keepSettings()
             ? "Keep the present settings and access rules."
             : "Use the settings and access rules of the backup, but archive nothing.");
-    steps.add("Clone the standbys. Every server keeps its present data in DATA.kept-TIME.");
+    steps.addAll(
+        restore
+            .inPlace()
+            .map(terms -> givenUp(terms, replies.size() > 1))
+            .orElse(
+                List.of(
+                    "Clone the standbys. Every server keeps its present data in DATA.kept-TIME.")));
     return steps;
+  }
+
+  private static List<String> givenUp(TypedOrder.InPlace terms, boolean hasStandbys) {
+    List<String> steps = new ArrayList<>();
+    if (!terms.alone()) {
+      steps.add(
+          "If the recovery fails, promote a standby, which has the present database, but no rows in"
+              + " unlogged tables.");
+    } else if (terms.archive().isPresent()) {
+      steps.add(
+          "No standby could take over, so first take a full backup. If the recovery fails, restore"
+              + " that, without the rows of unlogged tables.");
+    } else {
+      steps.add(
+          "IF THE RECOVERY FAILS, THE PRESENT DATABASE DOES NOT RETURN, because no standby is known"
+              + " to have all of it.");
+    }
+    if (hasStandbys) {
+      steps.add(
+          "Once the restored database accepts writes, overwrite the standbys too, with any commits"
+              + " that only they have.");
+    }
+    steps.add(
+        "No server keeps its present data. "
+            + (terms.archive().isPresent()
+                ? "It can be restored from the repository until its backups expire."
+                : "IT IS NOT KNOWN TO BE RESTORABLE FROM A REPOSITORY, SO ITS LATER COMMITS MAY BE"
+                    + " LOST FOR GOOD."));
+    return steps;
+  }
+
+  static String verified(Order.Reply reply) {
+    return "The backup %s was restored and opened, with the WAL up to %s on timeline %d."
+        .formatted(reply.text("backup"), reply.text("lsn"), reply.number("timeline"));
   }
 
   static void reportLastCommit(Dialog dialog, Order.Reply reply) {

@@ -8,13 +8,19 @@ import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.rale.pg.config.Settings;
+import org.rale.pg.managers.ServerConfiguration;
 import org.rale.pg.server.backup.Period;
+import org.rale.postgres.ClusterState;
 import org.rale.ralectrl.output.Failure;
 
 /** Reads the time of {@code rale-pg restore --to}. */
@@ -101,5 +107,42 @@ final class RestoreTarget {
 
   static String format(Instant time) {
     return Period.format(time);
+  }
+
+  /**
+   * Returns the value of --to; empty for the end of the archive.
+   *
+   * @param reported PostgreSQL's settings by server
+   */
+  static Optional<Instant> of(
+      Dialog dialog,
+      Map<String, Map<String, String>> reported,
+      ClusterState state,
+      Optional<Settings> local)
+      throws Failure {
+    String text = dialog.value(CommonOptions.TO, "");
+    if (text.equalsIgnoreCase("latest")) {
+      return Optional.empty();
+    }
+    List<String> servers = new ArrayList<>();
+    reported.values().forEach(each -> servers.add(each.getOrDefault("TimeZone", "GMT")));
+    // A time may have been read in a shell or in a session, and another cluster's zone is unknown.
+    List<String> assumed = new ArrayList<>();
+    if (state.hasPrimary() && !dialog.namesRepository()) {
+      assumed.add(ZoneId.systemDefault().getId());
+      assumed.addAll(servers);
+    }
+    // The agents don't report the zone of the log, and report nothing while PostgreSQL is down.
+    local
+        .map(server -> ServerConfiguration.ofData(server.dataDirectory()))
+        .ifPresent(
+            files -> servers.addAll(List.of(files.value("log_timezone"), files.value("timezone"))));
+    Instant time = parse(text, assumed, servers);
+    if (time.isAfter(Instant.now()) || time.isBefore(Instant.EPOCH)) {
+      throw Failure.failed(
+          format(time) + " is in the future, or before any backup",
+          "Check the time zone, and see rale-pg backup list.");
+    }
+    return Optional.of(time);
   }
 }

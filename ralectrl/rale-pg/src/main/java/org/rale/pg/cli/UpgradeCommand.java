@@ -33,6 +33,7 @@ final class UpgradeCommand extends OperationCommand {
             Option.flag(
                 "Upgrade although the WAL archive is not known to keep the versions apart.",
                 "--force"),
+            CommonOptions.IN_PLACE,
             CANCEL));
   }
 

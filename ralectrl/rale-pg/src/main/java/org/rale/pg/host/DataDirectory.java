@@ -28,6 +28,8 @@ public final class DataDirectory {
   /** The file that marks a directory as replaced by a clone, and so as rale-pg's to remove. */
   public static final String REPLACED_MARK = "rale-pg.replaced";
 
+  private static final String OVERWRITTEN = "version=1 in-place=true\n";
+
   private final Host host;
   private final Path path;
   private final AutoConf autoConf;
@@ -227,6 +229,15 @@ public final class DataDirectory {
   /** Records that the data must not be started, until {@link #markComplete}. */
   public void markIncomplete() throws IOException {
     Disk.mark(beside(Sibling.INCOMPLETE));
+  }
+
+  /** Like {@link #markIncomplete}, and allows any later clone to overwrite them. */
+  public void markOverwritten() throws IOException {
+    Disk.replace(beside(Sibling.INCOMPLETE), OVERWRITTEN);
+  }
+
+  public boolean isOverwritten() {
+    return has(Sibling.INCOMPLETE) && Disk.read(beside(Sibling.INCOMPLETE)).equals(OVERWRITTEN);
   }
 
   public void markComplete() throws IOException {

@@ -47,7 +47,7 @@ public record DataLayout(Path directory) {
     return TABLESPACE.matcher(Disk.name(entry)).matches();
   }
 
-  private static boolean isTablespace(Path entry, String version) {
+  public static boolean isTablespace(Path entry, String version) {
     return isTablespace(entry) && Disk.name(entry).startsWith("PG_" + version + "_");
   }
 

@@ -203,6 +203,11 @@ public final class Disk {
     return Files.exists(path, LinkOption.NOFOLLOW_LINKS);
   }
 
+  /** Returns an absolute path if it exists, and otherwise its nearest ancestor that does. */
+  public static Path existingPart(Path path) {
+    return Files.exists(path) || path.getParent() == null ? path : existingPart(parent(path));
+  }
+
   /** Returns whether both paths exist, and lead to the same file. */
   public static boolean isSame(Path one, Path other) throws IOException {
     return Files.exists(one) && Files.exists(other) && Files.isSameFile(one, other);

@@ -4,15 +4,19 @@ import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import org.rale.pg.config.Settings;
 import org.rale.pg.config.Sibling;
+import org.rale.pg.rules.Consent;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
+import org.rale.postgres.Text;
 
 /**
- * A request of {@code rale-pg reinit}. It is the empty file DATA.reinit, which stays until the data
- * have been replaced. Releases up to 0.4 know only a file in the state directory, which a reboot
- * removes, so the command also leaves that one, and the agent converts it.
+ * A request of {@code rale-pg reinit}. It is the file DATA.reinit, empty unless it has a {@link
+ * Consent}, which stays until the data have been replaced. Releases up to 0.4 know only a file in
+ * the state directory, which a reboot removes, so the command also leaves that one, and the agent
+ * converts it.
  */
 public final class ReinitRequest {
   private final Path data;
@@ -27,6 +31,9 @@ public final class ReinitRequest {
 
   /** Makes the request. If that fails, no new request is left behind. */
   public void submit() throws IOException {
+    if (!consent().equals(Consent.NONE)) {
+      Disk.unmark(durable);
+    }
     // A server without a data directory is cloned in any case.
     boolean created = !Files.notExists(data) && create(durable);
     try {
@@ -37,6 +44,20 @@ public final class ReinitRequest {
       }
       throw e;
     }
+  }
+
+  /** Asks for a clone in place. The caller must not be root. */
+  public void submit(Consent.ToReinit consent) throws IOException {
+    Disk.replace(
+        durable, "version=1 lock=%s discards=%s\n".formatted(consent.lock(), consent.discards()));
+  }
+
+  public Consent consent() {
+    Map<String, String> fields = Text.fields(Disk.read(durable).strip());
+    return "1".equals(fields.get("version"))
+        ? new Consent.ToReinit(
+            Text.number(fields.getOrDefault("lock", "")), "true".equals(fields.get("discards")))
+        : Consent.NONE;
   }
 
   /** Returns whether a request is pending, and makes that of an earlier release durable. */

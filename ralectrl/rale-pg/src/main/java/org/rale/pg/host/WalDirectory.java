@@ -236,4 +236,10 @@ public final class WalDirectory {
     }
     return true;
   }
+
+  /** Returns the WAL in the files, to within a page. */
+  public Wal scan(ControlFile control) {
+    long timeline = timeline(control);
+    return endingAt(timeline, Math.max(control.checkpoint(), lastPage(timeline, control)));
+  }
 }

@@ -68,6 +68,13 @@ final class Candidate implements Role {
     } else if (seen.isOtherSystem()) {
       out.report(
           ProblemCode.SYSTEM_ID_MISMATCH, Eligibility.otherSystem(seen), otherSystemHint(seen));
+    } else if (seen.report().consent() instanceof Consent.Used) {
+      out.report(
+          ProblemCode.NO_CLONE_SOURCE,
+          "the data of this server are partly overwritten",
+          seen.cluster().lastHolder().equals(seen.node())
+              ? "start another server, or run rale-pg restore --to latest --in-place"
+              : "start the last primary or, if it is lost, restore a backup onto new machines");
     } else if (seen.data().role() == Data.Role.HALF_REWOUND) {
       out.report(
           ProblemCode.NO_CLONE_SOURCE,

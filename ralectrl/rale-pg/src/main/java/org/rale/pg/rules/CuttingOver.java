@@ -1,8 +1,11 @@
 package org.rale.pg.rules;
 
+import org.rale.postgres.ClusterState;
 import org.rale.postgres.Cutover;
 import org.rale.postgres.Key;
+import org.rale.postgres.Member;
 import org.rale.postgres.ProblemCode;
+import org.rale.postgres.Successors;
 import org.rale.postgres.Update;
 
 /**
@@ -21,6 +24,7 @@ final class CuttingOver implements Role {
   private static final long POOLERS_MS = 8000;
   private static final long HANDOVER_MS = 10_000;
   private static final long RETRY_MS = 2000;
+  private static final long STANDBY_MS = 10_000;
 
   sealed interface Phase {}
 
@@ -45,6 +49,7 @@ final class CuttingOver implements Role {
   private final Poolers poolers;
   private final Eligibility eligibility;
   private final StateMachine<Phase> phase;
+  private long lastRunningAt = Observation.LONG_AGO;
 
   CuttingOver(Components parts) {
     out = parts.out;
@@ -78,6 +83,13 @@ final class CuttingOver implements Role {
   }
 
   @Override
+  public void observe(Observation seen) {
+    if (seen.running()) {
+      lastRunningAt = seen.now();
+    }
+  }
+
+  @Override
   public void step(Observation seen) {
     out.pollSoon();
     Cutover cutover = seen.cluster().has(Key.RESTORED) ? null : Cutover.underWay(seen.cluster());
@@ -102,6 +114,7 @@ final class CuttingOver implements Role {
 
   private void stop(Observation seen, Cutover cutover) {
     jobs.cancel();
+    boolean needsStandby = cutover.method() == Cutover.Method.IN_PLACE_WITH_STANDBY;
     if (seen.running()) {
       if (!awaitsPoolers(seen, cutover)) {
         phase.enter(new Stopping());
@@ -109,8 +122,12 @@ final class CuttingOver implements Role {
       }
     } else if (occupiesData(seen, jobs)) {
       cancel(seen, cutover, seen.node() + " has not concluded an earlier restore or upgrade");
-    } else if (cutover.kind() == Cutover.Kind.UPGRADE && !hasAllCommits(seen)) {
+    } else if ((cutover.kind() == Cutover.Kind.UPGRADE || needsStandby) && !hasAllCommits(seen)) {
       cancel(seen, cutover, seen.node() + " did not shut down cleanly as the primary");
+    } else if (needsStandby && !isWholeOnStandby(seen)) {
+      if (seen.since(lastRunningAt) >= STANDBY_MS) {
+        cancel(seen, cutover, "no standby that could take over has the last commit");
+      }
     } else if (jobs.isFree()
         && (!seen.cluster().has(Key.PRIMARY) || lock.isOwned(seen) || lock.leftBehind(seen))) {
       phase.enter(new Converting(cutover.id()));
@@ -135,6 +152,19 @@ final class CuttingOver implements Role {
     return lock.held()
         && !seen.isOtherSystem()
         && eligibility.mayResume(seen, /* uninterrupted= */ true);
+  }
+
+  /** That standby is the way back once these data are overwritten (P-15). */
+  private static boolean isWholeOnStandby(Observation seen) {
+    ClusterState cluster = seen.cluster();
+    return Successors.canReplace(cluster, seen.node())
+        && cluster.members().stream()
+            .anyMatch(
+                member ->
+                    member.state() == Member.State.REPLICA
+                        && member.mayLead()
+                        && cluster.syncAllows(member.name())
+                        && Switchover.hasShutdownRecord(seen, member));
   }
 
   private void convert(Observation seen, Cutover cutover) {

@@ -20,7 +20,7 @@ public record Data(String system, Wal wal, long highestTimeline, Role role) {
     PRIMARY,
     /** They accepted writes without an agent: promoted by hand, or made by initdb or pg_upgrade. */
     UNMANAGED,
-    /** pg_rewind was interrupted. Only a clone helps. */
+    /** pg_rewind was interrupted, or the data are being overwritten. Only a clone helps. */
     HALF_REWOUND
   }
 }

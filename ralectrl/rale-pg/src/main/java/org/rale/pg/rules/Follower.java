@@ -112,6 +112,7 @@ final class Follower implements Role {
     if (leader == null || source == null || leader.name().equals(seen.node())) {
       return;
     }
+    repair.request.obstacle().ifPresent(out::report);
     Server server = seen.server();
     if (repair.step(seen, leader, source)) {
       healthyAt = seen.now();
@@ -131,7 +132,7 @@ final class Follower implements Role {
   }
 
   private void otherSystem(Observation seen) {
-    if (seen.report().reinit()) {
+    if (repair.request.isPending()) {
       repair.replace(seen, /* keep= */ true);
     } else {
       out.report(
@@ -148,7 +149,7 @@ final class Follower implements Role {
       return;
     }
     boolean failing = health.failures() >= MAX_FAILURES;
-    if (seen.report().reinit()) {
+    if (repair.request.isDue(seen)) {
       repair.inspect(seen, Repair.Suspicion.REINIT);
     } else if (stopped.ending() != Server.Ending.IN_RECOVERY && !repair.cleared(seen)) {
       repair.inspect(seen, Repair.Suspicion.FORMER_PRIMARY);
@@ -194,7 +195,7 @@ final class Follower implements Role {
       // Commits wait for a standby, and the WAL receiver starts only when replay has caught up.
       recovery.endReaders(seen);
     }
-    if (seen.report().reinit()) {
+    if (repair.request.isDue(seen)) {
       repair.inspect(seen, Repair.Suspicion.REINIT);
     } else if (streaming
         && known

@@ -45,7 +45,38 @@ public sealed interface Job {
    * @param fork as in {@link Rewind}; null if the data have not diverged
    * @param keep whether the old directory is kept until an administrator removes it
    */
-  record Clone(Address source, @Nullable Position fork, boolean keep) implements Job {}
+  record Clone(Address source, @Nullable Position fork, boolean keep, Method method)
+      implements Job {
+
+    /** Where the copy finds its room. */
+    public enum Method {
+      /** The old data stay whole until the copy is complete. */
+      BESIDE,
+      /**
+       * They are overwritten. The job is refused if they may have commits that the source lacks.
+       */
+      IN_PLACE,
+      /** They are overwritten, whatever commits they have. */
+      DISCARDING
+    }
+
+    public Clone(Address source, @Nullable Position fork, boolean keep) {
+      this(source, fork, keep, Method.BESIDE);
+    }
+
+    public boolean overwrites() {
+      return method != Method.BESIDE;
+    }
+
+    Clone by(Method chosen) {
+      return chosen == Method.DISCARDING
+          ? new Clone(source, null, false, chosen)
+          : new Clone(source, fork, keep, chosen);
+    }
+  }
+
+  /** Is refused if that job would be. It changes nothing, so the server may be running. */
+  record CheckClone(Clone job) implements Job {}
 
   /** A step of {@link CuttingOver}. */
   sealed interface OfCutover extends Job {}
@@ -82,6 +113,9 @@ public sealed interface Job {
      * @param problem what is wrong, and what to do
      */
     record Refused(String problem) implements Result {}
+
+    /** Like {@link Refused}, because a clone would not fit on the disk. */
+    record NoRoom(String problem) implements Result {}
 
     /** The work itself failed. */
     record Failed(String problem) implements Result {}

@@ -40,6 +40,7 @@ record Observation(
             Data.NONE,
             Sessions.UNTROUBLED,
             false,
+            Consent.NONE,
             false,
             "",
             Report.Notes.NONE);

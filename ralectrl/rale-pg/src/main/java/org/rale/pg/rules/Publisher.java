@@ -242,6 +242,7 @@ final class Publisher {
         seen.policy().mayLead(),
         election.yields(seen),
         seen.policy().fast(),
+        /* overwrites= */ true,
         revoked,
         seen.cluster().get(Key.PAUSE).revision(),
         disk.state(seen),

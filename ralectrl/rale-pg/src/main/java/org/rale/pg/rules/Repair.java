@@ -5,6 +5,7 @@ import static org.rale.pg.rules.Observation.LONG_AGO;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.rale.postgres.Address;
+import org.rale.postgres.Key;
 import org.rale.postgres.Member;
 import org.rale.postgres.Position;
 import org.rale.postgres.Problem;
@@ -70,6 +71,9 @@ final class Repair {
     @Nullable Problem problem;
     @Nullable Job refused;
 
+    /** Whether the planned clone was found to be possible. */
+    boolean checked;
+
     /** Where the standby stood when a clone was planned because of that; null otherwise. */
     @Nullable Position stalledAt;
 
@@ -92,6 +96,7 @@ final class Repair {
   private final Shutdown shutdown;
   private final StateMachine<Phase> phase;
 
+  final CloneRequest request = new CloneRequest();
   private Findings findings = new Findings(null, 0);
   private Attempts attempts = new Attempts();
   private Position lastFlushed = Position.ZERO;
@@ -141,6 +146,7 @@ final class Repair {
   }
 
   void retryNow() {
+    request.retryNow();
     findings.failures = 0;
     findings.notBefore = LONG_AGO;
   }
@@ -176,6 +182,14 @@ final class Repair {
       }
       startOver(address, leader.timeline());
     }
+    if (!jobs.isReplacingData() && request.update(seen)) {
+      phase.enter(new Idle(), "the request for a clone has changed");
+      findings.problem = null;
+      findings.notBefore = LONG_AGO;
+    }
+    if (mustAwaitSync(seen, jobs.current())) {
+      jobs.cancel();
+    }
     if (findings.stalledAt != null
         && jobs.isFree()
         && seen.server() instanceof Server.Standby standby
@@ -196,13 +210,45 @@ final class Repair {
         && !seen.paused()
         && jobs.isFree()
         && seen.now() >= findings.notBefore) {
-      if (seen.running()) {
-        shutdown.begin(seen, "the data directory is to be repaired");
-      } else {
-        jobs.run(job, (later, result) -> ended(later, job, result));
-      }
+      proceed(seen, job);
     }
     return true;
+  }
+
+  /** No server is stopped for a clone that would be refused. */
+  private void proceed(Observation seen, Job job) {
+    if (seen.running() && job instanceof Job.Clone clone && !findings.checked) {
+      jobs.run(new Job.CheckClone(clone), (later, result) -> checked(later, job, result));
+    } else if (seen.running()) {
+      shutdown.begin(seen, "the data directory is to be repaired");
+    } else if (mustAwaitSync(seen, job)) {
+      out.reportQuietly(
+          Problem.of(
+              ProblemCode.WAITING_FOR_OTHER_SERVER,
+              "the data are overwritten once the primary no longer counts on this server"));
+    } else {
+      request.retryNow();
+      jobs.run(job, (later, result) -> ended(later, job, result));
+    }
+  }
+
+  /** A server that {@link Key#SYNC} names is trusted to have every acknowledged commit (P-15). */
+  private static boolean mustAwaitSync(Observation seen, @Nullable Job job) {
+    return job instanceof Job.Clone clone
+        && clone.overwrites()
+        && seen.cluster().has(Key.SYNC)
+        && seen.cluster().syncAllows(seen.node());
+  }
+
+  private void checked(Observation seen, Job job, Job.Result result) {
+    if (!job.equals(phase.get().job())) {
+      return;
+    }
+    if (result instanceof Job.Result.Done) {
+      findings.checked = true;
+    } else {
+      ended(seen, job, result);
+    }
   }
 
   private static @Nullable Address sourceOf(@Nullable Job job) {
@@ -245,7 +291,9 @@ final class Repair {
       jobs.run(
           new Job.Inspect(from),
           (later, result) -> {
-            if (start == health.starts() && from.equals(findings.source)) {
+            if (start == health.starts()
+                && from.equals(findings.source)
+                && (suspicion != Suspicion.REINIT || request.isPending())) {
               inspected(later, from, suspicion, result, seen.now());
             }
           });
@@ -294,7 +342,9 @@ final class Repair {
       stalled(seen, from, found, began, abandoned);
     } else {
       plan(
-          suspicion == Suspicion.REINIT ? "rale-pg reinit was run" : "recovery keeps failing",
+          suspicion == Suspicion.REINIT
+              ? "an administrator has asked for a clone"
+              : "recovery keeps failing",
           new Job.Clone(from, null, abandoned));
     }
   }
@@ -361,7 +411,9 @@ final class Repair {
     }
   }
 
-  private void plan(String reason, Job job) {
+  private void plan(String reason, Job needed) {
+    Job job = needed instanceof Job.Clone clone ? clone.by(request.method()) : needed;
+    findings.checked = false;
     findings.stalledAt = null;
     phase.enterAttempt(
         job instanceof Job.Rewind rewind ? new Rewinding(rewind) : new Cloning((Job.Clone) job),
@@ -371,7 +423,7 @@ final class Repair {
   }
 
   private void ended(Observation seen, Job job, Job.Result result) {
-    boolean refused = result instanceof Job.Result.Refused;
+    boolean refused = result instanceof Job.Result.Refused || result instanceof Job.Result.NoRoom;
     phase.enterAttempt(
         new Idle(),
         result instanceof Job.Result.Done ? "the job has succeeded" : "the job has failed",
@@ -381,7 +433,14 @@ final class Repair {
     findings.startedOn = 0;
     findings.reachableSince = LONG_AGO;
     ProblemCode code =
-        job instanceof Job.Rewind ? ProblemCode.REWIND_FAILED : ProblemCode.CLONE_FAILED;
+        job instanceof Job.Rewind
+            ? ProblemCode.REWIND_FAILED
+            : result instanceof Job.Result.NoRoom
+                ? ProblemCode.NO_ROOM_FOR_CLONE
+                : ProblemCode.CLONE_FAILED;
+    if (refused && job instanceof Job.Clone) {
+      request.refused(seen, Problem.of(code, result.problem()));
+    }
     findings.problem =
         result instanceof Job.Result.Done ? null : Problem.of(code, result.problem());
     if (job instanceof Job.Rewind && !(result instanceof Job.Result.Refused)) {

@@ -26,6 +26,7 @@ public record Report(
     Data data,
     Sessions sessions,
     boolean reinit,
+    Consent consent,
     boolean scanningArchive,
     String failure,
     Notes notes) {

@@ -6,6 +6,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
 import org.rale.pg.config.ProgramsFile;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.host.ControlFile;
@@ -20,6 +22,8 @@ import org.rale.pg.host.Runner;
 import org.rale.pg.host.TimelineHistory;
 import org.rale.pg.managers.ServerConfiguration;
 import org.rale.pg.rules.Job;
+import org.rale.pg.server.backup.InPlaceRestore;
+import org.rale.pg.server.backup.OrderContext;
 import org.rale.pg.server.configuration.SecretCipher;
 import org.rale.pg.server.data.ConfigurationFiles;
 import org.rale.pg.server.data.PrivateServer;
@@ -27,8 +31,10 @@ import org.rale.pg.server.data.Staging;
 import org.rale.pg.server.data.UnmanagedFiles;
 import org.rale.pg.server.session.Tools;
 import org.rale.pg.server.upgrade.PgUpgrade;
+import org.rale.postgres.ClusterState;
 import org.rale.postgres.Cutover;
 import org.rale.postgres.Position;
+import org.rale.postgres.Progress;
 
 /** Carries out the jobs of a cutover, on the database that is prepared in {@link Staging}. */
 final class CutoverJob {
@@ -43,9 +49,12 @@ final class CutoverJob {
   /** Holds the space that the last step needs, even if pg_upgrade has filled the disk. */
   private final Path ballast;
 
-  CutoverJob(Host host, Runner runner) {
+  private final OrderContext context;
+
+  CutoverJob(Host host, Runner runner, ClusterState cluster, Consumer<Progress> progress) {
     this.host = host;
     tools = new Tools(host, runner);
+    context = new OrderContext(tools, cluster, progress);
     data = host.data();
     staging = new Staging(host);
     installing = staging.file("installing");
@@ -64,6 +73,8 @@ final class CutoverJob {
     // A store that was restored may have forgotten the commit.
     if (job instanceof Job.Install || Files.exists(installing)) {
       install(plan);
+    } else if (overwrites(plan) && data.isOverwritten()) {
+      revertOverwriting(plan);
     } else {
       revert(plan);
     }
@@ -72,10 +83,35 @@ final class CutoverJob {
   }
 
   private Job.Result convert(Staging.Plan plan) throws IOException, OperationException {
-    Tools after = tools.withPrograms(plan.programs());
-    DataDirectory next = after.host().directory(staging.database());
     staging.requireExchangeable();
     Disk.replace(ballast, new byte[1 << 20]);
+    Optional<ControlFile> former = formerControl();
+    if (overwrites(plan)) {
+      // The key is in the control file, which is about to go.
+      keepSecretsReadable(data);
+      new InPlaceRestore(context).recover(plan.ownSettings());
+    }
+    return complete(plan, plan.formerTimeline(), former);
+  }
+
+  /** An upgrade overwrites only the standbys. */
+  private static boolean overwrites(Staging.Plan plan) {
+    return plan.inPlace() && plan.kind() == Cutover.Kind.RESTORE;
+  }
+
+  private void revertOverwriting(Staging.Plan plan) throws IOException, OperationException {
+    if (new InPlaceRestore(context).recoverFormer()) {
+      var unused = complete(plan, context.cluster().position().timeline(), Optional.empty());
+      install(plan);
+    } else {
+      staging.discardDatabase();
+    }
+  }
+
+  private Job.Result complete(Staging.Plan plan, long formerTimeline, Optional<ControlFile> former)
+      throws IOException, OperationException {
+    Tools after = tools.withPrograms(plan.programs());
+    DataDirectory next = after.host().directory(staging.database());
     if (plan.ownSettings()) {
       ConfigurationFiles.copy(data.path(), next.path());
       staging.copyAlterations(next.path());
@@ -104,7 +140,9 @@ final class CutoverJob {
           history,
           Disk.read(history)
               + new TimelineHistory.Restore(
-                      plan.formerTimeline(), Instant.now(), formerEnd(plan, next.control()))
+                      formerTimeline,
+                      Instant.now(),
+                      former.isEmpty() ? 0 : formerEnd(plan, former.get(), next.control()))
                   .comment());
     }
     ControlFile control = next.control();
@@ -118,16 +156,19 @@ final class CutoverJob {
   }
 
   /** See {@link TimelineHistory.Restore#formerEnd}. */
-  private long formerEnd(Staging.Plan plan, ControlFile restored) {
+  private static long formerEnd(Staging.Plan plan, ControlFile former, ControlFile restored) {
+    return former.state() == ControlFile.State.SHUT_DOWN
+            && former.system().equals(restored.system())
+            && former.timeline() == plan.formerTimeline()
+        ? former.checkpoint()
+        : 0;
+  }
+
+  private Optional<ControlFile> formerControl() {
     try {
-      ControlFile former = data.control();
-      return former.state() == ControlFile.State.SHUT_DOWN
-              && former.system().equals(restored.system())
-              && former.timeline() == plan.formerTimeline()
-          ? former.checkpoint()
-          : 0;
+      return Optional.of(data.control());
     } catch (IOException | OperationException damaged) {
-      return 0;
+      return Optional.empty();
     }
   }
 
@@ -155,7 +196,9 @@ final class CutoverJob {
     if (!Files.exists(installing)) {
       Disk.replace(
           installing,
-          (upgrade ? staging.superseded() : Sibling.KEPT.of(data.path(), Sibling.timestamp()))
+          (upgrade || plan.inPlace()
+                  ? staging.superseded()
+                  : Sibling.KEPT.of(data.path(), Sibling.timestamp()))
               .toString());
     }
     if (upgrade) {
@@ -165,7 +208,7 @@ final class CutoverJob {
     if (Files.exists(staging.database())) {
       Path place = Path.of(Disk.read(installing));
       if (!Disk.list(data.path()).isEmpty()) {
-        if (plan.ownSettings()) {
+        if (plan.ownSettings() || plan.inPlace()) {
           unmanagedFiles.setAside(0);
         }
         data.moveTo(place);
@@ -177,6 +220,7 @@ final class CutoverJob {
       Disk.rename(staging.database(), data.path());
     }
     unmanagedFiles.putBack();
+    new ConfigurationFiles(host).discard();
     host.log().info("the " + plan.kind().word() + " has replaced the data directory");
   }
 

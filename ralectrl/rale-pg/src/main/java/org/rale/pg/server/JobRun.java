@@ -21,6 +21,7 @@ import org.rale.pg.server.data.RecoveryTarget;
 import org.rale.pg.server.data.Replacement;
 import org.rale.pg.server.data.Staging;
 import org.rale.pg.server.rejoin.Clone;
+import org.rale.pg.server.rejoin.CloneCheck;
 import org.rale.pg.server.rejoin.Divergence;
 import org.rale.pg.server.rejoin.Rewind;
 import org.rale.pg.server.session.Source;
@@ -108,6 +109,8 @@ public final class JobRun {
       host.data().restrictPermissions();
       return new Rewind(host, runner, rewind, progress)
           .run(local, divergence, new UnarchivedWal(host, local, cluster));
+    } else if (job instanceof Job.CheckClone check) {
+      return new CloneCheck(host, runner, check.job()).run(divergence);
     } else if (job instanceof Job.Clone clone) {
       Staging.Plan plan = new Staging(host).awaitingClone(cluster);
       boolean upgrades = plan != null && plan.kind() == Cutover.Kind.UPGRADE;
@@ -115,15 +118,14 @@ public final class JobRun {
         if (plan != null && upgrades) {
           CutoverJob.adoptPrograms(host, plan.programs());
         }
-        return new Clone(host, runner, replacement, clone, progress)
-            .run(divergence, new UnarchivedWal(host, local, cluster));
+        return new Clone(host, runner, replacement, clone, progress).run(local, cluster);
       } finally {
         if (upgrades) {
           host.usePrograms(host.settings().programs());
         }
       }
     } else if (job instanceof Job.OfCutover step) {
-      return new CutoverJob(host, runner).run(step);
+      return new CutoverJob(host, runner, cluster, progress).run(step);
     }
     return initdb();
   }

@@ -182,7 +182,7 @@ final class Observer {
     }
     if (end == null) {
       // Recovery changes the control file and backup_label, so they prove nothing while it runs.
-      return data(known, scanWal(known), directory.role(false));
+      return data(known, wal.scan(known), directory.role(false));
     }
     diagnosis = null;
     hasAnswered = true;
@@ -226,7 +226,7 @@ final class Observer {
     Data data =
         data(
             known,
-            clean ? wal.endingAt(known.timeline(), known.checkpoint()) : scanWal(known),
+            clean ? wal.endingAt(known.timeline(), known.checkpoint()) : wal.scan(known),
             directory.role(known));
     if (clean && !searched.equals(data.system())) {
       searched = data.system();
@@ -237,11 +237,6 @@ final class Observer {
     int ready = wal.readySegments();
     int unarchived = ready > 0 && archives() ? ready : 0;
     return new Observation(new Server.Stopped(ending, recoveryFailed, unlogged, unarchived), data);
-  }
-
-  private Wal scanWal(ControlFile known) {
-    long timeline = wal.timeline(known);
-    return wal.endingAt(timeline, Math.max(known.checkpoint(), wal.lastPage(timeline, known)));
   }
 
   private Data data(ControlFile known, Wal found, Data.Role role) {

@@ -17,6 +17,7 @@ import org.rale.postgres.TypedOrder;
 
 /** One run of an {@link Order}. Any thread may ask for its reply, or cancel it. */
 public final class OrderRun implements Runnable {
+  private final Order order;
   private final OrderContext context;
   private volatile String cancellation = "";
 
@@ -24,11 +25,22 @@ public final class OrderRun implements Runnable {
    * @param revision that of the order's key
    */
   public OrderRun(Host host, Order order, long revision, ClusterState cluster) {
+    this.order = order;
     context = new OrderContext(host, order, revision, cluster);
   }
 
   public Order.Reply reply() {
     return context.reply();
+  }
+
+  /** Returns false for the preparation of a restore in place, which writes almost nothing. */
+  public boolean needsRoom() {
+    try {
+      return !(decode(order) instanceof TypedOrder.PrepareRestore restore
+          && restore.checked().inPlace().isPresent());
+    } catch (OperationException e) {
+      return true;
+    }
   }
 
   public void cancel(String reason) {
@@ -55,11 +67,14 @@ public final class OrderRun implements Runnable {
 
   private void dispatch() throws IOException, OperationException, SQLException {
     ClusterState cluster = context.cluster();
-    if (Cutover.underWay(cluster) != null || context.staging().awaitingClone(cluster) != null) {
+    // A standby that is overwritten, and has lost its source, can only be restored.
+    boolean stranded = !cluster.hasPrimary() && context.host().data().isOverwritten();
+    if (Cutover.underWay(cluster) != null
+        || (context.staging().awaitingClone(cluster) != null && !stranded)) {
       throw new OperationException(
           "the last restore or upgrade has not ended here: see rale-pg status");
     }
-    TypedOrder typed = decode(context.order());
+    TypedOrder typed = decode(order);
     BackupOrders backups = new BackupOrders(context);
     if (typed instanceof TypedOrder.CheckRepository check) {
       backups.checkRepository(check.policy());
@@ -73,6 +88,8 @@ public final class OrderRun implements Runnable {
       backups.planExpiry(plan);
     } else if (typed instanceof TypedOrder.ExpireBackups expire) {
       backups.expire(expire.policy());
+    } else if (typed instanceof TypedOrder.ArchiveWal archive) {
+      backups.archiveWal(archive.policy());
     } else if (typed instanceof TypedOrder.VerifyBackup verify) {
       Restore.verify(context, verify);
     } else if (typed instanceof TypedOrder.CheckRestore check) {

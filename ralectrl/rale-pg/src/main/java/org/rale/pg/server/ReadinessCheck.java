@@ -150,7 +150,7 @@ final class ReadinessCheck {
     try (SqlSession session = SqlSession.openRegular(host, SqlSession.DATABASE)) {
       session.setTimeout(QUERY_TIMEOUT_MS);
       session.query(DATABASES).forEach(row -> databases.add(row.text()));
-      checkRoom(session.row("select sum(pg_database_size(oid)) from pg_database").number(), found);
+
     } catch (SQLException e) {
       if (isPassing(e)) {
         findings.stream().filter(each -> each.code().impairsPrimary()).forEach(found::add);
@@ -216,18 +216,6 @@ final class ReadinessCheck {
   private static boolean isPassing(SQLException e) {
     String state = e.getSQLState();
     return state == null || state.matches("(08|3D|40|53|55|57)...");
-  }
-
-  private void checkRoom(long size, List<Problem> found) throws IOException {
-    Path parent = Disk.parent(host.data().path());
-    boolean elsewhere = !Disk.list(host.data().file("pg_tblspc")).isEmpty();
-    if (!elsewhere && Files.getFileStore(parent).getUsableSpace() < size) {
-      found.add(
-          Problem.of(
-              ProblemCode.NO_ROOM_FOR_CLONE,
-              parent + " has no room for a second copy of the data, which a clone needs",
-              "enlarge that file system"));
-    }
   }
 
   /** A server may just have failed, so only a login that fails twice in a row is a finding. */

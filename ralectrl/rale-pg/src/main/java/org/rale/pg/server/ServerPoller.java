@@ -12,6 +12,7 @@ import org.rale.pg.host.OperationException;
 import org.rale.pg.host.ReinitRequest;
 import org.rale.pg.host.WalDirectory;
 import org.rale.pg.rules.Command;
+import org.rale.pg.rules.Consent;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Input;
 import org.rale.pg.rules.Report;
@@ -58,6 +59,7 @@ final class ServerPoller {
   private Report.Archived archived = Report.Archived.UNKNOWN;
   private boolean frozen;
   private boolean reinit;
+  private Consent requested = Consent.NONE;
 
   ServerPoller(
       Host host,
@@ -124,7 +126,7 @@ final class ServerPoller {
     warnings.addAll(guard.warnings());
     // A clone may be completing the request at this moment.
     if (!frozen) {
-      reinit = reinitRequest.poll();
+      pollRequest(cluster);
     }
     if (reinit) {
       warnings.add(0, reinitRequest.warning(last.server() instanceof Server.Primary));
@@ -147,12 +149,18 @@ final class ServerPoller {
 
     Sessions sessions =
         sessionProbe == null ? Sessions.UNTROUBLED : sessionProbe.poll(last.server());
-    boolean superseded =
-        !last.data().system().equals(cluster.system())
-            && new Staging(host).awaitingClone(cluster) != null;
+    Staging.Plan superseding = new Staging(host).awaitingClone(cluster);
+    Consent consent = consent(last.data(), superseding, cluster);
     Report report =
         new Report(
-            last.server(), last.data(), sessions, reinit || superseded, scanning, failure, notes);
+            last.server(),
+            last.data(),
+            sessions,
+            reinit || superseding != null || consent instanceof Consent.Used,
+            consent,
+            scanning,
+            failure,
+            notes);
     inputs.accept(new Input.Polled(report));
     if (sqlMaintenance != null) {
       sqlMaintenance.run(report, cluster);
@@ -163,6 +171,36 @@ final class ServerPoller {
       backgroundMaintenance.removeArchived(report.data(), cluster);
       backgroundMaintenance.rehearse(report.server(), monitor.postmaster(), cluster);
     }
+  }
+
+  private void pollRequest(ClusterState cluster) {
+    reinit = reinitRequest.poll();
+    requested = reinit ? reinitRequest.consent() : Consent.NONE;
+    if (requested instanceof Consent.ToReinit given
+        && cluster.get(Key.LAST).revision() > given.lock()
+        && !host.data().isOverwritten()) {
+      try {
+        reinitRequest.complete();
+        host.log()
+            .warn(
+                "the primary has changed, so the data are not overwritten: repeat rale-pg reinit"
+                    + " --in-place");
+      } catch (IOException e) {
+        // The rules ignore the request, and the next poll tries again.
+      }
+    }
+  }
+
+  private Consent consent(Data data, Staging.@Nullable Plan superseding, ClusterState cluster) {
+    if (data.role() == Data.Role.HALF_REWOUND && host.data().isOverwritten()) {
+      return new Consent.Used();
+    }
+    // No plan has named the commits of a promotion by hand.
+    return superseding != null
+            && data.role() != Data.Role.UNMANAGED
+            && superseding.allowsOverwriting(cluster)
+        ? new Consent.ToCutover(superseding.id())
+        : requested;
   }
 
   /** The result of a clean shutdown stays, so that it can be recorded when the lock is released. */

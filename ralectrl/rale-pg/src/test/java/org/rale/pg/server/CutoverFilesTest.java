@@ -26,6 +26,7 @@ import org.rale.pg.host.Runner;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Job;
 import org.rale.pg.server.data.Staging;
+import org.rale.postgres.ClusterState;
 import org.rale.postgres.Cutover;
 
 /** What the steps of a cutover keep and refuse, on a database that is prepared for a restore. */
@@ -47,7 +48,13 @@ final class CutoverFilesTest {
     staging.begin(15);
     write(database(staging.database()).resolve("base/table"), "new");
     staging.complete(
-        new Staging.Plan(ID, Cutover.Kind.RESTORE, host.programs(), 3, /* ownSettings= */ false));
+        new Staging.Plan(
+            ID,
+            Cutover.Kind.RESTORE,
+            host.programs(),
+            3,
+            /* ownSettings= */ false,
+            /* inPlace= */ false));
   }
 
   @Test
@@ -84,7 +91,13 @@ final class CutoverFilesTest {
   @Test
   void newDatabaseGetsTheLatestAlterationsButNotTheAgentsSettings() throws Exception {
     staging.complete(
-        new Staging.Plan(ID, Cutover.Kind.RESTORE, host.programs(), 3, /* ownSettings= */ true));
+        new Staging.Plan(
+            ID,
+            Cutover.Kind.RESTORE,
+            host.programs(),
+            3,
+            /* ownSettings= */ true,
+            /* inPlace= */ false));
     // The control file of another version is read without pg_controldata.
     write(staging.database().resolve("PG_VERSION"), "14");
     data.autoConf().set("synchronous_commit", "remote_apply");
@@ -149,12 +162,17 @@ final class CutoverFilesTest {
 
   @Test
   void copyThatWouldFillTheDiskIsRefused() {
-    assertThatThrownBy(() -> staging.requireRoom(1L << 62)).hasMessageContaining("disk space");
+    assertThatThrownBy(() -> staging.requireRoomForCopy(1L << 62, Map.of()))
+        .hasMessageContaining("disk space");
     assertThatThrownBy(() -> staging.requireRoomForCopy(1L << 62, Map.of()))
         .hasMessageContaining("disk space");
   }
 
   private void run(Job.OfCutover job) throws Exception {
-    assertThat(new CutoverJob(host, new Runner(host)).run(job).problem()).isEmpty();
+    assertThat(
+            new CutoverJob(host, new Runner(host), ClusterState.EMPTY, progress -> {})
+                .run(job)
+                .problem())
+        .isEmpty();
   }
 }

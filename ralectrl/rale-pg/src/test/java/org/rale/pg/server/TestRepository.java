@@ -10,6 +10,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.Stream;
+import org.rale.pg.config.Sibling;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Runner;
 import org.rale.pg.server.backup.Catalog;
@@ -66,6 +67,23 @@ public record TestRepository(BackupPolicy policy, TestServer primary) {
     primary.sql("select pg_reload_conf()");
     primary.await("it archives", () -> !primary.value("show archive_command").isEmpty());
     return repository;
+  }
+
+  /** Lets a server that is not started yet read the archive, and know that backups are enabled. */
+  public void introduceTo(TestServer server) throws IOException {
+    server.configure("restore_command = '%s'".formatted(policy.restoreCommand()));
+    Disk.replace(server.data().beside(Sibling.BACKUP_SCHEDULE), policy.encode());
+  }
+
+  /**
+   * Returns the arguments of a restore in place whose plan has promised that the present database
+   * is archived.
+   */
+  public String[] inPlace(boolean alone, String... more) {
+    return Stream.concat(
+            Stream.of(argument(), "in-place=true", "archive=" + policy.encode(), "alone=" + alone),
+            Stream.of(more))
+        .toArray(String[]::new);
   }
 
   /** Returns the argument by which an order names this repository. */

@@ -24,6 +24,7 @@ import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.Runner;
 import org.rale.pg.host.Uptime;
+import org.rale.pg.managers.ServerConfiguration;
 import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Input;
@@ -250,6 +251,7 @@ public final class TestServer {
 
   private void takeLock() {
     cluster.put(Key.PRIMARY.path(), name());
+    cluster.put(Key.LAST.path(), name());
     guard.setDeadline(Uptime.now() + LEASE.toMillis());
   }
 
@@ -462,6 +464,9 @@ public final class TestServer {
    * it.
    */
   private String restoreCommandFor(Path directory) throws SQLException {
+    if (Disk.read(directory.resolve("backup_label")).contains("pgBackRest")) {
+      return ServerConfiguration.ofData(directory).unescaped("restore_command");
+    }
     if (!Disk.read(directory.resolve("backup_label")).contains("pg_rewind")) {
       return "false";
     }

@@ -2,6 +2,7 @@ package org.rale.pg.sim;
 
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.rale.pg.rules.Consent;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Job;
 import org.rale.pg.rules.Protocol;
@@ -10,6 +11,7 @@ import org.rale.postgres.ClusterState;
 import org.rale.postgres.Cutover;
 import org.rale.postgres.Key;
 import org.rale.postgres.Position;
+import org.rale.postgres.Successors;
 import org.rale.postgres.Update;
 import org.rale.sim.SimFailure;
 
@@ -22,6 +24,7 @@ final class Cutovers {
 
   private final World world;
   private int count;
+  private Cutover.Method method = Cutover.Method.BESIDE;
 
   /** The database that is prepared for the latest cutover. */
   private @Nullable Disk prepared;
@@ -53,6 +56,14 @@ final class Cutovers {
       return;
     }
     count++;
+    method =
+        !world.overwrites.chosen
+            ? Cutover.Method.BESIDE
+            : kind == Cutover.Kind.UPGRADE
+                ? Cutover.Method.IN_PLACE
+                : Successors.ready(state).isEmpty()
+                    ? Cutover.Method.BESIDE
+                    : Cutover.Method.IN_PLACE_WITH_STANDBY;
     prepared =
         kind == Cutover.Kind.UPGRADE
             ? database("8" + world.now(), new Stint(machine.name, 1, null, true))
@@ -70,6 +81,7 @@ final class Cutovers {
                 state.system(),
                 "",
                 kind == Cutover.Kind.UPGRADE,
+                method,
                 "")));
   }
 
@@ -114,6 +126,9 @@ final class Cutovers {
     }
     machine.disk.pending = new Pending(id, prepared);
     converted = machine.disk.log;
+    if (method == Cutover.Method.IN_PLACE_WITH_STANDBY) {
+      world.overwrites.restores(machine);
+    }
     return true;
   }
 
@@ -157,6 +172,9 @@ final class Cutovers {
       world.saw(Seen.CUTOVER_CANCELED);
     } else if (cutover.phase() == Cutover.Phase.COMMITTED) {
       committed(cutover);
+    } else if (cutover.phase() == Cutover.Phase.CONVERTING
+        && cutover.method() == Cutover.Method.IN_PLACE_WITH_STANDBY) {
+      world.overwrites.requireWholeElsewhere(world.machine(cutover.node()));
     }
   }
 
@@ -177,6 +195,13 @@ final class Cutovers {
     } else {
       world.saw(Seen.DATABASE_RESTORED);
       world.timelines.opened(required.stint());
+    }
+    if (cutover.method() != Cutover.Method.BESIDE) {
+      world.machines.stream()
+          .filter(each -> each != machine)
+          .forEach(
+              each ->
+                  world.overwrites.give(each, new Consent.ToCutover(cutover.id()), machine.name));
     }
     world.commits.forced(machine, required);
     world.stints.add(required.stint());

@@ -26,6 +26,9 @@ final class Disk {
   /** Whether recovery fails on these data. */
   boolean damaged;
 
+  /** Whether a job in place has begun on them. */
+  boolean overwritten;
+
   /** Whether the unlogged table has rows. */
   boolean unloggedRows;
 
@@ -52,6 +55,7 @@ final class Disk {
     copy.checkpointTimeline = checkpointTimeline;
     copy.highestTimeline = highestTimeline;
     copy.damaged = damaged;
+    copy.overwritten = overwritten;
     copy.unloggedRows = unloggedRows;
     return copy;
   }

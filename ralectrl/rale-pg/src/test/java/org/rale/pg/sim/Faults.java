@@ -59,6 +59,7 @@ final class Faults {
 
   void begin() {
     active = !world.plan.faults().isEmpty();
+    world.overwrites.chosen = Plan.overwrites(world.plan.seed());
     for (Fault fault : List.of(Fault.DATABASE_RESTORED, Fault.DATABASE_UPGRADED)) {
       if (world.plan.faults().contains(fault) && !omitted.contains(fault)) {
         strike(fault, world.machines.get(0), 0);
@@ -239,9 +240,7 @@ final class Faults {
           world.operator.configure(
               machine, machine.configured.mode(), !machine.configured.mayLead());
       case PAUSE -> world.operator.pause(forMs);
-      case REINIT ->
-          machine.reinit |=
-              machine.disk != null && world.primary() != null && world.primary() != machine;
+      case REINIT -> world.overwrites.reinit(machine);
       case FORCED_FAILOVER -> watchForDeadlock(until + world.plan.ttlMs());
       default -> {
         fastFaults.strike(fault, machine, forMs);

@@ -43,6 +43,8 @@ final class Jobs {
       connect(inspect.source(), this::inspect);
     } else if (job instanceof Job.Rewind rewind) {
       connect(rewind.source(), source -> rewind(source, rewind));
+    } else if (job instanceof Job.CheckClone check) {
+      connect(check.job().source(), source -> finish(check(source, check.job())));
     } else if (job instanceof Job.Clone clone) {
       connect(clone.source(), source -> copy(source, clone));
     } else if (job instanceof Job.Convert convert) {
@@ -214,12 +216,33 @@ final class Jobs {
     }
   }
 
+  private Job.Result check(Postgres source, Job.Clone job) {
+    if (Overwrites.isRefused(machine, source, job)) {
+      return new Job.Result.Refused("it has commits that the primary lacks");
+    }
+    return machine.halfFull && !job.overwrites()
+        ? new Job.Result.NoRoom("the disk is half full")
+        : new Job.Result.Done();
+  }
+
   private void copy(Postgres source, Job.Clone job) {
     if (machine.postgres != null) {
       finish(new Job.Result.Refused("PostgreSQL is running"));
       return;
     }
-    KeptData.clones(machine, source.disk, job);
+    Job.Result checked = check(source, job);
+    if (!(checked instanceof Job.Result.Done)) {
+      finish(checked);
+      return;
+    }
+    if (!job.overwrites() || machine.disk == null) {
+      KeptData.clones(machine, source.disk, job);
+    } else if (SyncCommit.parse(source.syncCommit.configured()).contains(machine.name)) {
+      connect(job.source(), later -> copy(later, job));
+      return;
+    } else {
+      world.overwrites.clones(machine, source);
+    }
     long start = source.disk.log.end();
     world.faults.aim(Faults.Moment.COPYING, machine);
     transfer(

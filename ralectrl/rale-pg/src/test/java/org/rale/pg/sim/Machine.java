@@ -79,6 +79,10 @@ final class Machine {
 
   Roster roster = Roster.NONE;
   boolean reinit;
+
+  /** Whether the disk has no room for a second copy. */
+  boolean halfFull;
+
   boolean recoveryFailed;
 
   /** Whether PostgreSQL had a fault here that an agent can't tell from bad data. */

@@ -110,6 +110,11 @@ record Plan(
               seed % 2 == 0 ? Fault.DATABASE_RESTORED : Fault.DATABASE_UPGRADED));
       faults.addAll(List.of(Fault.AGENT_KILLED, Fault.POWER_LOST, Fault.CUTOVER_CANCELED));
     }
+    if (overwrites(seed)) {
+      // The operator accepts that the database has only one copy for a while.
+      faults.removeAll(List.of(Fault.SNAPSHOT_RESTORED, Fault.DISK_WIPED, Fault.DATA_DAMAGED));
+      faults.addAll(List.of(Fault.REINIT, Fault.REINIT, Fault.SWITCHOVER, Fault.SYNC_WRITE_HELD));
+    }
     if (faults.contains(Fault.CLOCK_WRONG)) {
       // Mode off and forced failovers keep the old primary out by its clock alone.
       faults.removeAll(List.of(Fault.MODE_CHANGED, Fault.FORCED_FAILOVER));
@@ -212,5 +217,12 @@ record Plan(
         standIn,
         traits(node, toleranceMs),
         poolers ? "list" : "");
+  }
+
+  /**
+   * Returns whether the operator uses --in-place. These seeds include half of those with cutovers.
+   */
+  static boolean overwrites(long seed) {
+    return seed % 4000 >= 3200 && seed % 4000 < 3700;
   }
 }

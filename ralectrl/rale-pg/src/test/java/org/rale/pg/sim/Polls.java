@@ -258,7 +258,15 @@ final class Polls {
             KeptSlots.NONE,
             machine.crowding,
             Inventory.NONE);
-    return new Report(server, data, sessions(server), machine.reinit, scanning, failure, notes);
+    return new Report(
+        server,
+        data,
+        sessions(server),
+        machine.reinit || (machine.disk != null && machine.disk.overwritten),
+        machine.world.overwrites.consent(machine),
+        scanning,
+        failure,
+        notes);
   }
 
   private Sessions sessions(Server server) {

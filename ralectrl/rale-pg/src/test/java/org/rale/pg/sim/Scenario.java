@@ -140,6 +140,7 @@ final class Scenario {
       case "clients" -> world.clientsAreBusy = words.get(0).equals("write");
       case "pause" -> world.operator.pause(FOREVER_MS);
       case "switchover-any" -> world.operator.switchover("any");
+      case "in-place" -> world.overwrites.chosen = true;
       case "resume" -> world.operator.resume();
       case "back-up-store" -> backup = world.store.changes();
       case "restore-store" -> world.restores.restore(backup, 0);
@@ -175,6 +176,7 @@ final class Scenario {
         machine.postgres.autoConf.reload();
       }
       case "copy-time" -> machine.copyMs = millis(words.get(0));
+      case "half-full" -> machine.halfFull = true;
       case "bar-witness" -> machine.barsWitness = true;
       case "finding" ->
           machine.findings =

@@ -44,6 +44,8 @@ enum Seen implements Coverage.Situation {
   CLONED("clones into an empty directory"),
   RECLONED("clones that replaced data"),
   KEPT("clones that kept the old directory"),
+  STANDBY_OVERWRITTEN("clones in place"),
+  PRIMARY_OVERWRITTEN("restores in place"),
   JOB_INTERRUPTED("rewinds and clones interrupted"),
   RELOADED("reloads"),
   PAUSED("pauses"),

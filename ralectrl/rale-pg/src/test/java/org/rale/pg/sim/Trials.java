@@ -43,6 +43,7 @@ final class Trials {
     long end = world.now() + SETTLE_MS;
     while (!world.await(3_000, this::isWhole)) {
       require(world.now() < end, "the cluster does not become whole");
+      world.overwrites.withdrawUnusable();
       world.operator.reinitOtherSystems();
       world.operator.cancelReinitOfPrimary();
       world.operator.forceIfStuck(dice.pick(world.machines));

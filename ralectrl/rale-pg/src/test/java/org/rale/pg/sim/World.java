@@ -36,6 +36,7 @@ final class World {
   final Timelines timelines = new Timelines(this);
   final Operator operator = new Operator(this);
   final Restores restores = new Restores(this);
+  final Overwrites overwrites = new Overwrites(this);
   final Cutovers cutovers = new Cutovers(this);
   final Pooler pooler = new Pooler(this);
   final Faults faults;

@@ -87,6 +87,10 @@ public final class ArchivedWal {
     return timelines;
   }
 
+  boolean hasHistory(long timeline) {
+    return histories.contains(timeline);
+  }
+
   /** Returns a history file; empty if the archive lacks it. */
   String history(long timeline) throws IOException, OperationException {
     if (histories.contains(timeline) && !texts.containsKey(timeline)) {

@@ -2,11 +2,13 @@ package org.rale.pg.server.backup;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.managers.ServerConfiguration;
 import org.rale.pg.server.configuration.ArchiveCommand;
+import org.rale.pg.server.session.SqlSession;
 import org.rale.pg.server.session.Tools;
 import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.ClusterState;
@@ -87,6 +89,13 @@ public final class BackupOrders {
 
   public void planExpiry(TypedOrder.PlanExpiry order) throws IOException, OperationException {
     run.found("plan", String.join("\n", backupRun(order.policy()).plan(order.after())));
+  }
+
+  /** Recovery knows that it has reached a time only when it finds a later commit. */
+  public void archiveWal(BackupPolicy policy) throws IOException, OperationException, SQLException {
+    run.progress("archiving the latest WAL");
+    run.query(SqlSession.DATABASE, "select pg_current_xact_id()");
+    Repository.of(tools, policy).administer("check");
   }
 
   public void expire(BackupPolicy policy) throws IOException, OperationException {

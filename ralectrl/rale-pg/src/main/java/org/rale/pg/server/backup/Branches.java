@@ -165,7 +165,7 @@ public final class Branches {
             lineage, WalEvents.Kind.PROMOTION, lineage.fork().lsn() + PROMOTION_WITHIN_BYTES);
   }
 
-  private WalEvents.Found lastCommit(Lineage lineage) throws IOException, OperationException {
+  WalEvents.Found lastCommit(Lineage lineage) throws IOException, OperationException {
     return events.lastCommit(lineage, lineage.firstSegment(), lineage.end());
   }
 

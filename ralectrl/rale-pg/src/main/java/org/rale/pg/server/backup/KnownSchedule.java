@@ -87,7 +87,8 @@ public record KnownSchedule(Host host) {
     return cluster.has(Key.LAST_BACKUP) && cluster.get(Key.LAST_BACKUP).number() == 0;
   }
 
-  private @Nullable BackupPolicy recorded() {
+  /** Returns null unless backups were enabled when the agent last read the store. */
+  public @Nullable BackupPolicy recorded() {
     return BackupPolicy.parse(Disk.read(file()).strip());
   }
 

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.Runner;
 import org.rale.pg.server.data.Staging;
@@ -13,13 +14,15 @@ import org.rale.pg.server.session.SqlSession;
 import org.rale.pg.server.session.Tools;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Order;
+import org.rale.postgres.Progress;
 
 /**
  * What the work for one {@link Order} uses, and what it has found. Any thread may ask for its
  * reply.
  */
 public final class OrderContext {
-  private final Order order;
+  private final String id;
+  private final Consumer<Progress> meter;
   private final long revision;
   private final ClusterState cluster;
   private final Tools tools;
@@ -31,15 +34,27 @@ public final class OrderContext {
    * @param revision that of the order's key
    */
   public OrderContext(Host host, Order order, long revision, ClusterState cluster) {
-    this.order = order;
+    this(new Tools(host, new Runner(host)), order.id(), revision, cluster, progress -> {});
+  }
+
+  /** For the same work in a job or a command, to which no order belongs. */
+  public OrderContext(Tools tools, ClusterState cluster, Consumer<Progress> meter) {
+    this(tools, "", 0, cluster, meter);
+  }
+
+  private OrderContext(
+      Tools tools, String id, long revision, ClusterState cluster, Consumer<Progress> meter) {
+    this.tools = tools;
+    this.id = id;
     this.revision = revision;
     this.cluster = cluster;
-    tools = new Tools(host, new Runner(host));
+    this.meter = meter;
     reply = new Order.Reply(revision, Order.Reply.State.RUNNING, "", Map.of(), List.of());
   }
 
-  public Order order() {
-    return order;
+  /** See {@link Order#id}. */
+  public String id() {
+    return id;
   }
 
   public ClusterState cluster() {
@@ -72,6 +87,11 @@ public final class OrderContext {
 
   public void progress(String activity) {
     reply = new Order.Reply(revision, Order.Reply.State.RUNNING, activity, Map.of(), List.of());
+  }
+
+  void progress(String activity, Progress measure) {
+    progress(activity);
+    meter.accept(measure);
   }
 
   public void found(String name, Object value) {

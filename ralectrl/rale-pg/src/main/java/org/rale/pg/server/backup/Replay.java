@@ -23,6 +23,7 @@ import org.rale.pg.server.backup.RestorePlan.Stop;
 import org.rale.pg.server.data.PrivateServer;
 import org.rale.pg.server.session.SqlSession;
 import org.rale.postgres.Position;
+import org.rale.postgres.Progress;
 import org.rale.postgres.Text;
 
 /**
@@ -76,7 +77,16 @@ record Replay(
     List<String> unopened = new ArrayList<>();
     try (PrivateServer server =
         PrivateServer.start(run.tools(), directory, configured, settings(stop))) {
-      server.awaitReady(segment -> run.progress("replaying the WAL segment " + segment));
+      server.awaitReady(
+          segment ->
+              run.progress(
+                  "replaying the WAL segment " + segment,
+                  new Progress(
+                      Progress.Task.REPLAY,
+                      WalDirectory.isSegment(segment)
+                          ? lineage.segments().startOf(segment) - backup.begin()
+                          : 0,
+                      Text.UNKNOWN)));
       Runner.Output listed = query(server, SqlSession.DATABASE, CONTENTS);
       contents =
           listed.succeeded()

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -28,6 +29,9 @@ public final class Repository implements ArchivedWal.Reader {
   private static final String CHECKSUM_ERROR = "[026]";
   private static final Duration LOCK_RETRY = Duration.ofMillis(200);
   private static final int MAX_WARNINGS = 10;
+  private static final int PROCESSORS = Runtime.getRuntime().availableProcessors();
+  private static final int MAX_PROCESSES = 16;
+  private static final String ZSTD = "--compress-type=zst";
 
   private static final Pattern PERCENT = Pattern.compile(", (\\d{1,3})(\\.\\d+)?%\\)");
   private static final Pattern WARNING = Pattern.compile("WARN: (.*)");
@@ -185,14 +189,42 @@ public final class Repository implements ArchivedWal.Reader {
   }
 
   /** Backs up the primary, and deletes nothing. */
-  void backUp(boolean full, Consumer<String> progress, Consumer<String> warn)
+  public void backUp(boolean full, Consumer<String> progress, Consumer<String> warn)
       throws IOException, OperationException {
     List<String> options = connection();
     options.addAll(
         List.of(repo(), "--start-fast", "--no-expire-auto", full ? "--type=full" : "--type=diff"));
     // Otherwise pgBackRest would warn that there is no retention.
     options.addAll(Retention.EVERYTHING.options());
-    copy("backup", options, "backing up", progress).forEach(warn);
+    options.addAll(processes("backup", PROCESSORS / 2));
+    // pgBackRest's default, gzip, takes several times as long. A build may lack zstd.
+    if (!isSet("backup", "compress-type")
+        && !isSet("backup", "compress-level")
+        && isSet("backup", "compress-type", ZSTD)) {
+      options.addAll(List.of(ZSTD, "--compress-level=1"));
+    }
+    progress.accept("backing up");
+    copy("backup", options, percent -> progress.accept("backing up, " + percent + "%")).stream()
+        // A differential backup has the compression of its full one, and says so.
+        .filter(warning -> !warning.contains("cannot alter compress-type"))
+        .forEach(warn);
+  }
+
+  private List<String> processes(String command, int wanted) throws IOException {
+    return wanted <= 1 || isSet(command, "process-max")
+        ? List.of()
+        : List.of("--process-max=" + Math.min(MAX_PROCESSES, wanted));
+  }
+
+  /**
+   * Returns whether pgBackRest finds a valid value for an option in its files, the environment or
+   * these arguments.
+   */
+  private boolean isSet(String command, String option, String... arguments) throws IOException {
+    List<String> words = new ArrayList<>(List.of(command, option));
+    words.addAll(List.of(arguments));
+    return attempt(QUERY_SECONDS, "help", words, line -> {}).lines().stream()
+        .anyMatch(line -> line.startsWith("current:"));
   }
 
   /**
@@ -233,13 +265,17 @@ public final class Repository implements ArchivedWal.Reader {
   }
 
   /**
-   * Copies a backup into an empty directory, and each tablespace into the one given for its OID.
+   * Copies a backup into a directory, and each tablespace into the one given for its OID.
+   *
+   * @param delta false if they are empty. Otherwise only the files that differ are fetched, and all
+   *     others are deleted
    */
   void restore(
       Catalog.Backup backup,
       Path directory,
       Map<String, Path> tablespaces,
-      Consumer<String> progress)
+      boolean delta,
+      IntConsumer percent)
       throws IOException, OperationException {
     List<String> options = local(directory);
     // What pgbackrest.conf says for a restore in place would overwrite files of the running server.
@@ -248,24 +284,32 @@ public final class Repository implements ArchivedWal.Reader {
             repo(),
             "--set=" + backup.label(),
             "--type=immediate",
-            "--no-delta",
+            delta ? "--delta" : "--no-delta",
             "--no-link-all",
             "--reset-link-map",
             "--reset-recovery-option",
             "--reset-db-include",
             "--reset-db-exclude",
-            "--spool-path=" + directory.resolveSibling("spool")));
+            "--spool-path=" + tools.host().state("spool")));
     tablespaces.forEach((oid, location) -> options.add("--tablespace-map=" + oid + "=" + location));
+    // Only a restore in place has no database running beside it.
+    options.addAll(processes("restore", delta ? PROCESSORS - 1 : PROCESSORS / 2));
+    percent.accept(0);
     // A damaged backup may be all there is, and the plan has warned of it.
-    (backup.damaged() ? acceptingDamage() : this)
-        .copy("restore", options, "copying the backup " + backup.label(), progress);
+    (backup.damaged() ? acceptingDamage() : this).copy("restore", options, percent);
+    if (delta) {
+      // pgBackRest syncs only the files that it writes, and an earlier attempt may have been
+      // killed.
+      List<String> sync = new ArrayList<>(List.of("sync", "-f", directory.toString()));
+      tablespaces.values().forEach(location -> sync.add(location.toString()));
+      tools.require(sync);
+    }
   }
 
   /** Returns the first warnings. */
-  private List<String> copy(
-      String command, List<String> options, String activity, Consumer<String> progress)
+  private List<String> copy(String command, List<String> options, IntConsumer percent)
       throws IOException, OperationException {
-    progress.accept(activity);
+
     options.add("--log-level-console=detail");
     List<String> warnings = new ArrayList<>();
     run(
@@ -276,7 +320,7 @@ public final class Repository implements ArchivedWal.Reader {
           PERCENT
               .matcher(line)
               .results()
-              .forEach(found -> progress.accept(activity + ", " + found.group(1) + "%"));
+              .forEach(found -> percent.accept(Integer.parseInt(found.group(1))));
           Matcher warning = WARNING.matcher(line);
           if (warnings.size() < MAX_WARNINGS && warning.find()) {
             warnings.add("pgBackRest: " + warning.group(1));

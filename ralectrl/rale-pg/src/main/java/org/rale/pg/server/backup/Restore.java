@@ -11,19 +11,23 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.rale.pg.config.Sibling;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.TimelineHistory;
 import org.rale.pg.host.WalDirectory;
 import org.rale.pg.server.backup.RestorePlan.Stop;
+import org.rale.pg.server.data.FreeSpace;
+import org.rale.pg.server.data.Overwrite;
 import org.rale.pg.server.data.PrivateServer;
 import org.rale.pg.server.data.Staging;
-import org.rale.pg.server.session.SqlSession;
+import org.rale.pg.server.session.Tools;
 import org.rale.pg.server.slots.ClientSlots;
 import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.Cutover;
 import org.rale.postgres.Position;
+import org.rale.postgres.Progress;
 import org.rale.postgres.TypedOrder;
 
 /** Recovers a backup in {@link Staging}, for a restore or to prove it. */
@@ -42,18 +46,34 @@ public final class Restore implements AutoCloseable {
   private final boolean ownDatabase;
   private final WalDump events;
 
+  /** The server whose database this is. It differs from {@link #host} for a {@link SideCopy}. */
+  private final Host server;
+
+  /** Where the database is recovered. */
+  enum Place {
+    /** In the staging directory with all its parts, to be deleted. */
+    SCRATCH,
+    /** As a {@link SideCopy}. */
+    ELSEWHERE,
+    /** On the disks of the server's database, which it will replace. */
+    BESIDE,
+    /** Likewise, by an {@link Overwrite}. */
+    IN_PLACE
+  }
+
   /**
-   * @param timeline the new timeline of the restored database; 0 for a verification
+   * @param timeline the new timeline of the restored database; 0 if it will not be the cluster's
    */
-  private record Copy(long timeline, boolean ownSettings, boolean force) {
+  record Copy(Place place, long timeline, boolean ownSettings, boolean force) {
     boolean isScratch() {
       return timeline == 0;
     }
   }
 
-  private Restore(OrderContext run, BackupPolicy policy, RestorePlan.Target target)
+  Restore(OrderContext run, Host server, BackupPolicy policy, RestorePlan.Target target)
       throws IOException, OperationException {
     this.policy = policy;
+    this.server = server;
     this.target = target;
     this.run = run;
     host = run.host();
@@ -67,13 +87,14 @@ public final class Restore implements AutoCloseable {
     }
     admitted = RestorePlan.admitted(target, catalog, host.version());
     ownDatabase = database().system().equals(run.cluster().system());
-    events = new WalDump(run.tools(), stanza, database());
+    events = new WalDump(new Tools(server, run.tools().runner()), stanza, database());
   }
 
   private static Restore of(OrderContext run, TypedOrder.CheckRestore order)
       throws IOException, OperationException {
     return new Restore(
         run,
+        run.host(),
         order.policy(),
         new RestorePlan.Target(order.time().orElse(Instant.MAX), order.label(), order.timeline()));
   }
@@ -84,10 +105,12 @@ public final class Restore implements AutoCloseable {
     try (Restore restore = of(run, order)) {
       restore.requireRoom(
           run.isLocal(order.leader())
-              ? restore
-                  .report(RestorePlan.choose(restore.target, restore.latestBranches()))
-                  .backups()
-              : restore.likelyBackups());
+              ? restore.choose(restore.latestBranches()).backups()
+              : restore.likelyBackups(),
+          order);
+    }
+    if (order.inPlace().isPresent() && run.isLocal(order.leader())) {
+      run.found("archived", InPlaceRestore.isArchived(run, order.inPlace().get()));
     }
     run.found("slots", String.join(",", ClientSlots.onDisk(run.host(), run.cluster())));
   }
@@ -104,16 +127,23 @@ public final class Restore implements AutoCloseable {
   public static void verify(OrderContext run, TypedOrder.VerifyBackup order)
       throws IOException, OperationException {
     try (Restore restore =
-        new Restore(run, order.policy(), new RestorePlan.Target(Instant.MAX, order.label(), 0))) {
+        new Restore(
+            run,
+            run.host(),
+            order.policy(),
+            new RestorePlan.Target(Instant.MAX, order.label(), 0))) {
       Branches branches = restore.branches();
-      RestorePlan plan =
-          restore.report(RestorePlan.toVerify(order.label(), branches, restore.admitted.get(0)));
+      RestorePlan plan = restore.chooseToVerify(branches);
       restore.report(plan.backups().get(0));
-      run.staging().requireRoom(plan.backups().get(0).bytes());
+      FreeSpace.besideServer(
+              run.host().data(), "free up space, or name a directory on another disk with --into")
+          .require(plan.backups().get(0).bytes(), Map.of());
       if (!order.dryRun()) {
         try {
           restore.recoverAny(
-              branches, plan, new Copy(0, restore.hasSettings(), /* force= */ false));
+              branches,
+              plan,
+              new Copy(Place.SCRATCH, 0, restore.hasSettings(), /* force= */ false));
         } finally {
           run.staging().discard();
         }
@@ -121,27 +151,37 @@ public final class Restore implements AutoCloseable {
     }
   }
 
+  RestorePlan chooseToVerify(Branches branches) throws IOException, OperationException {
+    return report(RestorePlan.toVerify(target.label(), branches, admitted.get(0)));
+  }
+
+  RestorePlan choose(Branches branches) throws IOException, OperationException {
+    return report(RestorePlan.choose(target, branches));
+  }
+
   private void stage(TypedOrder.PrepareRestore order) throws IOException, OperationException {
     boolean ownSettings = hasSettings() && (ownDatabase || order.checked().keepSettings());
-    long former = 0;
+    boolean inPlace = order.checked().inPlace().isPresent();
+    long former = inPlace ? order.reserved() - 1 : 0;
     if (run.isLocal(order.checked().leader())) {
       Branches branches = latestBranches();
-      RestorePlan plan = report(RestorePlan.choose(target, branches));
-      requireRoom(plan.backups());
-      recoverAny(branches, plan, new Copy(order.reserved(), ownSettings, order.checked().force()));
-      // Without archive_mode, a checkpoint would remove WAL that has yet to be archived.
-      PrivateServer.tryStart(
-          run.tools(),
-          staging.database(),
-          ownSettings ? host.data().path() : staging.database(),
-          "archive_mode=on");
+      RestorePlan plan = choose(branches);
+      requireRoom(plan.backups(), order.checked());
+      if (inPlace) {
+        InPlaceRestore.prepare(run, order, plan);
+      } else {
+        recoverAny(
+            branches,
+            plan,
+            new Copy(Place.BESIDE, order.reserved(), ownSettings, order.checked().force()));
+      }
       former = branches.candidates().size() == 1 ? branches.candidates().get(0).timeline() : 0;
     } else {
-      requireRoom(likelyBackups());
+      requireRoom(likelyBackups(), order.checked());
     }
     staging.complete(
         new Staging.Plan(
-            run.order().id(), Cutover.Kind.RESTORE, host.programs(), former, ownSettings));
+            run.id(), Cutover.Kind.RESTORE, host.programs(), former, ownSettings, inPlace));
   }
 
   /** The other servers can't make the choice, because the latest WAL is yet to be archived. */
@@ -163,10 +203,10 @@ public final class Restore implements AutoCloseable {
     return Files.exists(host.data().file("postgresql.conf"));
   }
 
-  private Branches branches() throws IOException, OperationException {
+  Branches branches() throws IOException, OperationException {
     run.progress("reading the archive");
     return Branches.of(
-        new ArchivedWal(stanza, catalog, database()), events, policy, host, run.cluster());
+        new ArchivedWal(stanza, catalog, database()), events, policy, server, run.cluster());
   }
 
   private Branches latestBranches() throws IOException, OperationException {
@@ -182,13 +222,10 @@ public final class Restore implements AutoCloseable {
     return branches;
   }
 
-  /** Recovery knows that it has reached a time only when it finds a later commit. */
   private void archiveLatestWal() throws IOException {
     if (run.cluster().hasPrimary() && catalog.belongsTo(run.cluster().system())) {
-      run.progress("archiving the latest WAL");
       try {
-        run.query(SqlSession.DATABASE, "select pg_current_xact_id()");
-        stanza.first().administer("check");
+        new BackupOrders(run).archiveWal(policy);
       } catch (SQLException | OperationException e) {
         // A damaged database is a reason for a restore, not against one.
         run.warn("could not archive the latest WAL: " + e.getMessage());
@@ -221,7 +258,7 @@ public final class Restore implements AutoCloseable {
     return plan;
   }
 
-  private void report(Catalog.Backup backup) {
+  void report(Catalog.Backup backup) {
     run.found("backup", backup.label());
     run.found("bytes", backup.bytes());
     if (backup.damaged()) {
@@ -231,20 +268,33 @@ public final class Restore implements AutoCloseable {
   }
 
   /** Checks the room for the first backup whose manifest can be read. */
-  private void requireRoom(List<Catalog.Backup> backups) throws IOException, OperationException {
+  private void requireRoom(List<Catalog.Backup> backups, TypedOrder.CheckRestore order)
+      throws IOException, OperationException {
     staging.requireExchangeable();
     for (Catalog.Backup backup : backups) {
       Map<String, Path> tablespaces;
       try {
-        tablespaces = stanza.holding(backup).tablespaces(backup);
+        tablespaces = tablespaces(backup);
       } catch (OperationException e) {
         passOver(backup, e, backups);
         continue;
       }
-      staging.requireRoomForCopy(backup.bytes(), tablespaces);
+      if (order.inPlace().isEmpty()) {
+        staging.requireRoomForCopy(backup.bytes(), tablespaces);
+      } else if (!host.data().isOverwritten()) {
+        Overwrite overwrite = new Overwrite(host);
+        overwrite.requireLocations(tablespaces);
+        Map<String, Path> locations = new TreeMap<>(tablespaces);
+        locations.replaceAll(overwrite.locations()::getOrDefault);
+        FreeSpace.inPlace(host.data()).require(backup.bytes(), locations);
+      }
       report(backup);
       return;
     }
+  }
+
+  Map<String, Path> tablespaces(Catalog.Backup backup) throws IOException, OperationException {
+    return stanza.holding(backup).tablespaces(backup);
   }
 
   /** Fails unless there is another backup to try. */
@@ -259,7 +309,8 @@ public final class Restore implements AutoCloseable {
             .formatted(backup.label(), cause.text()));
   }
 
-  private void recoverAny(Branches branches, RestorePlan plan, Copy copy)
+  /** Leaves the database in {@link Staging#database}, shut down. */
+  void recoverAny(Branches branches, RestorePlan plan, Copy copy)
       throws IOException, OperationException {
     List<Catalog.Backup> backups = new ArrayList<>(plan.backups());
     List<Catalog.Backup> fallback = List.of();
@@ -285,25 +336,62 @@ public final class Restore implements AutoCloseable {
                 .toList());
         recover(branches, plan, backup, copy);
         report(backup);
-        return;
+        break;
       } catch (OperationException e) {
         passOver(backup, e, backups);
       }
     }
+    if (!copy.isScratch()) {
+      // Without archive_mode, a checkpoint would remove WAL that has yet to be archived.
+      PrivateServer.tryStart(
+          run.tools(),
+          staging.database(),
+          copy.ownSettings() ? host.data().path() : staging.database(),
+          "archive_mode=on");
+    }
   }
 
   private void fetch(Catalog.Backup backup, Copy copy) throws IOException, OperationException {
-    staging.begin(host.version());
-    Map<String, Path> tablespaces = new TreeMap<>(stanza.holding(backup).tablespaces(backup));
-    if (copy.isScratch()) {
-      tablespaces.replaceAll((oid, location) -> staging.file("tablespace-" + oid));
-      stanza.holding(backup).restore(backup, staging.database(), tablespaces, run::progress);
+    boolean inPlace = copy.place() == Place.IN_PLACE;
+    if (inPlace) {
+      staging.discardDatabase();
     } else {
-      stanza
-          .holding(backup)
-          .restore(backup, staging.database(), staging.locate(tablespaces), run::progress);
+      staging.begin(host.version());
+    }
+    Repository repository = stanza.holding(backup);
+    repository.restore(
+        backup,
+        staging.database(),
+        locate(repository.tablespaces(backup), copy.place()),
+        inPlace,
+        percent ->
+            run.progress(
+                "copying the backup %s, %d%%".formatted(backup.label(), percent),
+                new Progress(
+                    Progress.Task.RESTORE, backup.bytes() / 100 * percent, backup.bytes())));
+    if (!copy.isScratch()) {
       staging.placeWal();
     }
+  }
+
+  /** Makes room for the tablespaces of a backup, and returns their new locations. */
+  private Map<String, Path> locate(Map<String, Path> original, Place place)
+      throws IOException, OperationException {
+    Map<String, Path> tablespaces = new TreeMap<>(original);
+    switch (place) {
+      case SCRATCH -> tablespaces.replaceAll((oid, location) -> staging.file("tablespace-" + oid));
+      case ELSEWHERE ->
+          tablespaces.replaceAll((oid, location) -> Sibling.TABLESPACE.of(host.data().path(), oid));
+      case BESIDE -> tablespaces.putAll(staging.locate(original));
+      case IN_PLACE -> {
+        Map<String, Path> staying =
+            new Overwrite(host).moveTo(staging.database(), original.keySet());
+        tablespaces.keySet().removeAll(staying.keySet());
+        tablespaces.putAll(staging.locate(tablespaces));
+        tablespaces.putAll(staying);
+      }
+    }
+    return tablespaces;
   }
 
   private void recover(Branches branches, RestorePlan plan, Catalog.Backup backup, Copy copy)
@@ -351,7 +439,10 @@ public final class Restore implements AutoCloseable {
   private Replay.Result replay(
       ArchivedWal archive, Lineage lineage, Catalog.Backup backup, Stop stop, Copy copy)
       throws IOException, OperationException {
-    Path configured = RestoredSettings.configure(host, copy.ownSettings(), ownDatabase);
+    Path configured =
+        copy.place() == Place.ELSEWHERE
+            ? RestoredSettings.isolate(run)
+            : RestoredSettings.configure(host, copy.ownSettings(), ownDatabase);
     WalDirectory wal = new WalDirectory(staging.database().resolve("pg_wal"));
     // The files for the numbers in between may be archived again, so they must equal the archive's.
     for (long number = lineage.timeline();

@@ -49,6 +49,17 @@ record RestorePlan(
     record After(Optional<WalEvents.Event> commit) implements Stop {}
   }
 
+  /** Returns this plan with those of the named backups that still exist. */
+  RestorePlan withBackups(List<String> labels) {
+    return new RestorePlan(
+        lineage,
+        labels.stream()
+            .flatMap(label -> lineage.backups().stream().filter(each -> each.label().equals(label)))
+            .toList(),
+        stop,
+        lastCommit);
+  }
+
   /**
    * Returns the backups on any timeline that the target admits, the latest first, and only of that
    * one's database.
@@ -73,7 +84,7 @@ record RestorePlan(
     Catalog.Database database = backups.get(0).database();
     if (!database.version().equals(Integer.toString(version))) {
       throw new OperationException(
-          "the backup %s is of PostgreSQL %s, but this server has %s: restore it on a cluster that was set up with that version"
+          "the backup %s is of PostgreSQL %s, but this server has %s: restore it on a cluster that was set up with that version, or open it with --into and --bin-directory"
               .formatted(backups.get(0).label(), database.version(), version));
     }
     return backups.stream().filter(each -> each.database().equals(database)).toList();

@@ -38,6 +38,27 @@ public final class Isolation {
         "lc_messages=C");
   }
 
+  /** Like {@link #options}, for the files of a copy that stays open. It needs little memory. */
+  public static List<String> ofCopy(int version) {
+    List<String> options = new ArrayList<>(options(version));
+    options.removeIf(
+        option -> option.startsWith("external_pid_file=") || option.startsWith("log_line_prefix="));
+    options.addAll(
+        List.of(
+            "port=5432",
+            "unix_socket_permissions=0700",
+            "archive_mode=off",
+            "max_wal_senders=0",
+            "max_logical_replication_workers=0",
+            "autovacuum=off",
+            "shared_buffers=128MB",
+            "huge_pages=off"));
+    if (version >= 17) {
+      options.add("event_triggers=off");
+    }
+    return options;
+  }
+
   /**
    * Returns the server's settings for TLS, with paths that are valid outside its data directory.
    */

@@ -31,11 +31,13 @@ final class LinkedFiles {
 
   private final DataDirectory data;
   private final Path discarded;
+  private final String ownVersion;
   private final List<Use> uses = new ArrayList<>();
 
   LinkedFiles(Host host, Path discarded) throws IOException {
     this.data = host.data();
     this.discarded = discarded;
+    this.ownVersion = Integer.toString(host.version());
     List<Path> others = new ArrayList<>(data.kept());
     others.addAll(List.of(data.path(), data.beside(Sibling.NEW)));
     others.remove(discarded);
@@ -68,7 +70,10 @@ final class LinkedFiles {
    * there.
    */
   void release(Path location) throws IOException {
-    if (Files.isDirectory(location) && !isLinked(location)) {
+    if (data.isOverwritten() && isLinked(location)) {
+      // It was not empty when it was claimed, and may have a tablespace of another version.
+      clear(location, entry -> DataLayout.isTablespace(entry, ownVersion));
+    } else if (Files.isDirectory(location) && !isLinked(location)) {
       clear(location, entry -> DataLayout.isWalEntry(entry) || DataLayout.isTablespace(entry));
       removeIfEmpty(location);
     }
@@ -84,7 +89,7 @@ final class LinkedFiles {
     }
   }
 
-  private void clear(Path location, Predicate<Path> owned) throws IOException {
+  void clear(Path location, Predicate<Path> owned) throws IOException {
     for (Path entry : Disk.list(location)) {
       if (owned.test(entry) && !isInUse(entry)) {
         Disk.delete(entry);
@@ -103,7 +108,7 @@ final class LinkedFiles {
     return false;
   }
 
-  private boolean isLinked(Path location) throws IOException {
+  boolean isLinked(Path location) throws IOException {
     for (Use use : uses) {
       if (Disk.isSame(location, use.link().target())) {
         return true;

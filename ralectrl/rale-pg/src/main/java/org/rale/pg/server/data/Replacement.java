@@ -98,9 +98,7 @@ public final class Replacement {
   /** Checks that the swap will be possible, clears an earlier attempt, and returns DATA.new. */
   public synchronized Path begin(boolean keep) throws IOException, OperationException {
     requireSwappable(keep);
-    if (Disk.exists(fresh) && !Files.exists(making)) {
-      throw inTheWay(fresh);
-    }
+    new Overwrite(host).takeBack(fresh);
     // DATA.new goes last, because recover() forgets the claims once it is gone.
     LinkedFiles linked = new LinkedFiles(host, fresh);
     for (String claimed : Disk.read(making).lines().filter(l -> l.startsWith("/")).toList()) {
@@ -168,7 +166,8 @@ public final class Replacement {
     }
   }
 
-  private void requireSwappable(boolean keep) throws IOException, OperationException {
+  /** Fails if {@link #begin} would. It changes nothing. */
+  public void requireSwappable(boolean keep) throws IOException, OperationException {
     Path path = data.path();
     requireRenamable(host);
     data.requireDatabaseOrEmpty();
@@ -179,6 +178,9 @@ public final class Replacement {
             && Disk.list(replaced).isEmpty();
     if (!keep && Disk.exists(replaced) && !isRemovable() && !emptied) {
       throw inTheWay(replaced);
+    }
+    if (Disk.exists(fresh) && !Files.exists(making)) {
+      throw inTheWay(fresh);
     }
     if (!Files.isWritable(Disk.parent(path))) {
       throw new OperationException(

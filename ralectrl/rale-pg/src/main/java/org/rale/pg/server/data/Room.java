@@ -4,14 +4,14 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
-import org.rale.pg.host.OperationException;
 import org.rale.postgres.Text;
 
 /** Decides whether a second database fits beside the running one. It is pure. */
 final class Room {
   /** The free space that the running server keeps for itself. */
-  private static final long RESERVE = 256 << 20;
+  static final long RESERVE = 256 << 20;
 
   /**
    * @param fileSystem equal for the directories that share their free space
@@ -27,22 +27,31 @@ final class Room {
 
   private Room() {}
 
-  /** Fails unless each file system can spare its share of a database of so many bytes. */
-  static void require(long bytes, Place data, List<Tablespace> tablespaces)
-      throws OperationException {
+  /**
+   * Returns which file system can't spare its share of a database of so many bytes, and keep the
+   * reserve.
+   */
+  static Optional<String> shortage(
+      long bytes, long reserve, Place data, List<Tablespace> tablespaces) {
     Map<Object, Long> shares = new HashMap<>();
     for (Tablespace each : tablespaces) {
       Place place = each.place();
       if (each.bytes().isPresent()) {
-        requireAt(place, shares.merge(place.fileSystem(), each.bytes().getAsLong(), Long::sum));
+        long needed =
+            reserve + shares.merge(place.fileSystem(), each.bytes().getAsLong(), Long::sum);
+        if (place.free() < needed) {
+          return shortageAt(place, needed);
+        }
       }
     }
     // A file system with only tablespaces of unknown size is taken to be filled by them.
     for (Tablespace each : tablespaces) {
-      shares.putIfAbsent(each.place().fileSystem(), each.place().free() - RESERVE);
+      shares.putIfAbsent(each.place().fileSystem(), each.place().free() - reserve);
     }
     shares.remove(data.fileSystem());
-    requireAt(data, Math.max(0, bytes - shares.values().stream().mapToLong(Long::longValue).sum()));
+    return shortageAt(
+        data,
+        reserve + Math.max(0, bytes - shares.values().stream().mapToLong(Long::longValue).sum()));
   }
 
   /** Returns whether work that has begun must be given up. */
@@ -50,11 +59,11 @@ final class Room {
     return free < RESERVE / 2;
   }
 
-  private static void requireAt(Place place, long bytes) throws OperationException {
-    if (place.free() < bytes + RESERVE) {
-      throw new OperationException(
-          "%s of disk space is needed, but %s has only %s free: free up space, or enlarge that file system"
-              .formatted(Text.size(bytes + RESERVE), place.directory(), Text.size(place.free())));
-    }
+  private static Optional<String> shortageAt(Place place, long needed) {
+    return place.free() >= needed
+        ? Optional.empty()
+        : Optional.of(
+            "%s of disk space is needed, but %s has only %s free"
+                .formatted(Text.size(needed), place.directory(), Text.size(place.free())));
   }
 }

@@ -1,16 +1,11 @@
 package org.rale.pg.server.data;
 
-import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +17,8 @@ import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Processes;
+import org.rale.pg.rules.Consent;
+import org.rale.pg.rules.Job;
 import org.rale.pg.rules.Server;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Cutover;
@@ -47,11 +44,29 @@ public final class Staging {
   private final Path owner;
 
   /**
-   * @param formerTimeline the timeline that a restore abandons
+   * @param formerTimeline the timeline that a restore abandons. On a standby that is to be
+   *     overwritten, it is the value that the cutover gives {@link Key#ABANDONED}
    * @param ownSettings false if the configuration files are those of a backup
    */
   public record Plan(
-      String id, Cutover.Kind kind, Path programs, long formerTimeline, boolean ownSettings) {}
+      String id,
+      Cutover.Kind kind,
+      Path programs,
+      long formerTimeline,
+      boolean ownSettings,
+      boolean inPlace) {
+
+    /**
+     * Returns whether a standby with this plan may be overwritten now. A forced failover may have
+     * brought the former database back.
+     */
+    public boolean allowsOverwriting(ClusterState cluster) {
+      return inPlace
+          && new Consent.ToCutover(id).allows(cluster) != Job.Clone.Method.BESIDE
+          && (kind == Cutover.Kind.UPGRADE
+              || cluster.get(Key.ABANDONED).number() == formerTimeline);
+    }
+  }
 
   public Staging(Host host) {
     this.host = host;
@@ -99,16 +114,6 @@ public final class Staging {
     new UnmanagedFiles(host.data().path()).requireMovable();
   }
 
-  /** Fails unless the file system of the data can spare so many bytes. */
-  public void requireRoom(long bytes) throws IOException, OperationException {
-    Room.require(bytes, measure(Disk.parent(root)), List.of());
-  }
-
-  private static Room.Place measure(Path directory) throws IOException {
-    FileStore store = Files.getFileStore(directory);
-    return new Room.Place(directory, store, store.getUsableSpace());
-  }
-
   /**
    * Fails unless a second database of this size and with these tablespaces finds its directories,
    * and room in each.
@@ -116,17 +121,8 @@ public final class Staging {
   public void requireRoomForCopy(long bytes, Map<String, Path> tablespaces)
       throws IOException, OperationException {
     var unused = walLocation();
-    List<Room.Tablespace> measured = new ArrayList<>();
-    for (Map.Entry<String, Path> each : locate(tablespaces).entrySet()) {
-      File present = host.data().file("pg_tblspc").resolve(each.getKey()).toFile();
-      measured.add(
-          new Room.Tablespace(
-              measure(each.getValue()),
-              present.exists()
-                  ? OptionalLong.of(DataDirectory.sizeOf(present))
-                  : OptionalLong.empty()));
-    }
-    Room.require(bytes, measure(Disk.parent(root)), measured);
+    FreeSpace.besideServer(host.data(), "free up space, or add --in-place")
+        .require(bytes, locate(tablespaces));
   }
 
   private Optional<Path> walLocation() throws IOException, OperationException {
@@ -191,12 +187,13 @@ public final class Staging {
     Disk.replace(
         file("plan"),
         "version=1 id=%s kind=%s programs=%s timeline=%s own=%s"
-            .formatted(
-                plan.id(),
-                plan.kind().word(),
-                plan.programs(),
-                plan.formerTimeline(),
-                plan.ownSettings()));
+                .formatted(
+                    plan.id(),
+                    plan.kind().word(),
+                    plan.programs(),
+                    plan.formerTimeline(),
+                    plan.ownSettings())
+            + (plan.inPlace() ? " in-place=true" : ""));
   }
 
   /** Returns null unless the preparation is complete. */
@@ -210,24 +207,45 @@ public final class Staging {
         "upgrade".equals(fields.get("kind")) ? Cutover.Kind.UPGRADE : Cutover.Kind.RESTORE,
         Path.of(fields.getOrDefault("programs", "")),
         Text.number(fields.getOrDefault("timeline", "")),
-        "true".equals(fields.get("own")));
+        "true".equals(fields.get("own")),
+        "true".equals(fields.get("in-place")));
   }
 
   /**
    * Returns the plan if its cutover has given the cluster another database system than the local
-   * one.
+   * one, or is to overwrite this standby.
    */
   public @Nullable Plan awaitingClone(ClusterState cluster) {
-    Plan plan = cluster.has(Key.CUTOVER) ? plan() : null;
+    Plan plan = cluster.has(Key.CUTOVER) && exists() ? plan() : null;
     try {
       return plan != null
               && Cutover.isCommitted(cluster, plan.id())
-              && !DataDirectory.system(host.data().path()).equals(cluster.system())
+              && (!DataDirectory.system(host.data().path()).equals(cluster.system())
+                  || (plan.kind() == Cutover.Kind.RESTORE
+                      && plan.allowsOverwriting(cluster)
+                      && !cluster.lastHolder().equals(host.settings().node())))
           ? plan
           : null;
     } catch (IOException e) {
       return null;
     }
+  }
+
+  /** Ends {@link #awaitingClone}. */
+  public void cloned(ClusterState cluster) throws IOException {
+    if (awaitingClone(cluster) != null) {
+      Disk.unmark(file("plan"));
+    }
+  }
+
+  /** Removes an unfinished {@link #database}, and what only it links to. */
+  public void discardDatabase() throws IOException {
+    Processes.killPostgres(database());
+    new Overwrite(host).takeBack(database());
+    clearLinked(database(), Disk.read(owner));
+    Disk.delete(database());
+    Disk.delete(file("wal"));
+    Disk.sync(root);
   }
 
   /** Makes the server {@link Server.Undecided}, and returns the plan of this cutover. */

@@ -7,6 +7,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.host.AutoConf;
@@ -18,13 +20,21 @@ import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Processes;
 import org.rale.pg.host.ReinitRequest;
 import org.rale.pg.host.Runner;
+import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Job;
 import org.rale.pg.server.archive.UnarchivedWal;
+import org.rale.pg.server.backup.KnownSchedule;
+import org.rale.pg.server.backup.StandbyBackup;
 import org.rale.pg.server.data.ConfigurationFiles;
 import org.rale.pg.server.data.Locations;
+import org.rale.pg.server.data.Overwrite;
 import org.rale.pg.server.data.Replacement;
+import org.rale.pg.server.data.Staging;
 import org.rale.pg.server.data.UnmanagedFiles;
 import org.rale.pg.server.session.Source;
+import org.rale.pg.server.session.Tools;
+import org.rale.postgres.BackupPolicy;
+import org.rale.postgres.ClusterState;
 import org.rale.postgres.Position;
 import org.rale.postgres.Progress;
 import org.rale.postgres.Text;
@@ -39,7 +49,8 @@ public final class Clone {
   private final Replacement replacement;
   private final Job.Clone job;
   private final Source source;
-  private final Locations locations;
+  private final Overwrite overwrite;
+  private Locations locations;
   private final Consumer<Progress> progress;
 
   public Clone(
@@ -54,26 +65,44 @@ public final class Clone {
     this.replacement = replacement;
     this.job = job;
     this.locations = new Locations(host);
+    this.overwrite = new Overwrite(host);
     this.source = new Source(host, runner, job.source());
   }
 
-  public Job.Result run(Divergence divergence, UnarchivedWal unarchived)
-      throws IOException, OperationException {
+  public Job.Result run(Data local, ClusterState cluster) throws IOException, OperationException {
+    Divergence divergence = new Divergence(host, runner, local);
+    UnarchivedWal unarchived = new UnarchivedWal(host, local, cluster);
     Path target = replacement.begin(job.keep());
     Source.Facts primary = source.inspectForCopy();
     String system = primary.system();
+    CloneCheck check = new CloneCheck(host, runner, job);
+    if (check.run(divergence) instanceof Job.Result.NoRoom refusal) {
+      return refusal;
+    }
     Position fork = job.fork();
     if (fork != null && !job.keep()) {
       divergence.keepCommits(fork);
     }
     UnmanagedFiles unmanagedFiles = new UnmanagedFiles(host.data().path());
-    if (!job.keep()) {
-      unmanagedFiles.requireMovable();
-    }
+
     ConfigurationFiles own = new ConfigurationFiles(host);
     own.save(system);
-    String failure =
-        host.settings().cloneCommand().isEmpty() ? baseBackup(target) : byCommand(target, system);
+    boolean overwrites = job.overwrites() && host.data().hasDatabase();
+    String failure;
+    if (overwrites) {
+      unarchived.save(primary, host.data().path());
+      Map<String, Path> tablespaces = source.tablespaces();
+      Optional<StandbyBackup> backup = findBackup(primary, tablespaces.keySet());
+      check.confirm(divergence, primary);
+      if (backup.isPresent() && tryRestore(backup.get(), target, tablespaces)) {
+        failure = "";
+      } else {
+        overwrite.delete();
+        failure = copy(target, system);
+      }
+    } else {
+      failure = copy(target, system);
+    }
     if (failure.isEmpty()) {
       failure = verify(new DataLayout(target));
     }
@@ -83,7 +112,9 @@ public final class Clone {
     own.restore(target);
     // A clone follows the primary, whatever recovery target its tool has set.
     Disk.unmark(target.resolve("recovery.signal"));
-    unarchived.save(primary, job.keep() ? target : host.data().path());
+    if (!overwrites) {
+      unarchived.save(primary, job.keep() ? target : host.data().path());
+    }
 
     try {
       unmanagedFiles.putBack();
@@ -91,6 +122,7 @@ public final class Clone {
         unmanagedFiles.setAside(0);
       }
       replacement.finish(job.keep());
+      new Staging(host).cloned(cluster);
       host.data().markCopied();
     } finally {
       unmanagedFiles.putBack();
@@ -105,6 +137,76 @@ public final class Clone {
     new ReinitRequest(host.settings()).complete();
     host.log().info("cloned from the primary");
     return new Job.Result.Done();
+  }
+
+  /** Returns why the copy failed; empty if it did not. */
+  private String copy(Path target, String system) throws IOException, OperationException {
+    return host.settings().cloneCommand().isEmpty()
+        ? baseBackup(target)
+        : byCommand(target, system);
+  }
+
+  private Optional<StandbyBackup> findBackup(Source.Facts primary, Set<String> tablespaces)
+      throws IOException {
+    try {
+      return StandbyBackup.find(new Tools(host, runner), primary, tablespaces);
+    } catch (OperationException e) {
+      host.log().warn("could not look for a backup, so the primary is copied: " + e.text());
+      return Optional.empty();
+    }
+  }
+
+  /**
+   * Fetches only the files that differ from a backup. Returns false if the primary must be copied
+   * instead.
+   */
+  private boolean tryRestore(StandbyBackup backup, Path target, Map<String, Path> tablespaces)
+      throws IOException, OperationException {
+    Map<String, Path> mapped = overwrite.moveTo(target, tablespaces.keySet());
+    for (Map.Entry<String, Path> each : tablespaces.entrySet()) {
+      mapped.put(
+          each.getKey(),
+          mapped.containsKey(each.getKey())
+              ? replacement.claim(mapped.get(each.getKey()))
+              : claim(each.getKey(), each.getValue()));
+    }
+    host.log().info("cloning from the backup " + backup.label());
+    try {
+      backup.restore(target, mapped, progress);
+    } catch (OperationException e) {
+      if (runner.cancelled()) {
+        throw e;
+      }
+      host.log()
+          .warn(
+              "could not restore the backup %s, so the primary is copied: %s"
+                  .formatted(backup.label(), e.text()));
+      var unused = replacement.begin(/* keep= */ false);
+      locations = new Locations(host);
+      return false;
+    }
+    Optional<Path> wal = claimWal();
+    if (wal.isPresent()) {
+      Disk.delete(target.resolve("pg_wal"));
+      Disk.relink(target.resolve("pg_wal"), wal.get());
+    }
+    return true;
+  }
+
+  /** Returns the directory for the copy's WAL, if the server's is behind a link. */
+  private Optional<Path> claimWal() throws IOException, OperationException {
+    Path wal = host.data().file("pg_wal");
+    return Files.isSymbolicLink(wal)
+        ? Optional.of(
+            claim("pg_wal", Disk.real(wal.resolveSibling(Files.readSymbolicLink(wal)).normalize())))
+        : Optional.empty();
+  }
+
+  private Path claim(String link, Path wanted) throws IOException, OperationException {
+    Path location = locations.choose(link, wanted);
+    // pg_basebackup does not even accept lost+found.
+    return replacement.claim(
+        Disk.list(location).isEmpty() ? location : locations.choose(link, wanted));
   }
 
   /** Makes the copy independent of its path, and returns why it can't be used; empty if it can. */
@@ -141,29 +243,19 @@ public final class Clone {
     command.addAll(
         List.of("-w", "-X", "stream", "-c", "fast", "-P", "-d", source.backupConninfo()));
     command.add("--label=" + Source.CLONE_LABEL);
-    Path wal = host.data().file("pg_wal");
-    if (Files.isSymbolicLink(wal)) {
-      Path linked = wal.resolveSibling(Files.readSymbolicLink(wal)).normalize();
-      command.add("--waldir=" + replacement.claim(locations.choose("pg_wal", Disk.real(linked))));
-    }
-    List<String> tablespaces = source.tablespaces();
-    for (String row : tablespaces) {
-      String[] columns = row.split(" ", 2);
-      if (columns.length != 2 || Text.number(columns[0]) < 0) {
-        throw source.unexpected();
-      }
-      String tablespace = columns[1];
+    claimWal().ifPresent(wal -> command.add("--waldir=" + wal));
+    Map<String, Path> vacated = job.overwrites() ? overwrite.locations() : Map.of();
+    for (Map.Entry<String, Path> each : source.tablespaces().entrySet()) {
+      String tablespace = each.getValue().toString();
       String mapped =
-          replacement.claim(locations.choose(columns[0], Path.of(tablespace))).toString();
+          claim(each.getKey(), vacated.getOrDefault(each.getKey(), each.getValue())).toString();
       command.add(
           "--tablespace-mapping="
               + tablespace.replace("=", "\\=")
               + "="
               + mapped.replace("=", "\\="));
     }
-    if (tablespaces.isEmpty()) {
-      requireRoom(Disk.parent(target));
-    }
+
     logBegin();
     Runner.Output output =
         runner.runWhileAdvancing(
@@ -174,27 +266,16 @@ public final class Clone {
     return output.succeeded() ? "" : "pg_basebackup failed: " + CopyProgress.error(output);
   }
 
-  private void requireRoom(Path directory) throws IOException, OperationException {
-    long size;
-    try {
-      size = Text.number(source.value("(select sum(pg_database_size(oid)) from pg_database)"));
-    } catch (OperationException e) {
-      return; // The role may not be allowed to see every database.
-    }
-    long room = directory.toFile().getUsableSpace();
-    if (room < size) {
-      throw new OperationException(
-          "the database on %s needs %s, but %s has only %s free: free up disk space"
-              .formatted(job.source(), Text.size(size), directory, Text.size(room)));
-    }
-  }
-
   /** Returns why clone_command failed; empty if it did not. */
   private String byCommand(Path target, String system) throws IOException {
     Disk.createPrivate(target);
     ProcessBuilder shell = host.userProcess(List.of("sh", "-c", host.settings().cloneCommand()));
     shell.environment().put("RALE_PG_TARGET", target.toString());
     shell.environment().put("RALE_PG_CONNINFO", source.conninfo());
+    BackupPolicy policy = new KnownSchedule(host).recorded();
+    shell
+        .environment()
+        .put("RALE_PG_BACKUP_OPTIONS", policy == null ? "" : String.join(" ", policy.options()));
     logBegin();
     int code =
         runner.runWhileAdvancing(PATIENCE, pid -> measure(target), shell, line -> true).code();

@@ -62,6 +62,18 @@ public final class Divergence {
     return hasCommitsAfter(fork);
   }
 
+  /**
+   * Returns whether overwriting the local data might lose a commit. A rewind has saved those of
+   * data that it has begun to change.
+   */
+  boolean exceeds(Source.Facts primary) throws IOException, OperationException {
+    Position end = local.wal().end();
+    return local.role() != Data.Role.HALF_REWOUND
+        && (hasCommits(primary)
+            || (end.timeline() == primary.wal().end().timeline()
+                && end.isAfter(primary.wal().end())));
+  }
+
   /** Copies the WAL from the fork on to DATA.wal-kept, if it contains commits. */
   void keepCommits(Position fork) throws IOException, OperationException {
     if (local.system().isEmpty()

@@ -8,6 +8,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.rale.pg.host.Disk;
@@ -169,11 +171,20 @@ public final class Source {
     return Text.number(value("current_setting('server_version_num')"));
   }
 
-  /** Returns the OID and the location of each tablespace, with a blank between them. */
-  public List<String> tablespaces() throws IOException, OperationException {
-    return values(
-        "oid, ' ', pg_tablespace_location(oid)",
-        "from pg_tablespace where pg_tablespace_location(oid) like '/%'");
+  /** Returns the location of each tablespace by its OID. */
+  public Map<String, Path> tablespaces() throws IOException, OperationException {
+    Map<String, Path> locations = new TreeMap<>();
+    for (String row :
+        values(
+            "oid, ' ', pg_tablespace_location(oid)",
+            "from pg_tablespace where pg_tablespace_location(oid) like '/%'")) {
+      String[] columns = row.split(" ", 2);
+      if (columns.length != 2 || Text.number(columns[0]) < 0) {
+        throw unexpected();
+      }
+      locations.put(columns[0], Path.of(columns[1]));
+    }
+    return locations;
   }
 
   /** Like {@link #inspect}, and fails unless the local programs can run a copy of the server. */

@@ -25,6 +25,7 @@ import org.rale.pg.server.backup.BackupOrders;
 import org.rale.pg.server.backup.BackupTimer;
 import org.rale.pg.server.backup.OrderContext;
 import org.rale.pg.server.backup.Repository;
+import org.rale.pg.server.data.FreeSpace;
 import org.rale.pg.server.data.PrivateServer;
 import org.rale.pg.server.data.Staging;
 import org.rale.pg.server.session.Passfile;
@@ -79,13 +80,15 @@ public final class Upgrade {
   private final Tools after;
   private final int version;
   private final boolean leads;
-  private final boolean backsUp;
+  private final Optional<BackupPolicy> policy;
+  private final boolean inPlace;
 
   public Upgrade(OrderContext run, TypedOrder.CheckUpgrade order)
       throws IOException, OperationException {
     this.run = run;
     leads = run.isLocal(order.leader());
-    backsUp = order.policy().isPresent();
+    policy = order.policy();
+    inPlace = order.inPlace();
     host = run.host();
     staging = run.staging();
     after = run.tools().withPrograms(findPrograms(order.to()));
@@ -156,6 +159,11 @@ public final class Upgrade {
     check();
     if (leads) {
       staging.placeWal();
+      if (inPlace && policy.isPresent()) {
+        // No standby will keep the old version's data.
+        Repository.of(run.tools(), policy.get())
+            .backUp(/* full= */ false, run::progress, run::warn);
+      }
       run.progress("running a checkpoint");
       run.query(SqlSession.DATABASE, "checkpoint");
     } else {
@@ -163,11 +171,12 @@ public final class Upgrade {
     }
     staging.complete(
         new Staging.Plan(
-            run.order().id(),
+            run.id(),
             Cutover.Kind.UPGRADE,
             after.host().programs(),
             0,
-            /* ownSettings= */ true));
+            /* ownSettings= */ true,
+            inPlace));
   }
 
   /** On the upgraded primary, refreshes the statistics, and takes a backup if those are enabled. */
@@ -213,7 +222,8 @@ public final class Upgrade {
     staging.begin(version);
     checkLayout();
     Map<String, Set<String>> needs = new TreeMap<>();
-    long room = ROOM_FOR_REHEARSAL;
+    // In place, the empty databases may use half of what is reserved for the server.
+    long room = inPlace ? 0 : ROOM_FOR_REHEARSAL;
     for (Row database :
         run.query(
             SqlSession.DATABASE,
@@ -221,18 +231,22 @@ public final class Upgrade {
                 + " datconnlimit <> -2")) {
       for (Row need : run.query(database.text("datname"), NEEDS)) {
         if (need.text("kind").equals("catalogs")) {
-          room += leads ? 3 * need.number("value") : database.number("bytes");
+          room += leads ? 3 * need.number("value") : inPlace ? 0 : database.number("bytes");
         } else {
           needs.computeIfAbsent(need.text("kind"), kind -> new TreeSet<>()).add(need.text("value"));
         }
       }
     }
-    // The primary's tablespaces are upgraded in place.
-    staging.requireRoomForCopy(
-        room,
-        host.data().layout().links().stream()
-            .filter(link -> !link.isWal() && !leads)
-            .collect(Collectors.toMap(link -> Disk.name(link.path()), DataLayout.Link::target)));
+    if (inPlace) {
+      FreeSpace.besideServer(host.data(), FreeSpace.ENLARGE).require(room, Map.of());
+    } else {
+      // The primary's tablespaces are upgraded in place.
+      staging.requireRoomForCopy(
+          room,
+          host.data().layout().links().stream()
+              .filter(link -> !link.isWal() && !leads)
+              .collect(Collectors.toMap(link -> Disk.name(link.path()), DataLayout.Link::target)));
+    }
     Path directory = staging.database();
     initdb(after, directory);
     try {
@@ -393,7 +407,7 @@ public final class Upgrade {
                           + row.text()
                           + " will be disabled, and lose its position"));
     }
-    if (!backsUp && run.cluster().has(Key.ARCHIVE_BACKLOG)) {
+    if (policy.isEmpty() && run.cluster().has(Key.ARCHIVE_BACKLOG)) {
       run.warn(
           "your backup tool must be told of the new database afterwards, as with pgbackrest"
               + " stanza-upgrade, and take a new backup");

@@ -153,7 +153,7 @@ final class Life {
     Tools tools = new Tools(primary().host(), new Runner(primary().host()));
     Path copy = cluster.shared("stray").resolve("data");
     Repository.of(tools, repository.policy())
-        .restore(backup(label.get()), copy, Map.of(), progress -> {});
+        .restore(backup(label.get()), copy, Map.of(), /* delta= */ false, percent -> {});
     Disk.replace(copy.resolve("postgresql.auto.conf"), "");
     String pgbackrest =
         "pgbackrest " + String.join(" ", repository.policy().options()) + " --pg1-path=" + copy;

@@ -17,6 +17,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.rale.pg.host.Disk;
 import org.rale.pg.host.Runner;
 import org.rale.pg.rules.Job;
 import org.rale.pg.server.Installation;
@@ -33,8 +34,8 @@ import org.rale.postgres.Order;
 /**
  * Gives a database a random {@link Life}, and restores it to random times, on its own server and on
  * a new cluster. Each restore must have exactly the contents in the {@link Ledger}, or refuse where
- * that shows the target to be unreachable or ambiguous. A seed repeats the events, but not their
- * timing.
+ * that shows the target to be unreachable or ambiguous. Some are repeated as a copy, or in place. A
+ * seed repeats the events, but not their timing.
  */
 @JobTests
 final class RandomLifeJobIT {
@@ -52,6 +53,7 @@ final class RandomLifeJobIT {
   private Life life;
   private Ledger ledger;
   private TestServer spare;
+  private int round;
   private int restored;
   private int refused;
 
@@ -69,7 +71,7 @@ final class RandomLifeJobIT {
     spare = cluster.another().add(Installation.CURRENT);
     spare.complete(new Job.Initdb());
     try {
-      for (int round = 0; round < RESTORES; round++) {
+      for (round = 0; round < RESTORES; round++) {
         step();
         step();
         if (round % 5 == 4) {
@@ -140,7 +142,30 @@ final class RandomLifeJobIT {
       assertThat(prepared(server))
           .as("the result of %s", reply)
           .containsExactlyInAnyOrderElementsOf(target.contents());
+      if (round % 5 == 2) {
+        try (TestCopy copy = TestCopy.in(spare.disk().resolve("copy"), spare)) {
+          copy.open(
+              life.repository().policy(),
+              latest ? Optional.empty() : Optional.of(target.time()),
+              reply.number("timeline"));
+          assertThat(copy.sql(CONTENTS))
+              .as("the copy")
+              .containsExactlyInAnyOrderElementsOf(target.contents());
+        }
+      } else if (onSpare && round % 2 == 1) {
+        // The files are left from the last such restore, which may be of any time and timeline.
+        prepareInPlace(spare, order);
+        spare.complete(new Job.Convert(TestServer.ORDER));
+        Disk.unmark(new Staging(spare.host()).database().resolve("standby.signal"));
+        assertThat(prepared(spare))
+            .as("the result in place")
+            .containsExactlyInAnyOrderElementsOf(target.contents());
+        spare.complete(new Job.Revert());
+      }
       if (!onSpare && random.nextInt(3) == 0) {
+        if (round % 2 == 1) {
+          prepareInPlace(server, order);
+        }
         life.cutOver(target);
       }
     }
@@ -178,6 +203,13 @@ final class RandomLifeJobIT {
     Moment after = ledger.moments.get(Math.min(before.number() + 1, ledger.last().number()));
     assertThat(List.of(before.contents(), after.contents())).contains(Set.copyOf(prepared(spare)));
     restored++;
+  }
+
+  private void prepareInPlace(TestServer server, List<String> target) throws IOException {
+    life.story.add("again in place");
+    Order.Reply reply =
+        prepare(server, Stream.concat(target.stream(), Stream.of("in-place=true")).toList());
+    assertThat(reply.state()).as(reply.message()).isEqualTo(Order.Reply.State.DONE);
   }
 
   private static String micros(Instant time) {

@@ -12,11 +12,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.rale.pg.host.CrashingDisk.Work;
 import org.rale.pg.host.DataLayout;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.DiskImage;
 import org.rale.pg.host.WalDirectory;
+import org.rale.pg.rules.Command;
+import org.rale.pg.rules.Consent;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Job;
 import org.rale.pg.rules.Server;
@@ -167,6 +170,89 @@ final class CrashJobIT {
           assertThat(server.host().programs()).isEqualTo(Installation.CURRENT.programs());
           assertThat(rows()).isEqualTo(OLD);
         });
+  }
+
+  @ParameterizedTest(name = "fromBackup={0}")
+  @ValueSource(booleans = {false, true})
+  void p15CloneInPlaceLeavesAWholeDatabaseOrOneThatCannotStart(
+      boolean fromBackup, TestCluster cluster) throws Exception {
+    TestRepository repository = TestRepository.create(cluster, Layout.LINKED);
+    TestServer primary = repository.primary();
+    primary.insert("shared");
+    server = cluster.standbyOf(primary);
+    server.stop();
+    primary.insert("new");
+    if (fromBackup) {
+      repository.backUp();
+      repository.introduceTo(server);
+    }
+    addOwnFiles();
+    List<DataLayout.Link> links = server.data().layout().links();
+    Job clone = new Job.Clone(primary.address(), null, false, Job.Clone.Method.IN_PLACE);
+    Work requireNew =
+        () -> {
+          assertThat(rows()).isEqualTo(NEW);
+          assertThat(server.data().layout().links()).isEqualTo(links);
+          requireOwnFiles(server.data().path());
+          requireNothingInTheWay();
+        };
+    crashes.interruptSlow(
+        () -> run(clone),
+        () -> requireWholeOrUnstartable(List.of(List.of("shared"), NEW)),
+        () -> {
+          run(clone);
+          requireNew.run();
+        });
+    assertThat(Disk.read(server.data().file("backup_label")).contains("pgBackRest"))
+        .isEqualTo(fromBackup);
+    requireNew.run();
+    assertThat(rows()).isEqualTo(NEW);
+  }
+
+  @Test
+  void p15RestoreInPlaceCanBeFinishedOrUndone(TestCluster cluster) throws Exception {
+    TestRepository repository = TestRepository.create(cluster, Layout.LINKED);
+    server = repository.primary();
+    server.insert("shared");
+    repository.backUp();
+    String target = TestRepository.now();
+    server.insert("lost");
+    server.complete(
+        Order.Task.PREPARE_RESTORE, repository.inPlace(/* alone= */ true, target, "reserved=2"));
+    server.stop();
+    addOwnFiles();
+    Work safe = () -> requireWholeOrUnstartable(List.of(OLD));
+    Work undo =
+        () -> {
+          conclude(new Job.Revert());
+          requireNothingInTheWay();
+          requireFormerPrimary();
+        };
+    crashes.interruptSlow(() -> run(new Job.Convert(TestServer.ORDER)), safe, undo);
+    DiskImage converted = crashes.save();
+    if (Crashes.THOROUGH) {
+      crashes.interruptSlow(() -> conclude(new Job.Revert()), safe, undo);
+    }
+    crashes.reboot(converted);
+    crashes.interrupt(
+        () -> conclude(new Job.Install()),
+        () -> {
+          conclude(new Job.Install());
+          requireNothingInTheWay();
+          assertThat(rows()).containsExactly("shared");
+          assertThat(server.data().kept()).isEmpty();
+          requireOwnFiles(server.data().path());
+        });
+  }
+
+  /** Without a control file, not even a start by hand works. */
+  private void requireWholeOrUnstartable(List<List<String>> allowed) throws Exception {
+    if (Files.exists(server.data().file("global/pg_control"))) {
+      assertThat(allowed).contains(rows());
+    } else if (!(server.poll().server() instanceof Server.Undecided)) {
+      assertThat(server.poll().consent()).isEqualTo(new Consent.Used());
+      assertThat(server.poll(new Command.Start(null, "")).failure()).contains("incomplete");
+    }
   }
 
   /** The store can commit only a complete conversion, but may cancel that one too. */

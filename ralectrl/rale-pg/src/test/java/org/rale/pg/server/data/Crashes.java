@@ -18,8 +18,10 @@ import org.rale.pg.server.TestServer;
  * Interrupts work on a stopped server at each of its steps, and reads the databases that are left.
  */
 final class Crashes {
+  static final boolean THOROUGH = Boolean.getBoolean("rale.jobs.thorough");
+
   /** A run of pg_basebackup or pg_upgrade is too slow to follow every step in each push. */
-  private static final int STRIDE = Boolean.getBoolean("rale.jobs.thorough") ? 1 : 20;
+  private static final int STRIDE = THOROUGH ? 1 : 20;
 
   private final TestServer server;
   private final DiskImage.Store images = new DiskImage.Store();
@@ -43,6 +45,15 @@ final class Crashes {
    *     of the crashes
    */
   void interrupt(Work work, Work judge, Work sequel) throws Exception {
+    interrupt(work, judge, sequel, STRIDE);
+  }
+
+  /** The same with a fourth as many errors and sequels, for those that each recover a backup. */
+  void interruptSlow(Work work, Work judge, Work sequel) throws Exception {
+    interrupt(work, judge, sequel, 4 * STRIDE);
+  }
+
+  private void interrupt(Work work, Work judge, Work sequel, int stride) throws Exception {
     DiskImage start = save();
     CrashingDisk.Recording recording = disk.record(work);
     assertThat(recording.steps()).isNotEmpty();
@@ -52,9 +63,9 @@ final class Crashes {
           crash.getValue(),
           () -> reboot(crash.getKey()),
           judge,
-          ++count % STRIDE == 0 ? sequel : () -> {});
+          ++count % stride == stride / 2 ? sequel : () -> {});
     }
-    for (int index = STRIDE / 2; index < recording.steps().size(); index += STRIDE) {
+    for (int index = stride / 2; index < recording.steps().size(); index += stride) {
       int failing = index;
       reboot(start);
       after(

@@ -11,7 +11,6 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.rale.pg.host.OperationException;
 
 final class RoomTest {
   private static final long RESERVE_MB = 256;
@@ -84,11 +83,6 @@ final class RoomTest {
 
   private static String refusal(
       long megabytes, Room.Place data, List<Room.Tablespace> tablespaces) {
-    try {
-      Room.require(megabytes << 20, data, tablespaces);
-      return "";
-    } catch (OperationException e) {
-      return e.text();
-    }
+    return Room.shortage(megabytes << 20, Room.RESERVE, data, tablespaces).orElse("");
   }
 }

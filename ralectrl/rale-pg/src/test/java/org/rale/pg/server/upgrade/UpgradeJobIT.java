@@ -53,6 +53,7 @@ final class UpgradeJobIT {
             formerSystem,
             "",
             false,
+            Cutover.Method.BESIDE,
             ""));
     primary.complete(Order.Task.FINISH_UPGRADE, repository.argument());
     primary.insert("new");

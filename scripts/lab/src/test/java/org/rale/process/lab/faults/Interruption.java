@@ -3,6 +3,7 @@ package org.rale.process.lab.faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.rale.process.Until;
 import org.rale.process.lab.Fault;
@@ -19,6 +20,8 @@ enum Interruption {
   PREPARING,
   STOPPING,
   CONVERTING,
+  /** A restore in place has destroyed the primary's data. */
+  OVERWRITING,
   /** The store has chosen the new database, but the directories have not been exchanged. */
   COMMITTED;
 
@@ -30,10 +33,25 @@ enum Interruption {
    * whole.
    */
   Server strike(PgCluster cluster, String... command) {
+    kill(cluster, command);
+    Until.holds(
+        "nothing is left of the preparation",
+        PATIENCE,
+        () -> cluster.servers().stream().noneMatch(server -> server.exists(STAGING)));
+    return cluster.awaitHealthy();
+  }
+
+  /** Like {@link #strike}, but returns as soon as the agent has been started again. */
+  void kill(PgCluster cluster, String... command) {
     Server primary = cluster.primary();
     Job job = primary.startRalePg(command);
     if (this == PREPARING) {
-      await(job, "the preparation has begun", () -> primary.exists(STAGING + "/data/PG_VERSION"));
+      await(
+          job,
+          "the preparation has begun",
+          () ->
+              primary.exists(
+                  STAGING + (List.of(command).contains("--in-place") ? "" : "/data/PG_VERSION")));
     } else {
       holdCutover(cluster, primary, job, command[0].equals("upgrade"));
     }
@@ -47,17 +65,20 @@ enum Interruption {
       cluster.awaitNewPrimary(primary);
     }
     crash.heal();
-    Until.holds(
-        "nothing is left of the preparation",
-        PATIENCE,
-        () -> cluster.servers().stream().noneMatch(server -> server.exists(STAGING)));
-    return cluster.awaitHealthy();
   }
 
   /** After the shutdown, the agent blocks on a file that is a named pipe. */
   private void holdCutover(PgCluster cluster, Server primary, Job job, boolean upgrade) {
     Fault stuck = holdShutdown(cluster, primary, job);
     if (this == STOPPING) {
+      return;
+    }
+    if (this == OVERWRITING) {
+      stuck.heal();
+      await(
+          job,
+          "the data are being overwritten",
+          () -> !primary.exists(Server.DATA + "/global/pg_control"));
       return;
     }
     if (this == COMMITTED || !upgrade) {

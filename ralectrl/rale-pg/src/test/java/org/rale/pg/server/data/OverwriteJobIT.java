@@ -1,0 +1,92 @@
+package org.rale.pg.server.data;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.rale.pg.host.ReinitRequest;
+import org.rale.pg.host.Runner;
+import org.rale.pg.rules.Consent;
+import org.rale.pg.rules.Job;
+import org.rale.pg.server.JobTests;
+import org.rale.pg.server.Layout;
+import org.rale.pg.server.TestCluster;
+import org.rale.pg.server.TestRepository;
+import org.rale.pg.server.TestServer;
+import org.rale.pg.server.rejoin.CloneCheck;
+import org.rale.postgres.Address;
+import org.rale.postgres.Order;
+
+/** What a job in place refuses to overwrite, and how the former database returns (P-15). */
+@JobTests
+final class OverwriteJobIT {
+  @Test
+  void commitsThatThePrimaryLacksAreOverwrittenOnlyIfThePlanSaidSo(TestCluster cluster)
+      throws Exception {
+    TestServer server = cluster.primary(Layout.LINKED_INSIDE);
+    TestServer primary = cluster.divergeFrom(server);
+    Address source = server.cloneOf(primary, /* keep= */ false).source();
+    var careful = new Job.Clone(source, null, false, Job.Clone.Method.IN_PLACE);
+
+    assertThat(
+            new CloneCheck(server.host(), new Runner(server.host()), careful)
+                .mayLoseCommits(cluster.state()))
+        .isTrue();
+    assertThat(server.run(careful).problem()).contains("commits that the primary lacks");
+    assertThat(server.data().file("global/pg_control")).exists();
+
+    server.complete(new Job.Clone(source, null, false, Job.Clone.Method.DISCARDING));
+    new Replacement(server.host()).removeReplaced();
+    server.follow(primary);
+    assertThat(server.rows()).containsExactly("shared", "new");
+    assertThat(
+            new CloneCheck(server.host(), new Runner(server.host()), careful)
+                .mayLoseCommits(cluster.state()))
+        .isFalse();
+
+    new ReinitRequest(server.host().settings()).submit(new Consent.ToReinit(1, false));
+    assertThat(server.poll().consent()).isEqualTo(new Consent.ToReinit(1, false));
+    new ReinitRequest(server.host().settings()).submit(new Consent.ToReinit(0, false));
+    server.await("the consent for an earlier primary is withdrawn", () -> !server.poll().reinit());
+
+    // A sparse file makes the tablespace larger than any disk.
+    Path table = primary.data().file(primary.value("select pg_relation_filepath('twin')"));
+    new Runner(primary.host()).run(30, "truncate", "--size=15T", table + ".9");
+    assertThat(server.run(new Job.CheckClone(new Job.Clone(source, null, false))))
+        .isInstanceOfSatisfying(
+            Job.Result.NoRoom.class,
+            refusal -> assertThat(refusal.problem()).contains("/space", "reinit --in-place"));
+  }
+
+  @Test
+  void singleServerIsOverwrittenOnlyWhenArchivedAndReturnsIfTargetIsUnreachable(TestCluster cluster)
+      throws Exception {
+    TestRepository repository = TestRepository.create(cluster, Layout.PLAIN);
+    TestServer server = repository.primary();
+    repository.backUp();
+    server.insert("first");
+    Path needed = repository.archiveWal();
+    String target = TestRepository.now();
+    server.complete(
+        Order.Task.PREPARE_RESTORE, repository.inPlace(/* alone= */ true, target, "reserved=2"));
+    server.insert("last");
+    String segment = server.value("select pg_walfile_name(pg_current_wal_lsn())");
+    server.stop();
+
+    Path last = repository.archived(segment + "-").get(0);
+    Path hidden = Files.move(last, cluster.shared("hidden").resolve(segment));
+    assertThat(server.run(new Job.Convert(TestServer.ORDER)).problem())
+        .contains("may lack the last commits");
+    assertThat(server.data().isOverwritten()).isFalse();
+    Files.move(hidden, last);
+
+    Files.writeString(needed, "damaged");
+    assertThat(server.run(new Job.Convert(TestServer.ORDER)).problem())
+        .contains("the recovery has failed");
+    assertThat(server.data().isOverwritten()).isTrue();
+    server.complete(new Job.Revert());
+    server.resume();
+    assertThat(server.rows()).containsExactly("first", "last");
+  }
+}
