@@ -128,7 +128,7 @@ record ClusterWaiter(
         if (self.startFailure().isEmpty()) {
           failing = Deadline.in(SHORT_PATIENCE);
         } else if (failing.isOver() && self.state() == Member.State.DEAD) {
-          throw Failure.failed(doing, "Correct that, and run rale-pg setup again.");
+          throw Failure.failed(doing, "When that is corrected, run rale-pg setup again.");
         }
         // A copy takes as long as the database is large, and the agent reports if it fails.
         boolean copying = self.state() == Member.State.CLONE || self.state() == Member.State.REWIND;

@@ -5,10 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.ZoneOffset;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.rale.pg.rules.Protocol;
 import org.rale.postgres.ChangeCause;
 import org.rale.postgres.Incident;
 import org.rale.postgres.Incident.Kind;
 import org.rale.postgres.PrimaryChange;
+import org.rale.postgres.States;
+import org.rale.postgres.Update;
 
 class HistoryOutputTest {
   private static final HistoryOutput HISTORY =
@@ -48,5 +51,12 @@ class HistoryOutputTest {
         .contains(
             "\"cause\":\"switchover\",\"code\":\"switchover\"}],\"incidents\":[{\"kind\":\"outage\"",
             "\"time\":\"1970-01-01T00:02:00Z\",\"duration_ms\":null,\"ongoing\":true");
+  }
+
+  @Test
+  void adoptionOfOtherDataIsNotAFirstStart() {
+    Update adoption = Protocol.replaceDatabase(States.of("last=pg1", "timeline=4"), "2");
+
+    assertThat(States.after(adoption).releaseCause(7)).isEqualTo(ChangeCause.DATABASE_ADOPTED);
   }
 }

@@ -177,4 +177,20 @@ final class StartJobIT {
     assertThat(recovery).doesNotExist();
     assertThat(server.value("show synchronous_standby_names")).isEqualTo("\"pg2\"");
   }
+
+  @Test
+  void missingPreloadedLibraryIsNamed(TestCluster cluster) throws Exception {
+    TestServer server = cluster.primary(Layout.PLAIN);
+    server.stop();
+    server.configure("shared_preload_libraries = 'no_such_extension'");
+
+    server.poll(new Command.Start(null, ""));
+
+    server.await(
+        "the library is named",
+        () ->
+            server.poll().notes().warnings().stream()
+                .anyMatch(
+                    each -> each.message().contains("without the library no_such_extension")));
+  }
 }
