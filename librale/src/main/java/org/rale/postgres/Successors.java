@@ -2,6 +2,7 @@ package org.rale.postgres;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 
 /** Decides from the agents' reports whether a standby could take over. */
 public final class Successors {
@@ -37,6 +38,29 @@ public final class Successors {
       }
     }
     return standbys >= cluster.quorum().neededForFailover();
+  }
+
+  /**
+   * Returns how long a failover would take now, such as "2 s"; empty if that is not known. It is a
+   * range if the standbys differ, because the WAL that they have by then decides.
+   */
+  public static String failoverTime(ClusterState cluster) {
+    List<String> ready = ready(cluster);
+    LongSummaryStatistics seconds = new LongSummaryStatistics();
+    for (Member member : cluster.members()) {
+      if (ready.contains(member.name())) {
+        seconds.accept(member.agent().failoverSeconds());
+      }
+    }
+    if (!cluster.hasPrimary()
+        || cluster.has(Key.PAUSE)
+        || ready.isEmpty()
+        || seconds.getMin() < 0) {
+      return "";
+    }
+    return (seconds.getMin() < seconds.getMax() ? seconds.getMin() + " to " : "")
+        + seconds.getMax()
+        + " s";
   }
 
   private static boolean isEligible(ClusterState cluster, Member member) {

@@ -13,64 +13,43 @@ public final class BoxTable {
    * @param rows the rows; each has as many cells as there are titles
    */
   public static String boxed(List<String> header, List<List<String>> rows) {
-    int[] widths = widths(header, rows);
+    Columns columns = Columns.fitting(header, rows, 0);
     StringBuilder table = new StringBuilder(256);
-    rule(table, widths, '┌', '┬', '┐');
-    boxedRow(table, widths, header);
-    rule(table, widths, '├', '┼', '┤');
+    rule(table, columns, '┌', '┬', '┐');
+    boxedRow(table, columns, header);
+    rule(table, columns, '├', '┼', '┤');
     for (List<String> row : rows) {
-      boxedRow(table, widths, row);
+      boxedRow(table, columns, row);
     }
-    rule(table, widths, '└', '┴', '┘');
+    rule(table, columns, '└', '┴', '┘');
     return table.substring(0, table.length() - 1);
   }
 
   /** Returns a table with spaces between the columns, which awk and column can read. */
   public static String plain(List<String> header, List<List<String>> rows) {
-    int[] widths = widths(header, rows);
+    Columns columns = Columns.fitting(header, rows, 0);
     StringBuilder table = new StringBuilder(256);
-    plainRow(table, widths, header);
+    table.append(columns.row(header)).append('\n');
     for (List<String> row : rows) {
-      plainRow(table, widths, row);
+      table.append(columns.row(row)).append('\n');
     }
     return table.substring(0, table.length() - 1);
   }
 
-  private static int[] widths(List<String> header, List<List<String>> rows) {
-    int[] widths = new int[header.size()];
-    for (int column = 0; column < widths.length; column++) {
-      widths[column] = width(header.get(column));
-      for (List<String> row : rows) {
-        widths[column] = Math.max(widths[column], width(row.get(column)));
-      }
-    }
-    return widths;
-  }
-
-  private static void rule(StringBuilder table, int[] widths, char left, char middle, char right) {
-    for (int column = 0; column < widths.length; column++) {
-      table.append(column == 0 ? left : middle).append("─".repeat(widths[column] + 2));
+  private static void rule(
+      StringBuilder table, Columns columns, char left, char middle, char right) {
+    for (int column = 0; column < columns.widths().size(); column++) {
+      table
+          .append(column == 0 ? left : middle)
+          .append("─".repeat(Math.abs(columns.widths().get(column)) + 2));
     }
     table.append(right).append('\n');
   }
 
-  private static void boxedRow(StringBuilder table, int[] widths, List<String> cells) {
-    for (int column = 0; column < widths.length; column++) {
-      String cell = cells.get(column);
-      table.append("│ ").append(cell).append(" ".repeat(widths[column] - width(cell) + 1));
+  private static void boxedRow(StringBuilder table, Columns columns, List<String> cells) {
+    for (int column = 0; column < columns.widths().size(); column++) {
+      table.append("│ ").append(columns.pad(column, cells.get(column))).append(' ');
     }
     table.append("│\n");
-  }
-
-  private static void plainRow(StringBuilder table, int[] widths, List<String> cells) {
-    for (int column = 0; column < widths.length; column++) {
-      String cell = cells.get(column);
-      boolean last = column == widths.length - 1;
-      table.append(cell).append(last ? "\n" : " ".repeat(widths[column] - width(cell) + 2));
-    }
-  }
-
-  private static int width(String cell) {
-    return cell.codePointCount(0, cell.length());
   }
 }

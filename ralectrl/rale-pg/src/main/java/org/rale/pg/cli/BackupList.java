@@ -23,6 +23,7 @@ import org.rale.postgres.ClusterState;
 import org.rale.postgres.Position;
 import org.rale.postgres.Text;
 import org.rale.protocol.JsonLine;
+import org.rale.ralectrl.output.Columns;
 import org.rale.ralectrl.output.Failure;
 import org.slf4j.helpers.NOPLogger;
 
@@ -31,7 +32,7 @@ import org.slf4j.helpers.NOPLogger;
  * has the agents busy.
  */
 record BackupList(Dialog dialog, Settings settings) {
-  private static final String ROW = "%-35s  %-4s  %-23s  %8s  %8s  %s";
+  private static final Columns COLUMNS = Columns.fixed("  ", -35, -4, -23, 8, 8, 0);
 
   /** The process becomes the owner of the data directory. */
   void print(BackupPolicy policy, ClusterState state) throws Failure {
@@ -69,16 +70,16 @@ record BackupList(Dialog dialog, Settings settings) {
   }
 
   private void printBackups(List<Catalog.Backup> backups) {
-    dialog.say(ROW.formatted("backup", "type", "ended", "size", "timeline", "version"));
+    dialog.say(COLUMNS.row("backup", "type", "ended", "size", "timeline", "version"));
     JsonLine json = dialog.json.name("backups").open('[');
     for (Catalog.Backup backup : backups) {
       dialog.say(
-          ROW.formatted(
+          COLUMNS.row(
               backup.label(),
               backup.type(),
               RestoreTarget.format(backup.ended()),
               Text.size(backup.bytes()),
-              backup.end().timeline(),
+              Long.toString(backup.end().timeline()),
               backup.database().version() + (backup.damaged() ? "  damaged: corrupt pages" : "")));
       json.open('{')
           .field("label", backup.label())

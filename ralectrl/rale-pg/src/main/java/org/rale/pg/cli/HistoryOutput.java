@@ -12,13 +12,14 @@ import org.rale.postgres.Incident;
 import org.rale.postgres.PrimaryChange;
 import org.rale.postgres.Text;
 import org.rale.protocol.JsonLine;
+import org.rale.ralectrl.output.Columns;
 
 /**
  * The output of history. Scripts read the text as one table, and the member changes of the JSON as
  * the promotions, so incidents are rows of the same form, and a member of their own.
  */
 record HistoryOutput(List<PrimaryChange> changes, List<Incident> incidents) {
-  private static final String ROW = "%-25s %-16s %-16s %8s %15s  %s\n";
+  private static final Columns COLUMNS = Columns.fixed(" ", -25, -16, -16, 8, 15, 0);
 
   /** A period without a standby that begins this soon after a promotion is part of its row. */
   private static final long SEQUEL_MS = 5000;
@@ -30,19 +31,23 @@ record HistoryOutput(List<PrimaryChange> changes, List<Incident> incidents) {
     DateTimeFormatter format = DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ssxxx").withZone(zone);
     StringBuilder text =
         new StringBuilder(
-            ROW.formatted("time", "from", "to", "timeline", "without primary", "cause"));
+            COLUMNS.row("time", "from", "to", "timeline", "without primary", " cause\n"));
     for (Row row : rows()) {
-      long outageMs = row.outageMs();
+
       text.append(
-          ROW.formatted(
+          COLUMNS.row(
               row.epochMs() < 0 ? "-" : format.format(Instant.ofEpochMilli(row.epochMs())),
               row.from().isEmpty() ? "-" : row.from(),
               row.to(),
-              row.timeline(),
-              outageMs < 0 ? "-" : outageMs / 1000 + "." + outageMs % 1000 / 100 + " s",
-              row.cause()));
+              Long.toString(row.timeline()),
+              row.outageMs() < 0 ? "-" : seconds(row.outageMs()),
+              " " + row.cause() + "\n"));
     }
     return text.toString();
+  }
+
+  static String seconds(long ms) {
+    return ms / 1000 + "." + ms % 1000 / 100 + " s";
   }
 
   /** Promotions keep the order of the store, since the clocks of two servers may differ. */

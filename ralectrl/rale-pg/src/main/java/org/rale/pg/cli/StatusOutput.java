@@ -3,7 +3,6 @@ package org.rale.pg.cli;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Set;
 import java.util.StringJoiner;
@@ -23,6 +22,7 @@ import org.rale.postgres.Successors;
 import org.rale.postgres.Text;
 import org.rale.postgres.Traits;
 import org.rale.protocol.JsonLine;
+import org.rale.ralectrl.output.Columns;
 
 /**
  * The output of status. Scripts read the first line, the table and the members of the JSON, so
@@ -38,17 +38,16 @@ record StatusOutput(
     Map<String, Map<String, String>> settings,
     Map<String, ConfigurationReport> shared,
     Map<String, String> zones) {
-  /** The width of each column; a negative one is aligned to the left. */
-  private static final List<Integer> WIDTHS = List.of(-16, -22, -10, 8, 20, 0);
+  private static final Columns COLUMNS = Columns.fixed(" ", -16, -22, -10, 8, 20, 0);
 
   String text() {
     List<String> lines = new ArrayList<>();
     lines.add(headline());
-    lines.add(row("node", "address", "state", "timeline", "position", "streaming"));
+    lines.add(COLUMNS.row("node", "address", "state", "timeline", "position", "streaming"));
     StringJoiner positions = new StringJoiner(", ", "LSN: ", "").setEmptyValue("");
     for (Member member : state.members()) {
       lines.add(
-          row(
+          COLUMNS.row(
               member.name(),
               address(member),
               stateOf(member),
@@ -114,21 +113,9 @@ record StatusOutput(
     return String.join("\n", lines) + "\n";
   }
 
-  /** Gives a range if the standbys differ, because the WAL that they have by then decides. */
   private String failoverEstimate() {
-    LongSummaryStatistics seconds = new LongSummaryStatistics();
-    for (Member member : state.members()) {
-      if (couldTakeOver(member)) {
-        seconds.accept(member.agent().failoverSeconds());
-      }
-    }
-    if (seconds.getMax() < 0 || seconds.getMin() < 0) {
-      return "";
-    }
-    return "a failover would now take about "
-        + (seconds.getMin() < seconds.getMax() ? seconds.getMin() + " to " : "")
-        + seconds.getMax()
-        + " s";
+    String time = Successors.failoverTime(state);
+    return time.isEmpty() ? "" : "a failover would now take about " + time;
   }
 
   private boolean couldTakeOver(Member member) {
@@ -166,17 +153,6 @@ record StatusOutput(
         + (state.has(Key.SYNC) ? ", synchronous " + standbys : "")
         + (state.has(Key.PAUSE) ? ", maintenance" : "")
         + (state.has(Key.SWITCHOVER) ? ", switchover " + state.get(Key.SWITCHOVER).value() : "");
-  }
-
-  /** Avoids {@link String#format}, whose first call would take a tenth of this command's time. */
-  private static String row(String... cells) {
-    StringJoiner row = new StringJoiner(" ");
-    for (int column = 0; column < cells.length; column++) {
-      int width = WIDTHS.get(column);
-      String padding = " ".repeat(Math.max(0, Math.abs(width) - cells[column].length()));
-      row.add(width < 0 ? cells[column] + padding : padding + cells[column]);
-    }
-    return row.toString();
   }
 
   private String lag(Member standby) {
