@@ -59,6 +59,14 @@ public record ChangeCause(Code code, String message) {
     return code == Code.FIRST_START || code == Code.SWITCHOVER || replacesDatabase();
   }
 
+  /** Returns whether an administrator brought it about, as by a switchover or a reboot. */
+  public boolean isRoutine() {
+    return isPlanned()
+        || code == Code.AGENT_STOPPED
+        || code == Code.RESTART
+        || code == Code.CUTOVER_CANCELED;
+  }
+
   public boolean replacesDatabase() {
     return code == Code.DATABASE_RESTORED
         || code == Code.DATABASE_UPGRADED

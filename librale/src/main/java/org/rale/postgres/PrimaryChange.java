@@ -1,5 +1,10 @@
 package org.rale.postgres;
 
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -14,7 +19,8 @@ import java.util.Map;
 public record PrimaryChange(
     long epochMs, long timeline, String from, String to, long outageMs, ChangeCause cause) {
 
-  static final int KEPT = 100;
+  public static final int KEPT = 100;
+  private static final long RECENT_MS = Duration.ofDays(7).toMillis();
 
   public static PrimaryChange parse(String value) {
     Map<String, String> fields = Text.fields(value);
@@ -25,6 +31,29 @@ public record PrimaryChange(
         fields.getOrDefault("to", ""),
         Text.number(fields.getOrDefault("outage", "")),
         ChangeCause.parse(fields.getOrDefault("code", ""), fields.getOrDefault("cause", "")));
+  }
+
+  /**
+   * Returns the records in the order in which they were written, which neither timelines nor clocks
+   * give.
+   */
+  public static List<PrimaryChange> ordered(Collection<Entry> records) {
+    return records.stream()
+        .sorted(
+            Comparator.comparingLong(Entry::revision)
+                .thenComparingLong(entry -> parse(entry.value()).epochMs()))
+        .map(entry -> parse(entry.value()))
+        .toList();
+  }
+
+  /** Returns whether a failure has moved the primary, or may have. */
+  public boolean isFailover() {
+    return !cause.isRoutine() && (from.isEmpty() || !from.equals(to));
+  }
+
+  /** Returns whether it is a failover of the last week. */
+  public boolean isRecentFailover(Instant now) {
+    return isFailover() && epochMs >= 0 && now.toEpochMilli() - epochMs < RECENT_MS;
   }
 
   /** Returns the name of its key below {@code pg/CLUSTER/}. */

@@ -3,7 +3,8 @@
  * into a {@link org.rale.postgres.ClusterState}, and changed by an {@link
  * org.rale.postgres.Update}.
  *
- * <p>{@link org.rale.postgres.Diagnosis} turns a state into problems with stable codes.
+ * <p>{@link org.rale.postgres.Diagnosis} turns a state into problems with stable codes, and {@link
+ * org.rale.postgres.Causes} groups these for people.
  *
  * <p>Nothing in the store is trusted: a malformed number or address counts as missing.
  *

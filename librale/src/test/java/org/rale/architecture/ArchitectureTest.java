@@ -102,7 +102,7 @@ final class ArchitectureTest {
           new Layer("org.rale.typo", Set.of(), PURE),
           new Layer(
               "org.rale.postgres",
-              Set.of("protocol", "bytes"),
+              Set.of("protocol", "request", "bytes"),
               PURE_AND_JSON.or(resideInAnyPackage("java.util.regex")).or(TIME_VALUES)),
           new Layer("org.rale.dstore", Set.of("bytes"), PURE),
           new Layer("org.rale.raft", Set.of("bytes"), PURE),

@@ -21,6 +21,11 @@ final class Check {
     findings.add(new Finding(Level.PROBLEM, name, message, hint));
   }
 
+  void silent(ExaminedNode node, String message, String hint) {
+    findings.add(
+        new Finding(Level.PROBLEM, name, message, hint, "", new Finding.SilentNode(node.name())));
+  }
+
   /** Adds one warning for all these nodes, if there are any. Their names replace {@code %s}. */
   void warning(List<ExaminedNode> nodes, String message, String hint) {
     if (!nodes.isEmpty()) {

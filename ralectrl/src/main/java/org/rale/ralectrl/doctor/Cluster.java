@@ -4,6 +4,8 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
+import org.rale.postgres.StoreNodes;
+import org.rale.request.NodeInfo;
 
 /**
  * What all members have said.
@@ -43,5 +45,15 @@ record Cluster(List<ExaminedNode> nodes) {
   /** Returns the node whose view of the others is best: the leader, or else any. */
   Optional<ExaminedNode> observer() {
     return leader().or(() -> serving().stream().findFirst());
+  }
+
+  StoreNodes storeNodes() {
+    return new StoreNodes(
+        nodes.stream().map(this::storeNode).toList(), new MembershipAdvice(this)::replaceServer);
+  }
+
+  private StoreNodes.Node storeNode(ExaminedNode node) {
+    NodeInfo seen = observer().flatMap(observer -> observer.sees(node.id())).orElse(node.member());
+    return StoreNodes.Node.of(seen, node.answers() || seen.online());
   }
 }

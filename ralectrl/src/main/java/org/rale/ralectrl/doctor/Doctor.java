@@ -64,7 +64,8 @@ public record Doctor(ConnectionSecurity access, Duration timeout) {
     } else {
       try (SingleServerClient client =
           new SingleServerClient(cluster.leader().orElse(first).server(), access, timeout)) {
-        findings.addAll(PostgresCheck.of(request -> client.ask(request).response()));
+        findings.addAll(
+            PostgresCheck.of(request -> client.ask(request).response(), cluster.storeNodes()));
       }
     }
     return new DoctorReport(findings);

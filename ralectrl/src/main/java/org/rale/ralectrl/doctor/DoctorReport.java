@@ -2,14 +2,20 @@ package org.rale.ralectrl.doctor;
 
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
+import org.rale.postgres.Cause;
 import org.rale.protocol.JsonLine;
+import org.rale.ralectrl.doctor.Finding.InPostgres;
 import org.rale.ralectrl.doctor.Finding.Level;
+import org.rale.ralectrl.doctor.Finding.SilentNode;
+import org.rale.ralectrl.output.Columns;
 import org.rale.ralectrl.output.Output;
 
 /** The findings of all checks, as text or JSON. */
 public final class DoctorReport {
-  private static final String ROW = "%-8s %-13s %s";
+  private static final Columns COLUMNS = Columns.fixed(" ", -8, -13, 0);
 
   private final List<Finding> findings;
 
@@ -18,28 +24,74 @@ public final class DoctorReport {
   }
 
   public boolean hasProblem() {
-    return worst() == Level.PROBLEM;
+    return worst(findings) == Level.PROBLEM;
   }
 
-  private Level worst() {
+  private static Level worst(List<Finding> findings) {
     return findings.stream().map(Finding::level).max(Comparator.naturalOrder()).orElse(Level.OK);
   }
 
-  /** Returns a line for each finding, and below it one for its hint. */
+  /** Returns a line for each cause, and below it its consequences and one remedy. */
   public String text() {
     List<String> lines = new ArrayList<>();
-    for (Finding each : findings) {
-      lines.add(ROW.formatted(each.level().word(), each.check(), Output.printable(each.message())));
-      if (!each.hint().isEmpty()) {
-        lines.add(ROW.formatted("", "", Output.printable(each.hint())));
-      }
+    List<Finding> rest = new ArrayList<>(findings);
+    while (!rest.isEmpty()) {
+      Finding first = rest.get(0);
+      List<Finding> group = rest.stream().filter(each -> accountsFor(first, each)).toList();
+      rest.removeAll(group);
+      String message =
+          first.origin() instanceof InPostgres origin
+              ? "cluster " + origin.cluster() + ": " + origin.cause().message()
+              : first.message();
+      lines.add(COLUMNS.row(worst(group).word(), first.check(), Output.printable(message)));
+      details(group).forEach(line -> lines.add(COLUMNS.row("", "", Output.printable(line))));
     }
     return String.join("\n", lines);
   }
 
+  private static boolean accountsFor(Finding first, Finding other) {
+    return first.equals(other)
+        || (other.origin() instanceof InPostgres origin
+            && (origin.equals(first.origin())
+                || new SilentNode(origin.cause().offlineNode()).equals(first.origin())));
+  }
+
+  private static List<String> details(List<Finding> group) {
+    Finding first = group.get(0);
+    Set<String> consequences = new LinkedHashSet<>();
+    List<Cause.Step> remedy =
+        first.hint().isEmpty() ? List.of() : List.of(Cause.Step.of(first.hint()));
+    Cause chosen = null;
+    for (Finding each : group) {
+      if (each.origin() instanceof InPostgres origin) {
+        Cause cause = origin.cause();
+        if (cause.kind() == Cause.Kind.MACHINE) {
+          consequences.add(
+              "- PostgreSQL cluster "
+                  + origin.cluster()
+                  + " lacks its server "
+                  + cause.problems().get(0).subject()
+                  + ".");
+        }
+        cause.consequences().forEach(consequence -> consequences.add("- " + consequence));
+        if (cause.isCritical()
+            || (chosen == null && (each.equals(first) || cause.kind() == Cause.Kind.MACHINE))) {
+          chosen = cause;
+        }
+      }
+    }
+    List<String> lines = new ArrayList<>(consequences);
+    for (Cause.Step step : chosen == null ? remedy : chosen.remedy()) {
+      lines.add(step.text());
+      step.commands().forEach(command -> lines.add("    " + command));
+    }
+    return lines;
+  }
+
   /** Returns one line with the worst status and all findings. */
   public String json() {
-    JsonLine json = JsonLine.object().field("status", worst().word()).name("checks").open('[');
+    JsonLine json =
+        JsonLine.object().field("status", worst(findings).word()).name("checks").open('[');
     for (Finding finding : findings) {
       json.open('{').field("check", finding.check()).field("status", finding.level().word());
       json.field("message", finding.message());

@@ -1,6 +1,8 @@
 package org.rale.ralectrl.doctor;
 
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+import org.rale.postgres.Cause;
 
 /**
  * One result of a check.
@@ -8,11 +10,19 @@ import java.util.Locale;
  * @param message what was found, without a full stop
  * @param hint what to do, in sentences; empty if there is nothing to do
  * @param code the stable code of a PostgreSQL problem; empty for other findings
+ * @param origin lets the text show the findings with one cause together; null if it stands alone
  */
-record Finding(Level level, String check, String message, String hint, String code) {
+record Finding(
+    Level level, String check, String message, String hint, String code, @Nullable Origin origin) {
   Finding(Level level, String check, String message, String hint) {
-    this(level, check, message, hint, "");
+    this(level, check, message, hint, "", null);
   }
+
+  sealed interface Origin {}
+
+  record SilentNode(String name) implements Origin {}
+
+  record InPostgres(String cluster, Cause cause) implements Origin {}
 
   /** Ordered from best to worst. */
   enum Level {

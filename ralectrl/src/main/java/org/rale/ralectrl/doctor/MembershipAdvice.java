@@ -1,7 +1,9 @@
 package org.rale.ralectrl.doctor;
 
 import java.util.List;
-import org.rale.ralectrl.client.Enrollment;
+import org.rale.postgres.Cause;
+import org.rale.postgres.StoreNodes;
+import org.rale.request.Enrollment;
 
 /** Says how to add or replace a node, in a way that this cluster accepts. */
 record MembershipAdvice(Cluster cluster) {
@@ -19,6 +21,17 @@ record MembershipAdvice(Cluster cluster) {
           case KEY_NEEDED -> KEY.formatted("Add a node");
           case BY_HAND -> "configure and start raled on another machine, and run ralectrl ADD.";
         };
+  }
+
+  /** Like {@link #replace}, for a machine that is also a database server. */
+  List<Cause.Step> replaceServer(String name) {
+    if (enrollment() == Enrollment.BY_TOKEN) {
+      return StoreNodes.replacementByToken(nodes(Enrollment.BY_TOKEN).get(0).name(), name);
+    }
+    return cluster.nodes().stream()
+        .filter(node -> node.name().equals(name))
+        .map(node -> Cause.Step.of(replace(node) + " Then run there:", "rale-pg setup"))
+        .toList();
   }
 
   String replace(ExaminedNode lost) {

@@ -68,9 +68,10 @@ final class NodeChecks {
           "Check the route to it and the TLS settings here, raise --timeout, or run DOCTOR as root"
               + " on a node.");
     } else {
-      check.problem(
+      check.silent(
+          node,
           "%s does not answer: %s".formatted(node.name(), node.failure()),
-          "On that machine, see \"systemctl status raled\" and the firewall. "
+          "Start that machine or, if it is up, see \"systemctl status raled\" and the firewall. "
               + new MembershipAdvice(cluster).replace(node));
     }
   }

@@ -8,11 +8,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.rale.bytes.Bytes;
 import org.rale.pg.store.ClusterStore;
+import org.rale.postgres.Cause;
+import org.rale.postgres.Causes;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Diagnosis;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Severity;
+import org.rale.postgres.StoreNodes;
 import org.rale.ralectrl.output.Failure;
 import org.rale.request.ErrorCode;
 import org.rale.request.Limits;
@@ -35,12 +38,12 @@ final class PostgresCheck {
     return check.findings();
   }
 
-  static List<Finding> of(ClusterStore.Channel store) {
+  static List<Finding> of(ClusterStore.Channel store, StoreNodes nodes) {
     List<Finding> findings = new ArrayList<>();
     Check search = new Check(NAME);
     try {
       for (String name : names(store, ClusterState.ROOT, RALE_PG, search)) {
-        findings.addAll(ralePg(name, new ClusterStore(store, name).read()));
+        findings.addAll(ralePg(name, new ClusterStore(store, name).read(), nodes));
       }
       for (String name : names(store, "/service/", PATRONI, search)) {
         search.warning(
@@ -82,11 +85,24 @@ final class PostgresCheck {
     return names;
   }
 
-  static List<Finding> ralePg(String name, ClusterState state) {
+  static List<Finding> ralePg(String name, ClusterState state, StoreNodes nodes) {
     String cluster = "cluster " + name + ": ";
     List<Problem> problems = Diagnosis.of(state).problems();
     if (!problems.isEmpty()) {
-      return problems.stream().map(problem -> finding(cluster, problem, state)).toList();
+      List<Finding> findings = new ArrayList<>();
+      for (Cause cause : Causes.of(state, problems, nodes)) {
+        for (Problem problem : cause.problems()) {
+          findings.add(
+              new Finding(
+                  level(problem, state),
+                  NAME,
+                  cluster + problem.text(),
+                  cause.remedyText(),
+                  problem.code().word(),
+                  new Finding.InPostgres(name, cause)));
+        }
+      }
+      return findings;
     }
     String guarantee =
         state.quorum().isEmpty()
@@ -101,18 +117,11 @@ final class PostgresCheck {
   }
 
   /** For DOCTOR it is also a problem if a cluster with standbys would not survive a failure. */
-  private static Finding finding(String cluster, Problem problem, ClusterState state) {
-    boolean serious = problem.severity() == Severity.CRITICAL;
-    String hint = "See \"%s\" in PROBLEMS.md for the remedy.".formatted(problem.code().word());
-    if (problem.code() == ProblemCode.NO_FAILOVER_CANDIDATE) {
-      serious = state.servers().size() > 1 || state.members().size() > 1;
-      hint =
-          serious
-              ? "A standby must stream, be allowed to lead, and be synchronous if commits are. "
-                  + hint
-              : "Add one: run \"rale-pg setup\" on another machine.";
-    }
-    Finding.Level level = serious ? Finding.Level.PROBLEM : Finding.Level.WARNING;
-    return new Finding(level, NAME, cluster + problem.text(), hint, problem.code().word());
+  private static Finding.Level level(Problem problem, ClusterState state) {
+    boolean serious =
+        problem.code() == ProblemCode.NO_FAILOVER_CANDIDATE
+            ? state.servers().size() > 1 || state.members().size() > 1
+            : problem.severity() == Severity.CRITICAL;
+    return serious ? Finding.Level.PROBLEM : Finding.Level.WARNING;
   }
 }

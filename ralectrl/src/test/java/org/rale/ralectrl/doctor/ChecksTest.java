@@ -3,6 +3,7 @@ package org.rale.ralectrl.doctor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -15,6 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Entry;
+import org.rale.postgres.StoreNodes;
 import org.rale.ralectrl.client.ServerAddress;
 import org.rale.ralectrl.doctor.Finding.Level;
 import org.rale.request.NodeInfo;
@@ -209,11 +211,15 @@ class ChecksTest {
   }
 
   private static List<Finding> postgres(String... keys) {
+    return postgres(StoreNodes.UNKNOWN, keys);
+  }
+
+  private static List<Finding> postgres(StoreNodes nodes, String... keys) {
     Map<String, Entry> entries = new HashMap<>();
     for (String key : keys) {
       entries.put(key.split("=", 2)[0], new Entry(7, key.split("=", 2)[1]));
     }
-    return PostgresCheck.ralePg("main", new ClusterState(entries, null));
+    return PostgresCheck.ralePg("main", new ClusterState(entries, null), nodes);
   }
 
   @Test
@@ -232,8 +238,7 @@ class ChecksTest {
     assertThat(complaints(postgres(standby)))
         .containsExactly("problem: cluster main: no primary: no server holds the lock");
     assertThat(new DoctorReport(postgres(standby)).json()).contains("\"code\":\"no_primary\"");
-    assertThat(new DoctorReport(postgres(standby)).text())
-        .contains("See \"no_primary\" in PROBLEMS.md");
+    assertThat(new DoctorReport(postgres(standby)).text()).contains("journalctl -u rale-pg");
   }
 
   @Test
@@ -272,5 +277,47 @@ class ChecksTest {
     assertThat(new DoctorReport(examine(WELL + " certificate_renewal=manual", WELL, "")).text())
         .contains("TOKEN on n2");
     assertThat(new DoctorReport(examine(WELL, EARLIER_RELEASE, "")).text()).doesNotContain("TOKEN");
+  }
+
+  private DoctorReport withoutThirdMachine(String... keys) {
+    offline.add(3);
+    Cluster cluster = new Cluster(List.of(node(1, WELL), node(2, WELL), node(3, "")));
+    List<Finding> findings = new ArrayList<>(NodeChecks.nodes(cluster));
+    findings.addAll(postgres(cluster.storeNodes(), keys));
+    return new DoctorReport(findings);
+  }
+
+  @Test
+  void deadMachineIsOneFindingInTheTextAndKeepsItsCodesInJson() {
+    DoctorReport report =
+        withoutThirdMachine(
+            "primary=n1 i 3",
+            "server/n1=",
+            "server/n3=",
+            "node/n1=state=primary warn0=an~address~in~rale~is~unusable:~10.0.0.3:7401:~timeout");
+
+    assertThat(report.text())
+        .isEqualTo(
+            """
+            problem  nodes         n3 does not answer: connection refused
+                                   - PostgreSQL cluster main lacks its server n3.
+                                   - No standby could take over, and new commits are only on n1.
+                                   - The store cannot lose another voter.
+                                   Start n3 or repair its network; it rejoins by itself.
+                                   If it is lost for good, get a token on n1:
+                                       ralectrl TOKEN
+                                   Then run on the new machine:
+                                       ralectrl JOIN TOKEN --replace n3
+                                       rale-pg setup\
+            """);
+    assertThat(report.json())
+        .contains("server_missing", "no_failover_candidate", "store_endpoint_unusable");
+  }
+
+  @Test
+  void replacementIsNotAdvisedWhileTheDeadMachineMayHaveTheOnlyCopyOfCommits() {
+    assertThat(withoutThirdMachine("last=n3", "server/n3=", "node/n1=state=replica").text())
+        .contains("- There is no primary", "Start n3")
+        .doesNotContain("TOKEN");
   }
 }

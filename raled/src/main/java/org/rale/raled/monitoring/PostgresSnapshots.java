@@ -148,8 +148,8 @@ final class PostgresSnapshots {
                     Gauge.LAST_PROMOTION_TIMESTAMP_SECONDS,
                     labels,
                     Math.floorDiv(last.epochMs(), 1000));
-                if (!last.cause().isEmpty()) {
-                  flag(Gauge.LAST_PROMOTION_PLANNED, labels, last.planned());
+                if (!last.cause().message().isEmpty()) {
+                  flag(Gauge.LAST_PROMOTION_PLANNED, labels, last.cause().isPlanned());
                 }
               });
       if (cluster.diagnosis().lastBackup() != 0) {

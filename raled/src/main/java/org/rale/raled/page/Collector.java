@@ -3,11 +3,15 @@ package org.rale.raled.page;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
+import org.rale.postgres.Phrases;
+import org.rale.postgres.StoreNodes;
 import org.rale.raled.config.NodeConfig;
 import org.rale.raled.io.Blocking;
 import org.rale.raled.io.RequestHandler;
@@ -65,13 +69,28 @@ final class Collector {
         inCluster
             ? PostgresKeys.find(requests)
             : new PostgresKeys.Found(List.of(), PostgresKeys.Extent.ALL);
+    StoreNodes store = storeNodes(own, cluster);
+    Set<String> explained = new HashSet<>();
+    if (!old) {
+      postgres
+          .clusters()
+          .forEach(
+              each ->
+                  PostgresDiagnosis.causes(each, store)
+                      .forEach(cause -> explained.add(cause.offlineNode())));
+    }
     List<Finding> findings =
         new ArrayList<>(
             RaleDiagnosis.of(
-                cluster, own, !postgres.clusters().isEmpty(), add(), inCluster ? "" : founding()));
+                cluster,
+                own,
+                !postgres.clusters().isEmpty(),
+                add(),
+                inCluster ? "" : founding(),
+                explained));
     findings.addAll(StoreDiagnosis.of(cluster.bytes(), config.maxSizeBytes(), postgres.extent()));
     if (!old) {
-      postgres.clusters().forEach(each -> findings.addAll(PostgresDiagnosis.of(each)));
+      postgres.clusters().forEach(each -> findings.addAll(PostgresDiagnosis.of(each, store)));
     } else if (cluster.leaderId() >= 0 && !postgres.clusters().isEmpty()) {
       findings.add(PostgresDiagnosis.outdated(config.nodeName()));
     }
@@ -82,6 +101,19 @@ final class Collector {
         cluster,
         postgres.clusters(),
         old);
+  }
+
+  private static StoreNodes storeNodes(NodeReport own, RaleCluster cluster) {
+    return StoreNodes.seenBy(
+        own.fields(),
+        cluster.members().stream()
+            .flatMap(
+                member ->
+                    own
+                        .member(member.id())
+                        .map(info -> StoreNodes.Node.of(info, member.present()))
+                        .stream())
+            .toList());
   }
 
   /** The command that founds a cluster with this node, or adds it to one. */
@@ -101,9 +133,9 @@ final class Collector {
   private String founding() {
     Request anyRead = new Request.Get(Bytes.utf8("any"), /* local= */ true);
     return !config.founders().isEmpty() && ask(anyRead) instanceof Response.Failed refused
-        ? Finding.sentence(Objects.requireNonNullElse(refused.detail(), ""))
+        ? Phrases.sentence(Objects.requireNonNullElse(refused.detail(), ""))
             + " "
-            + Finding.sentence(Objects.requireNonNullElse(refused.hint(), ""))
+            + Phrases.sentence(Objects.requireNonNullElse(refused.hint(), ""))
         : "";
   }
 

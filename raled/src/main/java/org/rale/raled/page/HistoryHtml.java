@@ -4,12 +4,15 @@ import java.time.Instant;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
 import org.rale.postgres.Incident;
+import org.rale.postgres.Phrases;
+import org.rale.postgres.PrimaryChange;
 import org.rale.raled.postgres.PostgresCluster;
-import org.rale.raled.postgres.PostgresCluster.Promotion;
 
 /** Renders the latest promotions and incidents of a cluster: a {@link Timeline}, and a table. */
 record HistoryHtml(Html html, PostgresCluster cluster, ZonedDateTime at) {
@@ -18,10 +21,12 @@ record HistoryHtml(Html html, PostgresCluster cluster, ZonedDateTime at) {
 
   private static final int MAX_ROWS = 10;
 
-  private record Row(long epochMs, long timeline, String primary, long outageMs, String note) {}
+  private record Row(
+      long epochMs, long timeline, String primary, long outageMs, String note, boolean failover) {}
 
   void render() {
-    List<Row> rows = rows();
+    List<Row> all = rows();
+    List<Row> rows = shown(all);
     if (rows.isEmpty()) {
       return;
     }
@@ -40,24 +45,46 @@ record HistoryHtml(Html html, PostgresCluster cluster, ZonedDateTime at) {
               : DATE_AND_TIME.format(Instant.ofEpochMilli(row.epochMs()).atZone(at.getZone())),
           row.timeline(),
           row.primary(),
-          row.outageMs() < 0 ? "–" : Numbers.duration(row.outageMs() + 999));
+          row.outageMs() < 0 ? "–" : Phrases.duration(row.outageMs() + 999));
       if (!row.note().isEmpty()) {
         html.add(
             "<tr class=\"note\"><td colspan=\"3\">{}</td></tr>\n",
-            Finding.sentence(row.note(), cluster.names()));
+            Phrases.sentence(row.note(), cluster.names()));
       }
     }
     html.add("</tbody></table>");
+    if (rows.size() < all.size()) {
+      html.add(
+          "<p class=\"note\">These are the latest {} events and earlier failovers, of {} on"
+              + " record.</p>",
+          MAX_ROWS,
+          all.size());
+    }
   }
 
-  /** Returns the latest first. Timelines give the order even if the servers' clocks differ. */
+  /** Restarts and switchovers must not push a failover off the page. */
+  private static List<Row> shown(List<Row> all) {
+    return Stream.concat(
+            all.stream().limit(MAX_ROWS),
+            all.stream().skip(MAX_ROWS).filter(Row::failover).limit(MAX_ROWS))
+        .toList();
+  }
+
+  /** Returns the latest first. Timelines give no order, since an upgrade begins them anew. */
   private List<Row> rows() {
     List<Row> rows = new ArrayList<>();
-    for (Promotion each : cluster.history()) {
+    for (PrimaryChange each : cluster.history()) {
       String from =
           each.from().isEmpty() || each.from().equals(each.to()) ? "" : each.from() + " → ";
       String to = each.to().isEmpty() ? "–" : each.to();
-      rows.add(new Row(each.epochMs(), each.timeline(), from + to, each.outageMs(), each.cause()));
+      rows.add(
+          new Row(
+              each.epochMs(),
+              each.timeline(),
+              from + to,
+              each.outageMs(),
+              each.cause().message(),
+              each.isFailover()));
     }
     for (Incident each : cluster.incidents()) {
       rows.add(
@@ -66,10 +93,12 @@ record HistoryHtml(Html html, PostgresCluster cluster, ZonedDateTime at) {
               each.timeline(),
               each.server(),
               each.stoppedWrites() ? each.durationMs() : PostgresCluster.UNKNOWN,
-              (each.stoppedWrites() ? "" : withoutStandby(each)) + each.cause().message()));
+              (each.stoppedWrites() ? "" : withoutStandby(each)) + each.cause().message(),
+              /* failover= */ false));
     }
-    rows.sort(Comparator.comparingLong(Row::timeline).thenComparingLong(Row::epochMs).reversed());
-    return rows.subList(0, Math.min(MAX_ROWS, rows.size()));
+    rows.sort(Comparator.comparingLong(Row::epochMs));
+    Collections.reverse(rows);
+    return rows;
   }
 
   private static String withoutStandby(Incident period) {
@@ -79,7 +108,7 @@ record HistoryHtml(Html html, PostgresCluster cluster, ZonedDateTime at) {
     return "no synchronous standby for "
         + (period.durationMs() < 0
             ? "an unknown time"
-            : Numbers.duration(period.durationMs() + 999))
+            : Phrases.duration(period.durationMs() + 999))
         + ": ";
   }
 }

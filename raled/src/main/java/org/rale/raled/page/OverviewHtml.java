@@ -1,12 +1,15 @@
 package org.rale.raled.page;
 
-import java.time.Duration;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import org.rale.postgres.Cause;
+import org.rale.postgres.Phrases;
+import org.rale.postgres.ServerSummary;
+import org.rale.postgres.StoreNodes;
 import org.rale.raled.page.Finding.Level;
 import org.rale.raled.page.RaleCluster.Member;
 import org.rale.raled.postgres.PostgresCluster;
@@ -21,7 +24,6 @@ final class OverviewHtml {
   private static final int FEW = 4;
 
   private static final int MAX_FINDINGS = 10;
-  private static final long RECENT_MS = Duration.ofDays(7).toMillis();
 
   /** Servers and clusters are only counted once the page is longer than this. */
   private static final int MAX_CHARS = 512 << 10;
@@ -105,8 +107,18 @@ final class OverviewHtml {
     if (!finding.advice().isEmpty()) {
       html.add(" <p>{}</p>", finding.advice());
     }
-    if (!finding.command().isEmpty()) {
-      html.add(" <pre><code>{}</code></pre>", finding.command());
+    if (!finding.consequences().isEmpty()) {
+      html.add("<ul>");
+      finding.consequences().stream()
+          .limit(MAX_FINDINGS)
+          .forEach(each -> html.add("<li>{}</li>", each));
+      html.add("</ul>");
+    }
+    for (Cause.Step step : finding.steps()) {
+      if (!step.text().isEmpty()) {
+        html.add(" <p>{}</p>", step.text());
+      }
+      step.commands().forEach(command -> html.add(" <pre><code>{}</code></pre>", command));
     }
   }
 
@@ -164,13 +176,13 @@ final class OverviewHtml {
     }
     long now = overview.at().toInstant().toEpochMilli();
     cluster.history().stream()
-        .filter(each -> !each.planned() && each.epochMs() >= 0 && now - each.epochMs() < RECENT_MS)
-        .findFirst()
+        .filter(each -> each.isRecentFailover(overview.at().toInstant()))
+        .reduce((earlier, later) -> later)
         .ifPresent(
             each ->
                 figure(
                     "Last failover",
-                    Numbers.duration(Math.max(0, now - each.epochMs())) + " ago",
+                    Phrases.duration(Math.max(0, now - each.epochMs())) + " ago",
                     each.to().isEmpty() ? "" : "to " + each.to()));
     html.add("</dl>\n");
   }
@@ -185,13 +197,13 @@ final class OverviewHtml {
     figure(
         overview.postgres().isEmpty() ? "Leader" : "Store's leader",
         leader.map(Member::name).orElse("none"),
-        cluster.leaderKnownMs() < 0 ? "" : "for " + Numbers.duration(cluster.leaderKnownMs()));
+        cluster.leaderKnownMs() < 0 ? "" : "for " + Phrases.duration(cluster.leaderKnownMs()));
     figure("Voters", cluster.votersPresent() + " of " + cluster.voters(), "online");
     figure(
         "Writes",
         cluster.writesPerSecond() < 0 ? "–" : Numbers.count(cluster.writesPerSecond()),
         "a second");
-    figure("Keys", Numbers.count(cluster.keys()), Numbers.bytes(Math.max(0, cluster.bytes())));
+    figure("Keys", Numbers.count(cluster.keys()), Phrases.bytes(Math.max(0, cluster.bytes())));
     html.add("</dl>\n");
   }
 
@@ -239,7 +251,7 @@ final class OverviewHtml {
     if (!member.present()) {
       return member.silentMs() < 0
           ? "offline"
-          : "offline for " + Numbers.duration(member.silentMs());
+          : "offline for " + Phrases.duration(member.silentMs());
     }
     if (!isWell(member)) {
       return member.state().replace('_', ' ');
@@ -268,7 +280,8 @@ final class OverviewHtml {
         break;
       }
       more--;
-      List<Finding> findings = overview.postgresIsOld() ? List.of() : PostgresDiagnosis.of(cluster);
+      List<Finding> findings =
+          overview.postgresIsOld() ? List.of() : PostgresDiagnosis.of(cluster, StoreNodes.UNKNOWN);
       boolean open = !findings.isEmpty() || overview.postgres().size() <= FEW;
       html.add(
           "\n<details data-key=\"{}\"" + (open ? " open data-open" : "") + "><summary>",
@@ -306,7 +319,7 @@ final class OverviewHtml {
         cluster.agent().title);
     long lag = standbys.stream().mapToLong(Server::lagBytes).max().orElse(-1);
     if (lag >= 0) {
-      html.add(" <span class=\"number\">{} behind</span>", Numbers.bytes(lag));
+      html.add(" <span class=\"number\">{} behind</span>", Phrases.bytes(lag));
     }
   }
 
@@ -348,13 +361,16 @@ final class OverviewHtml {
       number(behind(server));
       html.add("</tr>\n");
       List<String> notes = new ArrayList<>();
-      cluster.diagnosis().about(server.name()).forEach(each -> notes.add(each.about("").text()));
+      // The findings have the problems, with one remedy for each cause, unless they leave some out.
+      if (overview.postgresIsOld() || overview.findings().size() > MAX_FINDINGS) {
+        cluster.diagnosis().about(server.name()).forEach(each -> notes.add(each.about("").text()));
+      }
       notes.addAll(server.notes());
       for (String note : notes) {
         html.add(
             "<tr class=\"note\"><td colspan=\"{}\">{}</td></tr>\n",
             versions ? 4 : 3,
-            Finding.sentence(note, cluster.names()));
+            Phrases.sentence(note, cluster.names()));
       }
     }
     for (String name : cluster.missing()) {
@@ -376,13 +392,8 @@ final class OverviewHtml {
   }
 
   private static String state(Server server, String chosen) {
-    if (server.primary()) {
-      return "primary";
-    }
     String role =
-        server.name().equals(chosen)
-            ? "next primary"
-            : server.synchronous() ? "sync standby" : "standby";
+        ServerSummary.role(server.primary(), server.name().equals(chosen), server.synchronous());
     return server.well() ? role : role + ", " + server.state();
   }
 
@@ -390,9 +401,9 @@ final class OverviewHtml {
     if (server.lagBytes() < 0) {
       return "–";
     }
-    String bytes = Numbers.bytes(server.lagBytes());
+    String bytes = Phrases.bytes(server.lagBytes());
     return server.lagSeconds() > 0
-        ? bytes + ", " + Numbers.duration(server.lagSeconds() * 1000)
+        ? bytes + ", " + Phrases.duration(server.lagSeconds() * 1000)
         : bytes;
   }
 }

@@ -5,64 +5,125 @@ import static org.rale.raled.page.Finding.Level.WARNING;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.rale.postgres.Cause;
+import org.rale.postgres.Causes;
+import org.rale.postgres.Diagnosis;
+import org.rale.postgres.Phrases;
 import org.rale.postgres.Problem;
 import org.rale.postgres.Severity;
+import org.rale.postgres.StoreNodes;
 import org.rale.raled.postgres.PostgresCluster;
 import org.rale.raled.postgres.PostgresCluster.Server;
 
 /** Presents the diagnosis of a PostgreSQL cluster as findings of the page. */
 final class PostgresDiagnosis {
+  private static final String PATRONICTL = "patronictl -c /etc/patroni/config.yml ";
+
   private PostgresDiagnosis() {}
 
-  static List<Finding> of(PostgresCluster cluster) {
+  static List<Finding> of(PostgresCluster cluster, StoreNodes store) {
     List<Finding> findings = new ArrayList<>();
     String name = "PostgreSQL " + cluster.name();
-    for (Problem problem : cluster.diagnosis().problems()) {
-      findings.add(finding(cluster, name, problem));
+    if (cluster.agent() == PostgresCluster.Agent.PATRONI) {
+      cluster
+          .diagnosis()
+          .problems()
+          .forEach(each -> findings.add(underPatroni(cluster, name, each)));
     }
+    causes(cluster, store).forEach(each -> findings.add(finding(cluster, name, each)));
     for (Server server : cluster.servers()) {
       for (String note : server.notes()) {
         findings.add(
             new Finding(
                 Finding.Level.HINT,
                 name + ": " + server.name() + " needs attention",
-                Finding.sentence(note, cluster.names())));
+                Phrases.sentence(note, cluster.names())));
       }
     }
     return findings;
   }
 
-  private static Finding finding(PostgresCluster cluster, String name, Problem problem) {
-    Finding.Level level = problem.severity() == Severity.CRITICAL ? BROKEN : WARNING;
-    String server = name + ": " + problem.subject();
-    String advice = Finding.sentence(problem.about("").text(), cluster.names());
+  /**
+   * Returns the causes for a cluster of rale-pg, except those that {@link RaleDiagnosis} reports.
+   */
+  static List<Cause> causes(PostgresCluster cluster, StoreNodes store) {
+    return cluster.agent() == PostgresCluster.Agent.PATRONI
+        ? List.of()
+        : Causes.of(cluster.state(), cluster.diagnosis().problems(), store).stream()
+            .filter(cause -> cause.kind() != Cause.Kind.STORE_NODE)
+            .toList();
+  }
+
+  /** The headline names the cause, unless applications cannot write: that comes first. */
+  private static Finding finding(PostgresCluster cluster, String name, Cause cause) {
+    Problem worst = new Diagnosis(cause.problems()).problems().get(0);
+    return new Finding(
+        cause.isCritical() ? BROKEN : WARNING,
+        cause.kind() == Cause.Kind.MACHINE && !cause.isCritical()
+            ? name + ": " + worst.subject() + " is offline"
+            : headline(cluster, name, worst),
+        cause.sentence(),
+        cause.consequences(),
+        cause.remedy());
+  }
+
+  private static String headline(PostgresCluster cluster, String name, Problem problem) {
+    String server = problem.subject().isEmpty() ? name : name + ": " + problem.subject();
     return switch (problem.code()) {
       case NO_PRIMARY, PRIMARY_NOT_WRITABLE ->
-          cluster.primary().isEmpty()
-              ? noPrimary(cluster, name, level)
+          cluster.primary().isPresent()
+              ? server + " is responding slowly"
+              : name
+                  + " has no primary"
+                  + (cluster.servers().isEmpty() ? ", and no server is running" : "");
+      case NO_FAILOVER_CANDIDATE ->
+          name + " has no standby" + (cluster.servers().size() == 1 ? "" : " that could take over");
+      case MAINTENANCE -> name + " is paused for maintenance";
+      case WAITING_FOR_SYNC_STANDBY -> name + ": writes wait for a standby";
+      case STANDBY_NOT_RUNNING, STANDBY_NOT_STREAMING, PRIMARY_DEPOSED ->
+          server + " does not follow the primary";
+      case STANDBY_LAGGING -> server + " is far behind";
+      case SERVER_MISSING -> server + " is missing";
+      case ARCHIVE_UNUSABLE -> name + ": the WAL archive is unusable";
+      default -> server + " needs attention";
+    };
+  }
+
+  private static Finding underPatroni(PostgresCluster cluster, String name, Problem problem) {
+    Finding.Level level = problem.severity() == Severity.CRITICAL ? BROKEN : WARNING;
+    String what = headline(cluster, name, problem);
+    return switch (problem.code()) {
+      case NO_PRIMARY ->
+          cluster.servers().isEmpty()
+              ? new Finding(level, what, "Start Patroni on its servers.")
               : new Finding(
                   level,
-                  server + " is responding slowly",
-                  "If it does not recover, its agent will release the lock.");
-      case NO_FAILOVER_CANDIDATE -> noCandidate(cluster, name, level);
+                  what,
+                  "If no server takes over, this command shows why.",
+                  PATRONICTL + "list");
+      case NO_FAILOVER_CANDIDATE ->
+          cluster.servers().size() == 1
+              ? new Finding(level, what, "Start Patroni on another server.")
+              : new Finding(
+                  level,
+                  what,
+                  "A standby must stream, be allowed to lead and, with synchronous replication, be"
+                      + " synchronous.",
+                  PATRONICTL + "list");
       case MAINTENANCE ->
           new Finding(
               level,
-              name + " is paused for maintenance",
+              what,
               "If the primary fails, no other server takes over. To resume, run this command.",
-              cluster.agent().resume);
-      case WAITING_FOR_SYNC_STANDBY ->
-          new Finding(level, name + ": writes wait for a standby", advice);
-      case STANDBY_NOT_RUNNING, STANDBY_NOT_STREAMING, PRIMARY_DEPOSED ->
-          new Finding(level, server + " does not follow the primary", advice, cluster.agent().log);
+              PATRONICTL + "resume");
       case STANDBY_LAGGING ->
+          new Finding(level, what, "A failover to it would take longer, and may lose writes.");
+      default ->
           new Finding(
               level,
-              server + " is far behind",
-              "A failover to it would take longer, and may lose writes.");
-      case SERVER_MISSING ->
-          new Finding(level, server + " is missing", Finding.sentence(problem.hint()));
-      default -> new Finding(level, server + " needs attention", advice);
+              what,
+              Phrases.sentence(problem.about("").text()),
+              "journalctl -u patroni -n 50");
     };
   }
 
@@ -72,39 +133,5 @@ final class PostgresDiagnosis {
         WARNING,
         node + " may show an outdated state of PostgreSQL",
         "It is catching up, or can't reach the leader. See another node's page.");
-  }
-
-  private static Finding noCandidate(PostgresCluster cluster, String name, Finding.Level level) {
-    if (cluster.servers().size() == 1) {
-      return new Finding(
-          level,
-          name + " has no standby",
-          "If %s fails, no other server can take over. Start %s on another server."
-              .formatted(cluster.chosen(), cluster.agent().title));
-    }
-    return new Finding(
-        level,
-        name + " has no standby that could take over",
-        "A standby must stream, be allowed to lead and, with synchronous replication, be"
-            + " synchronous.",
-        cluster.agent().status);
-  }
-
-  private static Finding noPrimary(PostgresCluster cluster, String name, Finding.Level level) {
-    String command = cluster.agent().status;
-    if (cluster.servers().isEmpty()) {
-      return new Finding(
-          level,
-          name + " has no primary, and no server is running",
-          "Start " + cluster.agent().title + " on its servers.");
-    }
-    return new Finding(
-        level,
-        name + " has no primary",
-        cluster.chosen().isEmpty()
-            ? "No server has taken over yet. If that persists, this command shows why."
-            : cluster.chosen()
-                + " has not finished its promotion. If that persists, this command shows why.",
-        command);
   }
 }

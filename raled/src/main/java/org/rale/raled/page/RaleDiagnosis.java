@@ -6,7 +6,9 @@ import static org.rale.raled.page.Finding.Level.WARNING;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Collectors;
+import org.rale.postgres.Phrases;
 import org.rale.raled.members.NodeReport;
 import org.rale.raled.page.RaleCluster.Member;
 import org.rale.request.NodeInfo;
@@ -36,9 +38,15 @@ final class RaleDiagnosis {
    * @param postgres whether PostgreSQL depends on the cluster
    * @param add the command that founds a cluster with this node, or adds it to one
    * @param founding why the nodes of {@code cluster_members} have not founded theirs; else empty
+   * @param explained the offline members that a finding on PostgreSQL reports
    */
   static List<Finding> of(
-      RaleCluster cluster, NodeReport own, boolean postgres, String add, String founding) {
+      RaleCluster cluster,
+      NodeReport own,
+      boolean postgres,
+      String add,
+      String founding,
+      Set<String> explained) {
     RaleDiagnosis diagnosis = new RaleDiagnosis(cluster, own, postgres);
     String state = own.text("state");
     String name = own.text("node_name");
@@ -57,17 +65,17 @@ final class RaleDiagnosis {
           new Finding(
               BROKEN,
               name + " has founded a second cluster",
-              Finding.sentence(own.text("problem"))));
+              Phrases.sentence(own.text("problem"))));
     } else if (state.equals("superseded")) {
       diagnosis.findings.add(
           new Finding(
               BROKEN,
               "This machine has an outdated copy of " + name,
-              Finding.sentence(own.text("problem"))));
+              Phrases.sentence(own.text("problem"))));
     } else {
       diagnosis.checkForSecondCluster();
       diagnosis.leader();
-      diagnosis.members();
+      diagnosis.members(explained);
       diagnosis.memory();
       diagnosis.size();
     }
@@ -90,7 +98,7 @@ final class RaleDiagnosis {
     String warning = own.text("cluster_warning");
     if (!warning.isEmpty()) {
       findings.add(
-          new Finding(BROKEN, "Two clusters claim the same node", Finding.sentence(warning)));
+          new Finding(BROKEN, "Two clusters claim the same node", Phrases.sentence(warning)));
     }
   }
 
@@ -127,13 +135,14 @@ final class RaleDiagnosis {
           new Finding(
               BROKEN,
               "No leader, although enough nodes are online",
-              Finding.sentence(own.text("problem")) + " See their logs for details.",
+              Phrases.sentence(own.text("problem")) + " See their logs for details.",
               LOG));
     }
   }
 
-  private void members() {
-    List<Member> away = offlineMembers();
+  private void members(Set<String> explained) {
+    List<Member> away =
+        offlineMembers().stream().filter(each -> !explained.contains(each.name())).toList();
     if (!away.isEmpty() && cluster.leaderId() >= 0) {
       findings.add(
           new Finding(
@@ -190,7 +199,7 @@ final class RaleDiagnosis {
               "runuser -u rale -- raled --config /etc/rale/raled.conf --rejoin --server"
                   + " HOST:PORT"));
     } else if (!what.isEmpty()) {
-      findings.add(new Finding(WARNING, member.name() + what, Finding.sentence(member.problem())));
+      findings.add(new Finding(WARNING, member.name() + what, Phrases.sentence(member.problem())));
     } else if (member.lag() > NodeInfo.FAR_BEHIND) {
       findings.add(
           new Finding(
@@ -209,7 +218,7 @@ final class RaleDiagnosis {
           new Finding(
               full ? BROKEN : WARNING,
               "The data has " + (full ? "" : "nearly ") + "reached its memory limit",
-              Finding.sentence(warning)));
+              Phrases.sentence(warning)));
     }
   }
 

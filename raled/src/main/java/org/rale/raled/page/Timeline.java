@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.rale.postgres.Incident;
+import org.rale.postgres.PrimaryChange;
 import org.rale.raled.postgres.PostgresCluster;
-import org.rale.raled.postgres.PostgresCluster.Promotion;
 
 /**
  * Draws the recent past of a cluster in lanes: which server was the primary, when there were no
@@ -64,7 +64,7 @@ record Timeline(PostgresCluster cluster, Window window, long now) {
     primaries().forEach((server, spans) -> lane(html, "Primary " + server, "serving", spans));
     List<Span> stopped = new ArrayList<>();
     List<Span> alone = new ArrayList<>();
-    for (Promotion each : cluster.history()) {
+    for (PrimaryChange each : cluster.history()) {
       // The first start ends no outage.
       if (each.epochMs() >= 0 && !each.from().isEmpty()) {
         stopped.add(new Span(lostAt(each), each.epochMs()));
@@ -87,8 +87,9 @@ record Timeline(PostgresCluster cluster, Window window, long now) {
     Map<String, List<Span>> terms = new TreeMap<>();
     // When the last primary was lost is not known until the next one records it.
     long end = now;
-    Promotion oldest = null;
-    for (Promotion each : cluster.history()) {
+    PrimaryChange oldest = null;
+    for (int index = cluster.history().size() - 1; index >= 0; index--) {
+      PrimaryChange each = cluster.history().get(index);
       if (each.epochMs() >= 0) {
         add(terms, each.to(), new Span(each.epochMs(), Math.max(end, each.epochMs())));
         end = lostAt(each);
@@ -96,7 +97,7 @@ record Timeline(PostgresCluster cluster, Window window, long now) {
       }
     }
     // If older promotions were left out, it is not known since when the predecessor had served.
-    if (oldest != null && cluster.history().size() < PostgresCluster.MAX_HISTORY) {
+    if (oldest != null && cluster.history().size() < PrimaryChange.KEPT) {
       add(terms, oldest.from(), new Span(now - window.ms, end));
     }
     return terms;
@@ -108,7 +109,7 @@ record Timeline(PostgresCluster cluster, Window window, long now) {
     }
   }
 
-  private static long lostAt(Promotion promotion) {
+  private static long lostAt(PrimaryChange promotion) {
     return promotion.epochMs() - Math.max(0, promotion.outageMs());
   }
 

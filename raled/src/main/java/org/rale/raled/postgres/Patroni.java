@@ -13,14 +13,16 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.MalformedException;
+import org.rale.postgres.ChangeCause;
+import org.rale.postgres.ClusterState;
 import org.rale.postgres.Diagnosis;
 import org.rale.postgres.Entry;
+import org.rale.postgres.PrimaryChange;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Text;
 import org.rale.raled.http.JsonInput;
 import org.rale.raled.postgres.PostgresCluster.Agent;
-import org.rale.raled.postgres.PostgresCluster.Promotion;
 import org.rale.raled.postgres.PostgresCluster.Server;
 
 /** Reads Patroni's keys below {@code /NAMESPACE/SCOPE/}. */
@@ -82,9 +84,9 @@ final class Patroni {
         (member, fields) ->
             servers.add(server(member, fields, member.equals(chosen), sync, end, timeline)));
     boolean paused = "true".equals(config.get("pause"));
-    List<Promotion> history = history(keys.get("history"));
+    List<PrimaryChange> history = history(keys.get("history"));
     long recorded =
-        history.stream().mapToLong(Promotion::timeline).max().orElse(PostgresCluster.UNKNOWN);
+        history.stream().mapToLong(PrimaryChange::timeline).max().orElse(PostgresCluster.UNKNOWN);
     List<Problem> problems = problems(servers, chosen, leftOut);
     if ("standby_leader".equals(leader.get("role")) && receivesNothing(leader)) {
       problems.add(
@@ -107,7 +109,8 @@ final class Patroni {
         Math.max(timeline, recorded),
         history,
         List.of(),
-        new Diagnosis(problems));
+        new Diagnosis(problems),
+        ClusterState.EMPTY);
   }
 
   /** Describes the servers with the codes of rale-pg. */
@@ -212,14 +215,14 @@ final class Patroni {
    * Parses {@code [[TIMELINE, LSN, REASON, TIME, NEW_LEADER], ...]}, where each line is the end of
    * a timeline. The last two may be missing, and the reason is PostgreSQL's, which names no cause.
    */
-  private static List<Promotion> history(@Nullable String json) {
+  private static List<PrimaryChange> history(@Nullable String json) {
     List<JsonNode> values;
     try {
       values = json == null ? List.of() : JsonInput.values(json, 1);
     } catch (MalformedException e) {
       return List.of();
     }
-    List<Promotion> history = new ArrayList<>();
+    List<PrimaryChange> history = new ArrayList<>();
     String from = "";
     for (JsonNode line : values.isEmpty() ? values : values.get(0)) {
       long ended = Numbers.parse(line.path(0).asText());
@@ -227,8 +230,13 @@ final class Patroni {
       if (ended > 0) {
         long epochMs = epochMs(line.path(3).asText());
         history.add(
-            new Promotion(
-                ended + 1, epochMs, from, to, PostgresCluster.UNKNOWN, "", /* planned= */ false));
+            new PrimaryChange(
+                epochMs,
+                ended + 1,
+                from,
+                to,
+                PostgresCluster.UNKNOWN,
+                new ChangeCause(ChangeCause.Code.UNKNOWN, "")));
       }
       from = to;
     }

@@ -1,11 +1,12 @@
 package org.rale.raled.postgres;
 
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.rale.postgres.ClusterState;
 import org.rale.postgres.Diagnosis;
 import org.rale.postgres.Incident;
+import org.rale.postgres.PrimaryChange;
 
 /**
  * A PostgreSQL cluster, as its agents describe it in the store. The verdicts are those of {@code
@@ -18,8 +19,9 @@ import org.rale.postgres.Incident;
  * @param missing the servers that belong to the cluster, but whose agents don't run. Patroni keeps
  *     no record of them
  * @param timeline that of the primary, or of the last one; -1 if it is not known
- * @param history the latest promotions, newest first
+ * @param history the latest promotions, oldest first
  * @param incidents those that rale-pg has recorded, oldest first
+ * @param state the keys of rale-pg; empty for Patroni
  */
 public record PostgresCluster(
     Agent agent,
@@ -30,54 +32,21 @@ public record PostgresCluster(
     int leftOut,
     List<String> missing,
     long timeline,
-    List<Promotion> history,
+    List<PrimaryChange> history,
     List<Incident> incidents,
-    Diagnosis diagnosis) {
+    Diagnosis diagnosis,
+    ClusterState state) {
   public static final long UNKNOWN = -1;
-
-  public static final int MAX_HISTORY = 10;
-
-  /**
-   * A server became the primary. Figures are -1 and texts empty if they are not known.
-   *
-   * @param epochMs by the clock of the new primary
-   * @param outageMs about how long no server accepted writes
-   * @param planned whether it is known that no failure caused it
-   */
-  public record Promotion(
-      long timeline,
-      long epochMs,
-      String from,
-      String to,
-      long outageMs,
-      String cause,
-      boolean planned) {}
 
   /** The program that looks after PostgreSQL. */
   public enum Agent {
-    RALE_PG("rale-pg", "rale-pg status", "rale-pg resume", "journalctl -u rale-pg -n 50"),
-    PATRONI(
-        "Patroni",
-        "patronictl -c /etc/patroni/config.yml list",
-        "patronictl -c /etc/patroni/config.yml resume",
-        "journalctl -u patroni -n 50");
+    RALE_PG("rale-pg"),
+    PATRONI("Patroni");
 
     public final String title;
 
-    /** The command that tells more. */
-    public final String status;
-
-    /** The command that ends a pause. */
-    public final String resume;
-
-    /** The command that shows its log on a server. */
-    public final String log;
-
-    Agent(String title, String status, String resume, String log) {
+    Agent(String title) {
       this.title = title;
-      this.status = status;
-      this.resume = resume;
-      this.log = log;
     }
   }
 
@@ -116,10 +85,8 @@ public record PostgresCluster(
     missing = List.copyOf(missing);
     incidents = List.copyOf(incidents);
     history =
-        history.stream()
-            .sorted(Comparator.comparingLong(Promotion::timeline).reversed())
-            .limit(MAX_HISTORY)
-            .toList();
+        List.copyOf(
+            history.subList(Math.max(0, history.size() - PrimaryChange.KEPT), history.size()));
   }
 
   public Optional<Server> primary() {
@@ -148,7 +115,15 @@ public record PostgresCluster(
   }
 
   /** Returns the promotion that began the current timeline, if an agent has recorded it. */
-  public Optional<Promotion> lastPromotion() {
-    return history.stream().findFirst().filter(newest -> newest.timeline() >= timeline);
+  public Optional<PrimaryChange> lastPromotion() {
+    // An upgraded database may have begun its first timeline without a promotion.
+    return history.stream()
+        .reduce((earlier, later) -> later)
+        .filter(last -> last.timeline() >= timeline)
+        .filter(
+            last ->
+                incidents.stream()
+                    .noneMatch(
+                        each -> each.cause().replacesDatabase() && each.endMs() > last.epochMs()));
   }
 }

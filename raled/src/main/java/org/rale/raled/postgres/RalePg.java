@@ -7,7 +7,6 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rale.postgres.ClusterState;
-import org.rale.postgres.Cutover;
 import org.rale.postgres.Diagnosis;
 import org.rale.postgres.Entry;
 import org.rale.postgres.Incident;
@@ -17,10 +16,9 @@ import org.rale.postgres.Member;
 import org.rale.postgres.PrimaryChange;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
+import org.rale.postgres.ServerSummary;
 import org.rale.postgres.Successors;
-import org.rale.postgres.Text;
 import org.rale.raled.postgres.PostgresCluster.Agent;
-import org.rale.raled.postgres.PostgresCluster.Promotion;
 import org.rale.raled.postgres.PostgresCluster.Server;
 
 /**
@@ -75,55 +73,34 @@ final class RalePg {
         leftOut,
         leftOut == 0 ? state.missing() : List.of(),
         timeline > 0 ? timeline : PostgresCluster.UNKNOWN,
-        history(entries, Cutover.of(state) == null ? 0 : state.get(Key.SYSTEM).revision()),
-        Incident.ordered(
-            entries.entrySet().stream()
-                .filter(each -> each.getKey().startsWith(ClusterState.INCIDENT))
-                .map(Map.Entry::getValue)
-                .toList(),
-            IncidentLog.unfinished(state)),
-        new Diagnosis(problems, List.of(), diagnosis.lastBackup(), diagnosis.unarchivedSeconds()));
+        PrimaryChange.ordered(records(entries, ClusterState.HISTORY)).stream()
+            .filter(change -> change.timeline() > 0)
+            .toList(),
+        Incident.ordered(records(entries, ClusterState.INCIDENT), IncidentLog.unfinished(state)),
+        new Diagnosis(problems, List.of(), diagnosis.lastBackup(), diagnosis.unarchivedSeconds()),
+        state);
   }
 
-  /** An upgrade begins at timeline 1 again, so earlier promotions would look like the latest. */
-  private static List<Promotion> history(Map<String, Entry> entries, long since) {
+  private static List<Entry> records(Map<String, Entry> entries, String directory) {
     return entries.entrySet().stream()
-        .filter(each -> each.getValue().revision() >= since)
-        .filter(each -> each.getKey().startsWith(ClusterState.HISTORY))
-        .map(each -> PrimaryChange.parse(each.getValue().value()))
-        .filter(change -> change.timeline() > 0)
-        .map(
-            change ->
-                new Promotion(
-                    change.timeline(),
-                    change.epochMs(),
-                    change.from(),
-                    change.to(),
-                    change.outageMs(),
-                    change.cause().message(),
-                    change.cause().isPlanned()))
+        .filter(each -> each.getKey().startsWith(directory))
+        .map(Map.Entry::getValue)
         .toList();
   }
 
   private static Server server(Member member, ClusterState state, List<String> candidates) {
-    Member leader = state.leader();
-    boolean primary =
-        member.equals(leader) && (member.acceptsWrites() || member.state() == Member.State.BUSY);
-    boolean standby = member.state() == Member.State.REPLICA;
-    long end = leader == null ? Text.UNKNOWN : leader.lsn();
+    ServerSummary summary = ServerSummary.of(member, state);
     return new Server(
         member.name(),
         member.address() == null ? "" : member.address().display(),
         member.agent().inventory().versionText(),
-        primary,
-        primary ? member.acceptsWrites() : standby && member.streaming(),
-        standby && !member.streaming() ? "does not stream" : member.state().word(),
+        summary.primary(),
+        summary.well(),
+        summary.state(),
         state.quorum().contains(member.name()),
         candidates.contains(member.name()),
-        standby && end >= 0 && member.replayed() >= 0
-            ? Math.max(0, end - member.replayed())
-            : PostgresCluster.UNKNOWN,
-        standby ? member.lagSeconds() : PostgresCluster.UNKNOWN,
+        summary.lagBytes(),
+        summary.lagSeconds(),
         member.pendingRestart().isEmpty() ? List.of() : List.of(member.pendingRestartNote()));
   }
 }

@@ -7,7 +7,12 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.rale.postgres.Cause;
+import org.rale.postgres.ChangeCause;
+import org.rale.postgres.ClusterState;
 import org.rale.postgres.Diagnosis;
+import org.rale.postgres.Phrases;
+import org.rale.postgres.PrimaryChange;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
 import org.rale.raled.page.Finding.Level;
@@ -15,7 +20,6 @@ import org.rale.raled.page.RaleCluster.Member;
 import org.rale.raled.postgres.FakeTable;
 import org.rale.raled.postgres.PostgresCluster;
 import org.rale.raled.postgres.PostgresCluster.Agent;
-import org.rale.raled.postgres.PostgresCluster.Promotion;
 import org.rale.raled.postgres.PostgresCluster.Server;
 
 class OverviewHtmlTest {
@@ -23,7 +27,8 @@ class OverviewHtmlTest {
 
   private static String render(List<PostgresCluster> postgres, String text) {
     Member member = new Member(1, text, text, true, true, text, text, 0, 0, 0, "http://" + text);
-    Finding finding = new Finding(Level.BROKEN, text, text, text);
+    Finding finding =
+        new Finding(Level.BROKEN, text, text, List.of(text), List.of(Cause.Step.of(text, text)));
     Overview overview =
         new Overview(
             ZonedDateTime.parse("2026-01-02T03:04:05Z"),
@@ -48,9 +53,17 @@ class OverviewHtmlTest {
         Collections.nCopies(servers, text),
         2,
         Collections.nCopies(
-            servers, new Promotion(2, Long.MAX_VALUE, text + 1, text, 1, text, false)),
+            servers,
+            new PrimaryChange(
+                Long.MAX_VALUE,
+                2,
+                text + 1,
+                text,
+                1,
+                new ChangeCause(ChangeCause.Code.UNKNOWN, text))),
         List.of(),
-        new Diagnosis(List.of(Problem.of(ProblemCode.UNKNOWN, text, text).about(text))));
+        new Diagnosis(List.of(Problem.of(ProblemCode.UNKNOWN, text, text).about(text))),
+        ClusterState.EMPTY);
   }
 
   @Test
@@ -129,7 +142,8 @@ class OverviewHtmlTest {
             2,
             List.of(),
             List.of(),
-            new Diagnosis(List.of()));
+            new Diagnosis(List.of()),
+            ClusterState.EMPTY);
     assertThat(render(List.of(cluster), "x").replaceAll("(<[^>]*>|\\s)+", " "))
         .contains("State Version Behind", "primary 17.2 – pg2 missing – –");
   }
@@ -137,8 +151,8 @@ class OverviewHtmlTest {
   @Test
   void namesAreNotCapitalizedAtTheStartOfASentence() throws Exception {
     assertThat(render(List.of(afterFailover().cluster()), "x")).contains(">alpha fell silent.");
-    assertThat(Finding.sentence("pg1 failed")).isEqualTo("pg1 failed.");
-    assertThat(Finding.sentence("rale-pg was stopped")).isEqualTo("rale-pg was stopped.");
+    assertThat(Phrases.sentence("pg1 failed")).isEqualTo("pg1 failed.");
+    assertThat(Phrases.sentence("rale-pg was stopped")).isEqualTo("rale-pg was stopped.");
   }
 
   @Test
@@ -147,5 +161,35 @@ class OverviewHtmlTest {
     assertThat(render(List.of(cluster), "x").replaceAll("(<[^>]*>|\\s)+", " "))
         .containsSubsequence("Primary pg1", "Failover ready to pg2", "Store&#39;s leader")
         .doesNotContain("Last failover");
+  }
+
+  @Test
+  void eventsAreInTheOrderOfTimeAcrossAnUpgradeAndRoutineOnesDoNotHideAFailover() throws Exception {
+    FakeTable table =
+        afterFailover()
+            .put("pg/main/cutover", "version=1 id=a node=pg1 phase=finished")
+            .put("pg/main/system", "2");
+    for (int count = 1; count <= 20; count++) {
+      table.put(
+          "pg/main/history/" + (3 + count),
+          "at=%d tl=%d from=pg2 to=pg1 code=%s cause=routine~%d"
+              .formatted(
+                  1767322930000L + count * 1000,
+                  count % 15 + 1,
+                  count % 2 == 0 ? "switchover" : "agent_stopped",
+                  count));
+    }
+
+    assertThat(render(List.of(table.cluster()), "x"))
+        .containsSubsequence(
+            "Last failover",
+            "5 min 0 s ago",
+            "Routine 20.",
+            "Routine 15.",
+            "Routine 14.",
+            "Routine 11.",
+            "alpha fell silent.",
+            "of 22 on record")
+        .doesNotContain("Routine 10.");
   }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.stream.Collectors;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.rale.postgres.StoreNodes;
 import org.rale.raled.postgres.FakeTable;
 
 class PostgresDiagnosisTest {
@@ -20,17 +21,17 @@ class PostgresDiagnosisTest {
           node/pg1   | state=primary warn0=archive_command~fails | WARNING: pg1 needs attention
           node/pg2   | state=replica streaming=1 lag=10          | WARNING: pg2 is far behind
           node/pg2   | state=replica streaming=1 lead=off        | WARNING has no standby that could take over
-          node/pg2   | state=replica streaming=0                 | WARNING has no standby that could take over, WARNING: pg2 does not follow the primary
+          node/pg2   | state=replica streaming=0                 | WARNING: pg2 does not follow the primary
           sync       | pg1 -                                     | WARNING has no standby that could take over
           server/pg3 | conn=10.0.0.3:5432                        | WARNING: pg3 is missing
           node/pg1   | state=primary pending=port                | HINT: pg1 needs attention
           restored   | 1                                         | BROKEN has no primary, WARNING: pg1 does not follow the primary
           pause      | 1                                         | WARNING is paused for maintenance
           """)
-  void showsEachProblemAsAFinding(String key, String value, String findings) throws Exception {
+  void showsEachCauseAsAFinding(String key, String value, String findings) throws Exception {
     FakeTable table = new FakeTable().healthy().put("pg/main/" + key, value);
     assertThat(
-            PostgresDiagnosis.of(table.cluster()).stream()
+            PostgresDiagnosis.of(table.cluster(), StoreNodes.UNKNOWN).stream()
                 .map(finding -> finding.what().replace("PostgreSQL main", finding.level().name()))
                 .collect(Collectors.joining(", ")))
         .isEqualTo(findings);

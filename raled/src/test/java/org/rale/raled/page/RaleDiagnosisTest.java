@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.rale.raled.members.NodeReport;
@@ -33,7 +34,8 @@ class RaleDiagnosisTest {
             List.of()),
         true,
         ADD,
-        /* founding= */ "");
+        /* founding= */ "",
+        Set.of());
   }
 
   @Test
@@ -82,7 +84,8 @@ class RaleDiagnosisTest {
 
   @Test
   void nodeWithoutClusterShowsTheAddCommand() {
-    assertThat(findings(-1, 9_000, "no_cluster").get(0).command()).isEqualTo(ADD);
+    assertThat(findings(-1, 9_000, "no_cluster").get(0).steps().get(0).commands())
+        .containsExactly(ADD);
   }
 
   @Test
@@ -111,7 +114,7 @@ class RaleDiagnosisTest {
             "give node 2 more heap");
     RaleCluster cluster = new RaleCluster(1, 9_000, 0, 0, 0, List.of(member(1, "ok")));
     return RaleDiagnosis.of(
-            cluster, new NodeReport(status, List.of()), true, ADD, /* founding= */ "")
+            cluster, new NodeReport(status, List.of()), true, ADD, /* founding= */ "", Set.of())
         .get(0);
   }
 
@@ -122,7 +125,7 @@ class RaleDiagnosisTest {
         .containsExactly("node1 has founded a second cluster");
     RaleCluster cluster = new RaleCluster(1, 9_000, 0, 0, 0, List.of(member(1, "ok")));
     NodeReport own = new NodeReport(Map.of("state", "ok", "cluster_warning", "choose"), List.of());
-    assertThat(RaleDiagnosis.of(cluster, own, true, ADD, /* founding= */ "").get(0))
+    assertThat(RaleDiagnosis.of(cluster, own, true, ADD, /* founding= */ "", Set.of()).get(0))
         .isEqualTo(new Finding(Level.BROKEN, "Two clusters claim the same node", "Choose."));
   }
 

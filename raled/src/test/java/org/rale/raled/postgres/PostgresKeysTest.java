@@ -1,14 +1,15 @@
 package org.rale.raled.postgres;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.rale.postgres.PrimaryChange;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
-import org.rale.raled.postgres.PostgresCluster.Promotion;
 import org.rale.raled.postgres.PostgresCluster.Server;
 import org.rale.raled.postgres.PostgresKeys.Extent;
 import org.rale.request.Request;
@@ -79,7 +80,7 @@ class PostgresKeysTest {
                 "",
                 false,
                 true,
-                "replica",
+                "replay paused",
                 true,
                 true,
                 176,
@@ -255,10 +256,10 @@ class PostgresKeysTest {
         "/service/lab/history",
         "[[1,9,\"x\"],7,[2,9,\"x\",\"soon\",\"pg-1\"],[3,9,\"x\",\"1970-01-01T01:00:02.5+01:00\",\"pg-2\"]]");
     assertThat(table.cluster().history())
+        .extracting(
+            PrimaryChange::timeline, PrimaryChange::epochMs, PrimaryChange::from, PrimaryChange::to)
         .containsExactly(
-            new Promotion(4, 2_500, "pg-1", "pg-2", -1, "", false),
-            new Promotion(3, -1, "", "pg-1", -1, "", false),
-            new Promotion(2, -1, "", "", -1, "", false));
+            tuple(2L, -1L, "", ""), tuple(3L, -1L, "", "pg-1"), tuple(4L, 2_500L, "pg-1", "pg-2"));
   }
 
   @Test
@@ -268,10 +269,10 @@ class PostgresKeysTest {
       put("pg/main/history/" + timeline % 100, "tl=" + timeline);
     }
     assertThat(table.cluster().history())
-        .extracting(Promotion::timeline)
-        .hasSize(10)
-        .startsWith(104L)
-        .endsWith(95L);
+        .extracting(PrimaryChange::timeline)
+        .hasSize(100)
+        .startsWith(5L)
+        .endsWith(104L);
   }
 
   @Test

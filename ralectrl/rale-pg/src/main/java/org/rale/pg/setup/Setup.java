@@ -21,9 +21,9 @@ import org.rale.pg.store.ConfigurationStore;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
 import org.rale.postgres.SetupClaim;
-import org.rale.ralectrl.client.Enrollment;
 import org.rale.ralectrl.config.NodeConfiguration;
 import org.rale.ralectrl.output.Failure;
+import org.rale.request.Enrollment;
 
 /**
  * Makes this machine a database server. Nothing is changed before all checks have passed and the

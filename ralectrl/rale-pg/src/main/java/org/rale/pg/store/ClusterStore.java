@@ -3,7 +3,6 @@ package org.rale.pg.store;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -181,13 +180,7 @@ public final class ClusterStore {
 
   /** Returns the recorded promotions, the oldest first. */
   public List<PrimaryChange> history() throws Failure {
-    List<PrimaryChange> changes = new ArrayList<>();
-    List<Entry> entries = new ArrayList<>(get(list(ClusterState.HISTORY)).entries().values());
-    entries.sort(Comparator.comparingLong(Entry::revision));
-    for (Entry entry : entries) {
-      changes.add(PrimaryChange.parse(entry.value()));
-    }
-    return changes;
+    return PrimaryChange.ordered(get(list(ClusterState.HISTORY)).entries().values());
   }
 
   /** Returns the recorded incidents, and any that has not ended, the oldest first. */

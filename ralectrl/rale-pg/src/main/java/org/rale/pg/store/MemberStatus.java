@@ -1,10 +1,13 @@
 package org.rale.pg.store;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.config.MembersFile;
 import org.rale.pg.config.StoreSettings;
+import org.rale.postgres.StoreNodes;
 import org.rale.ralectrl.output.Failure;
 import org.rale.request.NodeInfo;
 import org.rale.request.Request;
@@ -29,6 +32,23 @@ public record MemberStatus(NodeInfo node, Response.@Nullable StatusReport report
       }
     }
     return members;
+  }
+
+  /** Asks only the raled in use; returns {@link StoreNodes#UNKNOWN} if that fails. */
+  public static StoreNodes nodes(StoreChannel channel) {
+    try {
+      if (channel.ask(new Request.ListNodes()) instanceof Response.Nodes list
+          && channel.ask(new Request.Status()) instanceof Response.StatusReport own) {
+        Map<String, String> status = new HashMap<>();
+        own.fields().forEach(field -> status.put(field.name(), field.value()));
+        return StoreNodes.seenBy(
+            status,
+            list.nodes().stream().map(node -> StoreNodes.Node.of(node, node.online())).toList());
+      }
+    } catch (Failure ignored) {
+      // The read of the cluster's keys reports a store that does not answer.
+    }
+    return StoreNodes.UNKNOWN;
   }
 
   private static Response.@Nullable StatusReport ask(NodeInfo node, StoreSettings settings) {

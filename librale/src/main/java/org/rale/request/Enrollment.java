@@ -1,4 +1,4 @@
-package org.rale.ralectrl.client;
+package org.rale.request;
 
 import java.util.Map;
 

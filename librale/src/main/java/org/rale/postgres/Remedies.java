@@ -1,0 +1,138 @@
+package org.rale.postgres;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.rale.postgres.Cause.Step;
+import org.rale.postgres.StoreNodes.Node;
+
+/** Says what to do about a {@link Cause}, with the commands and paths of the package. */
+record Remedies(ClusterState state, StoreNodes store) {
+  private static final String AGENT_LOG = "journalctl -u rale-pg -n 50";
+  private static final String SERVER_LOG = "tail -n 50 /var/log/rale-pg/postgresql.log";
+
+  List<Step> forNode() {
+    return List.of(
+        Step.of(
+            "Start that machine or repair its network. If it is up, run there:",
+            "systemctl start raled"));
+  }
+
+  /**
+   * @param lost the member of the store that is silent too
+   * @param problems all that follow from the server's absence
+   */
+  List<Step> forAbsence(String server, Optional<Node> lost, List<Problem> problems) {
+    List<Step> steps = new ArrayList<>();
+    steps.add(
+        lost.isPresent()
+            ? Step.of("Start " + server + " or repair its network; it rejoins by itself.")
+            : Step.of(
+                "Start the agent on " + server + ", and read its log if that does not help:",
+                "systemctl start rale-pg",
+                AGENT_LOG));
+    if (!state.hasPrimary()) {
+      // Its disk may have the only copy of some commits, so nothing must suggest replacing it.
+      problems.stream()
+          .filter(
+              each ->
+                  each.code() == ProblemCode.NOT_SYNCHRONOUS
+                      || each.code() == ProblemCode.MISSING_WAL)
+          .flatMap(each -> Stream.ofNullable(state.member(each.subject())))
+          .filter(Member::mayLead)
+          .max(Comparator.comparing(Member::position))
+          .ifPresent(
+              best ->
+                  steps.add(
+                      Step.of(
+                          "Only if its data is lost, give up the commits that "
+                              + best.name()
+                              + " lacks:",
+                          "rale-pg failover --to " + best.name())));
+    } else if (lost.isPresent()) {
+      steps.addAll(store.replacement().apply(lost.get().name()));
+    } else if (state.member(server) == null) {
+      steps.add(Step.of("If the server was removed for good:", "rale-pg forget --node " + server));
+    }
+    return steps;
+  }
+
+  List<Step> forProblem(Problem problem) {
+    String there = problem.subject().isEmpty() ? "" : " on " + problem.subject();
+    String hint =
+        problem.hint().isEmpty()
+            ? ""
+            : Phrases.sentence(
+                there.isEmpty() ? problem.hint() : there.strip() + ": " + problem.hint());
+    return List.of(
+        switch (problem.code()) {
+          case MAINTENANCE -> Step.of("When the work is done, run:", "rale-pg resume");
+          case NO_PRIMARY ->
+              Step.of("If no server takes over within seconds, read each agent's log:", AGENT_LOG);
+          case NO_FAILOVER_CANDIDATE -> withoutCandidate();
+          case REPLAY_PAUSED ->
+              Step.of(
+                  "To resume it, run" + there + ":",
+                  "runuser -u postgres -- psql -c 'select pg_wal_replay_resume()'");
+          case DISK_FAILING ->
+              Step.of(
+                  "Free some space"
+                      + there
+                      + ", but never in pg_wal. To see the space and the error:",
+                  "df -h",
+                  AGENT_LOG);
+          case DISK_SLOW, DISK_HUNG ->
+              Step.of(hint + " The kernel may have logged an error:", "journalctl -k -n 50");
+          case STANDBY_LAGGING ->
+              Step.of(
+                  "Check the disk and the network"
+                      + there
+                      + ", and whether a long query holds up replay:",
+                  "runuser -u postgres -- psql -c 'table pg_stat_activity'");
+          case STANDBY_NOT_STREAMING ->
+              Step.of("PostgreSQL's log" + there + " has the reason:", SERVER_LOG);
+          case STANDBY_NOT_RUNNING,
+              PRIMARY_NOT_WRITABLE,
+              WAITING_FOR_REPLAY,
+              WAITING_FOR_OTHER_SERVER ->
+              Step.of(
+                  "Wait while it makes progress. Otherwise read the agent's log" + there + ":",
+                  AGENT_LOG);
+          case START_FAILED,
+              ARCHIVE_FAILING,
+              RECOVERY_STALLED,
+              NEW_SESSIONS_FAIL,
+              CLONE_NOT_STREAMING ->
+              Step.of((hint + " To read PostgreSQL's log:").strip(), SERVER_LOG);
+          case TASK_FAILED, COMMAND_FAILED, CLONE_FAILED, REWIND_FAILED ->
+              hint.isEmpty()
+                  ? Step.of(
+                      "Correct that" + there + ". The agent keeps trying, as its log shows:",
+                      AGENT_LOG)
+                  : Step.of(hint);
+          default ->
+              hint.isEmpty()
+                  ? Step.of("The agent's log" + there + " has more:", AGENT_LOG)
+                  : Step.of(hint);
+        });
+  }
+
+  private Step withoutCandidate() {
+    List<Member> standbys =
+        state.members().stream().filter(each -> !each.name().equals(state.holder())).toList();
+    if (standbys.isEmpty()) {
+      return Step.of("To add a standby, run on another machine:", "rale-pg setup");
+    }
+    return standbys.stream().anyMatch(Member::mayLead)
+        ? Step.of(
+            "A standby becomes synchronous once it has caught up. If that takes long, read the log"
+                + " on "
+                + state.holder()
+                + ":",
+            AGENT_LOG)
+        : Step.of(
+            "Set may_lead = on in a standby's rale-pg.conf, and run there:", "rale-pg reload");
+  }
+}

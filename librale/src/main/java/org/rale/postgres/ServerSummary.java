@@ -1,0 +1,57 @@
+package org.rale.postgres;
+
+/**
+ * A server in the words of {@code rale-pg list} and the status page.
+ *
+ * @param primary whether it runs as the primary, even if it does not answer at the moment
+ * @param well whether it accepts writes as the primary, or streams as a standby
+ * @param lagBytes the WAL that a standby has not replayed; {@link Text#UNKNOWN} without a primary
+ */
+public record ServerSummary(
+    String role, String state, boolean primary, boolean well, long lagBytes, long lagSeconds) {
+
+  public static ServerSummary of(Member member, ClusterState cluster) {
+    Member leader = cluster.leader();
+    boolean chosen = member.equals(leader);
+    boolean primary = chosen && (member.acceptsWrites() || member.state() == Member.State.BUSY);
+    boolean standby = member.state() == Member.State.REPLICA;
+    long end = leader == null ? Text.UNKNOWN : leader.lsn();
+    return new ServerSummary(
+        cluster.isDeposed(member)
+            ? "old primary"
+            : role(primary, chosen, cluster.quorum().contains(member.name())),
+        cluster.isDeposed(member) ? "not reporting" : state(member),
+        primary,
+        primary ? member.acceptsWrites() : standby && member.streaming(),
+        standby && end >= 0 && member.replayed() >= 0
+            ? Math.max(0, end - member.replayed())
+            : Text.UNKNOWN,
+        standby ? member.lagSeconds() : Text.UNKNOWN);
+  }
+
+  public static String role(boolean primary, boolean holdsLock, boolean synchronous) {
+    if (primary) {
+      return "primary";
+    }
+    return holdsLock ? "next primary" : synchronous ? "sync standby" : "standby";
+  }
+
+  private static String state(Member member) {
+    return switch (member.state()) {
+      case PRIMARY, PROMOTED -> "running";
+      case REPLICA ->
+          !member.streaming()
+              ? "not streaming"
+              : member.pause() == Member.Pause.NONE ? "streaming" : "replay paused";
+      case BUSY, HUNG -> "not answering";
+      case DEAD -> member.startFailure().isPresent() ? "failed" : "stopped";
+      case STARTING -> "starting";
+      case EMPTY -> "no data";
+      case FOREIGN -> "unusable data";
+      case INITDB -> "initializing";
+      case CLONE -> "cloning";
+      case REWIND -> "rewinding";
+      case UNKNOWN -> "unknown";
+    };
+  }
+}
