@@ -80,10 +80,17 @@ capture() {
   at "$@" </dev/null 2>&1 || echo "(exit code $?)"
 }
 
+page_opens() {
+  value['page-password']='page-secret'
+  follow $page 'Open the status page'
+  logged witness bash -c "printf 'GET / HTTP/1.1\r\nHost: 127.0.0.1:2379\r\nConnection: close\r\nAuthorization: Basic %s\r\n\r\n' \
+    $(printf dba:page-secret | base64) | timeout 60 openssl s_client -quiet -connect 127.0.0.1:2379 | grep 'Last failover'"
+}
+
 failover() {
   [[ $(primary) == pg1 ]] || fail 'pg1 is not the primary'
   keep_keys pg1
-  capture pg2 rale-pg status
+  capture pg2 rale-pg list
   say 'pg1, the primary, loses power during inserts'
   discard pg1
   inserts_go_on
@@ -91,7 +98,7 @@ failover() {
   said pg2 'pg2'
   [[ $(primary) == pg2 ]] || fail 'pg2 is not the primary'
   no_row_lost
-  capture pg2 rale-pg status
+  capture pg2 rale-pg list
   capture pg2 rale-pg history
   capture pg2 ralectrl DOCTOR
 
@@ -100,6 +107,7 @@ failover() {
   value[token@pg1]=$(tokens pg2)
   follow $page 'Replace the machine' 2
   healthy
+  page_opens
   kept_keys_open_nothing
   protected
   no_clone_failed

@@ -90,6 +90,13 @@ class AgentCommandsIT {
     assertThat(run("check").out()).startsWith("WARNING").contains("/none: no such socket");
     delete("primary");
     assertThat(run("status").exitCode()).isEqualTo(3);
+    assertThat(run("list"))
+        .satisfies(
+            list -> assertThat(list.exitCode()).isEqualTo(3),
+            list ->
+                assertThat(list.out())
+                    .startsWith("Cluster " + cluster + " does not accept writes.")
+                    .contains("1 of 1 voters online"));
     settings += "rale = unix:%s/none\n".formatted(home);
     assertThat(run("status").exitCode()).isEqualTo(1);
     assertThat(run("check").exitCode()).isEqualTo(2);

@@ -28,6 +28,7 @@ import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Progress;
 import org.rale.postgres.Severity;
+import org.rale.postgres.StoreNodes;
 import org.rale.postgres.Update;
 import org.rale.postgres.Zones;
 import org.rale.ralectrl.client.Deadline;
@@ -139,6 +140,11 @@ public final class ClusterAdmin implements AutoCloseable {
   /** Asks each member of raled for its status. */
   public List<MemberStatus> storeMembers() throws Failure {
     return MemberStatus.read(channel, settings.store());
+  }
+
+  /** Returns the members of raled as one of them sees them, which needs no majority. */
+  public StoreNodes storeNodes() {
+    return MemberStatus.nodes(channel);
   }
 
   /** Returns the recorded promotions, the oldest first. */

@@ -16,7 +16,7 @@ final class StatusCommand extends ClusterCommand {
   public Syntax syntax() {
     return Subcommand.describe(
         "status [--output json]",
-        "show the primary, the standbys and any problems",
+        "show the servers in a fixed form, for scripts",
         "Exits with 0 if a primary answers, 3 if none does, and 1 if no raled answers.",
         OUTPUT);
   }
@@ -32,6 +32,10 @@ final class StatusCommand extends ClusterCommand {
             admin.configurationReports(state),
             admin.zoneObstacles(state));
     context.out().print(context.arguments().json() ? output.json() : output.text());
+    return exitCode(state);
+  }
+
+  static int exitCode(ClusterState state) {
     return state.hasPrimary() ? ExitCode.DONE : NO_PRIMARY;
   }
 }

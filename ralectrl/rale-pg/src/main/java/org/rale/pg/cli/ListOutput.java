@@ -1,0 +1,262 @@
+package org.rale.pg.cli;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.cli.Screen.Color;
+import org.rale.postgres.Address;
+import org.rale.postgres.Cause;
+import org.rale.postgres.Causes;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Diagnosis;
+import org.rale.postgres.Key;
+import org.rale.postgres.KnownServer;
+import org.rale.postgres.Member;
+import org.rale.postgres.Phrases;
+import org.rale.postgres.PrimaryChange;
+import org.rale.postgres.Progress;
+import org.rale.postgres.ServerSummary;
+import org.rale.postgres.StoreNodes;
+import org.rale.postgres.Successors;
+import org.rale.ralectrl.output.Columns;
+
+/** The output of list: the verdict, the servers, the store, the backups, and what is wrong. */
+record ListOutput(Screen screen, String cluster, StoreNodes store, Instant now) {
+  private static final List<String> HEADER =
+      List.of("Server", "Address", "Role", "State", "Version", "Timeline", "Lag");
+  private static final int NUMBERS = 3;
+
+  private record Row(List<String> cells, Color color) {}
+
+  /**
+   * @param history the oldest first
+   */
+  void show(ClusterState state, List<PrimaryChange> history) {
+    if (state.members().isEmpty() && state.servers().isEmpty() && !state.has(Key.SYSTEM)) {
+      screen.paragraph(
+          Color.YELLOW,
+          "Cluster "
+              + cluster
+              + " has no database yet. Run rale-pg setup on each database server.");
+      screen.skipLine();
+      voters();
+      return;
+    }
+    Diagnosis diagnosis = Diagnosis.of(state);
+    List<Cause> causes = Causes.of(state, diagnosis.problems(), store);
+    screen.paragraph(
+        diagnosis.isCritical() ? Color.RED : causes.isEmpty() ? Color.GREEN : Color.YELLOW,
+        "Cluster " + cluster + " " + verdict(state, diagnosis, causes));
+    screen.skipLine();
+    servers(state, causes);
+    screen.skipLine();
+    voters();
+    screen.entry(Color.NONE, "Backups", backups(diagnosis));
+    history.stream()
+        .filter(each -> each.isRecentFailover(now))
+        .reduce((earlier, later) -> later)
+        .ifPresent(this::failover);
+    causes.forEach(this::cause);
+    notes(state, diagnosis);
+  }
+
+  /**
+   * @param reason why the cluster's keys could not be read
+   */
+  void showWithoutStore(String reason) {
+    screen.paragraph(
+        Color.RED,
+        "The state of cluster " + cluster + " is unknown, because the store cannot be read.");
+    screen.skipLine();
+    if (store.offline().isEmpty() || store.spareVoters() >= 0) {
+      screen.entry(Color.RED, "CRITICAL", Phrases.sentence(reason));
+      step(
+          Cause.Step.of(
+              "To examine the store, run on one of its machines:",
+              "systemctl status raled",
+              "ralectrl DOCTOR"));
+      return;
+    }
+    voters();
+    screen.skipLine();
+    screen.entry(
+        Color.RED,
+        "CRITICAL",
+        "The store has no majority here: " + names(store.offline()) + " cannot be reached.");
+    screen.bullet("Without a majority, no server is promoted, and the primary may stop.");
+    step(
+        Cause.Step.of(
+            "Start those machines or repair the network. If they are up, run there:",
+            "systemctl start raled"));
+  }
+
+  private static String verdict(ClusterState state, Diagnosis diagnosis, List<Cause> causes) {
+    if (!state.hasPrimary()) {
+      return "does not accept writes.";
+    } else if (diagnosis.isCritical()) {
+      return "has a primary, but writes fail or wait.";
+    } else if (state.has(Key.PAUSE)) {
+      return "accepts writes, but failover is paused.";
+    } else if (Successors.ready(state).isEmpty()) {
+      return "accepts writes, but no standby could take over.";
+    } else if (!causes.isEmpty()) {
+      return "accepts writes, but needs attention.";
+    }
+    String time = Successors.failoverTime(state);
+    boolean lossless =
+        !state.quorum().isEmpty()
+            && state.members().stream().allMatch(each -> each.durabilityRisks().isEmpty());
+    if (time.isEmpty()) {
+      return "is healthy. A failover "
+          + (lossless ? "would lose nothing." : "could lose the latest commits.");
+    }
+    return "is healthy. A failover would take about "
+        + time
+        + (lossless ? " and lose nothing." : ", and could lose the latest commits.");
+  }
+
+  private void servers(ClusterState state, List<Cause> causes) {
+    List<Row> rows = new ArrayList<>();
+    for (Member member : state.members()) {
+      rows.add(member.name().equals(state.holder()) ? 0 : rows.size(), row(member, state));
+    }
+    for (KnownServer server : state.servers()) {
+      if (state.member(server.name()) == null) {
+        boolean down =
+            causes.stream()
+                .anyMatch(
+                    each ->
+                        each.kind() == Cause.Kind.MACHINE
+                            && each.problems().get(0).subject().equals(server.name()));
+        rows.add(
+            new Row(
+                List.of(
+                    server.name(),
+                    address(server.address()),
+                    "-",
+                    down ? "unreachable" : "not reporting",
+                    "",
+                    "",
+                    ""),
+                Color.RED));
+      }
+    }
+    rows.add(0, new Row(HEADER, Color.BOLD));
+    if (columns(rows).row(HEADER).length() > Screen.WIDTH) {
+      rows.replaceAll(ListOutput::withoutAddress);
+    }
+    Columns columns = columns(rows);
+    rows.forEach(row -> screen.line(row.color(), columns.row(row.cells()).stripTrailing()));
+  }
+
+  private static Columns columns(List<Row> rows) {
+    return Columns.fitting(rows.get(0).cells(), rows.stream().map(Row::cells).toList(), NUMBERS);
+  }
+
+  private static Row withoutAddress(Row row) {
+    List<String> cells = new ArrayList<>(row.cells());
+    cells.remove(HEADER.indexOf("Address"));
+    return new Row(cells, row.color());
+  }
+
+  private static Row row(Member member, ClusterState state) {
+    ServerSummary summary = ServerSummary.of(member, state);
+    return new Row(
+        List.of(
+            member.name(),
+            address(member.address()),
+            summary.role(),
+            summary.state(),
+            member.agent().inventory().versionText(),
+            member.timeline() > 0 ? Long.toString(member.timeline()) : "",
+            summary.lagBytes() < 0 ? "" : Phrases.bytes(summary.lagBytes())),
+        summary.well() ? Color.NONE : Color.YELLOW);
+  }
+
+  private static String address(@Nullable Address address) {
+    return address == null ? "-" : address.display();
+  }
+
+  private void voters() {
+    List<StoreNodes.Node> online = store.voters().stream().filter(StoreNodes.Node::online).toList();
+    screen.entry(
+        Color.NONE,
+        "Store",
+        store.nodes().isEmpty()
+            ? "raled has not listed its members"
+            : online.size() + " of " + store.voters().size() + " voters online: " + names(online));
+  }
+
+  private static String names(List<StoreNodes.Node> nodes) {
+    return String.join(", ", nodes.stream().map(StoreNodes.Node::name).toList());
+  }
+
+  private String backups(Diagnosis diagnosis) {
+    long waited = diagnosis.unarchivedSeconds();
+    String last =
+        diagnosis.lastBackup() > 0
+            ? "the last ended " + ago(diagnosis.lastBackup() * 1000)
+            : "none by rale-pg";
+    if (waited < 0) {
+      return diagnosis.lastBackup() > 0 ? last : last + "; see rale-pg backup --help";
+    }
+    return last
+        + (waited == 0
+            ? "; no WAL segment waits for the archive"
+            : "; WAL has waited " + Phrases.duration(waited * 1000) + " for the archive");
+  }
+
+  private void failover(PrimaryChange last) {
+    screen.entry(
+        Color.NONE,
+        "Failover",
+        ago(last.epochMs())
+            + (last.from().isEmpty() ? "," : ", from " + last.from())
+            + " to "
+            + last.to()
+            + (last.outageMs() < 0
+                ? ""
+                : ", after " + HistoryOutput.seconds(last.outageMs()) + " without a primary"));
+  }
+
+  private String ago(long epochMs) {
+    return Phrases.duration(Math.max(0, now.toEpochMilli() - epochMs)) + " ago";
+  }
+
+  private void cause(Cause cause) {
+    screen.skipLine();
+    screen.entry(
+        cause.isCritical() ? Color.RED : Color.YELLOW,
+        cause.isCritical() ? "CRITICAL" : "WARNING",
+        cause.sentence());
+    cause.consequences().forEach(screen::bullet);
+    cause.remedy().forEach(this::step);
+  }
+
+  private void step(Cause.Step step) {
+    screen.entry(Color.NONE, "", step.text());
+    step.commands().forEach(screen::command);
+  }
+
+  private void notes(ClusterState state, Diagnosis diagnosis) {
+    List<String> notes = new ArrayList<>();
+    for (Member member : state.members()) {
+      Progress progress = member.agent().progress();
+      if (progress != null && !state.isDeposed(member)) {
+        notes.add(member.name() + ": " + progress.text());
+      }
+      if (!member.pendingRestart().isEmpty()) {
+        notes.add(member.name() + ": " + member.pendingRestartNote());
+      }
+    }
+    if (state.has(Key.SWITCHOVER)) {
+      notes.add("a switchover is under way");
+    }
+    diagnosis.accepted().forEach(each -> notes.add("accepted: " + each.summary()));
+    if (!notes.isEmpty()) {
+      screen.skipLine();
+    }
+    notes.forEach(note -> screen.entry(Color.NONE, "Note", note));
+  }
+}

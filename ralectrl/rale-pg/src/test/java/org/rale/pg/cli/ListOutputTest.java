@@ -1,0 +1,131 @@
+package org.rale.pg.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.rale.postgres.Address;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Entry;
+import org.rale.postgres.PrimaryChange;
+import org.rale.postgres.StoreNodes;
+
+/**
+ * Each file NAME.store has the members and keys of a real cluster in the laboratory during that
+ * fault, with the machines renamed. {@code -Drale.list.rewrite=true} rewrites the expected
+ * NAME.txt.
+ */
+class ListOutputTest {
+  private static final Path DIRECTORY = Path.of("src/test/resources/list");
+
+  private static String recorded(String name) throws IOException {
+    return Files.readString(DIRECTORY.resolve(name + ".store"));
+  }
+
+  private static String list(String recorded) {
+    return list(recorded, new Screen(false, Map.of()));
+  }
+
+  private static String list(String recorded, Screen screen) {
+    Instant now = Instant.EPOCH;
+    List<StoreNodes.Node> nodes = new ArrayList<>();
+    Map<String, Entry> keys = new HashMap<>();
+    for (String line : recorded.split("\n")) {
+      String[] words = line.split(" ");
+      switch (words[0]) {
+        case "time" -> now = Instant.ofEpochMilli(Long.parseLong(words[1]));
+        case "raled" ->
+            nodes.add(
+                new StoreNodes.Node(
+                    words[1],
+                    Address.parse(words[2]),
+                    true,
+                    words[3].equals("online"),
+                    Long.parseLong(words[4])));
+        default ->
+            keys.put(
+                words[1], Entry.read(words[1], Long.parseLong(words[2]), line.split(" ", 4)[3]));
+      }
+    }
+    ClusterState state = new ClusterState(keys, null);
+    keys.keySet().removeIf(path -> !path.startsWith(ClusterState.HISTORY));
+    StoreNodes store = new StoreNodes(nodes, lost -> StoreNodes.replacementByToken("pg2", lost));
+    new ListOutput(screen, "main", store, now).show(state, PrimaryChange.ordered(keys.values()));
+    return screen.toString();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "healthy",
+        "dead-machine",
+        "stopped-agent",
+        "no-primary",
+        "lost-repository",
+        "full-disk",
+        "missing-library"
+      })
+  void oneFaultIsOneFindingOn80Columns(String name) throws IOException {
+    String output = list(recorded(name));
+    Path expected = DIRECTORY.resolve(name + ".txt");
+    if (Boolean.getBoolean("rale.list.rewrite")) {
+      Files.writeString(expected, output);
+    }
+
+    assertThat(output).isEqualTo(Files.readString(expected));
+    assertThat(output.lines())
+        .allMatch(line -> line.length() <= 80)
+        .filteredOn(line -> line.matches("(WARNING|CRITICAL) .*"))
+        .hasSize(name.equals("healthy") ? 0 : 1);
+  }
+
+  @Test
+  void manualShowsTheRealOutput() throws IOException {
+    assertThat(Path.of("../../README.md")).content().contains(list(recorded("healthy")));
+    assertThat(Path.of("../../docs/DIAGNOSIS.md"))
+        .content()
+        .contains(list(recorded("dead-machine")));
+  }
+
+  @Test
+  void colorNeedsATerminalAndYieldsToNoColor() throws IOException {
+    String store = recorded("no-primary");
+    String colored = list(store, new Screen(true, Map.of("NO_COLOR", "")));
+
+    assertThat(colored).contains("\u001b[1;31mCRITICAL\u001b[0m");
+    assertThat(
+            List.of(
+                colored.replaceAll("\u001b\\[[0-9;]+m", ""),
+                list(store, new Screen(true, Map.of("NO_COLOR", "1"))),
+                list(store, new Screen(true, Map.of("TERM", "dumb")))))
+        .containsOnly(list(store));
+  }
+
+  @Test
+  void addressesAreLeftOutIfTheyWouldNotFit() throws IOException {
+    assertThat(list(recorded("healthy").replace("10.0.0.1", "db1.production.eu-west.example.com")))
+        .contains("Server  Role")
+        .doesNotContain("example.com");
+  }
+
+  @Test
+  void asynchronousClusterIsNotPromisedALosslessFailover() throws IOException {
+    assertThat(list(recorded("healthy").replaceAll("key sync .*\n", "")).replace('\n', ' '))
+        .contains("could lose the latest commits");
+  }
+
+  @Test
+  void offlineWitnessIsAWarningBeforeAnyAgentReportsIt() throws IOException {
+    assertThat(list(recorded("healthy").replace("3:7401 online", "3:7401 offline")))
+        .contains("needs attention", "WARNING   raled on witness", "systemctl start raled");
+  }
+}
