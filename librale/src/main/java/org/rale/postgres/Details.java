@@ -91,9 +91,16 @@ final class Details {
   private static JsonLine write(JsonLine json, Inventory inventory) {
     json.field("postgres", inventory.version())
         .strings("physical_slots", inventory.physicalSlots())
-        .strings("logical_slots", inventory.logicalSlots())
-        .name("settings")
-        .open('{');
+        .strings("logical_slots", inventory.logicalSlots());
+    Inventory.SlotStates states = inventory.slotStates();
+    if (states != null) {
+      json.name("slot_positions").open('{');
+      states.positions().forEach((slot, lsn) -> json.field(slot, lsn.longValue()));
+      json.close('}')
+          .strings("failover_slots", states.failover())
+          .strings("invalid_slots", states.invalid());
+    }
+    json.name("settings").open('{');
     inventory
         .settings()
         .forEach(
@@ -170,7 +177,18 @@ final class Details {
         json.number("postgres"),
         json.texts("physical_slots"),
         json.texts("logical_slots"),
-        settings);
+        settings,
+        json.has("slot_positions") ? readSlotStates(json) : null);
+  }
+
+  private static Inventory.SlotStates readSlotStates(JsonObject json) throws MalformedException {
+    Map<String, Long> positions = new HashMap<>();
+    JsonObject reported = JsonObject.of(json.members().getOrDefault("slot_positions", Map.of()));
+    for (String slot : reported.members().keySet()) {
+      positions.put(slot, reported.number(slot));
+    }
+    return new Inventory.SlotStates(
+        positions, json.texts("failover_slots"), json.texts("invalid_slots"));
   }
 
   private static Progress readProgress(JsonObject json) throws MalformedException {

@@ -1,6 +1,5 @@
 package org.rale.postgres;
 
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,50 +36,12 @@ final class FailoverRisks {
             .filter(member -> member.mayLead() && !member.name().equals(primary.name()))
             .toList();
     if (!successors.isEmpty()) {
-      addSlots(primary, successors, risks);
+      SlotRisks.of(state, primary.agent().inventory(), successors)
+          .forEach(
+              (slot, risk) -> add(risks, risk.code(), primary, slot, risk.message(), risk.hint()));
     }
     successors.forEach(successor -> addSettings(primary, successor, risks));
     return risks;
-  }
-
-  private static void addSlots(
-      Member primary, List<Member> successors, Map<Problem, String> risks) {
-    Inventory own = primary.agent().inventory();
-    for (String slot : own.physicalSlots()) {
-      List<String> lacking = new ArrayList<>();
-      for (Member successor : successors) {
-        Inventory other = successor.agent().inventory();
-        if (other.version() > 0 && !other.physicalSlots().contains(slot)) {
-          lacking.add(successor.name());
-        }
-      }
-      if (!lacking.isEmpty()) {
-        add(
-            risks,
-            ProblemCode.SLOT_LOST_AT_FAILOVER,
-            primary,
-            slot,
-            "the physical slot "
-                + slot
-                + " would be missing after a failover to "
-                + String.join(" or ", lacking),
-            "drop it if it has no client, or run select pg_create_physical_replication_slot('"
-                + slot
-                + "', true) there");
-      }
-    }
-    for (String slot : own.logicalSlots()) {
-      add(
-          risks,
-          ProblemCode.SLOT_LOST_AT_FAILOVER,
-          primary,
-          slot,
-          "the logical slot " + slot + " would be missing after a failover",
-          own.version() >= 170_000
-              ? "give it the option failover, and keep slot_size above 0"
-              : "only PostgreSQL 17 and later can preserve it, so prepare to resynchronize its"
-                  + " client");
-    }
   }
 
   private static void addSettings(Member primary, Member successor, Map<Problem, String> risks) {

@@ -4,6 +4,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What one server has that another may lack, so that a failover would change it.
@@ -14,12 +15,14 @@ import java.util.TreeMap;
  * @param logicalSlots the logical slots that the standbys do not synchronize; at most 32
  * @param settings those of rale-pg.conf that concern the whole cluster, by name, each in one
  *     spelling. A setting that runs a program has the value {@link #COMMAND}, or is empty
+ * @param slotStates null while the slots are not known, and for an agent before release 0.6
  */
 public record Inventory(
     long version,
     List<String> physicalSlots,
     List<String> logicalSlots,
-    Map<String, String> settings) {
+    Map<String, String> settings,
+    @Nullable SlotStates slotStates) {
   public static final Inventory NONE = new Inventory(0, List.of(), List.of(), Map.of());
 
   /** Stands for any command. The text may contain a secret, and may differ for good reasons. */
@@ -28,12 +31,40 @@ public record Inventory(
   /** The setting that lists the warnings for states that the administrator intends. */
   public static final String ACCEPTED_WARNINGS = "accepted_warnings";
 
-  private static final int MAX_SLOTS = 32;
+  /** A longer list of slots loses the names that sort last. */
+  public static final int MAX_SLOTS = 32;
+
+  /**
+   * What the slots of other clients are good for.
+   *
+   * @param positions the LSN from which each physical slot retains WAL; 0 if it retains none
+   * @param failover the usable logical slots with the option failover. On a standby, these are the
+   *     copies that would survive its promotion
+   * @param invalid the slots with that option that PostgreSQL has invalidated
+   */
+  public record SlotStates(
+      Map<String, Long> positions, List<String> failover, List<String> invalid) {
+    public SlotStates {
+      Map<String, Long> sorted = new TreeMap<>(positions);
+      sorted.keySet().retainAll(valid(List.copyOf(sorted.keySet())));
+      positions = Collections.unmodifiableMap(sorted);
+      failover = valid(failover);
+      invalid = valid(invalid);
+    }
+  }
 
   public Inventory {
     physicalSlots = valid(physicalSlots);
     logicalSlots = valid(logicalSlots);
     settings = Collections.unmodifiableMap(new TreeMap<>(settings));
+  }
+
+  public Inventory(
+      long version,
+      List<String> physicalSlots,
+      List<String> logicalSlots,
+      Map<String, String> settings) {
+    this(version, physicalSlots, logicalSlots, settings, null);
   }
 
   /** The names appear in statements that administrators paste into psql. */
@@ -45,7 +76,27 @@ public record Inventory(
   }
 
   public Inventory withSettings(Map<String, String> others) {
-    return new Inventory(version, physicalSlots, logicalSlots, others);
+    return new Inventory(version, physicalSlots, logicalSlots, others, slotStates);
+  }
+
+  /** Returns one of {@link SlotStates#positions}; {@link Text#UNKNOWN} if it is not reported. */
+  public long position(String slot) {
+    return slotStates == null
+        ? Text.UNKNOWN
+        : slotStates.positions().getOrDefault(slot, Text.UNKNOWN);
+  }
+
+  /** Returns {@link SlotStates#failover}; empty if that is not reported. */
+  public List<String> failoverSlots() {
+    return slotStates == null ? List.of() : slotStates.failover();
+  }
+
+  /** Returns whether the server is known to have no physical slot of this name. */
+  public boolean lacksPhysicalSlot(String slot) {
+    return version > 0
+        && !physicalSlots.contains(slot)
+        && (physicalSlots.size() < MAX_SLOTS
+            || slot.compareTo(physicalSlots.get(MAX_SLOTS - 1)) < 0);
   }
 
   /** Returns PostgreSQL's version, such as "17.2"; empty if it is not known. */

@@ -100,6 +100,8 @@ public enum ProblemCode {
   DURABILITY_RISK,
   /** An unused replication slot retains WAL. */
   SLOT_RETAINS_WAL,
+  /** An unused replication slot on a standby has an xmin. */
+  SLOT_HOLDS_BACK_VACUUM,
   /** {@code max_replication_slots} is too low. */
   SLOT_LIMIT_REACHED,
   /** {@code archive_command} fails. */

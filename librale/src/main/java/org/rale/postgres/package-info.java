@@ -18,7 +18,9 @@
  *   <li>{@code detail/node/NAME}: {@code state} (the agent's), {@code problem} if there is one, and
  *       up to nine {@code warnings}. Since release 0.5 it may have {@code failover_seconds}, and
  *       {@code progress} with {@code task}, {@code done} and {@code total}, and {@code inventory}
- *       with {@code postgres}, {@code physical_slots}, {@code logical_slots} and {@code settings}
+ *       with {@code postgres}, {@code physical_slots}, {@code logical_slots} and {@code settings}.
+ *       Release 0.6 adds {@code slot_positions}, {@code failover_slots} and {@code invalid_slots}
+ *       to that
  *   <li>{@code detail/switchover-refusal}: those of a problem: {@code code}, {@code severity},
  *       {@code message} (up to 1,200 characters) and {@code hint} (600)
  *   <li>{@code detail/request}: {@code message}, and {@code outcome}: {@code done}, {@code

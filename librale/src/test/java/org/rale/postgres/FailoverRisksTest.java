@@ -16,10 +16,7 @@ class FailoverRisksTest {
   }
 
   private static String report(String server, Inventory inventory) {
-    return "detail/node/"
-        + server
-        + "="
-        + Details.encode(new AgentStatus("any", null, List.of(), null, -1, inventory));
+    return "detail/node/" + server + "=" + States.details(inventory);
   }
 
   private static Diagnosis of(String... changes) {
@@ -42,6 +39,80 @@ class FailoverRisksTest {
   void sameNamedSlotOnStandbyClearsOnlyThePhysicalSlotWarning() {
     assertThat(problems(report("pg1", SLOTS), report("pg2", SLOTS)))
         .containsExactly("pg1: the logical slot debezium would be missing after a failover");
+  }
+
+  private static Inventory physical(long lsn) {
+    return new Inventory(
+        180_000,
+        List.of("barman"),
+        List.of(),
+        Map.of(),
+        new Inventory.SlotStates(Map.of("barman", lsn), List.of(), List.of()));
+  }
+
+  private static Inventory logical(List<String> usable, List<String> invalid) {
+    return new Inventory(
+        180_000,
+        List.of(),
+        List.of(),
+        Map.of(),
+        new Inventory.SlotStates(Map.of(), usable, invalid));
+  }
+
+  private static boolean refusesSwitchover(Inventory primary, String standby) {
+    return SlotRisks.ofSwitchover(primary, States.healthy(standby).member("pg2")).isPresent();
+  }
+
+  @Test
+  void physicalCopyCountsOnlyIfItRetainsAllThatTheOriginalDoes() {
+    assertThat(problems(report("pg1", physical(500)), report("pg2", physical(500)))).isEmpty();
+    assertThat(problems(report("pg1", physical(0)), report("pg2", physical(501)))).isEmpty();
+    for (long copy : List.of(0L, 501L)) {
+      assertThat(problems(report("pg1", physical(500)), report("pg2", physical(copy))))
+          .containsExactly(
+              "pg1: the physical slot barman retains WAL that could be missing after a failover to"
+                  + " pg2");
+    }
+  }
+
+  @Test
+  void failoverSlotWithoutUsableCopyIsNamedAndRefusesSwitchover() {
+    Inventory usable = logical(List.of("cdc"), List.of());
+    String invalid = report("pg2", logical(List.of(), List.of("cdc")));
+    assertThat(problems(report("pg1", usable), report("pg2", usable))).isEmpty();
+    assertThat(refusesSwitchover(usable, report("pg2", usable))).isFalse();
+    assertThat(problems(report("pg1", usable), invalid))
+        .containsExactly("pg1: the logical slot cdc would be missing after a failover to pg2");
+    assertThat(refusesSwitchover(usable, invalid)).isTrue();
+    assertThat(
+            refusesSwitchover(usable, report("pg2", Inventory.NONE.withSettings(PLAIN.settings()))))
+        .as("just after the standby's start")
+        .isTrue();
+  }
+
+  @Test
+  void invalidSlotAndStandbyOfRelease05OnlyCauseWarnings() {
+    Inventory usable = logical(List.of("cdc"), List.of());
+    String older =
+        """
+        detail/node/pg2={"version":1,"state":"any","inventory":{"postgres":180000,\
+        "physical_slots":[],"logical_slots":[],"settings":{"ttl":"10s"}},"warnings":[]}\
+        """;
+    assertThat(problems(report("pg1", usable), older)).singleElement().asString().contains("cdc");
+    assertThat(refusesSwitchover(usable, older)).isFalse();
+
+    Inventory invalid = logical(List.of(), List.of("cdc"));
+    String none = report("pg2", logical(List.of(), List.of()));
+    assertThat(problems(report("pg1", invalid), none)).singleElement().asString().contains("cdc");
+    assertThat(refusesSwitchover(invalid, none)).isFalse();
+  }
+
+  @Test
+  void failoverSlotIsNamedInModeOffWhileAStandbyDoesNotStream() {
+    Inventory usable = logical(List.of("cdc"), List.of());
+    String detached = States.STANDBY.replace("streaming=1", "streaming=0");
+    assertThat(problems(report("pg1", usable), report("pg2", usable), detached, "sync"))
+        .anyMatch(text -> text.contains("cdc could skip commits"));
   }
 
   @Test

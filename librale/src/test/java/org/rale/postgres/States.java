@@ -1,6 +1,7 @@
 package org.rale.postgres;
 
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
@@ -39,6 +40,11 @@ public final class States {
         update.changes().stream()
             .map(each -> each.path() + (each.value() == null ? "" : "=" + each.value()))
             .toArray(String[]::new));
+  }
+
+  /** Returns the value of {@code detail/node/NAME} for an agent that reports only this. */
+  public static String details(Inventory inventory) {
+    return Details.encode(new AgentStatus("any", null, List.of(), null, -1, inventory));
   }
 
   /** Returns the update by which the primary reports this status. */

@@ -11,7 +11,8 @@ final class CommonOptions {
   static final Option ALL = Option.flag("All servers of the cluster.", "--all");
   static final Option FORCE =
       Option.flag(
-          "Go on despite a failing archive or pooler, an unready target, or servers that differ.",
+          "Go on despite a failing archive or pooler, an unready target, a lost slot, or servers"
+              + " that differ.",
           "--force");
   static final Option YES = Option.flag("Do not ask for confirmation.", "--yes");
   static final Option SWITCHOVER =

@@ -116,7 +116,10 @@ record ConfigCompletion(
       throws Failure, InterruptedException {
     try {
       new ServerRequests(admin, output::progress)
-          .restartAll(AgentRequests.order(state), arguments.has(CommonOptions.SWITCHOVER));
+          .restartAll(
+              AgentRequests.order(state),
+              arguments.has(CommonOptions.SWITCHOVER),
+              /* force= */ false);
     } catch (Failure e) {
       throw Failure.failed(
               "the change is stored, but not every server was restarted with it",

@@ -1,6 +1,7 @@
 package org.rale.pg.cli;
 
 import static org.rale.pg.cli.CommonOptions.ALL;
+import static org.rale.pg.cli.CommonOptions.FORCE;
 import static org.rale.pg.cli.CommonOptions.NODE;
 import static org.rale.pg.cli.CommonOptions.SWITCHOVER;
 
@@ -16,12 +17,13 @@ final class RestartCommand extends ChangeCommand {
   @Override
   public Syntax syntax() {
     return describe(
-        "restart [--node NODE | --all] [--switchover]",
+        "restart [--node NODE | --all] [--switchover [--force]]",
         "restart PostgreSQL",
         "Standbys restart first, and the primary keeps its role unless you add --switchover.",
         NODE,
         ALL,
-        SWITCHOVER);
+        SWITCHOVER,
+        FORCE);
   }
 
   @Override
@@ -30,6 +32,9 @@ final class RestartCommand extends ChangeCommand {
     if (arguments.has(SWITCHOVER) && !arguments.has(ALL)) {
       throw arguments.usage("--switchover needs --all");
     }
+    if (arguments.has(FORCE) && !arguments.has(SWITCHOVER)) {
+      throw arguments.usage("--force needs --switchover");
+    }
   }
 
   @Override
@@ -37,8 +42,12 @@ final class RestartCommand extends ChangeCommand {
       throws Failure, InterruptedException {
     ServerRequests requests = new ServerRequests(admin, dialog::progress);
     List<String> servers = ServerSelection.of(context, admin);
+    if (context.arguments().has(SWITCHOVER)) {
+      SwitchoverCommand.warnOfRisks(dialog, admin);
+    }
     if (context.arguments().all()) {
-      requests.restartAll(servers, context.arguments().has(SWITCHOVER));
+      requests.restartAll(
+          servers, context.arguments().has(SWITCHOVER), context.arguments().force());
     } else {
       requests.ask(ServerRequest.Verb.RESTART, servers);
     }

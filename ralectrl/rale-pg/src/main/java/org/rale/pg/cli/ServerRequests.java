@@ -10,8 +10,11 @@ import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.admin.PlannedSwitchover;
 import org.rale.postgres.Answer;
 import org.rale.postgres.ClusterState;
+import org.rale.postgres.Inventory;
 import org.rale.postgres.Member;
+import org.rale.postgres.Problem;
 import org.rale.postgres.ServerRequest;
+import org.rale.postgres.SlotRisks;
 import org.rale.postgres.Successors;
 import org.rale.ralectrl.output.Failure;
 
@@ -105,13 +108,34 @@ record ServerRequests(ClusterAdmin admin, Consumer<String> print) {
     return result.primary();
   }
 
+  /** The primary would refuse the switchover too, but only after the standbys' restarts. */
+  private static void requireSlotsSurvive(ClusterState state) throws Failure {
+    Member primary = state.leader();
+    Inventory slots = primary == null ? Inventory.NONE : primary.agent().inventory();
+    List<String> ready = Successors.ready(state);
+    List<String> losses =
+        state.members().stream()
+            .filter(member -> ready.contains(member.name()))
+            .flatMap(member -> SlotRisks.ofSwitchover(slots, member).stream())
+            .map(Problem::message)
+            .toList();
+    if (!losses.isEmpty() && SlotRisks.keepers(slots, state).isEmpty()) {
+      throw Failure.failed(
+          losses.get(0) + ", so nothing was restarted",
+          "Let its client consume changes, leave out --switchover, or give the slot up with rale-pg"
+              + " restart --all --switchover --force.");
+    }
+  }
+
   /**
    * Restarts the standbys and then the primary, and waits until the standbys stream from that.
    *
    * @param servers as {@link AgentRequests#order} returns them
    * @param switchOver whether the primary returns as a standby
+   * @param force whether that switchover is forced
    */
-  void restartAll(List<String> servers, boolean switchOver) throws Failure, InterruptedException {
+  void restartAll(List<String> servers, boolean switchOver, boolean force)
+      throws Failure, InterruptedException {
     ClusterState state = admin.state();
     if (switchOver) {
       String primary = state.holder();
@@ -120,8 +144,11 @@ record ServerRequests(ClusterAdmin admin, Consumer<String> print) {
             "no standby could take over, so nothing was restarted",
             "See rale-pg status, or leave out --switchover.");
       }
+      if (!force) {
+        requireSlotsSurvive(state);
+      }
       restart(servers.stream().filter(server -> !server.equals(primary)).toList());
-      switchOver("", /* force= */ false);
+      switchOver("", force);
       AgentRequests.awaitStreaming(admin, primary);
       print.accept(primary + ": PostgreSQL was restarted, and streams");
       Member successor = admin.state().leader();

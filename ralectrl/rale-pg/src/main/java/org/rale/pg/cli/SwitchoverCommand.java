@@ -29,7 +29,14 @@ final class SwitchoverCommand extends ChangeCommand {
       throws Failure, InterruptedException {
     String standby =
         context.arguments().to().equals(SwitchoverRequest.ANY) ? "" : context.arguments().to();
-    // Even an accepted warning names something that is about to stop working.
+    warnOfRisks(dialog, admin);
+    String primary =
+        new ServerRequests(admin, dialog::say).switchOver(standby, context.arguments().force());
+    dialog.json.field("changed", true).field("primary", primary);
+  }
+
+  /** Even an accepted warning names something that is about to stop working. */
+  static void warnOfRisks(Dialog dialog, ClusterAdmin admin) throws Failure {
     Diagnosis diagnosis = Diagnosis.of(admin.state());
     Stream.concat(diagnosis.problems().stream(), diagnosis.accepted().stream())
         .filter(
@@ -37,8 +44,5 @@ final class SwitchoverCommand extends ChangeCommand {
                 each.code() == ProblemCode.SLOT_LOST_AT_FAILOVER
                     || each.code() == ProblemCode.AGENT_SETTING_DIFFERS)
         .forEach(each -> dialog.warn(each.summary()));
-    String primary =
-        new ServerRequests(admin, dialog::say).switchOver(standby, context.arguments().force());
-    dialog.json.field("changed", true).field("primary", primary);
   }
 }

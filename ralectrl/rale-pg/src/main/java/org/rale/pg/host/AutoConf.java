@@ -27,6 +27,9 @@ public final class AutoConf {
   /** Lists rale-pg's slots, since others may use the same prefix. */
   public static final String SLOTS = "rale.slots";
 
+  /** Lists the physical slots of other clients that have been on both a primary and a standby. */
+  public static final String COPIED_SLOTS = "rale.copied_slots";
+
   private static final Pattern NAME_END = Pattern.compile("[ \\t=']");
 
   private final Path file;
@@ -161,8 +164,17 @@ public final class AutoConf {
 
   /** Returns the slots that rale-pg has created. */
   public List<String> ownSlots() {
-    return Stream.of(Objects.requireNonNullElse(get(SLOTS), "").split(","))
-        .filter(name -> name.matches("rale_[a-z0-9_]+"))
+    return names(SLOTS, "rale_[a-z0-9_]+");
+  }
+
+  /** Returns {@link #COPIED_SLOTS}. On a standby these are copies, and on a primary originals. */
+  public List<String> copiedSlots() {
+    return names(COPIED_SLOTS, "[a-z0-9_]+");
+  }
+
+  private List<String> names(String setting, String pattern) {
+    return Stream.of(Objects.requireNonNullElse(get(setting), "").split(","))
+        .filter(name -> name.matches(pattern))
         .toList();
   }
 

@@ -4,10 +4,12 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.rale.postgres.Member;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
+import org.rale.postgres.SlotRisks;
 import org.rale.postgres.SwitchoverRequest;
 import org.rale.postgres.Text;
 
@@ -21,6 +23,7 @@ final class SwitchoverChecks {
   enum Check {
     STREAMING,
     READY,
+    SLOTS,
     SYNCHRONOUS,
     ARCHIVE,
     REPLAY
@@ -54,6 +57,10 @@ final class SwitchoverChecks {
       return target;
     }
     List<String> standbys = StandbyChoice.standbys(seen.cluster(), primary);
+    List<String> keepers = SlotRisks.keepers(seen.report().notes().inventory(), seen.cluster());
+    if (standbys.stream().anyMatch(keepers::contains)) {
+      standbys.removeIf(name -> lostSlot(seen, name).isPresent());
+    }
     // As in the choice of the synchronous standby, the zone comes first.
     if (seen.policy().mode() != Policy.Mode.OFF) {
       StandbyChoice.preferOtherZones(seen, standbys, "");
@@ -107,6 +114,10 @@ final class SwitchoverChecks {
                   + " only one",
               "choose another standby, or name this one with --to and use --force"));
     }
+    Optional<Problem> lostSlot = forced ? Optional.empty() : lostSlot(seen, target);
+    if (lostSlot.isPresent()) {
+      return new Obstacle(Check.SLOTS, 0, lostSlot.get());
+    }
     if (seen.policy().mode() != Policy.Mode.OFF && !seen.cluster().quorum().contains(target)) {
       return new Obstacle(
           Check.SYNCHRONOUS,
@@ -136,6 +147,11 @@ final class SwitchoverChecks {
                 ProblemCode.SWITCHOVER_TARGET_LAGGING,
                 target + " has " + Text.size(lag) + " of WAL left to replay",
                 "try again when it has caught up"));
+  }
+
+  private static Optional<Problem> lostSlot(Observation seen, String standby) {
+    return Optional.ofNullable(seen.cluster().member(standby))
+        .flatMap(member -> SlotRisks.ofSwitchover(seen.report().notes().inventory(), member));
   }
 
   /** Returns a problem that would impair the target, and that the primary does not have. */

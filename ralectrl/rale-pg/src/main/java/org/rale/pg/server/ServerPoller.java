@@ -134,6 +134,9 @@ final class ServerPoller {
     if (!observer.failure().isEmpty()) {
       warnings.add(0, Problem.of(ProblemCode.TASK_FAILED, observer.failure()));
     }
+    if (sqlMaintenance != null) {
+      sqlMaintenance.prepareReport(last.server(), cluster);
+    }
     Report.Notes notes =
         sqlMaintenance == null
             ? new Report.Notes(
@@ -249,12 +252,17 @@ final class ServerPoller {
           && observer.hasFailedToStart()) {
         configuration.recoverFromFailedStart();
       }
+      Monitor monitor = observer.monitor();
       if (command instanceof Command.Follow follow) {
         slots.settings().follow(follow.source(), false, cluster);
       } else if (command instanceof Command.Start start && start.source() != null) {
         slots.settings().follow(start.source(), true, cluster);
+      } else if (command instanceof Command.SetSyncNames names
+          && monitor != null
+          && slots.anticipate(names.name(), cluster)) {
+        monitor.postmaster().reload();
       }
-      execute(command, observer.monitor(), fencesSeen);
+      execute(command, monitor, fencesSeen);
       return "";
     } catch (OperationException e) {
       return e.text();

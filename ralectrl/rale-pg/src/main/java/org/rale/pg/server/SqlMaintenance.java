@@ -6,10 +6,8 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +26,6 @@ import org.rale.pg.server.archive.Archiving;
 import org.rale.pg.server.configuration.Configuration;
 import org.rale.pg.server.session.Row;
 import org.rale.pg.server.session.SqlSession;
-import org.rale.pg.server.slots.ClientSlots;
 import org.rale.pg.server.slots.Slots;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Inventory;
@@ -81,21 +78,6 @@ final class SqlMaintenance {
         end
       """;
 
-  /** The unused slots that retain more WAL than the server would keep anyway. */
-  private static final String IDLE_SLOTS =
-      """
-      select slot_name, slot_type = 'physical' as physical, retained from pg_replication_slots s,
-          lateral (select case when pg_is_in_recovery() then pg_last_wal_replay_lsn()
-            else pg_current_wal_lsn() end - restart_lsn as retained) r
-        where not active and not temporary and to_jsonb(s) ->> 'synced' is distinct from 'true'
-          and retained > pg_size_bytes(current_setting('wal_keep_size'))
-            + case when slot_type = 'physical' and pg_is_in_recovery() then 0
-              else pg_size_bytes(current_setting('max_wal_size')) end
-        order by slot_name
-      """;
-
-  private record IdleSlot(String slotName, boolean physical, long retained) {}
-
   private static final String ARCHIVE_FAILURE =
       "select last_failed_wal from pg_stat_archiver"
           + " where last_failed_time > coalesce(last_archived_time, '-infinity')";
@@ -129,6 +111,9 @@ final class SqlMaintenance {
   private String settings = "";
   private String durabilityRisks = "";
   private Inventory inventory = Inventory.NONE;
+
+  /** The revision of the last request for a switchover. */
+  private long listedFor;
 
   private interface Task {
     void run(SqlSession session) throws IOException, SQLException;
@@ -211,13 +196,13 @@ final class SqlMaintenance {
       attempt(
           "maintain the replication slots",
           session -> slots.maintain(session, monitor.postmaster(), report, cluster, configuration));
-      warn("own slots", slots.warning());
+      Map<String, Problem> found = new TreeMap<>();
+      slots.warnings().forEach((topic, warning) -> found.put("slot " + topic, warning));
+      warnings.keySet().removeIf(topic -> topic.startsWith("slot ") && !found.containsKey(topic));
+      found.forEach(this::warn);
+      listSlots(primary);
     }
     if (checkInterval.due() || !configuration.loadedAt().equals(reportedLoad)) {
-      attempt("check the replication slots", session -> checkSlots(session, primary));
-      attempt(
-          "list the replication slots",
-          session -> inventory = ClientSlots.read(session, host, slots));
       attempt("check the archive", session -> checkArchive(session, configuration, primary));
       attempt("remove the name from postmaster.opts", session -> removeRecordedName());
       attempt("check the tablespaces", session -> checkTablespaces(session, primary));
@@ -279,41 +264,17 @@ final class SqlMaintenance {
     hasRole = true;
   }
 
-  /**
-   * A standby's slots date from its time as the primary. A physical slot follows replay, so that it
-   * is useful again after a failover. A logical slot can't, and is dropped before it fills the
-   * disk.
-   */
-  private void checkSlots(SqlSession session, boolean primary) throws SQLException {
-    Set<String> idle = new HashSet<>();
-    for (IdleSlot slot : session.query(IDLE_SLOTS, IdleSlot.class)) {
-      String name = slot.slotName();
-      if (slot.physical() && slots.isOwn(name)) {
-        continue;
-      }
-      String literal = SqlSession.literal(name);
-      String size = Text.size(slot.retained());
-      if (primary) {
-        idle.add("slot " + name);
-        warn(
-            "slot " + name,
-            Problem.of(
-                ProblemCode.SLOT_RETAINS_WAL,
-                "the slot " + name + " is unused and retains " + size + " of WAL",
-                "reconnect its client, or run select pg_drop_replication_slot('" + name + "')"));
-      } else if (slot.physical()) {
-        session.query(
-            "select pg_replication_slot_advance(" + literal + ", pg_last_wal_replay_lsn())");
-      } else {
-        session.query("select pg_drop_replication_slot(" + literal + ")");
-        host.log()
-            .warn(
-                ("dropped the logical slot %s, which retained %s of WAL on this standby: create it"
-                        + " on the primary, and resynchronize its subscriber")
-                    .formatted(name, size));
-      }
+  /** A switchover must also know of a slot that was created just before it was requested. */
+  void prepareReport(Server server, ClusterState cluster) {
+    long request = cluster.get(Key.SWITCHOVER).revision();
+    if (server instanceof Server.Primary && request != 0 && request != listedFor) {
+      listedFor = request;
+      listSlots(/* primary= */ true);
     }
-    warnings.keySet().removeIf(topic -> topic.startsWith("slot ") && !idle.contains(topic));
+  }
+
+  private void listSlots(boolean primary) {
+    attempt("list the replication slots", session -> inventory = slots.inventory(session, primary));
   }
 
   /** A standby streams without a tablespace for as long as nothing is written to it. */

@@ -59,8 +59,13 @@ record PatroniSlots(
                 .formatted(slot, e.getMessage()));
       }
     }
+    Member primary = summary.state().leader();
+    List<String> copies =
+        primary == null || primary.name().equals(summary.settings().node())
+            ? List.of()
+            : primary.agent().inventory().physicalSlots();
     for (String idle : idleSlots(database)) {
-      if (!idle.startsWith("rale_")) {
+      if (!idle.startsWith("rale_") && !copies.contains(idle)) {
         listener.warn(
             ("the unused replication slot %1$s retains WAL. The adoption of Patroni's standby drops"
                     + " its slot on the primary; if no client needs this one, run select"

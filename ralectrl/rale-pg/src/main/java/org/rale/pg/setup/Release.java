@@ -310,7 +310,12 @@ public final class Release {
           "a clone or rewind of " + data.path() + " is incomplete, so it can't be started");
     }
     RecoveryTarget.requireNone(data);
-    for (String slot : data.autoConf().ownSlots()) {
+    List<String> slots = new ArrayList<>(data.autoConf().ownSlots());
+    if (!primary) {
+      // Nothing would advance the copies any more.
+      slots.addAll(data.autoConf().copiedSlots());
+    }
+    for (String slot : slots) {
       Disk.delete(data.file("pg_replslot").resolve(slot));
     }
     data.autoConf().release(!primary);

@@ -53,6 +53,7 @@ class ArgumentsTest {
           status --port 5433 | --port is for setup
           forget | forget needs --node
           restart --all --node pg2 | not both
+          restart --all --force | --force needs --switchover
           restart --switchover | --switchover needs --all
           config set a=b --switchover | --switchover needs --restart
           restore | restore needs either --to or --cancel

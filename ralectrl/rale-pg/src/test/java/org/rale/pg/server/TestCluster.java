@@ -16,6 +16,7 @@ import org.rale.postgres.Cutover;
 import org.rale.postgres.Entry;
 import org.rale.postgres.Key;
 import org.rale.postgres.Position;
+import org.rale.postgres.States;
 import org.rale.process.Ports;
 import org.rale.process.Until;
 
@@ -165,6 +166,9 @@ public final class TestCluster {
                 end.timeline(),
                 end.lsn(),
                 String.join(",", report.notes().slots().names())));
+    put(
+        ClusterState.DETAIL + ClusterState.NODE + server.name(),
+        States.details(report.notes().inventory()));
   }
 
   /** Returns the end of each server's log. */

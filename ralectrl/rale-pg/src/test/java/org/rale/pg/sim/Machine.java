@@ -12,6 +12,7 @@ import org.rale.pg.rules.Caretaker;
 import org.rale.pg.rules.Input;
 import org.rale.pg.rules.Policy;
 import org.rale.postgres.Address;
+import org.rale.postgres.Inventory;
 import org.rale.postgres.Problem;
 import org.rale.postgres.Roster;
 
@@ -77,6 +78,7 @@ final class Machine {
   /** What its agent's rehearsal finds. */
   List<Problem> findings = List.of();
 
+  Inventory inventory = Inventory.NONE;
   Roster roster = Roster.NONE;
   boolean reinit;
 

@@ -12,7 +12,6 @@ import org.rale.pg.rules.Sessions;
 import org.rale.pg.rules.Wal;
 import org.rale.postgres.Address;
 import org.rale.postgres.Answer;
-import org.rale.postgres.Inventory;
 import org.rale.postgres.KeptSlots;
 import org.rale.postgres.Position;
 
@@ -257,7 +256,7 @@ final class Polls {
             "",
             KeptSlots.NONE,
             machine.crowding,
-            Inventory.NONE);
+            machine.inventory);
     return new Report(
         server,
         data,

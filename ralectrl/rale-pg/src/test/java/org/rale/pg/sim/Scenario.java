@@ -7,9 +7,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.function.BooleanSupplier;
 import org.rale.pg.rules.Policy;
 import org.rale.postgres.ClusterState;
+import org.rale.postgres.Inventory;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Update;
@@ -178,6 +180,14 @@ final class Scenario {
       case "copy-time" -> machine.copyMs = millis(words.get(0));
       case "half-full" -> machine.halfFull = true;
       case "bar-witness" -> machine.barsWitness = true;
+      case "failover-slots" ->
+          machine.inventory =
+              new Inventory(
+                  180_000,
+                  List.of(),
+                  List.of(),
+                  Map.of(),
+                  new Inventory.SlotStates(Map.of(), words, List.of()));
       case "finding" ->
           machine.findings =
               List.of(Problem.of(constant(ProblemCode.class, words.get(0)), "a finding"));

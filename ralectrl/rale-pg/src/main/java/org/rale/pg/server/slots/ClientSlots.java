@@ -1,47 +1,198 @@
 package org.rale.pg.server.slots;
 
 import java.io.IOException;
-import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.rale.pg.config.SlotLimits;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
-import org.rale.pg.server.session.SqlSession;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Inventory;
+import org.rale.postgres.Member;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
+import org.rale.postgres.Text;
 
-/** Lists the replication slots of other clients that no standby gets by itself. */
+/** The replication slots that one server has for other clients than rale-pg, at one moment. */
 public final class ClientSlots {
+  private final Host host;
+  private final boolean primary;
+  private final SlotFacts facts;
+  private final List<SlotRow> rows;
+  private final Set<String> own;
+
   /**
-   * PostgreSQL's own slots, such as that for the first copy of a subscribed table, begin with pg_.
+   * @param own the names of rale-pg's slots, which are left out
    */
-  private static final String QUERY =
-      """
-      select slot_name, slot_type = 'physical' as physical,
-          to_jsonb(s) ->> 'failover' = 'true' as failover
-        from pg_replication_slots s
-        where not temporary and slot_name !~ '^pg_([0-9]+_sync_[0-9]+_[0-9]+|conflict_detection)$'
-        order by slot_name
-      """;
-
-  private record Slot(String slotName, boolean physical, boolean failover) {}
-
-  private ClientSlots() {}
+  ClientSlots(Host host, boolean primary, SlotFacts facts, List<SlotRow> all, Set<String> own) {
+    this.host = host;
+    this.primary = primary;
+    this.facts = facts;
+    this.own = own;
+    this.rows = all.stream().filter(row -> !(row.physical() && own.contains(row.name()))).toList();
+  }
 
   /** Returns an inventory with the slots and the version, but without settings. */
-  public static Inventory read(SqlSession session, Host host, Slots own) throws SQLException {
-    List<String> physical = new ArrayList<>();
+  Inventory inventory() {
+    Map<String, Long> positions = new TreeMap<>();
     List<String> logical = new ArrayList<>();
-    for (Slot slot : session.query(QUERY, Slot.class)) {
-      if (slot.physical() && !own.isOwn(slot.slotName())) {
-        physical.add(slot.slotName());
-      } else if (!slot.physical() && !(slot.failover() && host.settings().slots().enabled())) {
-        logical.add(slot.slotName());
+    List<String> failover = new ArrayList<>();
+    List<String> invalid = new ArrayList<>();
+    for (SlotRow row : rows) {
+      if (row.isInternal()) {
+        continue;
+      }
+      if (row.physical()) {
+        // WAL is removed by segments, so a copy also serves a client that is slightly behind it.
+        positions.put(
+            row.name(), row.restart() - (primary ? 0 : row.restart() % facts.segmentBytes()));
+      } else if (!(row.failover() && host.settings().slots().enabled())) {
+        logical.add(row.name());
+      }
+      // A former primary's original is about to be dropped, and does not count.
+      if (row.failover() && (primary || row.synced())) {
+        (row.restart() > 0 ? failover : invalid).add(row.name());
       }
     }
-    long version = session.row("show server_version_num").number();
-    return new Inventory(version, physical, logical, Map.of());
+    return new Inventory(
+        facts.version(),
+        List.copyOf(positions.keySet()),
+        logical,
+        Map.of(),
+        new Inventory.SlotStates(positions, failover, invalid));
+  }
+
+  /**
+   * Returns the physical slots that are copies or, on a primary, have one. A slot remains a copy
+   * when its original is gone, but not once a client uses it on the standby.
+   *
+   * @param originals see {@link SlotPlan#planForCopies}
+   */
+  Set<String> copied(Inventory originals, ClusterState cluster) {
+    Set<String> known = new TreeSet<>(host.data().autoConf().copiedSlots());
+    known.addAll(originals.physicalSlots());
+    for (Member member : cluster.members()) {
+      if (primary && !member.name().equals(host.settings().node())) {
+        known.addAll(member.agent().inventory().physicalSlots());
+      }
+    }
+    known.retainAll(
+        rows.stream()
+            .filter(row -> row.physical() && !row.isInternal() && (primary || !row.hasWalSender()))
+            .map(SlotRow::name)
+            .toList());
+    return known;
+  }
+
+  /**
+   * Returns the primary's slots that should get a copy here. This standby's own slot would have no
+   * client after its promotion, nor would those that Patroni has named after the servers.
+   */
+  List<String> missing(Inventory originals, ClusterState cluster) {
+    if (!host.settings().slots().enabled() || !host.settings().policy().mayLead()) {
+      return List.of();
+    }
+    List<String> names = new ArrayList<>(originals.physicalSlots());
+    names.removeIf(name -> originals.position(name) < 0 || own.contains(name) || has(name));
+    names.remove(facts.primarySlotName());
+    cluster.servers().forEach(server -> names.remove(server.name().replace('-', '_')));
+    return names;
+  }
+
+  /**
+   * Returns the steps of a standby, given the results of {@link #copied} and {@link #missing}.
+   *
+   * @param recent the slots that may be newer than the primary's report
+   */
+  List<SlotPlan.Step> plan(
+      SlotPlan.Local local,
+      Set<String> copied,
+      List<String> missing,
+      Set<String> recent,
+      Inventory originals,
+      SlotLimits configured) {
+    // With slot_size = 0, the administrator's own copies still follow their originals.
+    SlotLimits limits = configured.enabled() ? configured : new SlotLimits(SlotLimits.AUTO, 0);
+    List<SlotPlan.Step> steps = new ArrayList<>();
+    List<SlotPlan.Slot> copies = new ArrayList<>();
+    for (SlotRow row : rows) {
+      if (copied.contains(row.name())) {
+        copies.add(row.forPlan());
+      } else if (row.physical() && !row.active()) {
+        Inventory known = recent.contains(row.name()) ? Inventory.NONE : originals;
+        steps.addAll(SlotPlan.planForStray(local, row.forPlan(), known, limits));
+      } else if (!row.synced() && retainsExtraWal(row)) {
+        steps.add(
+            new SlotPlan.Drop(
+                row.name(),
+                "it retains %s of WAL on this standby; create this logical slot on the primary, and resynchronize its subscriber"
+                    .formatted(retained(row))));
+      }
+    }
+    // The servers, the archive, a clone and the logical slots yet to be synchronized come first.
+    long reserved =
+        own.size() + 1L + originals.failoverSlots().stream().filter(name -> !has(name)).count();
+    long room = local.capacity() - (configured.enabled() ? reserved : 0);
+    steps.addAll(SlotPlan.planForCopies(local, copies, missing, originals, room, limits));
+    return steps;
+  }
+
+  /** Returns what needs attention, by topic. */
+  Map<String, Problem> warnings(Set<String> copied) {
+    Map<String, Problem> warnings = new TreeMap<>();
+    for (SlotRow row : rows) {
+      String name = row.name();
+      String drop = "run select pg_drop_replication_slot('" + name + "')";
+      boolean pinsRows = !primary && row.physical() && !row.active() && row.holdsRows();
+      if (primary && retainsExtraWal(row)) {
+        warnings.put(
+            name,
+            Problem.of(
+                ProblemCode.SLOT_RETAINS_WAL,
+                "the slot " + name + " is unused and retains " + retained(row) + " of WAL",
+                "reconnect its client, or " + drop));
+      } else if (pinsRows && (facts.feedback() || copied.contains(name))) {
+        warnings.put(
+            name,
+            Problem.of(
+                ProblemCode.SLOT_HOLDS_BACK_VACUUM,
+                "the unused slot "
+                    + name
+                    + " has an xmin, which can hold back vacuum on the primary",
+                "let its client catch up, or " + drop + " on this standby"));
+      }
+    }
+    long physical = rows.stream().filter(SlotRow::physical).count();
+    long failover = rows.stream().filter(SlotRow::failover).count();
+    if (primary && Math.max(physical, failover) > Inventory.MAX_SLOTS) {
+      warnings.put(
+          "too many",
+          Problem.of(
+              ProblemCode.SLOT_LOST_AT_FAILOVER,
+              "only the first %d slots of each kind are followed, so a failover could lose others"
+                  .formatted(Inventory.MAX_SLOTS),
+              "compare pg_replication_slots on the servers"));
+    }
+    return warnings;
+  }
+
+  private boolean has(String name) {
+    return rows.stream().anyMatch(row -> row.name().equals(name));
+  }
+
+  /** Returns whether a slot is unused, and retains more WAL than the server would keep anyway. */
+  private boolean retainsExtraWal(SlotRow row) {
+    return !row.active()
+        && row.restart() > 0
+        && facts.walEnd() - row.restart() > facts.keepBytes() + facts.maxWalBytes();
+  }
+
+  private String retained(SlotRow row) {
+    return Text.size(facts.walEnd() - row.restart());
   }
 
   /** Returns the names of all slots that the agents don't keep, even while PostgreSQL is down. */

@@ -17,7 +17,11 @@ record SlotFacts(
     boolean unlimited,
     boolean logical,
     boolean synchronizing,
-    long maxWalBytes) {
+    long maxWalBytes,
+    long segmentBytes,
+    long version,
+    boolean feedback,
+    String primarySlotName) {
   /** From PostgreSQL 19 on, a logical slot raises the effective level above wal_level. */
   private static final String QUERY =
       """
@@ -30,7 +34,11 @@ record SlotFacts(
         coalesce(current_setting('effective_wal_level', true), current_setting('wal_level'))
           = 'logical' as logical,
         current_setting('sync_replication_slots', true) = 'on' as synchronizing,
-        pg_size_bytes(current_setting('max_wal_size')) as max_wal_bytes
+        pg_size_bytes(current_setting('max_wal_size')) as max_wal_bytes,
+        pg_size_bytes(current_setting('wal_segment_size')) as segment_bytes,
+        current_setting('server_version_num') as version,
+        current_setting('hot_standby_feedback') = 'on' as feedback,
+        current_setting('primary_slot_name') as primary_slot_name
       from pg_control_checkpoint(),
         pg_size_bytes(current_setting('max_slot_wal_keep_size')) slot_keep_bytes
       """;

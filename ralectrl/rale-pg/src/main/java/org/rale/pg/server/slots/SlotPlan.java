@@ -9,12 +9,16 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.config.SlotLimits;
+import org.rale.postgres.Inventory;
 import org.rale.postgres.LsnRanges;
 import org.rale.postgres.Member;
 import org.rale.postgres.Position;
 import org.rale.postgres.Text;
 
-/** Decides what to do about the physical slots that a server keeps for the others. It is pure. */
+/**
+ * Decides what to do about the physical slots that a server keeps for the other servers, for the
+ * archive and for the primary's clients. It is pure.
+ */
 final class SlotPlan {
   static final String PREFIX = "rale_";
 
@@ -22,9 +26,9 @@ final class SlotPlan {
   static final String ARCHIVE = PREFIX + "wal_archive";
 
   /**
-   * One of rale-pg's slots.
+   * A physical slot.
    *
-   * @param restart where the WAL that it retains begins; 0 if it is invalidated
+   * @param restart where the WAL that it retains begins; 0 if it is invalidated, or was never used
    * @param active whether a WAL sender uses it
    * @param holdsRows whether it has an xmin, from hot_standby_feedback
    */
@@ -46,7 +50,7 @@ final class SlotPlan {
    * @param keepBytes wal_keep_size
    * @param freeBytes the free space for WAL
    * @param maxWalBytes max_wal_size
-   * @param capacity max_replication_slots, less the permanent slots of others
+   * @param capacity max_replication_slots, less the permanent slots of others that are no copies
    */
   record Local(
       boolean primary,
@@ -61,6 +65,15 @@ final class SlotPlan {
 
   /** Creates a slot that retains the WAL since the last checkpoint. */
   record Create(String slot) implements Step {}
+
+  /** Creates a slot that retains no WAL until a client uses it. */
+  record CreateUnused(String slot) implements Step {}
+
+  /**
+   * Replaces a slot, because advancing it does not clear its xmin. Nothing happens if the new one
+   * would begin after this LSN.
+   */
+  record Renew(String slot, long lsn) implements Step {}
 
   record Advance(String slot, long lsn) implements Step {}
 
@@ -131,11 +144,98 @@ final class SlotPlan {
         steps.add(fits ? new Create(peer.slot()) : new NoRoom(peer.slot()));
       }
     }
+    reclaim(local, released, steps);
+    return steps;
+  }
+
+  private static void reclaim(Local local, long released, List<Step> steps) {
     if (released > 0 && local.freeBytes() < Math.max(released, local.maxWalBytes())) {
       // The disk could fill up before the next regular checkpoint has ended.
       steps.add(new Reclaim());
     }
+  }
+
+  /**
+   * Returns the steps for a standby's copies of the physical slots that other clients have on the
+   * primary.
+   *
+   * @param missing the primary's slots that should get a copy
+   * @param primary its current report; {@link Inventory#NONE} if there is none
+   * @param room for how many copies the other slots leave room
+   */
+  static List<Step> planForCopies(
+      Local local,
+      List<Slot> copies,
+      List<String> missing,
+      Inventory primary,
+      long room,
+      SlotLimits limits) {
+    List<Step> steps = new ArrayList<>();
+    long kept = 0;
+    for (Slot copy : copies) {
+      if (primary.lacksPhysicalSlot(copy.name())) {
+        steps.add(new Drop(copy.name(), "the primary no longer has it"));
+      } else if (kept >= room) {
+        steps.add(new Drop(copy.name(), "max_replication_slots is reached"));
+      } else {
+        kept++;
+        follow(local, copy, primary, limits, steps);
+      }
+    }
+    for (String name : missing) {
+      steps.add(kept++ < room ? createCopy(name, primary) : new NoRoom(name));
+    }
     return steps;
+  }
+
+  /** A slot that nobody has used must not begin to fill the disk after a failover. */
+  private static Step createCopy(String name, Inventory primary) {
+    return primary.position(name) == 0 ? new CreateUnused(name) : new Create(name);
+  }
+
+  private static void follow(
+      Local local, Slot copy, Inventory primary, SlotLimits limits, List<Step> steps) {
+    String name = copy.name();
+    long original = primary.position(name);
+    if (copy.restart() == 0) {
+      if (original > 0 || copy.holdsRows()) {
+        steps.add(new Drop(name, "it retains no WAL, and is created again"));
+        steps.add(createCopy(name, primary));
+      }
+      return;
+    }
+    long from = copy.restart();
+    if (primary.version() > 0) {
+      // An agent of release 0.5 reports no position, so only wal_keep_size protects its clients.
+      from = Math.max(from, original > 0 ? Math.min(original, local.end().lsn()) : local.redo());
+    }
+    String excess = excess(local, copy, from, limits);
+    if (!excess.isEmpty()) {
+      steps.add(new Drop(name, excess));
+      steps.add(createCopy(name, primary));
+      reclaim(local, local.redo() - copy.restart(), steps);
+      return;
+    }
+    if (copy.holdsRows() && local.redo() <= from) {
+      steps.add(new Renew(name, from));
+    }
+    if (from > copy.restart()) {
+      steps.add(new Advance(name, from));
+    }
+  }
+
+  /**
+   * Lets a standby's idle slot that is no copy follow replay. Until the primary reports, it may yet
+   * turn out to be one, and keeps what the limits allow.
+   */
+  static List<Step> planForStray(Local local, Slot slot, Inventory primary, SlotLimits limits) {
+    boolean due =
+        primary.version() > 0
+            ? local.end().lsn() - slot.restart() > local.keepBytes()
+            : !excess(local, slot, slot.restart(), limits).isEmpty();
+    return slot.restart() > 0 && due
+        ? List.of(new Advance(slot.name(), local.end().lsn()))
+        : List.of();
   }
 
   /**
@@ -216,22 +316,15 @@ final class SlotPlan {
   /** Returns an empty text if the slot stays. */
   private static String reasonToDrop(
       Local local, Slot slot, long from, @Nullable Peer peer, SlotLimits limits) {
-    long retained = local.end().lsn() - from;
-    // Ending a stream is pointless while wal_keep_size retains the same WAL.
-    boolean retainsExtraWal =
-        from < local.redo() && !(slot.active() && retained <= local.keepBytes());
+    String excess = excess(local, slot, from, limits);
     if (!limits.enabled()) {
       return "slot_size is 0";
     } else if (peer == null) {
       return "its server was forgotten";
     } else if (slot.restart() == 0) {
       return "PostgreSQL has invalidated it";
-    } else if (retainsExtraWal && retained > limits.bytes()) {
-      return "it retains %s of WAL, and the limit is %s"
-          .formatted(Text.size(retained), Text.size(limits.bytes()));
-    } else if (retainsExtraWal && local.redo() - from > allowance(local, from, limits)) {
-      return "it retains %s of WAL, and the disk has only %s of free space"
-          .formatted(Text.size(retained), Text.size(local.freeBytes()));
+    } else if (!excess.isEmpty()) {
+      return excess;
     } else if (peer.absentMs() >= limits.timeoutMs()) {
       return "its server has been absent for longer than slot_timeout";
     } else if (slot.holdsRows() && !slot.active() && !local.primary()) {
@@ -239,6 +332,22 @@ final class SlotPlan {
       return "it would hold back vacuum on the primary";
     } else if (slot.holdsRows() && !slot.active() && streamsPast(peer.member(), slot)) {
       return "its server streams without it, and it would hold back vacuum";
+    }
+    return "";
+  }
+
+  /** Returns which limit a slot exceeds if it retains the WAL from there on; empty if none. */
+  private static String excess(Local local, Slot slot, long from, SlotLimits limits) {
+    long retained = local.end().lsn() - from;
+    // Ending a stream is pointless while wal_keep_size retains the same WAL.
+    boolean retainsExtraWal =
+        from < local.redo() && !(slot.active() && retained <= local.keepBytes());
+    if (retainsExtraWal && retained > limits.bytes()) {
+      return "it retains %s of WAL, and the limit is %s"
+          .formatted(Text.size(retained), Text.size(limits.bytes()));
+    } else if (retainsExtraWal && local.redo() - from > allowance(local, from, limits)) {
+      return "it retains %s of WAL, and the disk has only %s of free space"
+          .formatted(Text.size(retained), Text.size(local.freeBytes()));
     }
     return "";
   }

@@ -35,6 +35,15 @@ record SlotRow(
         SlotRow.class);
   }
 
+  SlotPlan.Slot forPlan() {
+    return new SlotPlan.Slot(name, restart, active, holdsRows);
+  }
+
+  /** Returns whether PostgreSQL made it for itself, as for the first copy of a subscribed table. */
+  boolean isInternal() {
+    return name.matches("pg_([0-9]+_sync_[0-9]+_[0-9]+|conflict_detection)");
+  }
+
   boolean isUsableBy(String node) {
     return physical && restart > 0 && !isTakenFrom(node);
   }

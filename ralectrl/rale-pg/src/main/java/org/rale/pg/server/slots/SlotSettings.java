@@ -2,7 +2,6 @@ package org.rale.pg.server.slots;
 
 import java.io.IOException;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -173,11 +172,11 @@ public final class SlotSettings {
    * Brings the other settings up to date, and returns whether PostgreSQL must reload them.
    *
    * @param logical whether logical slots are to survive a failover
-   * @param onlyOwn whether all slots are rale-pg's
-   * @param usable the slots that standbys can stream through
+   * @param onlyOwn whether all slots are rale-pg's, or copies that it bounds
+   * @param awaited the slots that logical clients must not overtake
    */
   boolean update(
-      boolean primary, boolean logical, boolean onlyOwn, List<String> usable, ClusterState cluster)
+      boolean primary, boolean logical, boolean onlyOwn, List<String> awaited, ClusterState cluster)
       throws IOException {
     Map<String, String> values = new TreeMap<>();
     // A standby, or a primary with fast failover, outlives its agent, so PostgreSQL must enforce
@@ -188,12 +187,6 @@ public final class SlotSettings {
     boolean named = conf.isManaged(SLOT_NAME) || isUsers(SLOT_NAME);
     values.put(SYNCHRONIZE, logical && !primary && named ? "on" : "");
     values.put(FEEDBACK, logical && !primary ? "on" : "");
-    // Logical senders wait for every slot in this list, even for a missing one.
-    List<String> awaited = new ArrayList<>();
-    if (logical && primary) {
-      cluster.quorum().standbys().forEach(node -> awaited.add(SlotPlan.slotName(node)));
-      awaited.retainAll(usable);
-    }
     values.put(AWAITED, String.join(",", awaited));
     if (primary) {
       // A clone would inherit it.
@@ -201,6 +194,13 @@ public final class SlotSettings {
     }
     values.replaceAll((name, value) -> isUsers(name) ? "" : value);
     return conf.manage(values);
+  }
+
+  /** Like {@link #update}, for only the slots that logical clients must not overtake. */
+  boolean await(List<String> awaited) throws IOException {
+    return !loadedAt.isEmpty()
+        && !isUsers(AWAITED)
+        && conf.manage(Map.of(AWAITED, String.join(",", awaited)));
   }
 
   /** Returns the slot to use on a server; empty for none. */

@@ -17,6 +17,7 @@ import org.rale.pg.host.AutoConf;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.Interval;
 import org.rale.pg.host.Uptime;
+import org.rale.pg.rules.Policy;
 import org.rale.pg.rules.Report;
 import org.rale.pg.rules.Server;
 import org.rale.pg.server.configuration.Configuration;
@@ -24,6 +25,7 @@ import org.rale.pg.server.fencing.Postmaster;
 import org.rale.pg.server.session.SqlSession;
 import org.rale.postgres.ArchiveBacklog;
 import org.rale.postgres.ClusterState;
+import org.rale.postgres.Inventory;
 import org.rale.postgres.KeptSlots;
 import org.rale.postgres.Key;
 import org.rale.postgres.KnownServer;
@@ -32,14 +34,17 @@ import org.rale.postgres.Member;
 import org.rale.postgres.Position;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
+import org.rale.postgres.Quorum;
 
 /**
  * Keeps a physical slot for each other server and one for the archive, as {@link SlotPlan} decides,
- * and lets logical slots follow a failover. Only the poll thread uses it.
+ * and lets the slots of other clients follow a failover. Only the poll thread uses it.
  */
 public final class Slots {
   private static final long EVICTION_WARNING_MS = 30_000;
-  private static final int CHECKPOINT_WAIT_MS = 50;
+
+  /** The primary has reported a new slot by then. */
+  private static final long REPORT_MS = 10_000;
 
   /** Some file systems report exabytes as free, which would overflow sums. */
   private static final long MAX_FREE_BYTES = 1000L << 40;
@@ -48,14 +53,19 @@ public final class Slots {
   private final SlotSettings settings;
   private final Interval interval = new Interval(2000);
   private Map<String, Long> absentSince = Map.of();
+  private final Map<String, Long> firstSeen = new HashMap<>();
   private List<Object> circumstances = List.of();
   private Set<String> own = Set.of();
   private KeptSlots kept = KeptSlots.NONE;
   private boolean synchronizing;
 
+  /** Whether logical slots are to survive a failover. */
+  private boolean logical;
+
   /** A worker that waits for the primary outlasts sync_replication_slots. */
   private boolean hasSynchronized;
 
+  private Map<String, Problem> clientWarnings = Map.of();
   private @Nullable Problem warning;
   private @Nullable Problem eviction;
   private long evictionShownUntil;
@@ -75,13 +85,85 @@ public final class Slots {
     return kept;
   }
 
-  public boolean isOwn(String slot) {
+  private boolean isOwn(String slot) {
     return own.contains(slot);
   }
 
-  /** Returns what needs attention; null if nothing does. */
-  public @Nullable Problem warning() {
-    return warning == null && Uptime.now() < evictionShownUntil ? eviction : warning;
+  /** Returns what needs attention, by topic. */
+  public Map<String, Problem> warnings() {
+    Map<String, Problem> all = new TreeMap<>(clientWarnings);
+    Problem latest = warning == null && Uptime.now() < evictionShownUntil ? eviction : warning;
+    if (latest != null) {
+      all.put("own slots", latest);
+    }
+    return all;
+  }
+
+  /** Returns the slots of other clients and the version, but no settings. */
+  public Inventory inventory(SqlSession session, boolean primary) throws SQLException {
+    return new ClientSlots(
+            host, primary, SlotFacts.read(session), SlotRow.list(session, host.version()), own)
+        .inventory();
+  }
+
+  /**
+   * Makes logical clients wait for the standbys that are about to become synchronous. The barrier
+   * of P-05 then also covers what these clients have received. Returns whether PostgreSQL must
+   * reload.
+   */
+  public boolean anticipate(String syncNames, ClusterState cluster) throws IOException {
+    return logical
+        && host.settings().policy().mode() != Policy.Mode.OFF
+        && settings.await(slotsOf(synchronous(syncNames, cluster)));
+  }
+
+  private static List<String> synchronous(String syncNames, ClusterState cluster) {
+    List<String> names = new ArrayList<>(cluster.quorum().standbys());
+    names.addAll(Quorum.parseNames(syncNames).standbys());
+    return names;
+  }
+
+  /**
+   * Returns the standbys that could be promoted. A logical client that got ahead of one would skip
+   * its first commits. In mode off, one that does not stream is left out, or clients would stall.
+   */
+  static List<String> successors(Server server, Policy.Mode mode, ClusterState cluster) {
+    if (!(server instanceof Server.Primary primary)) {
+      return List.of();
+    }
+    List<String> names = synchronous(primary.syncNamesInFile(), cluster);
+    if (mode == Policy.Mode.OFF) {
+      for (Server.Sender sender : primary.senders()) {
+        Member member = cluster.member(sender.name());
+        if (cluster.server(sender.name()) != null && (member == null || member.mayLead())) {
+          names.add(sender.name());
+        }
+      }
+    }
+    return names;
+  }
+
+  /** Logical senders would wait even for a slot that is missing, so only usable ones count. */
+  private List<String> slotsOf(List<String> standbys) {
+    List<String> wanted = standbys.stream().map(SlotPlan::slotName).toList();
+    return kept.names().stream().filter(wanted::contains).toList();
+  }
+
+  private List<String> awaited(Report report, ClusterState cluster) {
+    return logical
+        ? slotsOf(successors(report.server(), host.settings().policy().mode(), cluster))
+        : List.of();
+  }
+
+  /** Returns the primary's report if it is current, and this server is its standby. */
+  private static Inventory originals(Report report, ClusterState cluster) {
+    Member leader = cluster.leader();
+    return report.server() instanceof Server.Standby
+            && leader != null
+            && leader.acceptsWrites()
+            && leader.timeline() == report.data().wal().end().timeline()
+        ? leader.agent().inventory()
+        : Inventory.NONE;
   }
 
   /** Starts from the data directory, so that a primary's first report names its slots. */
@@ -111,6 +193,7 @@ public final class Slots {
     now.addAll(List.of(report.server() instanceof Server.Primary, cluster.servers().size()));
     cluster.members().forEach(each -> now.addAll(List.of(each.state(), each.slots())));
     now.add(cluster.has(Key.ARCHIVE_BACKLOG));
+    now.addAll(List.of(awaited(report, cluster), originals(report, cluster).physicalSlots()));
     boolean changed = !now.equals(circumstances);
     circumstances = now;
     // Before the store has been read, every server would seem to be forgotten.
@@ -137,13 +220,22 @@ public final class Slots {
       wanted.add(SlotPlan.ARCHIVE);
     }
     register(wanted, rows);
+    Inventory originals = originals(report, cluster);
+    ClientSlots clients = new ClientSlots(host, primary, facts, rows, own);
+    Set<String> copied = clients.copied(originals, cluster);
+    List<String> missing = clients.missing(originals, cluster);
+    copied.addAll(missing);
+    record(AutoConf.COPIED_SLOTS, copied);
     List<SlotPlan.Slot> slots = new ArrayList<>();
+    List<SlotPlan.Slot> copies = new ArrayList<>();
     for (SlotRow row : rows) {
       if (row.physical() && isOwn(row.name())) {
-        slots.add(new SlotPlan.Slot(row.name(), row.restart(), row.active(), row.holdsRows()));
+        slots.add(row.forPlan());
+      } else if (!primary && copied.contains(row.name())) {
+        copies.add(row.forPlan());
       }
     }
-    int foreign = rows.size() - slots.size();
+    int foreign = rows.size() - slots.size() - copies.size();
     SlotPlan.Local local =
         new SlotPlan.Local(
             primary,
@@ -157,24 +249,27 @@ public final class Slots {
         slots.stream().filter(slot -> slot.name().equals(SlotPlan.ARCHIVE)).findAny().orElse(null);
     slots.remove(forArchive);
     LsnRanges retained = backlog == null ? LsnRanges.NONE : backlog.retained();
-    List<SlotPlan.Step> steps =
-        new ArrayList<>(SlotPlan.planForArchive(local, forArchive, retained, nodes.size()));
+    List<SlotPlan.Step> steps = new ArrayList<>();
+    if (!primary) {
+      // These come first, because they may make room for the others.
+      steps.addAll(clients.plan(local, copied, missing, recent(rows), originals, limits(facts)));
+    }
+    steps.addAll(SlotPlan.planForArchive(local, forArchive, retained, nodes.size()));
     steps.addAll(SlotPlan.plan(local, slots, peers(nodes, slots, cluster), limits(facts)));
     long held =
         forArchive == null || forArchive.restart() == 0
             ? 0
             : local.end().lsn() - forArchive.restart();
+    slots.addAll(copies);
     settings.allow(
         Math.max(
             SlotPlan.keepSize(local, slots, host.settings().slots()),
             backlog == null ? 0 : held + local.freeBytes() / 2));
-    warning = null;
-    for (SlotPlan.Step step : steps) {
-      take(session, step);
-    }
-    if (steps.stream().anyMatch(s -> s instanceof SlotPlan.Create || s instanceof SlotPlan.Drop)) {
+    warning = SlotSteps.takeAll(host, session, steps);
+    if (!steps.stream().allMatch(SlotPlan.Advance.class::isInstance)) {
       rows = SlotRow.list(session, host.version());
     }
+    clientWarnings = new ClientSlots(host, primary, facts, rows, own).warnings(copied);
 
     List<String> usable = new ArrayList<>();
     for (SlotRow row : rows) {
@@ -192,7 +287,7 @@ public final class Slots {
     boolean failover = rows.stream().anyMatch(SlotRow::failover);
     kept = new KeptSlots(enabled ? List.copyOf(usable) : List.of(), enabled && failover, true);
     Member leader = cluster.leader();
-    boolean logical =
+    logical =
         enabled
             && host.version() >= 17
             && facts.logical()
@@ -204,9 +299,9 @@ public final class Slots {
         && leader != null
         && leader.acceptsWrites()
         && leader.timeline() == local.end().timeline()) {
-      checkCopies(session, rows, logical);
+      checkFailoverSlots(session, rows);
     }
-    if (settings.update(primary, logical, foreign == 0, usable, cluster)) {
+    if (settings.update(primary, logical, foreign == 0, awaited(report, cluster), cluster)) {
       postmaster.reload();
     }
   }
@@ -226,6 +321,15 @@ public final class Slots {
                 + node,
             "stop it, or clear its primary_slot_name");
     evictionShownUntil = Uptime.now() + EVICTION_WARNING_MS;
+  }
+
+  /** Returns the slots that are so new that the primary may have yet to report their originals. */
+  private Set<String> recent(List<SlotRow> rows) {
+    long now = Uptime.now();
+    Set<String> names = new TreeSet<>(rows.stream().map(SlotRow::name).toList());
+    firstSeen.keySet().retainAll(names);
+    names.removeIf(name -> now - firstSeen.computeIfAbsent(name, unused -> now) >= REPORT_MS);
+    return names;
   }
 
   /** Returns the names of the other servers, by the names of their slots. */
@@ -249,9 +353,13 @@ public final class Slots {
       }
     }
     own = names;
-    if (!names.isEmpty() || host.data().autoConf().get(AutoConf.SLOTS) != null) {
+    record(AutoConf.SLOTS, names);
+  }
+
+  private void record(String setting, Set<String> names) {
+    if (!names.isEmpty() || host.data().autoConf().get(setting) != null) {
       try {
-        host.data().autoConf().set(AutoConf.SLOTS, String.join(",", names));
+        host.data().autoConf().set(setting, String.join(",", names));
       } catch (IOException e) {
         // Slots must be dropped even when the disk is full. The next call tries again.
       }
@@ -286,61 +394,8 @@ public final class Slots {
         Math.min(limits.bytes(), Math.max(1, facts.slotKeepBytes())), limits.timeoutMs());
   }
 
-  /** A step that fails becomes a warning, and does not hold up those for other slots. */
-  private void take(SqlSession session, SlotPlan.Step step) throws SQLException {
-    try {
-      if (step instanceof SlotPlan.Create create) {
-        session.query("select pg_create_physical_replication_slot('" + create.slot() + "', true)");
-      } else if (step instanceof SlotPlan.Advance advance) {
-        session.query(
-            "select pg_replication_slot_advance('%s', '%s')"
-                .formatted(advance.slot(), Position.format(advance.lsn())));
-      } else if (step instanceof SlotPlan.Drop drop) {
-        session.query(
-            """
-            select pg_terminate_backend(active_pid, 300) from pg_replication_slots
-              where slot_name = '%1$s';
-            select pg_drop_replication_slot('%1$s')
-            """
-                .formatted(drop.slot()));
-        host.log().warn("dropped the slot %s: %s".formatted(drop.slot(), drop.reason()));
-      } else if (step instanceof SlotPlan.Reclaim) {
-        requestCheckpoint();
-      } else if (step instanceof SlotPlan.NoRoom missing) {
-        warning =
-            Problem.of(
-                ProblemCode.SLOT_LIMIT_REACHED,
-                "could not create the slot "
-                    + missing.slot()
-                    + ": all replication slots are in use",
-                "raise max_replication_slots, or set slot_size to 0");
-      }
-    } catch (SQLException e) {
-      if (SqlSession.endsSession(e) || SqlSession.isLocked(e)) {
-        throw e;
-      }
-      // A standby may have connected since the slots were listed.
-      if (!(step instanceof SlotPlan.Advance && "55006".equals(e.getSQLState()))) {
-        warning = Problem.taskFailed("maintain a replication slot", SqlSession.describe(e));
-      }
-    }
-  }
-
-  /** The checkpoint goes on after its session has been closed. */
-  private void requestCheckpoint() {
-    try (SqlSession requester = SqlSession.open(host, SqlSession.DATABASE)) {
-      requester.setTimeout(CHECKPOINT_WAIT_MS);
-      requester.query("checkpoint");
-    } catch (SQLException e) {
-      if (!SqlSession.isTimeout(e)) {
-        warning = Problem.taskFailed("request a checkpoint", SqlSession.describe(e));
-      }
-    }
-  }
-
   /** Looks after the failover slots of a standby that streams from the primary. */
-  private void checkCopies(SqlSession session, List<SlotRow> rows, boolean logical)
-      throws SQLException {
+  private void checkFailoverSlots(SqlSession session, List<SlotRow> rows) throws SQLException {
     for (SlotRow row : rows) {
       String name = row.name();
       if (row.synced() && !synchronizing && !logical) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.rale.pg.config.SlotLimits;
 import org.rale.pg.server.slots.SlotPlan.Advance;
@@ -17,6 +18,7 @@ import org.rale.pg.server.slots.SlotPlan.Slot;
 import org.rale.pg.server.slots.SlotPlan.Step;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Entry;
+import org.rale.postgres.Inventory;
 import org.rale.postgres.LsnRanges;
 import org.rale.postgres.Position;
 
@@ -172,6 +174,62 @@ class SlotPlanTest {
     assertOnlyDropped(SlotPlan.plan(PRIMARY, slots, List.of(), LIMITS), "forgotten");
     List<Peer> peers = List.of(peer("replica", 2, 5000));
     assertOnlyDropped(SlotPlan.plan(PRIMARY, slots, peers, new SlotLimits(0, 1)), "slot_size");
+  }
+
+  private static Inventory original(String name, long lsn) {
+    return new Inventory(
+        180_000,
+        List.of(name),
+        List.of(),
+        Map.of(),
+        new Inventory.SlotStates(Map.of(name, lsn), List.of(), List.of()));
+  }
+
+  private static List<Step> planCopy(Slot copy, Inventory primary) {
+    return SlotPlan.planForCopies(STANDBY, List.of(copy), List.of(), primary, 1, LIMITS);
+  }
+
+  @Test
+  void copyAdvancesNoFurtherThanItsOriginalAndLocalReplay() {
+    assertThat(planCopy(idle(100), original("a", 4200))).containsExactly(new Advance("a", 4200));
+    assertThat(planCopy(idle(100), original("a", 6000))).containsExactly(new Advance("a", 5000));
+    assertThat(planCopy(idle(4500), original("a", 4200))).isEmpty();
+  }
+
+  @Test
+  void copyWithXminIsRenewedOnlyOnceItsClientHasPassedTheRestartpoint() {
+    Slot pinned = new Slot("a", 4799, false, true);
+    assertThat(planCopy(pinned, original("a", 4799))).isEmpty();
+    assertThat(planCopy(pinned, original("a", 4800)))
+        .containsExactly(new SlotPlan.Renew("a", 4800), new Advance("a", 4800));
+  }
+
+  @Test
+  void copyIsDroppedOnlyIfThePrimaryIsKnownToLackTheOriginal() {
+    assertOnlyDropped(planCopy(idle(4500), original("b", 1)), "no longer");
+    assertThat(planCopy(idle(4500), Inventory.NONE)).isEmpty();
+    List<String> earlier = IntStream.range(10, 50).mapToObj(Integer::toString).toList();
+    assertThat(planCopy(idle(4800), new Inventory(180_000, earlier, List.of(), Map.of())))
+        .isEmpty();
+  }
+
+  @Test
+  void copyBeginsAgainIfItIsInvalidOrRetainsTooMuch() {
+    assertThat(
+            List.of(
+                planCopy(idle(0), original("a", 4900)),
+                planCopy(idle(3999), original("a", 3999)),
+                planCopy(idle(3999), Inventory.NONE)))
+        .allSatisfy(steps -> assertThat(steps).hasExactlyElementsOfTypes(Drop.class, Create.class));
+  }
+
+  @Test
+  void slotThatMayBeACopyKeepsItsWalWithinTheLimitUntilThePrimaryReports() {
+    assertThat(SlotPlan.planForStray(STANDBY, idle(4000), Inventory.NONE, LIMITS)).isEmpty();
+    assertThat(SlotPlan.planForStray(STANDBY, idle(3999), Inventory.NONE, LIMITS))
+        .containsExactly(new Advance("a", 5000));
+    assertThat(SlotPlan.planForStray(STANDBY, idle(4000), original("b", 1), LIMITS))
+        .containsExactly(new Advance("a", 5000));
   }
 
   @Test

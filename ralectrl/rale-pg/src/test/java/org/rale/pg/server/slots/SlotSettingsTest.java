@@ -6,15 +6,20 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rale.pg.host.AutoConf;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.PlainFiles;
+import org.rale.pg.rules.Policy;
+import org.rale.pg.rules.Server;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Entry;
 import org.rale.postgres.Key;
+import org.rale.postgres.States;
 
 final class SlotSettingsTest {
   private static final ClusterState CLUSTER =
@@ -47,13 +52,30 @@ final class SlotSettingsTest {
         .map(conf::get)
         .containsOnly("on");
     settings.update(
-        /* primary= */ true,
-        /* logical= */ true,
-        /* onlyOwn= */ false,
-        List.of("rale_b", "rale_c"),
-        CLUSTER);
+        /* primary= */ true, /* logical= */ true, /* onlyOwn= */ false, List.of("rale_b"), CLUSTER);
     assertThat(conf.get("synchronized_standby_slots")).isEqualTo("rale_b");
     assertThat(conf.get(SlotSettings.SLOT_NAME)).isNull();
+  }
+
+  @Test
+  void logicalClientsWaitForTheStandbysThatAreOrWillBeFitForPromotion() {
+    List<Server.Sender> senders =
+        Stream.of("b", "c", "d", "barman")
+            .map(name -> new Server.Sender(name, null, true, 0, 0, false))
+            .toList();
+    Server changing = new Server.Primary(null, 1, "b", "c", senders, 0, false, Set.of());
+    assertThat(Slots.successors(changing, Policy.Mode.ON, CLUSTER)).containsOnly("b", "c");
+
+    Server asynchronous = new Server.Primary(null, 1, "", "", senders, 0, false, Set.of());
+    ClusterState cluster =
+        States.of(
+            "server/b=",
+            "server/c=",
+            "server/d=",
+            "server/absent=",
+            "node/b=lead=on",
+            "node/c=lead=off");
+    assertThat(Slots.successors(asynchronous, Policy.Mode.OFF, cluster)).containsOnly("b", "d");
   }
 
   private String limitOfStandby(boolean onlyOwn) throws IOException {

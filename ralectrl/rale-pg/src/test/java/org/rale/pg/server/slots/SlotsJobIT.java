@@ -85,6 +85,50 @@ final class SlotsJobIT {
     assertThat(primary.sql(SLOTS)).containsExactly("client");
   }
 
+  @Test
+  void copiesFollowTheirOriginalsAndYieldToServers(TestCluster cluster) throws Exception {
+    TestServer primary =
+        cluster.primary(Layout.PLAIN, "wal_keep_size = 0", "max_replication_slots = 5");
+    TestServer standby = cluster.standbyOf(primary);
+    standby.sql("select pg_create_physical_replication_slot('local', true)");
+    standby.sql("select pg_create_physical_replication_slot('barman', true)");
+    primary.sql("select pg_create_physical_replication_slot('barman', true)");
+    primary.sql("select pg_create_physical_replication_slot('unused')");
+    primary.insert("received");
+    String needed =
+        primary.value(
+            "select end_lsn from pg_replication_slot_advance('barman', pg_current_wal_lsn())");
+    primary.switchWal();
+    standby.catchUp(primary);
+    // The standby looks at its slots before the primary has reported the original.
+    standby.sql("select pg_reload_conf()");
+    awaitSlots(primary, standby, "restart_lsn = '" + needed + "'", "barman");
+    awaitSlots(primary, standby, "restart_lsn is null", "unused");
+
+    cluster.put(ClusterState.SERVER + "pg3", "conn=" + primary.address());
+    cluster.put(ClusterState.NODE + "pg3", "state=empty");
+    awaitSlots(primary, standby, "true", "barman", "local", "rale_pg1", "rale_pg3");
+
+    standby.stop();
+    standby.restartAgent();
+    primary.sql("select pg_drop_replication_slot('barman'), pg_reload_conf()");
+    primary.await(
+        "it reports that",
+        () -> cluster.state().leader().agent().inventory().lacksPhysicalSlot("barman"));
+    standby.follow(primary);
+    awaitSlots(primary, standby, "true", "local", "rale_pg1", "rale_pg3", "unused");
+  }
+
+  private static void awaitSlots(
+      TestServer primary, TestServer standby, String condition, String... names) {
+    standby.await(
+        "the slots with " + condition + " are " + List.of(names),
+        () -> {
+          primary.poll();
+          return standby.sql(SLOTS + " and " + condition + " order by 1").equals(List.of(names));
+        });
+  }
+
   private static void awaitSlot(TestServer server, String slot) {
     server.await("it offers " + slot, () -> server.poll().notes().slots().names().contains(slot));
   }

@@ -69,19 +69,26 @@ class SlotsIT {
   }
 
   @ClusterTest
-  void slotLeftOnFormerPrimaryAdvancesWithReplay(PgCluster cluster) {
+  void slotLeftOnFormerPrimaryFollowsItsSuccessor(PgCluster cluster) {
     Server former = cluster.primary();
+    String position = "select restart_lsn from pg_replication_slots where slot_name = 'backup'";
     former.sql("select pg_create_physical_replication_slot('backup', true)");
+    cluster.standbys().forEach(standby -> standby.awaitSql(position, former.sql(position)));
     // No server has this slot, which must not keep the former primary from streaming.
     former.sql("alter system set primary_slot_name = 'gone'");
     former.ralePg("switchover").require();
     Server successor = cluster.awaitHealthy();
     assertThat(successor).isNotSameAs(former);
-    successor.writeWalSegments(10);
+    former.sql("select pg_create_physical_replication_slot('local', true)");
+    successor.sql("select pg_replication_slot_advance('backup', pg_current_wal_lsn())");
+    successor.writeWalSegments(4);
     former.awaitSql(
-        "select '%s' - restart_lsn < 1e8 from pg_replication_slots where slot_name = 'backup'"
-            .formatted(successor.sql("select pg_current_wal_lsn()")),
+        "select restart_lsn > '%s' from pg_replication_slots where slot_name = 'local'"
+            .formatted(successor.sql(position)),
         "t");
+    former.awaitSql(position, successor.sql(position));
+    successor.sql("select pg_drop_replication_slot('backup')");
+    former.awaitSql(position, "");
   }
 
   private static String countSlots(Server owner) {

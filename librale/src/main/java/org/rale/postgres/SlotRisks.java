@@ -1,0 +1,144 @@
+package org.rale.postgres;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/** Judges the replication slots of other clients by the copies that the standbys report. */
+public final class SlotRisks {
+  private static final String HOW_TO_SYNCHRONIZE =
+      "let its client consume changes until PostgreSQL has synchronized it, and keep slot_size"
+          + " above 0";
+
+  private SlotRisks() {}
+
+  /**
+   * Returns why a switchover to this standby needs --force: it would lose a usable logical slot
+   * with the option failover. An agent before release 0.6 does not report its copies, and is no
+   * obstacle.
+   */
+  public static Optional<Problem> ofSwitchover(Inventory primary, Member target) {
+    Inventory copies = target.agent().inventory();
+    // Just after a start of PostgreSQL, an agent reports only its settings.
+    boolean pending = copies.version() == 0 && !copies.settings().isEmpty();
+    return primary.failoverSlots().stream()
+        .filter(slot -> pending || lacksCopy(copies, slot))
+        .findFirst()
+        .map(
+            slot ->
+                risk(
+                    target.name() + " has no usable copy of the logical slot " + slot,
+                    HOW_TO_SYNCHRONIZE + ", or give the slot up with --force"));
+  }
+
+  /** Returns the healthy standbys that could take over now, and pass {@link #ofSwitchover}. */
+  public static List<String> keepers(Inventory primary, ClusterState state) {
+    List<String> ready = Successors.ready(state);
+    return state.members().stream()
+        .filter(each -> ready.contains(each.name()) && each.isFit() && each.impairments().isEmpty())
+        .filter(each -> ofSwitchover(primary, each).isEmpty())
+        .map(Member::name)
+        .toList();
+  }
+
+  /** Returns the risk for each slot that has one. */
+  static Map<String, Problem> of(ClusterState state, Inventory primary, List<Member> successors) {
+    Map<String, Problem> risks = new LinkedHashMap<>();
+    for (String slot : primary.physicalSlots()) {
+      ofPhysical(slot, primary.position(slot), successors).ifPresent(risk -> risks.put(slot, risk));
+    }
+    for (String slot : primary.logicalSlots()) {
+      if (!primary.failoverSlots().contains(slot)) {
+        risks.put(
+            slot,
+            risk(
+                "the logical slot " + slot + " would be missing after a failover",
+                primary.version() >= 170_000
+                    ? "give it the option failover, and keep slot_size above 0"
+                    : "only PostgreSQL 17 and later can preserve it, so prepare to resynchronize"
+                        + " its client"));
+      }
+    }
+    for (String slot : primary.failoverSlots()) {
+      ofFailoverSlot(state, slot, successors).ifPresent(risk -> risks.put(slot, risk));
+    }
+    if (primary.slotStates() != null) {
+      for (String slot : primary.slotStates().invalid()) {
+        risks.put(
+            slot,
+            risk(
+                "the logical slot " + slot + " is invalid, so no standby has a usable copy",
+                "drop it, and resynchronize its client"));
+      }
+    }
+    return risks;
+  }
+
+  private static Optional<Problem> ofPhysical(String slot, long needed, List<Member> successors) {
+    String subject = "the physical slot " + slot;
+    String lacking = names(successors, other -> other.lacksPhysicalSlot(slot));
+    if (!lacking.isEmpty()) {
+      return Optional.of(
+          risk(
+              subject + " would be missing after a failover to " + lacking,
+              "drop it if it has no client; if no copy appears within seconds, run select pg_create_physical_replication_slot('%s', true) there"
+                  .formatted(slot)));
+    }
+    String ahead =
+        names(successors, other -> other.position(slot) == 0 || other.position(slot) > needed);
+    if (needed > 0 && !ahead.isEmpty()) {
+      return Optional.of(
+          risk(
+              subject + " retains WAL that could be missing after a failover to " + ahead,
+              "let its client catch up, or drop it if it has none"));
+    }
+    return Optional.empty();
+  }
+
+  private static Optional<Problem> ofFailoverSlot(
+      ClusterState state, String slot, List<Member> successors) {
+    String subject = "the logical slot " + slot;
+    String lacking = names(successors, other -> lacksCopy(other, slot));
+    if (!lacking.isEmpty()) {
+      return Optional.of(
+          risk(subject + " would be missing after a failover to " + lacking, HOW_TO_SYNCHRONIZE));
+    }
+    String older = names(successors, other -> other.version() > 0 && other.slotStates() == null);
+    if (!older.isEmpty()) {
+      return Optional.of(
+          risk(
+              subject + " could be missing after a failover to " + older,
+              "upgrade the agent there, which does not report its copies"));
+    }
+    // In mode off such a standby can be promoted, although logical clients no longer wait for it.
+    return successors.stream()
+        .filter(each -> !state.has(Key.SYNC) && !each.streaming())
+        .findFirst()
+        .map(
+            each ->
+                risk(
+                    "the client of "
+                        + subject
+                        + " could skip commits after a failover to "
+                        + each.name(),
+                    "make that standby stream again, or set synchronous_mode to on"));
+  }
+
+  private static boolean lacksCopy(Inventory standby, String slot) {
+    return standby.slotStates() != null && !standby.failoverSlots().contains(slot);
+  }
+
+  private static String names(List<Member> members, Predicate<Inventory> condition) {
+    return members.stream()
+        .filter(member -> condition.test(member.agent().inventory()))
+        .map(Member::name)
+        .collect(Collectors.joining(" or "));
+  }
+
+  private static Problem risk(String message, String hint) {
+    return Problem.of(ProblemCode.SLOT_LOST_AT_FAILOVER, message, hint);
+  }
+}

@@ -1,0 +1,103 @@
+package org.rale.pg.server.slots;
+
+import java.sql.SQLException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.host.Host;
+import org.rale.pg.server.session.SqlSession;
+import org.rale.postgres.Position;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
+
+/** Takes the steps of a {@link SlotPlan}. */
+final class SlotSteps {
+  private static final int CHECKPOINT_WAIT_MS = 50;
+
+  /**
+   * Only creating a slot shows where it begins, since a restartpoint may be under way. The
+   * temporary one retains the WAL during the exchange, and PostgreSQL drops it after an error.
+   */
+  private static final String RENEW =
+      """
+      do $$ begin
+        if (pg_create_physical_replication_slot('rale_slot_renewal', true, true)).lsn <= '%2$s' then
+          perform pg_drop_replication_slot('%1$s');
+          perform pg_copy_physical_replication_slot('rale_slot_renewal', '%1$s', false);
+        end if;
+        perform pg_drop_replication_slot('rale_slot_renewal');
+      end $$
+      """;
+
+  private final Host host;
+  private @Nullable Problem warning;
+
+  private SlotSteps(Host host) {
+    this.host = host;
+  }
+
+  /** Returns the last problem; null if there was none. */
+  static @Nullable Problem takeAll(Host host, SqlSession session, List<SlotPlan.Step> steps)
+      throws SQLException {
+    SlotSteps run = new SlotSteps(host);
+    for (SlotPlan.Step step : steps) {
+      run.take(session, step);
+    }
+    return run.warning;
+  }
+
+  /** A step that fails becomes a warning, and does not hold up those for other slots. */
+  private void take(SqlSession session, SlotPlan.Step step) throws SQLException {
+    try {
+      if (step instanceof SlotPlan.Create create) {
+        session.query("select pg_create_physical_replication_slot('" + create.slot() + "', true)");
+      } else if (step instanceof SlotPlan.CreateUnused create) {
+        session.query("select pg_create_physical_replication_slot('" + create.slot() + "')");
+      } else if (step instanceof SlotPlan.Renew renew) {
+        session.query(RENEW.formatted(renew.slot(), Position.format(renew.lsn())));
+      } else if (step instanceof SlotPlan.Advance advance) {
+        session.query(
+            "select pg_replication_slot_advance('%s', '%s')"
+                .formatted(advance.slot(), Position.format(advance.lsn())));
+      } else if (step instanceof SlotPlan.Drop drop) {
+        session.query(
+            """
+            select pg_terminate_backend(active_pid, 300) from pg_replication_slots
+              where slot_name = '%1$s';
+            select pg_drop_replication_slot('%1$s')
+            """
+                .formatted(drop.slot()));
+        host.log().warn("dropped the slot %s: %s".formatted(drop.slot(), drop.reason()));
+      } else if (step instanceof SlotPlan.Reclaim) {
+        requestCheckpoint();
+      } else if (step instanceof SlotPlan.NoRoom missing) {
+        warning =
+            Problem.of(
+                ProblemCode.SLOT_LIMIT_REACHED,
+                "could not create the slot "
+                    + missing.slot()
+                    + ": all replication slots are in use",
+                "raise max_replication_slots, or set slot_size to 0");
+      }
+    } catch (SQLException e) {
+      if (SqlSession.endsSession(e) || SqlSession.isLocked(e)) {
+        throw e;
+      }
+      // A standby may have connected since the slots were listed.
+      if (!(step instanceof SlotPlan.Advance && "55006".equals(e.getSQLState()))) {
+        warning = Problem.taskFailed("maintain a replication slot", SqlSession.describe(e));
+      }
+    }
+  }
+
+  /** The checkpoint goes on after its session has been closed. */
+  private void requestCheckpoint() {
+    try (SqlSession requester = SqlSession.open(host, SqlSession.DATABASE)) {
+      requester.setTimeout(CHECKPOINT_WAIT_MS);
+      requester.query("checkpoint");
+    } catch (SQLException e) {
+      if (!SqlSession.isTimeout(e)) {
+        warning = Problem.taskFailed("request a checkpoint", SqlSession.describe(e));
+      }
+    }
+  }
+}
