@@ -157,7 +157,8 @@ public sealed class PgCluster implements AutoCloseable permits PatroniCluster {
     return client(201);
   }
 
-  private Machine client(int number) {
+  /** Returns such a machine at 10.0.0.NUMBER, from 200 on. */
+  public Machine client(int number) {
     return clients.computeIfAbsent(
         number,
         unused -> {
