@@ -16,14 +16,8 @@ import org.rale.ralectrl.tls.TlsFiles;
  * @param caFile as the client sees it; null if the server is not verified
  */
 public record Connection(Servers servers, @Nullable Address via, @Nullable Path caFile) {
-  /**
-   * Eight probes in a row are never lost by chance, and still end the wait for a reply after 10 s.
-   */
-  private static final List<String> KEEPALIVES =
-      List.of("keepalives_idle=2", "keepalives_interval=1", "keepalives_count=8");
-
-  /** Keepalives pause while sent data are not acknowledged, and then only this ends the wait. */
-  private static final String SEND_TIMEOUT = "tcp_user_timeout=10000";
+  /** Eight keepalives in a row are never lost by chance, and are sent within this time. */
+  private static final long SHORTEST_SILENCE_SECONDS = 10;
 
   /** Returns the authority with which the servers verify each other; null if they don't. */
   public static @Nullable Path authority(Settings settings) {
@@ -40,11 +34,34 @@ public record Connection(Servers servers, @Nullable Address via, @Nullable Path 
     return via == null || !via.host().matches("(?i)localhost|127(\\.[0-9]+){3}|::1");
   }
 
+  /** TCP doubles its intervals, so the first packet after a pause may come as much later again. */
+  private long silenceSeconds() {
+    return Math.max(SHORTEST_SILENCE_SECONDS, 2 * servers.extraSeconds() + 2);
+  }
+
+  /** A proxy may hold a new connection until there is a primary. */
+  private long connectSeconds() {
+    return (via == null ? 2 : 10) + servers.extraSeconds();
+  }
+
+  /**
+   * Returns tcp_retries2. Linux first retransmits after 0.2 s, and the last try must follow the
+   * pause.
+   */
+  private int retransmissions() {
+    int count = 4;
+    while (200 * ((1L << count) - 1) <= servers.pauseToleranceMs()) {
+      count++;
+    }
+    return count;
+  }
+
   /** Returns libpq's parameters, without user and database. */
   public List<String> parameters() {
     List<String> parameters = bulkParameters();
     if (canFallSilent()) {
-      parameters.add(SEND_TIMEOUT);
+      // Keepalives pause while sent data are not acknowledged, and then only this ends the wait.
+      parameters.add("tcp_user_timeout=" + 1000 * silenceSeconds());
     }
     return parameters;
   }
@@ -61,10 +78,13 @@ public record Connection(Servers servers, @Nullable Address via, @Nullable Path 
       parameters.add("target_session_attrs=read-write");
     }
     parameters.addAll(tlsParameters());
-    // A proxy may hold a new connection until there is a primary.
-    parameters.add("connect_timeout=" + (via == null ? 2 : 10));
+    parameters.add("connect_timeout=" + connectSeconds());
     if (canFallSilent()) {
-      parameters.addAll(KEEPALIVES);
+      parameters.addAll(
+          List.of(
+              "keepalives_idle=2",
+              "keepalives_interval=1",
+              "keepalives_count=" + (silenceSeconds() - 2)));
     }
     return parameters;
   }
@@ -95,15 +115,16 @@ public record Connection(Servers servers, @Nullable Address via, @Nullable Path 
     return text
         + """
 
-        # With the service above, a lost machine is noticed within 10 s, and a query may run for any time. But
-        # tcp_user_timeout also ends a COPY whose data the server does not read for 10 s, as when it waits for a row
+        # With the service above, a lost machine is noticed within %4$d s, and a query may run for any time. But
+        # tcp_user_timeout also ends a COPY whose data the server does not read for %4$d s, as when it waits for a row
         # lock. Use the service below for such loads; it can wait 15 minutes for a lost machine. HAProxy on the
         # client's machine has neither drawback, and is faster.
-        [%s-bulk]
-        dbname=%s
-        %s
+        [%1$s-bulk]
+        dbname=%2$s
+        %3$s
         """
-            .formatted(servers.cluster(), database, String.join("\n", bulkParameters()));
+            .formatted(
+                servers.cluster(), database, String.join("\n", bulkParameters()), silenceSeconds());
   }
 
   /** Returns the properties of a HikariCP pool. */
@@ -111,7 +132,10 @@ public record Connection(Servers servers, @Nullable Address via, @Nullable Path 
     List<String> parameters = new ArrayList<>();
     if (via == null) {
       parameters.addAll(
-          List.of("targetServerType=primary", "connectTimeout=2", "sslResponseTimeout=2000"));
+          List.of(
+              "targetServerType=primary",
+              "connectTimeout=" + connectSeconds(),
+              "sslResponseTimeout=" + 1000 * connectSeconds()));
     } else if (via.port() == Proxies.PGBOUNCER_PORT) {
       // By default, PgBouncer before 1.24 loses prepared statements between transactions.
       parameters.add("prepareThreshold=0");
@@ -123,11 +147,12 @@ public record Connection(Servers servers, @Nullable Address via, @Nullable Path 
         #
         # A lost machine closes no connection, and the driver has no timeout that spares long statements. Without
         # these settings of Linux, a statement under way waits from 15 minutes to two hours. They end every TCP
-        # connection that is silent for 6 s, so give the application its own container or network namespace, and
+        # connection that is silent for %d s, so give the application its own container or network namespace, and
         # run there as root:
-        # $ sysctl -w net.ipv4.tcp_retries2=4 net.ipv4.tcp_keepalive_time=2 net.ipv4.tcp_keepalive_intvl=1 net.ipv4.tcp_keepalive_probes=4
+        # $ sysctl -w net.ipv4.tcp_retries2=%d net.ipv4.tcp_keepalive_time=2 net.ipv4.tcp_keepalive_intvl=1 net.ipv4.tcp_keepalive_probes=%d
         # HAProxy on the client's machine needs none of this, and is faster.
-        """;
+        """
+            .formatted(6 + servers.extraSeconds(), retransmissions(), 4 + servers.extraSeconds());
     return """
     # For PostgreSQL's JDBC driver with HikariCP. "rale-pg client-config jdbc" prints this for your cluster.
     # Load it with new HikariConfig(FILE), and add username and password. With Spring Boot, set

@@ -14,6 +14,9 @@ public final class Proxies {
   public static final int HAPROXY_PORT = 5000;
   public static final int PGBOUNCER_PORT = 6432;
 
+  /** HAProxy's "timeout connect". */
+  private static final long CONNECT_MS = 250;
+
   private static final String HAPROXY =
       """
       # Port %1$d goes to the primary, port %2$d to the standbys. "rale-pg client-config haproxy" prints this for your
@@ -36,7 +39,7 @@ public final class Proxies {
           option tcpka
           # A connection to a lost machine is soon tried again, on the server that is up by then.
           timeout connect 250ms
-          retries 8
+          retries %5$d
           option redispatch 1
           # A check has "inter" to connect, and then this long for the answer. Raise "inter" and "timeout connect"
           # if a round trip to a server can take more than 50 ms.
@@ -46,9 +49,9 @@ public final class Proxies {
           bind %4$s:%1$d
           option httpchk GET /primary
           http-check expect status 200
-          # A lost machine is marked down after 1 s, about when its successor is ready. Clients would wait for it for
+          # A lost machine is marked down after %8$d s, about when its successor is ready. Clients would wait for it for
           # many minutes, unless their sessions are closed. With a lower "fall", lost packets could close them too.
-          default-server inter 100ms fall 5 rise 1 on-marked-down shutdown-sessions
+          default-server %6$s rise 1 on-marked-down shutdown-sessions
       %3$s
           # Nothing listens here. While no server is up, a new connection is retried instead of being closed.
           server no.server 127.0.0.1:1 backup
@@ -58,7 +61,7 @@ public final class Proxies {
           balance leastconn
           option httpchk GET /replica?lag=16MB
           http-check expect status 200
-          default-server inter 1s fall 3 rise 1 on-marked-down shutdown-sessions
+          default-server %7$s rise 1 on-marked-down shutdown-sessions
       %3$s
       """;
 
@@ -97,7 +100,7 @@ public final class Proxies {
       ; Logins fail while there is no primary. By default PgBouncer would then refuse all clients for 15 s.
       ; With 0 it would retry in a busy loop.
       server_login_retry = 0.1
-      server_connect_timeout = 3
+      server_connect_timeout = %11$d
 
       %9$s\
       """;
@@ -126,7 +129,32 @@ public final class Proxies {
                     "    server %s %s check port %d"
                         .formatted(server.name(), server.address(), server.healthPort()))
             .collect(Collectors.joining("\n"));
-    return HAPROXY.formatted(listen.port(), listen.port() + 1, lines, listen.host());
+    long extra = servers.extraSeconds();
+    return HAPROXY.formatted(
+        listen.port(),
+        listen.port() + 1,
+        lines,
+        listen.host(),
+        // A failover takes half as long again as the pause that is tolerated.
+        8 + extra * 1500 / CONNECT_MS,
+        extra == 0
+            ? "inter 100ms fall 5"
+            : "inter 250ms downinter 100ms " + patientChecks(extra, 250),
+        extra == 0 ? "inter 1s fall 3" : "inter 1s " + patientChecks(extra + 2, 2000),
+        1 + extra);
+  }
+
+  /**
+   * HAProxy counts all failed checks alike, and gives none longer than "inter" to connect. Many
+   * checks in quick succession therefore tell silence, which makes each take {@link #CONNECT_MS},
+   * from an answer of 503, which takes no time.
+   *
+   * @param silenceSeconds the silence to outlast, by half a second
+   * @param refusalMs how long a server must answer 503
+   */
+  private static String patientChecks(long silenceSeconds, long refusalMs) {
+    long repeats = (silenceSeconds * 1000 + 500 - refusalMs) / CONNECT_MS;
+    return "fastinter %dms fall %d".formatted(Math.max(1, refusalMs / repeats), repeats + 1);
   }
 
   /** Returns a pgbouncer.ini for the local server, with the commands that create its logins. */
@@ -150,7 +178,8 @@ public final class Proxies {
         haproxy.port(),
         listen.port(),
         tls(local),
-        listen.host());
+        listen.host(),
+        3 + servers.extraSeconds());
   }
 
   private static String tls(Settings local) {

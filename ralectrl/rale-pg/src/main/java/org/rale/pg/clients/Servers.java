@@ -4,13 +4,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.rale.pg.config.Settings;
+import org.rale.pg.rules.Policy;
 import org.rale.postgres.Address;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.KnownServer;
 import org.rale.postgres.Member;
 
-/** The database servers of a cluster, including those that are down, ordered by name. */
-public record Servers(String cluster, List<Server> all) {
+/**
+ * The database servers of a cluster, including those that are down, ordered by name.
+ *
+ * @param pauseToleranceMs the longest pause_tolerance among those that run
+ */
+public record Servers(String cluster, List<Server> all, long pauseToleranceMs) {
   /**
    * @param healthPort its agent's http_port; 0 if it has none
    * @param running if false, {@code healthPort} is assumed to be as on the local server
@@ -36,7 +41,16 @@ public record Servers(String cluster, List<Server> all) {
       }
     }
     servers.put(local.node(), new Server(local.node(), local.address(), localPort, true));
-    return new Servers(local.cluster(), List.copyOf(servers.values()));
+    long toleranceMs =
+        state.members().stream()
+            .mapToLong(member -> member.traits().pauseToleranceMs())
+            .reduce(local.policy().pauseToleranceMs(), Math::max);
+    return new Servers(local.cluster(), List.copyOf(servers.values()), toleranceMs);
+  }
+
+  /** Returns what to add to a timeout that suits the default tolerance. */
+  long extraSeconds() {
+    return pauseToleranceMs <= Policy.SHORTEST_TOLERANCE_MS ? 0 : (pauseToleranceMs + 999) / 1000;
   }
 
   public List<Address> addresses() {

@@ -111,6 +111,24 @@ class ClientFilesTest {
   }
 
   @Test
+  void timeoutsOutlastTheLongestPauseToleranceOfAnyServer() throws Exception {
+    Servers servers = servers(Map.of("node/pg2", "conn=10.0.0.2:5432 http=8008 tolerance=5000"));
+    assertThat(Proxies.haproxy(servers, HAPROXY))
+        .contains(
+            "inter 250ms downinter 100ms fastinter 11ms fall 22 ",
+            "inter 1s fastinter 90ms fall 23 ",
+            "retries 38",
+            "timeout check 1s");
+    assertThat(Proxies.pgbouncer(servers, local(), PGBOUNCER, HAPROXY))
+        .contains("server_connect_timeout = 8");
+    Connection connection = new Connection(servers, null, null);
+    assertThat(connection.parameters())
+        .contains("connect_timeout=7", "keepalives_count=10", "tcp_user_timeout=12000");
+    assertThat(connection.hikariFile("app"))
+        .contains("connectTimeout=7", "tcp_retries2=5", "tcp_keepalive_probes=9");
+  }
+
+  @Test
   void filesForLocalProxyOmitTcpTimeoutsAndKeepalives() throws Exception {
     Connection connection = new Connection(servers(Map.of()), HAPROXY, null);
     assertThat(connection.serviceFile("app"))
