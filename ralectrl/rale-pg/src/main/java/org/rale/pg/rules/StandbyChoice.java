@@ -1,16 +1,18 @@
 package org.rale.pg.rules;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Member;
 import org.rale.postgres.Quorum;
 import org.rale.postgres.SwitchoverRequest;
-import org.rale.postgres.Traits;
 
 /** Chooses the standbys that a primary's commits should wait for. */
-final class StandbyChoice {
+public final class StandbyChoice {
   private StandbyChoice() {}
 
   /**
@@ -22,9 +24,7 @@ final class StandbyChoice {
     for (Server.Sender sender : primary.senders()) {
       Member member = cluster.member(sender.name());
       if (member != null
-          && member.state() == Member.State.REPLICA
-          && member.mayLead()
-          && member.pause() != Member.Pause.SETTING
+          && isPromotable(member, member.mayLead())
           && !names.contains(member.name())) {
         names.add(member.name());
       }
@@ -123,18 +123,46 @@ final class StandbyChoice {
    */
   static boolean isBarredByZone(Observation seen, String standby) {
     ClusterState cluster = seen.cluster();
-    Traits own = seen.policy().traits();
     return seen.policy().mode() == Policy.Mode.STRICT
-        && !own.zone().isEmpty()
-        && !isApart(seen, standby)
         && !(SwitchoverRequest.isForced(cluster) && cluster.switchoverTarget().equals(standby))
-        && (cluster.servers().stream()
-                .anyMatch(
-                    server ->
-                        !server.name().equals(seen.node())
-                            && !server.zone().isEmpty()
-                            && !server.zone().equals(own.zone()))
-            || cluster.members().stream().anyMatch(member -> member.traits().isApartFrom(own)));
+        && isBarredByZone(zones(cluster, seen.policy()), seen.node(), standby);
+  }
+
+  private static boolean isBarredByZone(Map<String, String> zones, String primary, String standby) {
+    String home = zones.getOrDefault(primary, "");
+    Predicate<String> apart = zone -> !home.isEmpty() && !zone.isEmpty() && !zone.equals(home);
+    return !apart.test(zones.getOrDefault(standby, "")) && zones.values().stream().anyMatch(apart);
+  }
+
+  /** Returns the zone of each server, including those that are down. */
+  private static Map<String, String> zones(ClusterState cluster, Policy local) {
+    Map<String, String> zones = new HashMap<>();
+    cluster.servers().forEach(server -> zones.put(server.name(), server.zone()));
+    cluster.members().forEach(member -> zones.put(member.name(), member.traits().zone()));
+    zones.put(local.node(), local.traits().zone());
+    return zones;
+  }
+
+  /**
+   * Returns whether a primary in mode strict would find a standby, if the local server had these
+   * settings.
+   */
+  public static boolean satisfiesStrictMode(ClusterState cluster, Policy local) {
+    Map<String, String> zones = zones(cluster, local);
+    return cluster.members().stream()
+        .anyMatch(
+            member ->
+                member.streaming()
+                    && isPromotable(
+                        member,
+                        member.name().equals(local.node()) ? local.mayLead() : member.mayLead())
+                    && !isBarredByZone(zones, cluster.holder(), member.name()));
+  }
+
+  private static boolean isPromotable(Member member, boolean mayLead) {
+    return mayLead
+        && member.state() == Member.State.REPLICA
+        && member.pause() != Member.Pause.SETTING;
   }
 
   /**

@@ -6,6 +6,7 @@ import java.util.Optional;
 import org.rale.pg.config.Settings;
 import org.rale.pg.host.Host;
 import org.rale.pg.rules.Policy;
+import org.rale.pg.rules.StandbyChoice;
 import org.rale.pg.server.session.Logins;
 import org.rale.pg.store.ClusterStore;
 import org.rale.pg.store.StoreChannel;
@@ -31,28 +32,39 @@ record SettingsReview(Host host, ClusterState cluster) {
         .or(() -> toLogins(next));
   }
 
-  /** All servers are meant to have the same mode, so a standby judges by its own. */
   static Optional<String> toPolicy(Policy present, Policy next, ClusterState cluster) {
-    boolean hasOtherStandby =
-        cluster.members().stream()
-            .anyMatch(
-                member ->
-                    member.streaming() && member.mayLead() && !member.name().equals(next.node()));
-    if (next.mode() != Policy.Mode.STRICT || hasOtherStandby || !cluster.hasPrimary()) {
+    Member primary = cluster.leader();
+    if (primary == null) {
       return Optional.empty();
-    } else if (cluster.holder().equals(next.node())) {
-      return present.mode() == Policy.Mode.STRICT
-          ? Optional.empty()
-          : Optional.of(
-              "with synchronous_mode = strict, every commit would wait, because no standby that may"
-                  + " lead is streaming; start one first");
     }
-    Member self = cluster.member(next.node());
-    return present.mayLead() && !next.mayLead() && self != null && self.streaming()
-        ? Optional.of(
-            "with may_lead = off, every commit would wait, because mode strict has no other"
-                + " standby; add one first, or set synchronous_mode = on on all servers")
-        : Optional.empty();
+    boolean isPrimary = primary.name().equals(next.node());
+    // A standby reloads first, so its own mode may be the one that the primary is about to get.
+    boolean strict =
+        next.mode() == Policy.Mode.STRICT
+            || (!isPrimary
+                && "strict".equals(primary.agent().inventory().settings().get("synchronous_mode")));
+    boolean commitsNow =
+        (isPrimary && present.mode() != Policy.Mode.STRICT)
+            || StandbyChoice.satisfiesStrictMode(cluster, present);
+    if (!strict || !commitsNow || StandbyChoice.satisfiesStrictMode(cluster, next)) {
+      return Optional.empty();
+    }
+    return Optional.of(explain(present, next, isPrimary));
+  }
+
+  private static String explain(Policy present, Policy next, boolean isPrimary) {
+    String remedy = "add one first, or set synchronous_mode = on on all servers";
+    if (!isPrimary && present.mayLead() && !next.mayLead()) {
+      return "with may_lead = off, every commit would wait, because mode strict has no other"
+          + " standby; "
+          + remedy;
+    } else if (isPrimary && next.traits().zone().isEmpty()) {
+      return "with synchronous_mode = strict, every commit would wait, because no standby that may"
+          + " lead is streaming; start one first";
+    }
+    return "with it, every commit would wait, because mode strict needs a streaming standby that"
+        + " may lead, outside the primary's zone if any server is; "
+        + remedy;
   }
 
   private Optional<String> toStore(Settings next) {
