@@ -250,6 +250,8 @@ public enum ProblemCode {
       case NO_FAILOVER_CANDIDATE,
           STANDBY_LAGGING,
           REPLAY_PAUSED,
+          SWITCHOVER_TARGET_LAGGING,
+          POOLER_FAILED,
           STORE_SINGLE_ENDPOINT,
           ARCHIVE_UNUSABLE,
           BACKUP_NOT_SCHEDULED,

@@ -21,6 +21,7 @@ import org.rale.pg.server.archive.UnarchivedWal;
 import org.rale.pg.server.configuration.ConfigurationKeeper;
 import org.rale.pg.server.data.Replacement;
 import org.rale.pg.server.fencing.Postmaster;
+import org.rale.pg.server.poolers.PgBouncers;
 import org.rale.pg.server.session.Source;
 import org.rale.pg.server.slots.SlotSettings;
 import org.rale.postgres.Address;
@@ -51,11 +52,14 @@ final class BackgroundMaintenance {
 
   private final Interval reviewInterval = new Interval(5000);
   private final Interval rehearsalInterval = new Interval(5000);
+  private final Interval poolersInterval = new Interval(15_000);
   private final Interval savedWalInterval = new Interval(10_000);
   private final Interval slotInterval = new Interval(3000);
   private final Interval managersInterval = new Interval(60_000);
   private volatile List<Problem> managerWarnings = List.of();
   private volatile List<Problem> debianWarnings = List.of();
+  private volatile List<Problem> poolerWarnings = List.of();
+  private List<Address> testedPoolers = List.of();
   private List<Problem> warnings = List.of();
   private List<FileStamp> certificates = List.of();
   private boolean confirmed;
@@ -84,6 +88,7 @@ final class BackgroundMaintenance {
     all.addAll(configuration.warnings());
     all.addAll(managerWarnings);
     all.addAll(debianWarnings);
+    all.addAll(poolerWarnings);
     all.addAll(warnings);
     return all;
   }
@@ -154,6 +159,7 @@ final class BackgroundMaintenance {
     if (answers && reviewInterval.due()) {
       start("review the configuration", configuration::review);
     }
+    rehearsePause(server, cluster);
     if (!answers
         || (server instanceof Server.Standby standby && !standby.streaming())
         || !cluster.hasPrimary()
@@ -163,6 +169,24 @@ final class BackgroundMaintenance {
       rehearsalInterval.postpone();
     } else if (rehearsalInterval.due()) {
       start("rehearse a failover", () -> rehearsal.runIfDue(cluster, postmaster::hasLockedLogin));
+    }
+  }
+
+  /** Only the primary's agent pauses the poolers. */
+  private void rehearsePause(Server server, ClusterState cluster) {
+    List<Address> poolers = host.settings().pgbouncers();
+    if (!poolers.equals(testedPoolers)) {
+      testedPoolers = poolers;
+      poolersInterval.reset();
+    }
+    if (poolers.isEmpty() || !(server instanceof Server.Primary)) {
+      poolerWarnings = List.of();
+    } else if (cluster.request() == null
+        && !cluster.has(Key.SWITCHOVER)
+        && !cluster.has(Key.POOLERS)
+        && poolersInterval.due()) {
+      PgBouncers pgbouncers = new PgBouncers(host, background, () -> cluster);
+      start("test the poolers", () -> poolerWarnings = pgbouncers.rehearse().stream().toList());
     }
   }
 
@@ -177,6 +201,7 @@ final class BackgroundMaintenance {
 
   void repeatRehearsal() {
     reviewInterval.reset();
+    poolersInterval.reset();
     rehearsal.repeat();
   }
 

@@ -7,10 +7,12 @@ import java.net.Socket;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -29,6 +31,8 @@ import org.rale.postgres.Address;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
 import org.rale.postgres.KnownServer;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
 
 /**
  * Pauses and resumes the PgBouncers of the setting pgbouncers, all at once. One thread at a time
@@ -64,8 +68,12 @@ public final class PgBouncers {
 
   private static final String DATABASES = "SHOW DATABASES";
   private static final String BACKENDS =
-      "select pid, xact_start < clock_timestamp() - interval '500 ms' as in_long_transaction from"
-          + " pg_stat_get_activity(null)";
+      "select pid, %s as in_long_transaction from pg_stat_get_activity(null)";
+  private static final String BUSY = "xact_start < clock_timestamp() - interval '500 ms'";
+
+  /** A statement ends by itself, so only a transaction that its client has left open lasts. */
+  private static final String LEFT_OPEN =
+      "state ^@ 'idle in transaction' and state_change < clock_timestamp() - interval '15 s'";
 
   /**
    * What this agent has paused at an address.
@@ -97,30 +105,14 @@ public final class PgBouncers {
   /** See {@link Action.PausePoolers}. */
   public Input.PoolersAnswered pause(long notAfter) {
     notWhollyPaused.clear();
-    Map<Address, PoolerSurvey> surveys = new ConcurrentHashMap<>();
-    String problem =
-        forEach(
-            running(host.settings().pgbouncers()),
-            "reach",
-            pooler -> surveys.put(pooler, survey(pooler)));
-    if (!problem.isEmpty()) {
-      return new Input.PoolersAnswered(
-          problem + "; pgbouncer_user must be among its admin_users, with a password in passfile",
-          /* mayBePaused= */ false);
-    }
-    Map<Address, Pause> plans = new ConcurrentHashMap<>();
-    Set<String> backends = new HashSet<>();
-    Set<String> busy = new HashSet<>();
-    findBackends(backends, busy);
-    for (PoolerSurvey survey : surveys.values()) {
-      Set<String> databases = toPause(survey, backends);
-      List<String> obstacles = survey.backendsOf(databases, busy);
-      if (!obstacles.isEmpty()) {
-        String reason = "process " + obstacles.get(0) + " is in a long transaction";
-        return new Input.PoolersAnswered(
-            describe("pause", survey.pooler(), reason), /* mayBePaused= */ false);
-      }
-      plans.put(survey.pooler(), new Pause(databases, survey.sharesPort()));
+    Map<Address, Pause> plans = new HashMap<>();
+    try {
+      plan(BUSY)
+          .forEach(
+              (survey, databases) ->
+                  plans.put(survey.pooler(), new Pause(databases, survey.sharesPort())));
+    } catch (OperationException e) {
+      return new Input.PoolersAnswered(e.text(), /* mayBePaused= */ false);
     }
     if (Uptime.now() > notAfter) {
       return new Input.PoolersAnswered(
@@ -136,9 +128,79 @@ public final class PgBouncers {
         /* mayBePaused= */ true);
   }
 
-  private void findBackends(Set<String> all, Set<String> inLongTransaction) {
+  /**
+   * Returns what would keep a pause from succeeding however often it is tried. It pauses nothing.
+   */
+  public Optional<Problem> rehearse() {
+    try {
+      for (Map.Entry<PoolerSurvey, Set<String>> plan : plan(LEFT_OPEN).entrySet()) {
+        rehearse(plan.getKey(), plan.getValue());
+      }
+      return Optional.empty();
+    } catch (OperationException e) {
+      return Optional.of(
+          Problem.of(
+                  ProblemCode.POOLER_FAILED,
+                  e.text(),
+                  "correct that, or remove the pooler from pgbouncers on all servers")
+              .causing("a switchover would be refused"));
+    }
+  }
+
+  private void rehearse(PoolerSurvey survey, Set<String> databases) throws OperationException {
+    String user = host.settings().pgbouncerUser();
+    // "*" may define such a database. RECONNECT finds it as PAUSE would, and it has no connections.
+    List<String> lookups =
+        databases.stream()
+            .filter(name -> !survey.lists(name))
+            .map(name -> "RECONNECT " + quoted(name))
+            .toList();
+    try {
+      if (!survey.isAdmin(user)) {
+        throw new OperationException(user + " is not among its admin_users");
+      } else if (survey.hasSessionClient(databases)) {
+        throw new OperationException("in session pooling, its clients keep their connections");
+      } else if (!lookups.isEmpty()) {
+        ask(survey.pooler(), lookups);
+      }
+    } catch (OperationException e) {
+      throw new OperationException(describe("pause", survey.pooler(), e.text()));
+    }
+  }
+
+  /**
+   * Returns the running poolers, each with its {@link Pause#databases}.
+   *
+   * @param inTheWay the SQL condition for a session that would hold up the pause
+   */
+  private Map<PoolerSurvey, Set<String>> plan(String inTheWay) throws OperationException {
+    Set<PoolerSurvey> surveys = ConcurrentHashMap.newKeySet();
+    String problem =
+        forEach(
+            running(host.settings().pgbouncers()), "reach", pooler -> surveys.add(survey(pooler)));
+    if (!problem.isEmpty()) {
+      throw new OperationException(
+          problem + "; pgbouncer_user must be among its admin_users, with a password in passfile");
+    }
+    Map<PoolerSurvey, Set<String>> plans = new HashMap<>();
+    Set<String> backends = new HashSet<>();
+    Set<String> busy = new HashSet<>();
+    findBackends(inTheWay, backends, busy);
+    for (PoolerSurvey survey : surveys) {
+      Set<String> databases = toPause(survey, backends);
+      List<String> obstacles = survey.backendsOf(databases, busy);
+      if (!obstacles.isEmpty()) {
+        String reason = "process " + obstacles.get(0) + " is in a long transaction";
+        throw new OperationException(describe("pause", survey.pooler(), reason));
+      }
+      plans.put(survey, databases);
+    }
+    return plans;
+  }
+
+  private void findBackends(String inTheWay, Set<String> all, Set<String> inLongTransaction) {
     try (SqlSession session = SqlSession.open(host, SqlSession.DATABASE)) {
-      for (Row row : session.query(BACKENDS)) {
+      for (Row row : session.query(BACKENDS.formatted(inTheWay))) {
         all.add(row.text("pid"));
         if (row.isTrue("in_long_transaction")) {
           inLongTransaction.add(row.text("pid"));
@@ -155,23 +217,19 @@ public final class PgBouncers {
       return Set.of();
     }
     List<String> named = host.settings().pgbouncerDatabases();
-    if (!named.isEmpty()) {
-      return new TreeSet<>(named);
-    }
-    Set<String> found = survey.toPause(servers(), backends);
-    if (!found.isEmpty()) {
-      host.log()
-          .info(
-              "pausing only {} in PgBouncer at {}; if another of its databases leads to this"
-                  + " cluster, name them all in pgbouncer_databases",
-              String.join(", ", found),
-              survey.pooler().display());
-    }
-    return found;
+    return named.isEmpty() ? survey.toPause(servers(), backends) : new TreeSet<>(named);
   }
 
   private void pause(Address pooler, Pause plan, long notAfter) throws OperationException {
     boolean whole = plan.databases().isEmpty();
+    if (!whole && host.settings().pgbouncerDatabases().isEmpty()) {
+      host.log()
+          .info(
+              "pausing only {} in PgBouncer at {}; if another of its databases leads to this"
+                  + " cluster, name them all in pgbouncer_databases",
+              String.join(", ", plan.databases()),
+              pooler.display());
+    }
     List<String> commands = new ArrayList<>(List.of(whole ? "PAUSE" : DATABASES));
     plan.databases().forEach(name -> commands.add("PAUSE " + quoted(name)));
     int found = 0;
@@ -269,19 +327,23 @@ public final class PgBouncers {
 
   private PoolerSurvey survey(Address pooler) throws OperationException {
     List<Reply> replies =
+        ask(pooler, List.of("SHOW CONFIG", DATABASES, "SHOW SERVERS", "SHOW POOLS"));
+    Map<String, String> settings = new HashMap<>();
+    replies
+        .get(0)
+        .rows()
+        .forEach(row -> settings.put(row.getOrDefault("key", ""), row.getOrDefault("value", "")));
+    return new PoolerSurvey(
+        pooler, settings, replies.get(1).rows(), replies.get(2).rows(), replies.get(3).rows());
+  }
+
+  private List<Reply> ask(Address pooler, List<String> commands) throws OperationException {
+    List<Reply> replies =
         console(pooler)
-            .visit(
-                1,
-                List.of("SHOW CONFIG", DATABASES, "SHOW SERVERS"),
-                ANSWER_MS,
-                Uptime.now() + ANSWER_MS,
-                "it timed out")
+            .visit(1, commands, ANSWER_MS, Uptime.now() + ANSWER_MS, "it timed out")
             .get(0);
     requireAccepted(replies);
-    boolean sharesPort =
-        replies.get(0).rows().stream()
-            .anyMatch(row -> "so_reuseport".equals(row.get("key")) && "1".equals(row.get("value")));
-    return new PoolerSurvey(pooler, sharesPort, replies.get(1).rows(), replies.get(2).rows());
+    return replies;
   }
 
   private static void requireAccepted(List<Reply> replies) throws OperationException {

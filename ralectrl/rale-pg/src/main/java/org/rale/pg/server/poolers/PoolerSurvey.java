@@ -10,15 +10,42 @@ import org.rale.postgres.Address;
 /**
  * What one process of a PgBouncer shows of itself, and which of its databases are this cluster's.
  *
- * @param sharesPort whether it has so_reuseport
+ * @param settings the values of SHOW CONFIG
  * @param databases the rows of SHOW DATABASES
  * @param connections the rows of SHOW SERVERS
+ * @param pools the rows of SHOW POOLS
  */
 record PoolerSurvey(
     Address pooler,
-    boolean sharesPort,
+    Map<String, String> settings,
     List<Map<String, String>> databases,
-    List<Map<String, String>> connections) {
+    List<Map<String, String>> connections,
+    List<Map<String, String>> pools) {
+
+  boolean sharesPort() {
+    return "1".equals(settings.get("so_reuseport"));
+  }
+
+  /** A member of stats_users may run SHOW, but not PAUSE. */
+  boolean isAdmin(String user) {
+    return "any".equals(settings.get("auth_type"))
+        || List.of(settings.getOrDefault("admin_users", user).strip().split("[,\\s]+"))
+            .contains(user);
+  }
+
+  boolean lists(String database) {
+    return databases.stream().anyMatch(row -> database.equals(row.get("name")));
+  }
+
+  /**
+   * Returns whether a client of the databases, or of any if none is named, keeps its connection.
+   */
+  boolean hasSessionClient(Set<String> names) {
+    return pools.stream()
+        .filter(row -> names.isEmpty() || names.contains(row.getOrDefault("database", "")))
+        .anyMatch(
+            row -> "session".equals(row.get("pool_mode")) && !"0".equals(row.get("sv_active")));
+  }
 
   /** Returns the databases whose host and port are those of one of the servers. */
   Set<String> leadingTo(Collection<Address> servers) {

@@ -21,8 +21,26 @@ class PoolerSurveyTest {
 
   private static Set<String> toPause(List<Map<String, String>> databases, String backend) {
     List<Map<String, String>> connections = List.of(Map.of("database", "other", "remote_pid", "7"));
-    return new PoolerSurvey(new Address("pg1", 6432), false, databases, connections)
+    return new PoolerSurvey(new Address("pg1", 6432), Map.of(), databases, connections, List.of())
         .toPause(SERVERS, Set.of(backend));
+  }
+
+  @Test
+  void missingRightsAndClientsInSessionPoolingAreFound() {
+    PoolerSurvey survey =
+        new PoolerSurvey(
+            new Address("pg1", 6432),
+            Map.of("admin_users", "root, rale_pg2", "stats_users", "rale_pg"),
+            List.of(),
+            List.of(),
+            List.of(
+                Map.of("database", "app", "pool_mode", "transaction", "sv_active", "3"),
+                Map.of("database", "unused", "pool_mode", "session", "sv_active", "0"),
+                Map.of("database", "other", "pool_mode", "session", "sv_active", "1")));
+    assertThat(survey.isAdmin("rale_pg")).isFalse();
+    assertThat(survey.isAdmin("rale_pg2")).isTrue();
+    assertThat(survey.hasSessionClient(Set.of("app", "unused"))).isFalse();
+    assertThat(survey.hasSessionClient(Set.of())).isTrue();
   }
 
   @Test

@@ -114,6 +114,14 @@ class PoolersIT {
       Until.holds(name + " has started", () -> console(client, name, "PAUSE other").succeeded());
     }
 
+    String settings = primary.read(Server.AGENT_CONF);
+    primary.configureAgent("pgbouncer_databases = mistyped");
+    primary.ralePg("reload").require();
+    assertThat(primary.awaitProblem(ProblemCode.POOLER_FAILED).message()).contains("mistyped");
+    primary.write(Server.AGENT_CONF, settings);
+    primary.ralePg("reload").require();
+    cluster.store().awaitNoProblem(ProblemCode.POOLER_FAILED);
+
     primary.ralePg("restart").require();
     cluster.store().awaitNoProblem(ProblemCode.POOLERS_PAUSED);
 
