@@ -12,21 +12,32 @@ import java.util.Map;
  * @param backlog whether its agent maintains the {@link ArchiveBacklog} as the primary. Those
  *     before release 0.5 do not
  */
-public record KeptSlots(List<String> names, boolean failover, boolean backlog) {
+public record KeptSlots(
+    List<String> names, boolean failover, boolean backlog, ArchiveRetention retention) {
   public static final KeptSlots NONE = new KeptSlots(List.of(), false, false);
+
+  public KeptSlots(List<String> names, boolean failover, boolean backlog) {
+    this(names, failover, backlog, ArchiveRetention.UNKNOWN);
+  }
+
+  public KeptSlots with(ArchiveRetention retention) {
+    return new KeptSlots(names, failover, backlog, retention);
+  }
 
   static KeptSlots parse(Map<String, String> fields) {
     String names = fields.getOrDefault("slots", "");
     return new KeptSlots(
         names.isEmpty() ? List.of() : List.of(names.split(",")),
         "1".equals(fields.get("logical")),
-        "1".equals(fields.get("backlog")));
+        "1".equals(fields.get("backlog")),
+        Text.constant(fields.getOrDefault("retains", ""), ArchiveRetention.UNKNOWN));
   }
 
   /** Returns the fields for a {@link Member}, each after a blank. */
   String encode() {
     return (names.isEmpty() ? "" : " slots=" + String.join(",", names))
         + (failover ? " logical=1" : "")
-        + (backlog ? " backlog=1" : "");
+        + (backlog ? " backlog=1" : "")
+        + (retention == ArchiveRetention.UNKNOWN ? "" : " retains=" + Text.word(retention));
   }
 }

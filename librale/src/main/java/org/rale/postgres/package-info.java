@@ -66,6 +66,8 @@
  *
  * <p>The number in {@code former-timelines} is added to a timeline to give the N of {@code
  * history/N}. No reader depends on N.
+ *
+ * <p>A standby reports its {@link org.rale.postgres.ArchiveRetention} in the field {@code retains}.
  */
 @NullMarked
 package org.rale.postgres;

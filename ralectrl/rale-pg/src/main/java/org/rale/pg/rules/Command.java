@@ -37,10 +37,16 @@ public sealed interface Command {
 
   /**
    * Stops a primary without a shutdown checkpoint, once its sessions have ended and this standby
-   * and the archive have its WAL; yields {@link Input.Drained}. If that takes long, it does a
-   * {@link Stop}.
+   * and perhaps the archive have its WAL; yields {@link Input.Drained}. If that takes long, it does
+   * a {@link Stop}.
    */
   record Drain(String standby, boolean waitsForArchive) implements Command {}
+
+  /** Lets the archiver finish its file, but begin no other. A shutdown is about to follow. */
+  record StopArchiver() implements Command {}
+
+  /** Undoes {@link StopArchiver}, because no shutdown has followed. */
+  record RestartArchiver() implements Command {}
 
   /** Ends all WAL senders but those to these servers, because a shutdown waits for each. */
   record EndSenders(Set<String> except) implements Command {}

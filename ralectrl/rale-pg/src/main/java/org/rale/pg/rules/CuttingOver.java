@@ -155,7 +155,7 @@ final class CuttingOver implements Role {
   }
 
   /** That standby is the way back once these data are overwritten (P-15). */
-  private static boolean isWholeOnStandby(Observation seen) {
+  private boolean isWholeOnStandby(Observation seen) {
     ClusterState cluster = seen.cluster();
     return Successors.canReplace(cluster, seen.node())
         && cluster.members().stream()
@@ -164,7 +164,7 @@ final class CuttingOver implements Role {
                     member.state() == Member.State.REPLICA
                         && member.mayLead()
                         && cluster.syncAllows(member.name())
-                        && Switchover.hasShutdownRecord(seen, member));
+                        && shutdown.hasReached(seen, member));
   }
 
   private void convert(Observation seen, Cutover cutover) {

@@ -1,8 +1,10 @@
 package org.rale.pg.rules;
 
+import java.util.List;
 import java.util.Optional;
 import org.rale.postgres.ChangeCause;
 import org.rale.postgres.ClusterState;
+import org.rale.postgres.Cutover;
 import org.rale.postgres.Key;
 import org.rale.postgres.Position;
 import org.rale.postgres.Problem;
@@ -20,7 +22,7 @@ import org.rale.postgres.Update;
  */
 final class Leader implements Role {
   /** PostgreSQL gets two restarts here; on another machine it may not crash. */
-  private static final int MAX_FAILURES = 3;
+  static final int MAX_FAILURES = 3;
 
   private static final int MAX_INITDB_FAILURES = 2;
 
@@ -70,6 +72,11 @@ final class Leader implements Role {
   /** The start of PostgreSQL that a switchover last stopped; see {@link ServerHealth#starts}. */
   private int stoppedForSwitchover = -1;
 
+  /**
+   * When the server last served clients while it refused the agent; at first, {@link #heldSince}.
+   */
+  private long servedAt;
+
   private int initdbFailures;
 
   Leader(Components parts, Observation seen) {
@@ -90,6 +97,7 @@ final class Leader implements Role {
     duties = new PrimaryDuties(parts, switchover, progress);
     token = seen.token();
     heldSince = seen.now();
+    servedAt = heldSince;
     phase = new StateMachine<>(out, new Starting());
   }
 
@@ -143,6 +151,38 @@ final class Leader implements Role {
               election.noteFailure(seen);
               shutdown.fence(seen, reason + ", so a standby is to take over");
             });
+  }
+
+  /** Returns whether this would still be the agent's role, if it were not {@link Leaving}. */
+  boolean isInCharge(Observation seen) {
+    return seen.fresh()
+        && lock.held()
+        && seen.token() == token
+        && !seen.cluster().has(Key.RESTORED)
+        && Cutover.underWay(seen.cluster()) == null;
+  }
+
+  boolean isServing(Observation seen) {
+    return isInCharge(seen)
+        && phase.get() instanceof Primary
+        && health.isServing(seen)
+        && !seen.isUnavailable(Server.Cause.STARTING);
+  }
+
+  /**
+   * Does the one duty that cannot rest while a primary that {@link #isServing} prepares to stop.
+   */
+  void keepCommitsFlowing(Observation seen) {
+    if (seen.server() instanceof Server.Primary primary) {
+      duties.replicate(seen, primary);
+    } else {
+      duties.stepWithoutSession(seen);
+    }
+  }
+
+  @Override
+  public List<Problem> warnings() {
+    return phase.get() instanceof Primary ? duties.warnings() : List.of();
   }
 
   private void report(Releasing releasing) {
@@ -221,6 +261,9 @@ final class Leader implements Role {
         stoppedForSwitchover = health.starts();
         phase.enter(new SwitchingOver());
       }
+    } else if (duties.stepWithoutSession(seen)) {
+      phase.enter(new Primary());
+      servedAt = seen.now();
     } else if (seen.paused()) {
       out.report(
           ProblemCode.BLOCKED_BY_MAINTENANCE,
@@ -228,8 +271,6 @@ final class Leader implements Role {
           "run rale-pg resume");
     } else if (seen.server() instanceof Server.Stopped) {
       start(seen);
-    } else if (duties.stepWithoutSession(seen)) {
-      phase.enter(new Primary());
     } else {
       recover(seen);
     }
@@ -315,7 +356,7 @@ final class Leader implements Role {
     long timeoutMs = seen.policy().startTimeoutMs();
     if (promoting && !seen.report().failure().isEmpty()) {
       shutdown.fence(seen, "its promotion failed: " + seen.report().failure());
-    } else if (health.stalledMs(seen, heldSince) > timeoutMs) {
+    } else if (health.stalledMs(seen, servedAt) > timeoutMs) {
       release(
           seen,
           "PostgreSQL has made no progress towards accepting writes for "

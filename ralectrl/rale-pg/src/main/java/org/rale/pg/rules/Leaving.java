@@ -1,16 +1,25 @@
 package org.rale.pg.rules;
 
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.rale.postgres.ArchiveRetention;
 import org.rale.postgres.ChangeCause;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
 import org.rale.postgres.Successors;
 import org.rale.postgres.Update;
 
-/** The last role of an agent: it stops PostgreSQL, then hands the lock back. */
+/**
+ * The last role of an agent: it stops PostgreSQL, then hands the lock back. A primary takes the
+ * steps of a {@link Switchover}, but goes ahead after a limited time where that would refuse.
+ */
 final class Leaving implements Role {
   private static final long STANDBY_WAIT_MS = 5000;
 
-  /** The primary's other duties rest while it prepares, so that must not take long. */
+  /** After this time, the standbys choose among themselves. */
+  private static final long SUCCESSOR_WAIT_MS = 2000;
+
+  private static final long ARCHIVE_MS = 120_000;
   private static final long CHECKPOINT_MS = 30_000;
 
   /** Allows three attempts, since one slow commit can spoil any of them. */
@@ -22,7 +31,14 @@ final class Leaving implements Role {
 
   record Beginning() implements Preparing {}
 
-  /** As in a switchover, the shutdown is to have little left to write. */
+  /**
+   * No successor has the WAL that waits for the archive, and this machine may never return.
+   *
+   * @param least the fewest segments that were seen waiting
+   */
+  record Archiving(long since, int least, long advancedAt) implements Preparing {}
+
+  /** See {@link ShutdownPreparation}. */
   record Checkpointing(long since) implements Preparing {}
 
   record Pausing(long since) implements Preparing {}
@@ -44,8 +60,15 @@ final class Leaving implements Role {
   private final Election election;
   private final int exitCode;
   private final StateMachine<Phase> phase;
+  private final ShutdownPreparation preparation;
 
-  Leaving(Components parts, int exitCode) {
+  /** The previous role, if that was the leader's. */
+  private final @Nullable Leader leader;
+
+  /** The standby that the shutdown has waited for; empty if none was chosen. */
+  private String successor = "";
+
+  Leaving(Components parts, int exitCode, @Nullable Leader leader) {
     out = parts.out;
     lock = parts.lock;
     jobs = parts.jobs;
@@ -53,6 +76,8 @@ final class Leaving implements Role {
     poolers = parts.poolers;
     election = parts.election;
     this.exitCode = exitCode;
+    this.leader = leader;
+    preparation = new ShutdownPreparation(out, jobs);
     phase = new StateMachine<>(out, new Beginning());
   }
 
@@ -78,12 +103,18 @@ final class Leaving implements Role {
   @Override
   public void step(Observation seen) {
     out.pollSoon();
-    if (prepare(seen)) {
-      return;
+    if (phase.get() instanceof Preparing) {
+      if (leader != null && leader.isServing(seen) && prepare(seen)) {
+        if (!out.hasActed()) {
+          leader.keepCommitsFlowing(seen);
+        }
+        return;
+      }
+      phase.enter(new Stopping());
     }
     jobs.cancel();
     if (seen.running()) {
-      shutdown.begin(seen, "rale-pg is stopping");
+      stop(seen);
     } else if (phase.get() instanceof Exiting exiting) {
       exit(seen, exiting.keepsLock() ? 0 : lock.lease());
     } else if (!lock.held()) {
@@ -111,43 +142,95 @@ final class Leaving implements Role {
     return phase.get() instanceof Pausing;
   }
 
-  /** Keeps the outage short for a primary that has a successor. Returns false when that is over. */
+  /** Does what can be done while clients are served. Returns false when that is over. */
   private boolean prepare(Observation seen) {
-    boolean handsOver =
-        lock.held()
-            && seen.fresh()
-            && !seen.paused()
-            && seen.server() instanceof Server.Primary
-            && !Successors.ready(seen.cluster()).isEmpty();
-    if (phase.get() instanceof Beginning && handsOver) {
-      phase.enter(new Checkpointing(seen.now()));
-      if (jobs.isFree()) {
-        jobs.run(new Job.Checkpoint(1), (later, result) -> {});
-      }
+    if (awaitsArchive(seen)) {
+      return true;
     }
-    if (phase.get() instanceof Checkpointing checkpointing && handsOver) {
-      if (!jobs.isFree() && seen.since(checkpointing.since()) < CHECKPOINT_MS) {
+    if (phase.get() instanceof Beginning || phase.get() instanceof Archiving) {
+      phase.enter(new Checkpointing(seen.now()));
+    }
+    if (phase.get() instanceof Checkpointing checkpointing) {
+      if (seen.since(checkpointing.since()) >= CHECKPOINT_MS) {
+        preparation.hurry();
+      }
+      if (seen.since(checkpointing.since()) < 2 * CHECKPOINT_MS && !preparation.step(seen)) {
         return true;
       }
       phase.enter(new Pausing(seen.now()));
     }
-    if (phase.get() instanceof Pausing pausing
-        && handsOver
+    return phase.get() instanceof Pausing pausing
+        && !candidates(seen).isEmpty()
         && seen.since(pausing.since()) < POOLERS_MS
-        && !poolers.hold(seen)) {
-      return true;
+        && !poolers.hold(seen);
+  }
+
+  private boolean awaitsArchive(Observation seen) {
+    if (!(seen.server() instanceof Server.Primary primary)
+        || !SwitchoverChecks.mustArchiveFirst(seen, primary, choose(seen, primary))) {
+      return false;
     }
-    if (phase.get() instanceof Preparing) {
-      phase.enter(new Stopping());
+    if (phase.get() instanceof Beginning) {
+      phase.enter(new Archiving(seen.now(), primary.unarchived(), seen.now()));
+    } else if (phase.get() instanceof Archiving last && primary.unarchived() < last.least()) {
+      phase.enter(new Archiving(last.since(), primary.unarchived(), seen.now()));
     }
-    return false;
+    return phase.get() instanceof Archiving archiving
+        && seen.since(archiving.advancedAt()) < SwitchoverChecks.STALL_MS
+        && seen.since(archiving.since()) < ARCHIVE_MS;
+  }
+
+  private static List<String> candidates(Observation seen) {
+    return seen.paused() ? List.of() : Successors.ready(seen.cluster());
+  }
+
+  /** Returns the standby to hand over to; empty if none could take over. */
+  private static String choose(Observation seen, Server.Primary primary) {
+    List<String> standbys = StandbyChoice.standbys(seen.cluster(), primary);
+    standbys.retainAll(candidates(seen));
+    List<String> lagging =
+        seen.cluster().members().stream()
+            .filter(member -> member.lagSeconds() * 1000 >= SwitchoverChecks.MAX_LAG_MS)
+            .map(Member::name)
+            .toList();
+    if (!lagging.containsAll(standbys)) {
+      standbys.removeAll(lagging);
+    }
+    return SwitchoverChecks.best(seen, primary, standbys);
+  }
+
+  private void stop(Observation seen) {
+    String reason = "rale-pg is stopping";
+    if (!(seen.server() instanceof Server.Primary primary)) {
+      shutdown.begin(seen, reason);
+      return;
+    }
+    successor = leader != null && leader.isServing(seen) ? choose(seen, primary) : "";
+    // An archiver that is still behind has had its time.
+    Shutdown.ArchiveWait archive =
+        primary.unarchived() == 0
+                && ArchiveRetention.of(seen.cluster(), successor) == ArchiveRetention.NONE
+            ? Shutdown.ArchiveWait.LAST_SEGMENT
+            : preparation.archiveWait(seen);
+    if (successor.isEmpty()) {
+      shutdown.begin(seen, reason, archive);
+    } else {
+      shutdown.beginHandover(seen, reason, successor, archive, preparation.isCheckpointSlow(seen));
+    }
   }
 
   private void leaveLock(Observation seen) {
     ChangeCause cause =
         new ChangeCause(ChangeCause.Code.AGENT_STOPPED, "rale-pg was stopped on " + seen.node());
     Update update = PromotionHistory.recordRelease(seen, cause);
-    if (!wouldLoseCommits(seen)) {
+    long waitedMs =
+        phase.get() instanceof AwaitingStandby waiting ? seen.since(waiting.since()) : 0;
+    Member chosen = runningSuccessor(seen);
+    if (chosen != null && shutdown.hasReached(seen, chosen)) {
+      phase.enter(new Exiting(false));
+      election.noteFailure(seen);
+      out.write(seen, Switchover.handOver(seen, cause, successor, shutdown.end(seen)));
+    } else if (!wouldLoseCommits(seen) && (chosen == null || waitedMs >= SUCCESSOR_WAIT_MS)) {
       phase.enter(new Exiting(false));
       if (!poolers.isIdle()) {
         // The agent stays to resume them, so the lock can't end with its lease.
@@ -155,29 +238,39 @@ final class Leaving implements Role {
         update = Protocol.releaseLock(seen, cause);
       }
       out.write(seen, update);
-    } else if (!(phase.get() instanceof AwaitingStandby waiting)) {
+    } else if (!(phase.get() instanceof AwaitingStandby)) {
       phase.enter(new AwaitingStandby(seen.now()));
-    } else if (seen.since(waiting.since()) >= STANDBY_WAIT_MS) {
+    } else if (waitedMs >= STANDBY_WAIT_MS) {
       phase.enter(
           new Exiting(true),
           "no standby has all commits, so the lock is left to expire: start rale-pg here within "
               + seen.policy().ttlMs() / 1000
               + " s to lose none");
-      out.write(seen, AcknowledgedWal.withPosition(seen, update, seen.position().lsn()));
+      out.write(seen, AcknowledgedWal.withPosition(seen, update, shutdown.end(seen).lsn()));
     }
+  }
+
+  /** Returns the successor's report, if the lock can still be handed to it. */
+  private @Nullable Member runningSuccessor(Observation seen) {
+    Member member = seen.cluster().member(successor);
+    return member != null
+            && member.state() == Member.State.REPLICA
+            && shutdown.wasOrderly(seen)
+            && leader != null
+            && leader.isInCharge(seen)
+        ? member
+        : null;
   }
 
   /** Returns whether a standby could be promoted that lacks the end of the WAL. */
   private boolean wouldLoseCommits(Observation seen) {
-    if (seen.cluster().has(Key.SYNC)
-        || !(seen.server() instanceof Server.Stopped stopped)
-        || stopped.ending() != Server.Ending.CLEAN) {
+    if (seen.cluster().has(Key.SYNC) || !shutdown.wasOrderly(seen)) {
       return false;
     }
     boolean rivals = false;
     for (Member member : seen.cluster().members()) {
       if (!member.name().equals(seen.node()) && member.mayLead()) {
-        if (Switchover.hasShutdownRecord(seen, member)) {
+        if (shutdown.hasReached(seen, member)) {
           return false;
         }
         rivals = true;

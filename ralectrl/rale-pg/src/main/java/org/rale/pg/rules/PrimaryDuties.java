@@ -1,8 +1,10 @@
 package org.rale.pg.rules;
 
+import java.util.List;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
 import org.rale.postgres.Position;
+import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
 
 /** What a {@link Leader} does while its server accepts writes. */
@@ -24,6 +26,7 @@ final class PrimaryDuties {
   private final Switchover switchover;
   private final StandbyProgress progress;
   private final SyncStandby syncStandby;
+  private final SwitchoverRehearsal rehearsal = new SwitchoverRehearsal();
 
   private long checkpointAt;
 
@@ -51,9 +54,8 @@ final class PrimaryDuties {
       out.report(
           ProblemCode.MAY_LEAD_OFF, "may_lead is off on the primary", "run rale-pg switchover");
     }
-    receivers.step(seen, primary);
-    progress.step(seen, primary);
-    if (!syncStandby.step(seen, primary)) {
+    rehearsal.step(seen, primary);
+    if (!replicate(seen, primary)) {
       checkpointAt = seen.now() + CHECKPOINT_DELAY_MS;
       return;
     }
@@ -71,17 +73,30 @@ final class PrimaryDuties {
     }
   }
 
+  /** Looks after the synchronous standbys, and returns whether other duties may follow. */
+  boolean replicate(Observation seen, Server.Primary primary) {
+    receivers.step(seen, primary);
+    progress.step(seen, primary);
+    return syncStandby.step(seen, primary);
+  }
+
+  List<Problem> warnings() {
+    return rehearsal.warnings();
+  }
+
   /**
    * Returns whether the primary is left running although it refuses the agent. It serves its
    * clients, and its position is read from pg_wal.
    */
   boolean stepWithoutSession(Observation seen) {
-    if (!seen.writable() || !seen.isUnavailable(Server.Cause.REFUSING)) {
+    if (!(seen.server() instanceof Server.Unavailable primary)
+        || !primary.writable()
+        || primary.cause() != Server.Cause.REFUSING) {
       return false;
     }
     takeOver(seen);
     if (health.isServing(seen)) {
-      syncStandby.stepWithoutSession(seen);
+      syncStandby.stepWithoutSession(seen, primary);
     }
     return health.isServing(seen);
   }

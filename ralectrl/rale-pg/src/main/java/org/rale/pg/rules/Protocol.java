@@ -69,8 +69,8 @@ public final class Protocol {
   }
 
   /** Releases the lock, and reserves it for a standby that has all WAL. */
-  static Update handOver(Observation seen, String successor, long reservedMs) {
-    return releaseLock(seen, ChangeCause.SWITCHOVER)
+  static Update handOver(Observation seen, ChangeCause cause, String successor, long reservedMs) {
+    return releaseLock(seen, cause)
         .delete(Key.SWITCHOVER)
         .putFor(Key.HANDOVER, successor, reservedMs);
   }

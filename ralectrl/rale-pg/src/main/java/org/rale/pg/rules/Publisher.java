@@ -59,11 +59,11 @@ final class Publisher {
    * @param stateName the agent's role, and its state within that
    * @param revoked see {@link Member#revoked}
    */
-  void step(Observation seen, String stateName, long revoked) {
+  void step(Observation seen, String stateName, long revoked, List<Problem> roleWarnings) {
     ClusterState cluster = seen.cluster();
     String path = ClusterState.NODE + seen.node();
     workload.observe(seen);
-    Member member = member(seen, stateName, revoked);
+    Member member = member(seen, stateName, revoked, roleWarnings);
     Member stored = cluster.member(seen.node());
     long current = lock.lease();
     Report.Archived archived = seen.report().notes().archived();
@@ -206,7 +206,8 @@ final class Publisher {
     }
   }
 
-  private Member member(Observation seen, String stateName, long revoked) {
+  private Member member(
+      Observation seen, String stateName, long revoked, List<Problem> roleWarnings) {
     long last = seen.cluster().position().timeline();
     Position position =
         seen.cluster().isRestored()
@@ -225,6 +226,7 @@ final class Publisher {
         };
     List<Problem> warnings = new ArrayList<>(receivers.warnings(seen));
     warnings.addAll(seen.report().notes().warnings());
+    warnings.addAll(roleWarnings);
     return new Member(
         seen.node(),
         seen.instance(),

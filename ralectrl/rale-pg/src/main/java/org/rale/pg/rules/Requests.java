@@ -4,6 +4,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.postgres.Answer;
 import org.rale.postgres.Entry;
 import org.rale.postgres.Key;
+import org.rale.postgres.Member;
 import org.rale.postgres.ServerRequest;
 
 /** Serves {@code rale-pg restart} and {@code rale-pg reload}, which ask by {@link Key#REQUEST}. */
@@ -24,7 +25,7 @@ final class Requests {
   /** No server is stopped that could not start again. */
   record Testing() implements Phase {}
 
-  /** A checkpoint precedes a restart, so that the shutdown has little left to write. */
+  /** See {@link ShutdownPreparation}. A restart never does without the shutdown checkpoint. */
   record Checkpointing() implements Phase {}
 
   /** A primary's clients are to wait in their poolers. */
@@ -53,12 +54,15 @@ final class Requests {
   /** The content of {@link Key#REQUEST} that the state belongs to. */
   private @Nullable Entry served;
 
+  private ShutdownPreparation preparation;
+
   Requests(Outbox out, JobSlot jobs, ServerHealth health, Shutdown shutdown, Poolers poolers) {
     this.out = out;
     this.jobs = jobs;
     this.health = health;
     this.shutdown = shutdown;
     this.poolers = poolers;
+    preparation = new ShutdownPreparation(out, jobs);
     phase = new StateMachine<>(out, new Idle());
   }
 
@@ -82,8 +86,11 @@ final class Requests {
     if (phase.get() instanceof Recorded) {
       phase.enter(Restarting.begin(seen));
       health.resetFailures();
-      shutdown.begin(seen, "restarting PostgreSQL on request");
+      shutdown.begin(seen, "restarting PostgreSQL on request", preparation.archiveWait(seen));
       return;
+    }
+    if (replaced && (phase.get() instanceof Checkpointing || phase.get() instanceof Pausing)) {
+      preparation.abandon();
     }
     ServerRequest request = seen.cluster().request();
     if (request == null || !request.node().equals(seen.node()) || request.lease() <= 0) {
@@ -103,12 +110,20 @@ final class Requests {
   }
 
   private void reload(Observation seen, ServerRequest request) {
-    if (phase.get() instanceof Answering answering) {
+    if (phase.get() instanceof Answering answering && isPolicyPublished(seen)) {
       out.write(seen, request.answer(seen.cluster(), answering.answer()));
     } else if (phase.get() instanceof Idle) {
       phase.enter(new Reloading());
       out.command(new Command.Reload());
     }
+  }
+
+  /** The next server to reload judges its own settings by this one's report. */
+  private static boolean isPolicyPublished(Observation seen) {
+    Member self = seen.cluster().member(seen.node());
+    return self == null
+        || (self.mayLead() == seen.policy().mayLead()
+            && self.traits().zone().equals(seen.policy().traits().zone()));
   }
 
   private void restart(Observation seen, ServerRequest request) {
@@ -134,6 +149,9 @@ final class Requests {
         record(seen, request);
       }
     } else if (jobs.isFree() && phase.get() instanceof Checkpointing) {
+      if (!preparation.step(seen)) {
+        return;
+      }
       if (health.isServing(seen) && !seen.policy().poolers().isEmpty()) {
         phase.enter(new Pausing(seen.now()));
         out.pollSoon();
@@ -163,7 +181,7 @@ final class Requests {
           "PostgreSQL would not start again");
     } else {
       phase.enter(new Checkpointing());
-      jobs.run(new Job.Checkpoint(1), (later, ignored) -> {});
+      preparation = new ShutdownPreparation(out, jobs);
     }
   }
 

@@ -1,5 +1,8 @@
 package org.rale.pg.rules;
 
+import java.util.List;
+import org.rale.postgres.Problem;
+
 /**
  * What an agent is to its cluster. {@link Roles} creates a new object whenever the role changes, so
  * nothing that a role has noted outlasts it.
@@ -17,6 +20,11 @@ sealed interface Role
   /** Returns the name of the state within the role; empty if it has none. */
   default String phase() {
     return "";
+  }
+
+  /** Returns what needs attention, but does not keep the role waiting. */
+  default List<Problem> warnings() {
+    return List.of();
   }
 
   /** Returns whether it is pausing the poolers for a shutdown that has not begun. */

@@ -67,7 +67,9 @@ final class Roles {
 
   private void leave(int exitCode) {
     if (!isLeaving()) {
-      role.enter(new Leaving(parts, exitCode), "rale-pg is stopping, and PostgreSQL with it");
+      role.enter(
+          new Leaving(parts, exitCode, role.get() instanceof Leader leader ? leader : null),
+          "rale-pg is stopping, and PostgreSQL with it");
     }
   }
 
@@ -140,7 +142,7 @@ final class Roles {
     boolean urgent = SessionHealth.commitsWait(seen) && !out.hasWrite() && !shutdown.isUnderWay();
     boolean mayPublish = seen.fresh() && seen.namesake() == null && !shortLease.isChallenged(seen);
     if (mayPublish && (urgent || !out.hasActed())) {
-      publisher.step(seen, stateName(), revoked(seen));
+      publisher.step(seen, stateName(), revoked(seen), role.get().warnings());
     }
   }
 

@@ -77,8 +77,10 @@ public sealed interface Server {
    *
    * @param writable whether it is not a standby
    * @param detail PostgreSQL's message; empty if there is none
+   * @param awaited the lowest LSN for which a commit waits for a standby, as the titles of the
+   *     processes show it; 0 if none waits. It is known only with {@link Cause#REFUSING}
    */
-  record Unavailable(Vitals vitals, Cause cause, boolean writable, String detail)
+  record Unavailable(Vitals vitals, Cause cause, boolean writable, String detail, long awaited)
       implements Running {}
 
   /** Why PostgreSQL did not answer. */
@@ -159,6 +161,7 @@ public sealed interface Server {
    * @param syncNamesInFile the same in postgresql.auto.conf, which the next reload would apply
    * @param allSenders the WAL senders that stream or catch up, the most advanced first
    * @param unarchived as in {@link Stopped}
+   * @param archiving whether the archiver is in the middle of one of those
    * @param waitsForDisk whether a session is waiting for a write or a sync
    * @param unreachable the standbys that have long left the guard's calls unanswered
    */
@@ -169,6 +172,7 @@ public sealed interface Server {
       String syncNamesInFile,
       List<Sender> allSenders,
       int unarchived,
+      boolean archiving,
       boolean waitsForDisk,
       Set<Address> unreachable)
       implements Running {

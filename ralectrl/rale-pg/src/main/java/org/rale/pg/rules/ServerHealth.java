@@ -27,7 +27,6 @@ final class ServerHealth {
     long answeredAt;
     long advancedAt;
     long notPrimaryAt;
-    long recoveringAt;
     long replayed;
     int crashes;
 
@@ -37,7 +36,6 @@ final class ServerHealth {
       answeredAt = now;
       advancedAt = now;
       notPrimaryAt = now;
-      recoveringAt = now;
     }
   }
 
@@ -113,9 +111,6 @@ final class ServerHealth {
     if (!(server instanceof Server.Primary)) {
       run.notPrimaryAt = seen.now();
     }
-    if (seen.isUnavailable(Server.Cause.STARTING)) {
-      run.recoveringAt = seen.now();
-    }
     activity = vitals.activity();
     run.replayed = replayed;
     if (answered && seen.since(Math.max(startedAt, failedAt)) >= STABLE_MS) {
@@ -127,7 +122,6 @@ final class ServerHealth {
     failures++;
     failedAt = seen.now();
     run.notPrimaryAt = seen.now();
-    run.recoveringAt = seen.now();
   }
 
   /** Returns whether the last start is long enough ago for another. */
@@ -197,11 +191,6 @@ final class ServerHealth {
   long primaryMs(Observation seen) {
     // The server may have crashed since the last report.
     return seen.reportedAt() - run.notPrimaryAt;
-  }
-
-  /** Returns for how long this agent has seen the server run without starting up or crashing. */
-  long uptimeMs(Observation seen) {
-    return seen.reportedAt() - run.recoveringAt;
   }
 
   long silentSeconds(Observation seen) {

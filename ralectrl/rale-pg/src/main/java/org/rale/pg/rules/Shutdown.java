@@ -4,6 +4,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
+import org.rale.postgres.Cutover;
+import org.rale.postgres.Member;
+import org.rale.postgres.Position;
 
 /** Stops PostgreSQL: by a fast shutdown for as long as that makes progress, or else by a fence. */
 final class Shutdown {
@@ -14,6 +17,29 @@ final class Shutdown {
 
   private static final long FENCE_AGAIN_MS = 1000;
 
+  /** What a primary's shutdown lets the archiver finish, while clients are locked out. */
+  enum ArchiveWait {
+    /** Nothing, because its command hangs. */
+    NOTHING(0),
+    /** A file that it has just begun, of which the archive might otherwise keep a part. */
+    CURRENT_FILE(2500),
+    /** The segment that the shutdown completes, which no other server would archive. */
+    LAST_SEGMENT(10_000),
+    /** All WAL, for as long as it makes progress. */
+    EVERYTHING(Long.MAX_VALUE);
+
+    private final long limitMs;
+
+    ArchiveWait(long limitMs) {
+      this.limitMs = limitMs;
+    }
+
+    /** Returns whether the next primary, which may be this server, is to archive the rest. */
+    boolean leavesBacklog() {
+      return this == NOTHING || this == CURRENT_FILE;
+    }
+  }
+
   sealed interface Phase {}
 
   record Idle() implements Phase {}
@@ -21,7 +47,7 @@ final class Shutdown {
   /**
    * @param standbys the servers that must receive the last record
    */
-  record Stopping(long since, Set<String> standbys, boolean waitsForArchive, long urgedAt)
+  record Stopping(long since, Set<String> standbys, ArchiveWait archive, long urgedAt)
       implements Phase {}
 
   record Fencing(long orderedAt) implements Phase {}
@@ -42,29 +68,49 @@ final class Shutdown {
 
   /** Begins a shutdown that waits for all standbys to receive the last record. */
   void begin(Observation seen, String reason) {
+    // A cutover replaces pg_wal, and so may the repair of a standby with archive_mode = always.
+    boolean walStays = seen.writable() && Cutover.underWay(seen.cluster()) == null;
+    begin(seen, reason, walStays ? ArchiveWait.CURRENT_FILE : ArchiveWait.EVERYTHING);
+  }
+
+  void begin(Observation seen, String reason, ArchiveWait archive) {
     // A session that exits may still commit, to drop its temporary tables.
     Set<String> standbys = new TreeSet<>(Set.of(Command.STAND_IN));
     seen.cluster().members().forEach(member -> standbys.add(member.name()));
     seen.cluster().servers().forEach(server -> standbys.add(server.name()));
-    begin(seen, reason, standbys, /* waitsForArchive= */ true);
+    begin(seen, reason, standbys, archive, new Command.Stop());
   }
 
-  /** Begins a shutdown that waits only for these standbys, and perhaps for the archive. */
-  void begin(Observation seen, String reason, Set<String> standbys, boolean waitsForArchive) {
-    begin(seen, reason, standbys, waitsForArchive, new Command.Stop());
-  }
-
-  /** The same, by {@link Command.Stop} or {@link Command.Drain}. */
-  void begin(
+  /**
+   * Begins a shutdown that waits only for the successor.
+   *
+   * @param skipsCheckpoint whether to use {@link Command.Drain}
+   */
+  void beginHandover(
       Observation seen,
       String reason,
-      Set<String> standbys,
-      boolean waitsForArchive,
-      Command stop) {
+      String successor,
+      ArchiveWait archive,
+      boolean skipsCheckpoint) {
+    begin(
+        seen,
+        reason,
+        Set.of(successor),
+        archive,
+        skipsCheckpoint
+            ? new Command.Drain(successor, !archive.leavesBacklog())
+            : new Command.Stop());
+  }
+
+  private void begin(
+      Observation seen, String reason, Set<String> standbys, ArchiveWait archive, Command stop) {
     if (phase.get() instanceof Idle && seen.running()) {
-      phase.enter(new Stopping(seen.now(), standbys, waitsForArchive, seen.now()), reason);
+      phase.enter(new Stopping(seen.now(), standbys, archive, seen.now()), reason);
       noteReason(reason);
       health.expectStop();
+      if (archive.leavesBacklog()) {
+        out.command(new Command.StopArchiver());
+      }
       out.command(stop);
     }
   }
@@ -101,6 +147,25 @@ final class Shutdown {
     return drainedRun == health.starts() ? Optional.ofNullable(drained) : Optional.empty();
   }
 
+  /** Returns whether the primary has stopped at a known {@link #end}, and not by a crash. */
+  boolean wasOrderly(Observation seen) {
+    return seen.server() instanceof Server.Stopped stopped
+        && (stopped.ending() == Server.Ending.CLEAN || drained().isPresent());
+  }
+
+  /** Returns the position of the shutdown record or, without one, that after the last commit. */
+  Position end(Observation seen) {
+    return drained().map(Input.Drained::end).orElse(seen.position());
+  }
+
+  /** Returns whether a standby has all WAL that it needs to be handed the lock (P-06). */
+  boolean hasReached(Observation seen, Member standby) {
+    Position end = end(seen);
+    return wasOrderly(seen)
+        && standby.timeline() == end.timeline()
+        && (drained().isPresent() ? standby.lsn() >= end.lsn() : standby.lsn() > end.lsn());
+  }
+
   boolean isUnderWay() {
     return !(phase.get() instanceof Idle);
   }
@@ -129,12 +194,12 @@ final class Shutdown {
         seen.server() instanceof Server.Primary || seen.server() instanceof Server.Standby;
     if (health.stalledMs(seen, stopping.since()) >= STALL_MS) {
       fence(seen, "its shutdown has made no progress for " + STALL_MS / 1000 + " s");
-    } else if (!stopping.waitsForArchive() && seen.isUnavailable(Server.Cause.ARCHIVING)) {
-      fence(seen, "it has shut down, and the switchover does not wait for the archive");
+    } else if (seen.since(stopping.since()) >= stopping.archive().limitMs
+        && seen.isUnavailable(Server.Cause.ARCHIVING)) {
+      fence(seen, "it has shut down, and leaves its unarchived WAL to the next primary");
     } else if (seen.since(stopping.urgedAt()) >= URGE_MS && (answers || seen.writable())) {
       phase.enter(
-          new Stopping(
-              stopping.since(), stopping.standbys(), stopping.waitsForArchive(), seen.now()));
+          new Stopping(stopping.since(), stopping.standbys(), stopping.archive(), seen.now()));
       // A server that still answers has missed the request. Otherwise a client of logical decoding
       // may be in the way, which may never confirm the last position.
       out.command(answers ? new Command.Stop() : new Command.EndSenders(stopping.standbys()));

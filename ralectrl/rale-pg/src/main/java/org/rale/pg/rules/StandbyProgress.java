@@ -106,6 +106,20 @@ final class StandbyProgress {
     report(seen, primary);
   }
 
+  /** Takes a standby that has not got beyond one LSN for timed out, until it reaches another. */
+  void giveUp(Observation seen, String name, long stuckAt, long owed) {
+    if (seen.server() instanceof Server.Primary primary && primary.sender(name) == null) {
+      return;
+    }
+    Standby standby = standbys.computeIfAbsent(name, unused -> new Standby());
+    if (!standby.timedOut && standby.flushed <= stuckAt) {
+      out.warn("commits have waited too long for " + name);
+      standby.timedOut = true;
+      standby.probation = new Probation(seen.reportedAt(), owed);
+      standby.probationMs = Math.max(standby.probationMs, SHORTEST_PROBATION_MS);
+    }
+  }
+
   /**
    * Returns whether this standby has held up commits, and has not kept up for long enough since.
    */

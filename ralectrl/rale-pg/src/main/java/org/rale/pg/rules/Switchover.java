@@ -1,8 +1,10 @@
 package org.rale.pg.rules;
 
-import java.util.Set;
+import org.rale.postgres.ArchiveRetention;
+import org.rale.postgres.ChangeCause;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
+import org.rale.postgres.Position;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
 import org.rale.postgres.SwitchoverRequest;
@@ -47,9 +49,14 @@ final class Switchover {
 
   record Refusing(Request request, Problem reason) implements BeforeShutdown {}
 
-  record Stopping(Request request, String successor) implements AfterShutdown {}
+  /**
+   * @param archives whether this server must archive its last segment, which the successor would
+   *     not
+   */
+  record Stopping(Request request, String successor, boolean archives) implements AfterShutdown {}
 
-  record Confirming(Request request, String successor, long stoppedAt) implements AfterShutdown {}
+  record Confirming(Request request, String successor, boolean archives, long stoppedAt)
+      implements AfterShutdown {}
 
   /** The update may reach the store late, so it is repeated until the lock is gone. */
   record HandingOver(String successor) implements AfterShutdown {}
@@ -62,7 +69,7 @@ final class Switchover {
   private final Shutdown shutdown;
   private final Poolers poolers;
   private final StateMachine<Phase> phase;
-  private ShutdownForecast forecast = new ShutdownForecast();
+  private ShutdownPreparation preparation;
 
   Switchover(Components parts) {
     out = parts.out;
@@ -70,13 +77,16 @@ final class Switchover {
     jobs = parts.jobs;
     shutdown = parts.shutdown;
     poolers = parts.poolers;
+    preparation = new ShutdownPreparation(out, jobs);
     phase = new StateMachine<>(out, new Idle());
   }
 
-  /** Returns whether a standby has received the shutdown checkpoint of the stopped server. */
-  static boolean hasShutdownRecord(Observation seen, Member standby) {
-    return standby.timeline() == seen.position().timeline()
-        && standby.lsn() > seen.position().lsn();
+  /**
+   * Returns the update that reserves the lock for a standby that has reached the end of the WAL.
+   */
+  static Update handOver(Observation seen, ChangeCause cause, String successor, Position end) {
+    return AcknowledgedWal.withPosition(
+        seen, Protocol.handOver(seen, cause, successor, HANDOVER_MS), end.lsn());
   }
 
   boolean holdsClients() {
@@ -89,6 +99,7 @@ final class Switchover {
 
   void observe(Observation seen) {
     if (phase.get() instanceof BeforeShutdown current && isWithdrawn(seen, current.request())) {
+      preparation.abandon();
       phase.enter(new Idle());
     }
   }
@@ -107,13 +118,14 @@ final class Switchover {
           seen.paused()
               ? new Refusing(request, MAINTENANCE)
               : new Checking(request, new SwitchoverChecks(seen, forced)));
-      forecast = new ShutdownForecast();
+      preparation = new ShutdownPreparation(out, jobs);
     }
     if (phase.get() instanceof Checking checking) {
       check(seen, primary, checking);
     } else if (phase.get() instanceof Pausing pausing) {
       pause(seen, primary, pausing);
     } else if (phase.get() instanceof Refusing refusing) {
+      preparation.abandon();
       refuse(seen, refusing.request(), refusing.reason());
     }
   }
@@ -122,27 +134,28 @@ final class Switchover {
     Request request = checking.request();
     SwitchoverChecks checks = checking.checks();
     String target = SwitchoverChecks.target(seen, primary);
-    SwitchoverChecks.Obstacle obstacle = checks.obstacle(seen, primary, target);
-    boolean busy = !jobs.isFree() && !forecast.isSlow(seen);
+    boolean busy = preparation.isWaiting(seen);
+    SwitchoverChecks.Obstacle obstacle = busy ? null : checks.obstacle(seen, primary, target);
     if (busy) {
       checks.noteProgress(seen);
     }
-    if (obstacle != null) {
+    if (!preparation.failure().isEmpty()) {
+      phase.enter(
+          new Refusing(
+              request,
+              Problem.of(
+                  ProblemCode.SWITCHOVER_FAILED,
+                  "the preceding checkpoint failed: " + preparation.failure(),
+                  "see the server log")));
+    } else if (obstacle != null) {
       out.reportQuietly(obstacle.problem().causing("the switchover is waiting"));
       if (checks.isStalledBy(seen, obstacle)) {
         phase.enter(new Refusing(request, obstacle.problem()));
       }
     } else if (busy || seen.paused()) {
       out.reportQuietly(seen.paused() ? MAINTENANCE.causing("the switchover is waiting") : null);
-    } else if (forecast.needsCheckpoint()) {
-      ShutdownForecast current = forecast;
-      current.checkpointBegins(seen);
-      jobs.run(
-          new Job.Checkpoint(1),
-          (later, result) -> {
-            current.checkpointEnded(later);
-            checkpointEnded(result);
-          });
+    } else if (!preparation.step(seen)) {
+      checks.recheckReplay();
     } else if (seen.policy().poolers().isEmpty()) {
       stop(seen, request, target);
     } else {
@@ -170,46 +183,32 @@ final class Switchover {
   }
 
   private void stop(Observation seen, Request request, String target) {
-    phase.enter(new Stopping(request, target));
-    shutdown.begin(
+    boolean archives =
+        !request.forced() && ArchiveRetention.of(seen.cluster(), target) == ArchiveRetention.NONE;
+    phase.enter(new Stopping(request, target, archives));
+    shutdown.beginHandover(
         seen,
         "switchover to " + target,
-        Set.of(target),
-        /* waitsForArchive= */ !request.forced(),
-        forecast.isSlow(seen) ? new Command.Drain(target, !request.forced()) : new Command.Stop());
-  }
-
-  private void checkpointEnded(Job.Result result) {
-    if (!(phase.get() instanceof Checking checking)) {
-      return;
-    }
-    if (result instanceof Job.Result.Done) {
-      checking.checks().recheckReplay();
-
-    } else {
-      phase.enter(
-          new Refusing(
-              checking.request(),
-              Problem.of(
-                  ProblemCode.SWITCHOVER_FAILED,
-                  "the preceding checkpoint failed: " + result.problem(),
-                  "see the server log")));
-    }
+        target,
+        archives ? Shutdown.ArchiveWait.EVERYTHING : preparation.archiveWait(seen),
+        preparation.isCheckpointSlow(seen));
   }
 
   /** Hands the lock over, or cancels the switchover, once PostgreSQL has stopped. */
   void finish(Observation seen) {
     out.pollSoon();
     if (phase.get() instanceof Stopping stopping) {
-      phase.enter(new Confirming(stopping.request(), stopping.successor(), seen.now()));
+      phase.enter(
+          new Confirming(
+              stopping.request(), stopping.successor(), stopping.archives(), seen.now()));
     }
     if (phase.get() instanceof Confirming confirming) {
       phase.enter(confirm(seen, confirming));
     }
     if (phase.get() instanceof HandingOver handingOver) {
-      long end = shutdown.drained().map(Input.Drained::end).orElse(seen.position()).lsn();
-      Update handover = Protocol.handOver(seen, handingOver.successor(), HANDOVER_MS);
-      out.write(seen, AcknowledgedWal.withPosition(seen, handover, end));
+      out.write(
+          seen,
+          handOver(seen, ChangeCause.SWITCHOVER, handingOver.successor(), shutdown.end(seen)));
     } else if (phase.get() instanceof Canceling canceling) {
       refuse(seen, canceling.request(), canceling.reason());
     }
@@ -218,22 +217,16 @@ final class Switchover {
   private Phase confirm(Observation seen, Confirming confirming) {
     Request request = confirming.request();
     Member successor = seen.cluster().member(confirming.successor());
-    Input.Drained drained = shutdown.drained().orElse(null);
-    if (!(seen.server() instanceof Server.Stopped stopped)
-        || (stopped.ending() != Server.Ending.CLEAN && drained == null)) {
+    if (!(seen.server() instanceof Server.Stopped stopped) || !shutdown.wasOrderly(seen)) {
       return new Canceling(
           request,
           Problem.of(
               ProblemCode.SWITCHOVER_FAILED,
               "PostgreSQL did not shut down cleanly",
               "see the server log"));
-    } else if (stopped.unarchived() > 0 && !request.forced()) {
+    } else if (stopped.unarchived() > 0 && confirming.archives()) {
       return new Canceling(request, SwitchoverChecks.unarchived(stopped.unarchived()));
-    } else if (successor != null
-        && (drained == null
-            ? hasShutdownRecord(seen, successor)
-            : successor.timeline() == drained.end().timeline()
-                && successor.lsn() >= drained.end().lsn())) {
+    } else if (successor != null && shutdown.hasReached(seen, successor)) {
       return new HandingOver(successor.name());
     } else if (seen.since(confirming.stoppedAt()) >= CONFIRMATION_MS) {
       // A shutdown is clean even if it gave up on a standby after wal_sender_timeout.

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.rale.postgres.ArchiveRetention;
 import org.rale.postgres.Member;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
@@ -15,10 +16,10 @@ import org.rale.postgres.Text;
 
 /** What must hold before the primary stops for one switchover, and whether it is getting closer. */
 final class SwitchoverChecks {
-  private static final long STALL_MS = 15_000;
+  static final long STALL_MS = 15_000;
 
   /** The target must replay what the primary has within this time. */
-  private static final long MAX_LAG_MS = 3000;
+  static final long MAX_LAG_MS = 3000;
 
   enum Check {
     STREAMING,
@@ -56,7 +57,12 @@ final class SwitchoverChecks {
     if (!target.equals(SwitchoverRequest.ANY)) {
       return target;
     }
-    List<String> standbys = StandbyChoice.standbys(seen.cluster(), primary);
+    return best(seen, primary, StandbyChoice.standbys(seen.cluster(), primary));
+  }
+
+  /** Returns the one of these standbys that would make the best primary; empty if there is none. */
+  static String best(Observation seen, Server.Primary primary, List<String> candidates) {
+    List<String> standbys = new ArrayList<>(candidates);
     List<String> keepers = SlotRisks.keepers(seen.report().notes().inventory(), seen.cluster());
     if (standbys.stream().anyMatch(keepers::contains)) {
       standbys.removeIf(name -> lostSlot(seen, name).isPresent());
@@ -126,8 +132,7 @@ final class SwitchoverChecks {
               ProblemCode.SWITCHOVER_TARGET_LAGGING,
               target + " has not caught up as the synchronous standby"));
     }
-    // The standby would never archive these.
-    if (primary.unarchived() > 0 && !forced) {
+    if (!forced && mustArchiveFirst(seen, primary, target)) {
       return new Obstacle(Check.ARCHIVE, primary.unarchived(), unarchived(primary.unarchived()));
     }
     // A promotion ends a pause of replay.
@@ -162,6 +167,12 @@ final class SwitchoverChecks {
       impairments.removeAll(self.impairments());
     }
     return impairments.isEmpty() ? null : impairments.get(0);
+  }
+
+  /** Returns whether segments wait for the archive that the target may not have. */
+  static boolean mustArchiveFirst(Observation seen, Server.Primary primary, String target) {
+    return primary.unarchived() > 0
+        && ArchiveRetention.of(seen.cluster(), target) != ArchiveRetention.ALL;
   }
 
   static Problem unarchived(int segments) {

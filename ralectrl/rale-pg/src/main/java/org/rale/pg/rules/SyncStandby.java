@@ -34,12 +34,6 @@ final class SyncStandby {
   /** How long commits wait for the synchronous standby after a restart of the primary. */
   static final long RECONNECT_MS = 2000;
 
-  /**
-   * The same for a primary without a session. It cannot announce that it is ready, so the standby's
-   * agent does not wake the WAL receiver, which retries every 5 s.
-   */
-  private static final long UNANNOUNCED_RECONNECT_MS = 5000 + RECONNECT_MS;
-
   /** The quorum that is to be named, during one run of PostgreSQL. */
   record Goal(Quorum quorum, int start) {}
 
@@ -74,6 +68,7 @@ final class SyncStandby {
   private final StandbyProgress progress;
   private final SyncSetting setting;
   private final StandIn standIn;
+  private final CommitDeadline deadline;
   private final StateMachine<Phase> phase;
 
   /**
@@ -88,9 +83,6 @@ final class SyncStandby {
   /** Whether the same was done because the mode is off. */
   private boolean releasedForModeOff;
 
-  /** Since when a primary without a session has had too few standbys that stream. */
-  private OptionalLong standbysMissingSince = OptionalLong.empty();
-
   private long barrierFailedAt = LONG_AGO;
   private boolean needsReply;
 
@@ -104,6 +96,7 @@ final class SyncStandby {
     receivers = parts.receivers;
     setting = parts.syncSetting;
     standIn = new StandIn(out);
+    deadline = new CommitDeadline(health);
     phase = new StateMachine<>(out, new Idle());
   }
 
@@ -149,9 +142,8 @@ final class SyncStandby {
   /** Notes what the present quorum shows, and chooses the next. */
   private QuorumChange assess(Observation seen, Server.Primary primary) {
     Quorum recorded = recorded(seen);
-    if (isStreaming(seen, recorded)) {
-      standbysMissingSince = OptionalLong.empty();
-    }
+    deadline.observe(seen, primary, recorded);
+    deadline.enforce(seen, progress);
     boolean enforced =
         enforces(primary.syncNames(), recorded)
             && enforces(primary.syncNamesInFile(), recorded)
@@ -173,7 +165,9 @@ final class SyncStandby {
    * A primary that has gone on alone can't be replaced, even if the fault turns out to be its own.
    */
   private boolean mustLocateFaultFirst(Observation seen, QuorumChange change) {
-    return change.enforced()
+    // Each poll that fails begins the inquiry again, so only a verdict outlasts the deadline.
+    return (!deadline.hasExpired(seen) || witnesses.blamePrimary(seen))
+        && change.enforced()
         && change.altersQuorum()
         && witnesses.mayBlamePrimary()
         && Resignation.hasSuccessor(seen, name -> true);
@@ -184,6 +178,7 @@ final class SyncStandby {
     return change.enforced()
         && change.leavesPrimaryAlone()
         && hasJustStarted
+        && deadline.waitedMs() < RECONNECT_MS
         && mayReconnect(seen, change.recorded());
   }
 
@@ -215,9 +210,9 @@ final class SyncStandby {
 
   /**
    * Lets a primary that refuses the agent go on alone, if its standbys' agents report none that
-   * streams.
+   * streams, or the {@link CommitDeadline} has expired.
    */
-  void stepWithoutSession(Observation seen) {
+  void stepWithoutSession(Observation seen, Server.Unavailable primary) {
     if (seen.policy().mode() == Policy.Mode.OFF) {
       if (removeKey(seen, AcknowledgedWal.recorded(seen)) && !releasedForModeOff) {
         releasedForModeOff = true;
@@ -227,23 +222,23 @@ final class SyncStandby {
     }
     Entry sync = seen.cluster().get(Key.SYNC);
     Quorum recorded = recorded(seen);
-    if (seen.policy().mode() != Policy.Mode.ON || isStreaming(seen, recorded)) {
-      standbysMissingSince = OptionalLong.empty();
+    deadline.observe(seen, primary, recorded);
+    deadline.enforce(seen, progress);
+    boolean overdue = deadline.hasExpired(seen);
+    if (seen.policy().mode() != Policy.Mode.ON || (isStreaming(seen, recorded) && !overdue)) {
       return;
     }
     // A crash ends the agent's session and the streams at once, and is recognized only later.
-    long missingSince = standbysMissingSince.orElse(seen.now());
-    standbysMissingSince = OptionalLong.of(missingSince);
-    if ((seen.reportedAt() - missingSince < RECONNECT_MS
-            || health.uptimeMs(seen) < UNANNOUNCED_RECONNECT_MS)
-        && mayReconnect(seen, recorded)) {
+    if (deadline.waitedMs() < CommitDeadline.RETRY_MS && mayReconnect(seen, recorded)) {
       out.pollSoon();
       return;
     }
     if (sync.revision() != weakenedRevision
         || !sync.value().equals(Quorum.NONE.encode(seen.node(), 0))) {
       weakenKey(seen, recorded, Quorum.NONE, 0, AcknowledgedWal.recorded(seen));
-    } else if (releasedRevision != weakenedRevision && !standIn.isPresumedWorking(seen)) {
+    } else if (overdue
+        || (releasedRevision != weakenedRevision && !standIn.isPresumedWorking(seen))) {
+      deadline.startOver();
       releasedRevision = weakenedRevision;
       phase.enter(new Idle());
       setting.set("");

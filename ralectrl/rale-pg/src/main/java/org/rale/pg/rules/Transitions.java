@@ -110,8 +110,13 @@ final class Transitions {
           new Rule(
               "leaving",
               from(Leaving.Beginning.class),
+              Leaving.Archiving.class,
+              "no other server would archive the remaining WAL"),
+          new Rule(
+              "leaving",
+              from(Leaving.Beginning.class, Leaving.Archiving.class),
               Leaving.Checkpointing.class,
-              "a standby could take over"),
+              "the shutdown is to have little left to do"),
           new Rule(
               "leaving",
               from(Leaving.Checkpointing.class),
@@ -119,7 +124,11 @@ final class Transitions {
               "the checkpoint has ended"),
           new Rule(
               "leaving",
-              from(Leaving.Beginning.class, Leaving.Checkpointing.class, Leaving.Pausing.class),
+              from(
+                  Leaving.Beginning.class,
+                  Leaving.Archiving.class,
+                  Leaving.Checkpointing.class,
+                  Leaving.Pausing.class),
               Leaving.Stopping.class,
               "nothing is left to prepare"),
           new Rule(
@@ -295,6 +304,7 @@ final class Transitions {
           new Event(CuttingOver.class, Level.INFO, ""),
           new Event(Joining.class, Level.WARN, "joining the cluster again: "),
           new Event(Leaving.class, Level.INFO, ""),
+          new Event(Leaving.Archiving.class, Level.INFO, "waiting for the archive first: "),
           new Event(Leader.Promoting.class, Level.INFO, ""),
           new Event(Leader.Starting.class, Level.INFO, ""),
           new Event(Follower.Confirming.class, Level.INFO, ""),

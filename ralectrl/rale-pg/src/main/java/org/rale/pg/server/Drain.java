@@ -93,7 +93,7 @@ final class Drain {
               Processes.await(STEP_MS, CHECK_MS, postmaster::hasExited)
                   && wal.endsAt(end, control)));
     } catch (SQLException | IOException | OperationException e) {
-      host.log().warn("the switchover must wait for a shutdown checkpoint: {}", e.getMessage());
+      host.log().warn("clients must wait for a shutdown checkpoint: {}", e.getMessage());
       return Optional.empty();
     }
   }
@@ -121,7 +121,7 @@ final class Drain {
     long deadline = Uptime.now() + STEP_MS;
     while (true) {
       boolean quiet = session.query(END_LATECOMERS).isEmpty();
-      // As in a clean switchover, subscribers and other standbys get a moment too.
+      // As in a clean switchover, subscribers, other standbys and the archiver get a moment too.
       boolean othersHadTime = Uptime.now() >= deadline - STEP_MS / 2;
       List<Copies> rows =
           session.query(PROGRESS.formatted(SqlSession.literal(standby)), Copies.class);
@@ -130,7 +130,7 @@ final class Drain {
       } else if (quiet
           && rows.get(0).standbyHasAll()
           && (rows.get(0).sentToAll() || othersHadTime)
-          && !(archives && wal.readySegments() > 0)) {
+          && (archives ? wal.readySegments() == 0 : othersHadTime || !postmaster.isArchiving())) {
         return new Position(WalDirectory.timelineOf(rows.get(0).segment()), rows.get(0).flushed());
       }
       require(Uptime.now() < deadline, standby + " or the archive lacks WAL");

@@ -341,6 +341,7 @@ final class Monitor {
             Starter.unquoted(inFile("synchronous_standby_names", row.syncNames())),
             List.copyOf(senders),
             unarchived,
+            unarchived > 0 && postmaster.isArchiving(),
             row.waitsForDisk(),
             guard.grantors().unreachable()),
         new Position(WalDirectory.timelineOf(row.segment()), row.flushed()));
@@ -372,12 +373,13 @@ final class Monitor {
     Server.Vitals vitals =
         vitals(
             Objects.requireNonNullElse(configured, ""), receivers.isEmpty() ? 0 : receivers.get(0));
-    return new Sample(new Server.Unavailable(vitals, cause, writable, detail), null);
+    long awaited = writable && cause == Server.Cause.REFUSING ? postmaster.awaitedLsn() : 0;
+    return new Sample(new Server.Unavailable(vitals, cause, writable, detail, awaited), null);
   }
 
   private boolean isOnlyArchiving() {
     try {
-      return wal.readySegments() > 0
+      return postmaster.isArchiving()
           && host.data().control().state() == ControlFile.State.SHUT_DOWN
           && postmaster.walSenders().isEmpty();
     } catch (IOException | OperationException e) {

@@ -308,7 +308,9 @@ final class ServerPoller {
       backgroundMaintenance.setConfirmed(true);
     } else if (monitor != null) {
       executeOnRunning(command, monitor, fencesSeen);
-    } else if (!(command instanceof Command.Stop || command instanceof Command.EndSenders)) {
+    } else if (!(command instanceof Command.Stop
+        || command instanceof Command.StopArchiver
+        || command instanceof Command.EndSenders)) {
       throw new OperationException("PostgreSQL has exited in the meantime: see its log");
     }
   }
@@ -319,6 +321,10 @@ final class ServerPoller {
     monitor.setMaintenanceDeferred(true);
     if (command instanceof Command.Stop) {
       commands.stop();
+    } else if (command instanceof Command.StopArchiver) {
+      monitor.postmaster().stopArchiver();
+    } else if (command instanceof Command.RestartArchiver) {
+      monitor.postmaster().restartArchiver();
     } else if (command instanceof Command.Drain drain) {
       new Drain(host, monitor, wal).run(drain).ifPresentOrElse(inputs, commands::stop);
     } else if (command instanceof Command.EndSenders end) {

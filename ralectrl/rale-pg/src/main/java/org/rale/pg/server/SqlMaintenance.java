@@ -26,7 +26,10 @@ import org.rale.pg.server.archive.Archiving;
 import org.rale.pg.server.configuration.Configuration;
 import org.rale.pg.server.session.Row;
 import org.rale.pg.server.session.SqlSession;
+import org.rale.pg.server.slots.ArchiveSlot;
 import org.rale.pg.server.slots.Slots;
+import org.rale.postgres.ArchiveBacklog;
+import org.rale.postgres.ArchiveRetention;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Inventory;
 import org.rale.postgres.Key;
@@ -100,11 +103,13 @@ final class SqlMaintenance {
   private final Interval yieldInterval = new Interval(1000);
 
   private final Interval archiveInterval = new Interval(500);
+  private final Interval retentionInterval = new Interval(2000);
   private final Interval checkInterval = new Interval(5000);
   private final Interval reportInterval = new Interval(20_000);
   private final Map<String, Problem> warnings = new TreeMap<>();
   private @Nullable Archiving archiving;
   private long unarchivedSeconds = Text.UNKNOWN;
+  private ArchiveRetention retention = ArchiveRetention.UNKNOWN;
   private boolean hasRole;
   private boolean hasAllTablespaces;
   private String reportedLoad = "";
@@ -156,7 +161,7 @@ final class SqlMaintenance {
         archived,
         List.copyOf(all),
         durabilityRisks,
-        slots.kept(),
+        slots.kept().with(retention),
         crowding,
         inventory);
   }
@@ -207,6 +212,9 @@ final class SqlMaintenance {
       attempt("remove the name from postmaster.opts", session -> removeRecordedName());
       attempt("check the tablespaces", session -> checkTablespaces(session, primary));
       attempt("check the settings for durability", session -> checkDurability(session, primary));
+    }
+    if (retentionInterval.due()) {
+      checkRetention(configuration, primary ? null : ArchiveBacklog.of(cluster));
     }
     if (reportInterval.due() || !configuration.loadedAt().equals(reportedLoad)) {
       reportedLoad = configuration.loadedAt();
@@ -316,6 +324,15 @@ final class SqlMaintenance {
               host, session, wal, monitor.postmaster()::reload, archive::restore, background);
     }
     warn("archive gap", archiving.step(session, data, cluster, Uptime.now()));
+  }
+
+  private void checkRetention(Configuration configuration, @Nullable ArchiveBacklog backlog) {
+    retention = backlog == null ? ArchiveRetention.UNKNOWN : ArchiveRetention.NONE;
+    if (backlog != null && configuration.archives()) {
+      attempt(
+          "check the slot for the archive",
+          session -> retention = ArchiveSlot.retention(session, backlog));
+    }
   }
 
   private void checkArchive(SqlSession session, Configuration configuration, boolean primary)

@@ -5,6 +5,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Policy;
+import org.rale.postgres.ArchiveRetention;
+import org.rale.postgres.ChangeCause;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
 import org.rale.postgres.Position;
@@ -29,6 +31,9 @@ final class Commits {
 
   private String forcedTo = "";
   private String switchedTo = "";
+
+  /** Whether that handover was part of a stop, which the archive cannot prevent. */
+  private boolean stopped;
 
   Commits(World world) {
     this.world = world;
@@ -128,9 +133,13 @@ final class Commits {
       known = log == null || (known != null && known.contains(log)) ? known : log;
     }
     if (after.get(Key.HANDOVER).revision() > before.get(Key.HANDOVER).revision()) {
+      ChangeCause cause = after.releaseCause(before.get(Key.PRIMARY).revision());
+      stopped = cause != null && cause.code() == ChangeCause.Code.AGENT_STOPPED;
       // A restored store may have the keys of a switchover that is long past.
       boolean switching =
-          before.has(Key.SWITCHOVER) && before.has(Key.PRIMARY) && !before.has(Key.RESTORED);
+          (stopped || before.has(Key.SWITCHOVER))
+              && before.has(Key.PRIMARY)
+              && !before.has(Key.RESTORED);
       switchedTo = switching ? after.handoverTarget() : "";
     }
     if (after.get(Key.PRIMARY).revision() > before.get(Key.PRIMARY).revision()) {
@@ -196,7 +205,7 @@ final class Commits {
       throw new SimFailure(primary + " lacks " + lag + " bytes of the last reported position");
     }
     if (primary.name.equals(switchedTo) && latest != null) {
-      judgeSwitchover(base);
+      judgeSwitchover(primary, base);
     }
     if (latest != null && !latest.writer.equals(primary.name) && switchedTo.isEmpty()) {
       boolean loses = latest.acknowledged > base.shared(latest.upTo(latest.end));
@@ -215,13 +224,19 @@ final class Commits {
     }
   }
 
-  private void judgeSwitchover(Log base) {
-    world.saw(Seen.SWITCHOVER);
+  private void judgeSwitchover(Machine successor, Log base) {
+    world.saw(stopped ? Seen.HANDED_OVER_AT_STOP : Seen.SWITCHOVER);
     if (latest.acknowledged != 0 && !base.contains(latest.upTo(latest.acknowledged))) {
       throw new SimFailure(
           "the switchover loses the commit at " + latest.upTo(latest.acknowledged));
     }
-    if (world.plan.archive() && latest.archived < Log.segmentStart(base.end())) {
+    boolean inherited =
+        successor.retention == ArchiveRetention.ALL
+            || (successor.retention == ArchiveRetention.LATEST && !latest.seenUnarchived);
+    if (world.plan.archive()
+        && !stopped
+        && !inherited
+        && latest.archived < Log.segmentStart(base.end())) {
       throw new SimFailure("the switchover leaves a gap in the archive from " + latest.archived);
     }
   }

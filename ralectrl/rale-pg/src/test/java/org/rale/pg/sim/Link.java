@@ -57,7 +57,7 @@ final class Link {
   }
 
   boolean hasEndedAtStandby() {
-    return hasEnded(standby, source.machine);
+    return !standby.has(Trouble.RECEIVER_HANGS) && hasEnded(standby, source.machine);
   }
 
   private boolean hasEnded(Machine here, Machine there) {
@@ -72,6 +72,7 @@ final class Link {
     if (closed
         || source.isStalled()
         || standby.has(Trouble.SENDER_HANGS)
+        || standby.has(Trouble.RECEIVER_HANGS)
         || !source.machine.sendsTo(standby)) {
       return;
     }

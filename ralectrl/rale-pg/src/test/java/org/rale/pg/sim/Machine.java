@@ -12,6 +12,7 @@ import org.rale.pg.rules.Caretaker;
 import org.rale.pg.rules.Input;
 import org.rale.pg.rules.Policy;
 import org.rale.postgres.Address;
+import org.rale.postgres.ArchiveRetention;
 import org.rale.postgres.Inventory;
 import org.rale.postgres.Problem;
 import org.rale.postgres.Roster;
@@ -79,6 +80,10 @@ final class Machine {
   List<Problem> findings = List.of();
 
   Inventory inventory = Inventory.NONE;
+
+  /** What it keeps of the unarchived WAL as a standby. */
+  ArchiveRetention retention;
+
   Roster roster = Roster.NONE;
   boolean reinit;
 
@@ -116,6 +121,9 @@ final class Machine {
     this.index = index;
     name = String.valueOf((char) ('a' + index));
     connectsFrom = name;
+    retention =
+        List.of(ArchiveRetention.ALL, ArchiveRetention.LATEST, ArchiveRetention.NONE)
+            .get((int) ((world.plan.seed() / 7 + index) % 3));
     wantsFast = world.plan.isFast(index);
     configured = world.plan.policy(name, world.plan.mode(), true, wantsFast);
     policy = configured;

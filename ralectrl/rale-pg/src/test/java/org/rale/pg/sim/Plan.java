@@ -99,6 +99,10 @@ record Plan(
       }
     } else if (seed % 5 == 2) {
       faults.addAll(List.of(Fault.DIRTY_BUFFERS, Fault.SWITCHOVER));
+    } else if (seed % 10 == 3) {
+      faults.addAll(List.of(Fault.DIRTY_BUFFERS, Fault.ARCHIVE_HANGS, Fault.SERVICE_STOPPED));
+    } else if (seed % 10 == 4) {
+      faults.addAll(List.of(Fault.SESSIONS_REFUSED, Fault.POLLS_TIME_OUT, Fault.SENDER_HANGS));
     }
     if (seed % 4000 >= 2900 && seed % 4000 < 3500) {
       // Until the first clone, the new database has only one copy, which must not be destroyed.

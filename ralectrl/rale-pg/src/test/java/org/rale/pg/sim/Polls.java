@@ -12,13 +12,17 @@ import org.rale.pg.rules.Sessions;
 import org.rale.pg.rules.Wal;
 import org.rale.postgres.Address;
 import org.rale.postgres.Answer;
+import org.rale.postgres.ArchiveBacklog;
 import org.rale.postgres.KeptSlots;
+import org.rale.postgres.LsnRanges;
 import org.rale.postgres.Position;
 
 /** Carries out the commands of an agent, and reports on its server. */
 final class Polls {
   /** How long a command waits for its setting to appear in the session. */
   private static final long RELOAD_WAIT_MS = 500;
+
+  private static final String BACKLOG = new ArchiveBacklog(1, 0, 0, LsnRanges.ALL).encode();
 
   private final AgentProcess agent;
   private final Machine machine;
@@ -44,6 +48,8 @@ final class Polls {
       hang(step);
     } else if (machine.has(Trouble.COMMANDS_FAIL) && world.dice.chance(0.1)) {
       agent.after(world.dice.between(100, 2000), step);
+    } else if (machine.has(Trouble.POLLS_SLOW)) {
+      agent.after(1000, step);
     } else if (isFrozen()) {
       awaitThaw(step, world.now() + 1000);
     } else {
@@ -107,6 +113,10 @@ final class Polls {
       if (confirm.standby() && machine.disk != null) {
         machine.disk.role = Data.Role.STANDBY;
       }
+    } else if (command instanceof Command.StopArchiver) {
+      if (postgres != null) {
+        postgres.stopArchiver();
+      }
     } else if (postgres == null) {
       return command instanceof Command.Stop ? "" : "PostgreSQL is not running";
     } else {
@@ -135,7 +145,7 @@ final class Polls {
       agent.contracts.interrupts(postgres);
       postgres.stop();
       if (command instanceof Command.Drain drain) {
-        postgres.drain(drain.standby(), agent);
+        postgres.drain(drain, agent);
       }
     } else if (command instanceof Command.EndSenders end) {
       postgres.logicalSender = false;
@@ -146,6 +156,8 @@ final class Polls {
         }
       }
 
+    } else if (command instanceof Command.RestartArchiver) {
+      postgres.restartArchiver();
     } else if (command instanceof Command.UseArchive use) {
       recovery.useArchive = use.use();
     } else if (!postgres.answersAgent()) {
@@ -251,10 +263,10 @@ final class Polls {
         new Report.Notes(
             List.of(),
             "",
-            Report.Archived.UNKNOWN,
+            archived(server),
             machine.findings,
             "",
-            KeptSlots.NONE,
+            new KeptSlots(List.of(), false, true, machine.retention),
             machine.crowding,
             machine.inventory);
     return new Report(
@@ -266,6 +278,13 @@ final class Polls {
         scanning,
         failure,
         notes);
+  }
+
+  /** The rules ask only whether a backlog is on record, so it always lacks the same WAL. */
+  private Report.Archived archived(Server server) {
+    return world.plan.archive() && server instanceof Server.Primary
+        ? new Report.Archived(0, BACKLOG, false, 0)
+        : Report.Archived.UNKNOWN;
   }
 
   private Sessions sessions(Server server) {

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Input;
 import org.rale.pg.rules.Server;
@@ -52,6 +53,11 @@ final class Postgres {
   private long stopAt = NEVER;
   private long deadAt = NEVER;
   private long checkpointAt = NEVER;
+  private long archiverStoppedUntil;
+
+  /** Whether archive_command is running. */
+  private boolean archiving;
+
   private int crashes;
   private Runnable drain = () -> {};
 
@@ -187,14 +193,36 @@ final class Postgres {
   }
 
   private void archive() {
-    if (!world.plan.archive() || machine.has(Trouble.ARCHIVE_FAILS)) {
-      return;
-    }
-    if (disk.unarchived() > 0
-        && world.dice.chance(machine.has(Trouble.ARCHIVE_SLOW) ? 0.01 : 0.7)) {
+    archiving = archiverHasWork();
+    if (archiving
+        && !machine.has(Trouble.ARCHIVE_HANGS)
+        && (machine.has(Trouble.ARCHIVE_SLOW)
+            ? world.now() % 5000 < World.TICK_MS
+            : world.dice.chance(0.7))) {
       stint.archived += Log.SEGMENT;
       activity++;
+      archiving = world.now() >= archiverStoppedUntil && unarchived() > 0;
     }
+  }
+
+  private boolean archiverHasWork() {
+    return unarchived() > 0
+        && !machine.has(Trouble.ARCHIVE_FAILS)
+        && (archiving || world.now() >= archiverStoppedUntil);
+  }
+
+  void stopArchiver() {
+    archiverStoppedUntil = world.now() + 60_000;
+  }
+
+  void restartArchiver() {
+    archiverStoppedUntil = 0;
+  }
+
+  private boolean hasSentShutdownRecord() {
+    return stint != null
+        && disk.ending == Server.Ending.CLEAN
+        && senders.stream().allMatch(link -> link.flushed >= stint.end);
   }
 
   /** Makes the server writable, on the timeline of its data or on a new one. */
@@ -276,7 +304,7 @@ final class Postgres {
   }
 
   /** Ends the shutdown before its checkpoint, if the standby and the archive catch up in time. */
-  void drain(String standby, AgentProcess agent) {
+  void drain(Command.Drain command, AgentProcess agent) {
     long deadline = world.now() + 2000;
     stopAt = Math.max(stopAt, deadline);
     drain =
@@ -285,10 +313,14 @@ final class Postgres {
               && machine.agent == agent
               && !agent.isStopped()
               && stint != null
-              && unarchived() == 0
+              && (command.waitsForArchive()
+                  ? unarchived() == 0
+                  : !archiving || world.now() >= deadline - 1000)
               && senders.stream()
                   .anyMatch(
-                      link -> link.standby.name.equals(standby) && link.flushed >= stint.end)) {
+                      link ->
+                          link.standby.name.equals(command.standby())
+                              && link.flushed >= stint.end)) {
             Position end = disk.log.position();
             // A background process may write another record.
             boolean exact = world.dice.chance(0.8);
@@ -316,8 +348,7 @@ final class Postgres {
       checkpoint();
       disk.ending = Server.Ending.CLEAN;
       activity++;
-    } else if (senders.stream().allMatch(link -> link.flushed >= stint.end)
-        && (unarchived() == 0 || machine.has(Trouble.ARCHIVE_FAILS))) {
+    } else if (hasSentShutdownRecord() && !archiverHasWork()) {
       end();
     }
   }
@@ -358,6 +389,9 @@ final class Postgres {
   }
 
   void end() {
+    if (archiving) {
+      world.saw(Seen.ARCHIVER_KILLED);
+    }
     world.trace(machine, "PostgreSQL has ended:", disk);
     recovery.disconnect();
     senders.forEach(Link::close);
@@ -383,16 +417,22 @@ final class Postgres {
             silentMs,
             recovery.source,
             recovery.receiverPort());
-    if (!answersAgent()) {
+    boolean timesOut = machine.has(Trouble.POLLS_TIME_OUT) && world.now() % 4000 >= 1200;
+    boolean ended = machine.has(Trouble.SESSIONS_ENDED) && world.now() % 4000 < 1200;
+    if (!answersAgent() || timesOut || ended) {
       Server.Cause cause = Server.Cause.REFUSING;
       if (isStalled()) {
         cause = Server.Cause.SILENT;
       } else if (isStopping() || isDying()) {
-        cause = Server.Cause.STOPPING;
-      } else if (!isReady()) {
+        cause =
+            archiving && hasSentShutdownRecord() ? Server.Cause.ARCHIVING : Server.Cause.STOPPING;
+      } else if (!isReady() || ended) {
         cause = Server.Cause.STARTING;
+      } else if (timesOut) {
+        cause = Server.Cause.SILENT;
       }
-      return new Server.Unavailable(vitals, cause, stint != null, "");
+      long awaited = stint != null && cause == Server.Cause.REFUSING ? syncCommit.awaited() : 0;
+      return new Server.Unavailable(vitals, cause, stint != null, "", awaited);
     }
     if (stint == null) {
       return recovery.look(vitals);
@@ -420,6 +460,7 @@ final class Postgres {
     }
     boolean provable = !syncCommit.waits() || proofs >= syncCommit.required();
     stint.seen.putIfAbsent(stint.end, provable ? stint.acknowledged : 0);
+    stint.seenUnarchived = unarchived() > 0;
     rows.sort(Comparator.comparingLong(Server.Sender::flushed).reversed());
     return new Server.Primary(
         vitals,
@@ -428,6 +469,7 @@ final class Postgres {
         autoConf.syncNames,
         rows,
         unarchived(),
+        archiving,
         !machine.syncs() && (world.clientsAreBusy || world.plan.writeChance() > 0.1),
         machine.unreachableStandbys());
   }

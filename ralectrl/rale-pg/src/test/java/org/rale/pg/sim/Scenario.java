@@ -10,6 +10,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import org.rale.pg.rules.Policy;
+import org.rale.postgres.ArchiveRetention;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Inventory;
 import org.rale.postgres.Problem;
@@ -41,6 +42,7 @@ final class Scenario {
     world = new World(plan, traced);
     conditions = new ScenarioConditions(world);
     world.clientsAreBusy = true;
+    world.machines.forEach(machine -> machine.retention = ArchiveRetention.ALL);
     world.commits.configured(plan.mode());
     world.faults.beginScript();
   }
@@ -177,6 +179,7 @@ final class Scenario {
         machine.relieve(Trouble.RELOADS_IGNORED);
         machine.postgres.autoConf.reload();
       }
+      case "retain" -> machine.retention = constant(ArchiveRetention.class, words.get(0));
       case "copy-time" -> machine.copyMs = millis(words.get(0));
       case "half-full" -> machine.halfFull = true;
       case "bar-witness" -> machine.barsWitness = true;

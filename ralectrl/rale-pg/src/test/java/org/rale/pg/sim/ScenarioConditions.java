@@ -77,6 +77,7 @@ final class ScenarioConditions {
               machine.postgres != null
                   && world.primary() != null
                   && machine.postgres.recovery.streamsFrom(world.primary());
+      case "has-archived" -> () -> machine.disk.unarchived() == 0;
       case "has-stand-in" -> () -> machine.postgres.syncCommit.standInRow().isPresent();
       case "has-source" -> () -> machine.postgres.recovery.source != null;
       case "receives" -> () -> machine.postgres.recovery.isStreaming();

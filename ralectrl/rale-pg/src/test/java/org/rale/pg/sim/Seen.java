@@ -17,6 +17,8 @@ enum Seen implements Coverage.Situation {
   SHUTDOWN_HELD("ticks in which a logical WAL sender held a shutdown"),
   STAND_IN("stand-ins started"),
   DRAINED("switchovers without a shutdown checkpoint"),
+  ARCHIVER_KILLED("archive commands killed in the middle of a file"),
+  HANDED_OVER_AT_STOP("locks handed over by an agent that was stopped"),
   SYNC_CHANGED("changes of the key sync"),
   LATE_WRITE_APPLIED("writes applied after their timeout"),
   LATE_WRITE_REJECTED("late writes whose conditions no longer held"),
@@ -75,6 +77,7 @@ enum Seen implements Coverage.Situation {
   TRIAL_STANDBY_LOST("losses of a standby that had to stop no write"),
   TRIAL_FAST_FAILOVER("failovers that had to end within 2 s"),
   TRIAL_SINGLE_FAULT("single faults after which commits had to resume in time"),
+  TRIAL_DOUBLE_FAULT("pairs of faults after which commits had to resume in time"),
   TRIAL_RESTART("restarts that had to keep unlogged tables"),
   TRIAL_FAILOVER("failovers that had to end in time");
 

@@ -79,7 +79,7 @@ final class SingleFaults {
         primary.policy.mode() == Policy.Mode.STRICT
             && tried.victim() != Victim.ALL
             && world.machines.size() == 2;
-    if (!commitsResume(limitMs) && !mustWait) {
+    if (!commitsResume(world, limitMs) && !mustWait) {
       throw new SimFailure("commits do not resume in time after " + tried);
     }
     if (tried.victim() != Victim.PRIMARY
@@ -114,7 +114,7 @@ final class SingleFaults {
     }
   }
 
-  private boolean commitsResume(long limitMs) {
+  static boolean commitsResume(World world, long limitMs) {
     long end = world.now() + limitMs;
     long stalledAt = world.now();
     while (world.now() - stalledAt < STEADY_MS) {

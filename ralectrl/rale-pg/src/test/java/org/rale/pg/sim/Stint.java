@@ -45,6 +45,9 @@ final class Stint {
   /** Up to where the archive has the WAL of this timeline. */
   long archived;
 
+  /** Whether segments waited for the archive when the agent last had a session. */
+  boolean seenUnarchived;
+
   /** Whether a forced failover gave up commits of this stint. */
   boolean abandoned;
 

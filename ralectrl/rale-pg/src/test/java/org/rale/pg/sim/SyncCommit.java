@@ -167,6 +167,12 @@ final class SyncCommit {
     return (world.now() - sampledAt) / 1000 * 1000;
   }
 
+  /** Returns the LSN of a commit that waits, and the same one until it returns; 0 if none does. */
+  long awaited() {
+    sampleWaitMs();
+    return sampled > Math.max(aborted, postgres.disk.log.stint().acknowledged) ? sampled : 0;
+  }
+
   /** Returns the LSN up to which commits return; 0 if none does. */
   long released() {
     long lsn = !flag ? postgres.disk.log.end() : counts(Command.STAND_IN) ? standIn : 0;

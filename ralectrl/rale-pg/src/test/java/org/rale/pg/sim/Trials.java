@@ -126,6 +126,12 @@ final class Trials {
     long choice = world.plan.seed() % 9;
     // These trials expect every standby to be in the quorum.
     boolean timed = fast.isWanted() && world.plan.zones().isEmpty();
+    if (choice > 3
+        && world.plan.seed() / 9 % 3 == 0
+        && world.machines.get(0).configured.mode() == Policy.Mode.ON) {
+      DoubleFaults.judge(world, calmDown());
+      return;
+    }
     if (choice > 2 && choice < 7 && timed) {
       fast.disturb(calmDown(), choice - 3);
       return;

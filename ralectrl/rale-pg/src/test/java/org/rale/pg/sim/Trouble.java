@@ -26,6 +26,8 @@ enum Trouble {
   RESTORE_HANGS,
   ARCHIVE_SLOW,
   ARCHIVE_FAILS,
+  /** archive_command does not return. */
+  ARCHIVE_HANGS,
   WRONG_PASSWORD,
   POLLS_HANG,
   /** A backend crashes soon after each recovery. */
@@ -57,6 +59,14 @@ enum Trouble {
   CONNECTIONS_EXHAUSTED,
   /** This standby's WAL sender neither sends nor times out. */
   SENDER_HANGS,
+  /** This standby's WAL receiver neither receives nor exits, and is still shown as streaming. */
+  RECEIVER_HANGS,
+  /** The agent's queries time out, except for a moment every four seconds. */
+  POLLS_TIME_OUT,
+  /** Each step of a poll takes a second. */
+  POLLS_SLOW,
+  /** Every four seconds, the agent's session is ended as by a restart. */
+  SESSIONS_ENDED,
   /** No commit is released until the standbys are prompted to reply. */
   REPLY_MISSED,
   /** Commits wait until a standby has replayed them. */

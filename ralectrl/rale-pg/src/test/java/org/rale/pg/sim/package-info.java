@@ -37,7 +37,8 @@
  *       of standbys in the key {@code sync} have every acknowledged commit, unless the failover was
  *       forced or a disk was replaced before the store could know. The key never promises more than
  *       {@code synchronous_standby_names} enforces. With {@code off}, a new primary lacks at most
- *       {@code maximum_lag}. A switchover loses no commit and leaves no gap in the archive.
+ *       {@code maximum_lag}. A switchover loses no commit and leaves no WAL unarchived that its
+ *       target does not keep. The handover of an agent that stops loses no commit either.
  *   <li>{@code FastTrials}: a pause or restart of one agent, a pause or outage of the store, or a
  *       slow disk causes neither a freeze nor a failover. Commits continue through a store outage
  *       longer than {@code ttl}, and through the loss of one of several standbys. They resume
@@ -45,6 +46,8 @@
  *   <li>{@code SingleFaults}: after one lasting fault of a standby, a disk or a port, commits
  *       resume in time. A healthy primary, or one that is no worse off than the others, keeps
  *       running.
+ *   <li>{@code DoubleFaults}: in mode {@code on}, commits resume in time although all standbys have
+ *       failed and the primary refuses, ends or delays its agent's sessions.
  *   <li>{@code KeptData}: a rewind or clone keeps acknowledged commits that the primary lacks. A
  *       server that can stream is not cloned.
  *   <li>{@code Timelines}: agents never give one number to two histories.

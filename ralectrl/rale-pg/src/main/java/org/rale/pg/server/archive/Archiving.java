@@ -39,6 +39,10 @@ public final class Archiving {
   private final Restorer restorer;
   private final Executor background;
   private final boolean enabled;
+
+  /** Whether archive_mode is always, so that each server may have an archive of its own. */
+  private final boolean always;
+
   private final long segmentSize;
   private final ArchiveQueue queue;
   private final HistoryArchiver histories;
@@ -69,8 +73,10 @@ public final class Archiving {
     Row fixed =
         session.row(
             "select current_setting('archive_mode') <> 'off' as enabled,"
+                + " current_setting('archive_mode') = 'always' as always,"
                 + " pg_size_bytes(current_setting('wal_segment_size')) as segment_size");
     enabled = fixed.isTrue("enabled");
+    always = fixed.isTrue("always");
     segmentSize = fixed.number("segment_size");
     queue = new ArchiveQueue(wal, wake, host.log());
     histories =
@@ -117,8 +123,11 @@ public final class Archiving {
     }
     Segments segments = new Segments(data.wal(), segmentSize);
     finishSearch(segments, now);
-    LsnRanges absent =
-        archiver.submit(segments, archiver.backlog(segments, recorded), data.system());
+    ArchiveBacklog backlog = archiver.backlog(segments, recorded);
+    if (!always) {
+      archiver.dismissArchived(segments, backlog);
+    }
+    LsnRanges absent = archiver.submit(segments, backlog, data.system());
     if (!queue.isIdle()) {
       Row row =
           session.row("select archived_count, failed_count, last_failed_wal from pg_stat_archiver");

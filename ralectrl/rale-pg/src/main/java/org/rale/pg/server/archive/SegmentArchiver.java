@@ -107,6 +107,19 @@ final class SegmentArchiver {
     return absent;
   }
 
+  /**
+   * Withdraws the segments that this server left waiting when it was last the primary, and that its
+   * successor has archived. A command that never overwrites would refuse them.
+   */
+  void dismissArchived(Segments segments, ArchiveBacklog backlog) throws IOException {
+    for (String name :
+        segments.select(wal.ready(), LsnRanges.ALL.minus(segments.begin(), LsnRanges.OPEN))) {
+      if (!backlog.lacking().contains(segments.startOf(name))) {
+        queue.dismiss(name);
+      }
+    }
+  }
+
   /** Returns the inherited segments that archive_command has failed for. */
   List<String> failed() {
     return submitted.stream().filter(queue::hasFailed).toList();

@@ -24,6 +24,10 @@ public final class Postmaster {
   private static final int STATUS_LINE = 7;
   private static final Pattern STARTUP = Pattern.compile("startup( (recovering|waiting)\\b.*)?");
   private static final Pattern CHECKPOINTER = Pattern.compile("checkpointer( performing .*)?");
+  private static final Pattern ARCHIVER =
+      Pattern.compile("archiver( (archiving|last was|failed on) \\S+)?");
+  private static final Pattern WAITING_COMMIT =
+      Pattern.compile(" waiting for ([0-9A-F]{1,7})/([0-9A-F]{1,8})$");
   private static final Pattern SEGMENT = Pattern.compile("recovering ([0-9A-F]{24})");
 
   private final Host host;
@@ -36,6 +40,7 @@ public final class Postmaster {
   private boolean reloadWanted;
   private long startup;
   private long checkpointer;
+  private long archiver;
   private String furthestSegment = "";
   private long recovered;
   private long activity;
@@ -119,6 +124,50 @@ public final class Postmaster {
     if (child != 0 && Processes.status(child).parent() == pid) {
       ProcessHandle.of(child).ifPresent(ProcessHandle::destroy);
     }
+  }
+
+  /**
+   * Keeps the archiver from beginning another file, even during a shutdown. If none follows within
+   * a minute or two, PostgreSQL starts a new archiver.
+   */
+  public void stopArchiver() {
+    terminate(archiver());
+  }
+
+  /** Makes the archiver exit after its current file, so that the postmaster starts another. */
+  public void restartArchiver() {
+    long current = archiver();
+    if (current != 0) {
+      Processes.signal("USR2", List.of(current));
+    }
+  }
+
+  /** Returns whether the archiver is in the middle of a file. */
+  public boolean isArchiving() {
+    return title(archiver()).startsWith("archiver archiving ");
+  }
+
+  private long archiver() {
+    if (!isArchiver(archiver)) {
+      archiver = Processes.children(pid).stream().filter(this::isArchiver).findAny().orElse(0L);
+    }
+    return archiver;
+  }
+
+  /** The title of a session begins with its user, who may be called "archiver" too. */
+  private boolean isArchiver(long child) {
+    return ARCHIVER.matcher(title(child)).matches();
+  }
+
+  /** See {@link Server.Unavailable#awaited}. */
+  public long awaitedLsn() {
+    return Processes.children(pid).stream()
+        .map(child -> WAITING_COMMIT.matcher(title(child)))
+        .filter(Matcher::find)
+        .mapToLong(
+            lsn -> (Long.parseLong(lsn.group(1), 16) << 32) + Long.parseLong(lsn.group(2), 16))
+        .min()
+        .orElse(0);
   }
 
   /** Returns whether a login to this database is waiting for the lock on a catalog. */

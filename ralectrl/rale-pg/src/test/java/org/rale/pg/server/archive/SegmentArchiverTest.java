@@ -71,6 +71,16 @@ final class SegmentArchiverTest {
   }
 
   @Test
+  void returningPrimaryWithdrawsOnlyWhatItsSuccessorHasArchived() throws IOException {
+    queue.submit(List.of(name(4), name(5)));
+    archiver.dismissArchived(SEGMENTS, archiver.backlog(SEGMENTS, null));
+    assertThat(wal.ready()).as("without a record").contains(name(4));
+
+    archiver.dismissArchived(SEGMENTS, archiver.backlog(SEGMENTS, stored));
+    assertThat(wal.ready()).containsExactlyInAnyOrder(name(5), name(8), name(9));
+  }
+
+  @Test
   void absentSegmentIsAGapUntilItAppears() throws IOException {
     stored = new ArchiveBacklog(2, at(2), 0, from(3));
     run();

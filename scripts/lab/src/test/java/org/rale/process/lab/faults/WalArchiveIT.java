@@ -125,7 +125,7 @@ class WalArchiveIT {
     return pending;
   }
 
-  private static String switchSegment(Server primary) {
+  static String switchSegment(Server primary) {
     return primary.sql(
         "select pg_logical_emit_message(false, 'lab', '')",
         "select pg_walfile_name(pg_switch_wal())");

@@ -1,0 +1,27 @@
+package org.rale.postgres;
+
+/** How much of the {@link ArchiveBacklog} a standby keeps, and would archive after a promotion. */
+public enum ArchiveRetention {
+  /** All of it. */
+  ALL,
+  /** The latest segments, but perhaps not those that have been waiting. */
+  LATEST,
+  /** It does not archive, or a checkpoint may remove any segment. */
+  NONE,
+  /** It has not said so, as before release 0.6. */
+  UNKNOWN;
+
+  /** Returns what a primary that hands over to this standby can rely on; never {@link #UNKNOWN}. */
+  public static ArchiveRetention of(ClusterState cluster, String standby) {
+    Member member = cluster.member(standby);
+    if (member == null || !member.slots().backlog() || ArchiveBacklog.of(cluster) == null) {
+      return NONE;
+    }
+    if (member.slots().retention() != UNKNOWN) {
+      return member.slots().retention();
+    }
+    // Release 0.5 keeps a slot for the archive along with its others, but may have just been
+    // cloned.
+    return member.slots().names().isEmpty() ? NONE : LATEST;
+  }
+}
