@@ -16,6 +16,7 @@ import static org.rale.postgres.ProblemCode.REINIT_PENDING;
 import static org.rale.postgres.ProblemCode.REPLAY_NEEDS_RESTART;
 import static org.rale.postgres.ProblemCode.REPLAY_PAUSED;
 import static org.rale.postgres.ProblemCode.SERVER_MISSING;
+import static org.rale.postgres.ProblemCode.STANDBY_LAGGING;
 import static org.rale.postgres.ProblemCode.STANDBY_NOT_RUNNING;
 import static org.rale.postgres.ProblemCode.STANDBY_NOT_STREAMING;
 import static org.rale.postgres.ProblemCode.STANDBY_STALLED;
@@ -106,6 +107,11 @@ record Causality(ClusterState state, List<Problem> problems, StoreNodes store) {
               each ->
                   (isAbsence(each) || each.code() == STANDBY_NOT_RUNNING)
                       && names(effect, each.subject()));
+      case SWITCHOVER_TARGET_LAGGING ->
+          byPrecedence(
+              each -> names(effect, each.subject()), STANDBY_LAGGING, REPLAY_NEEDS_RESTART);
+      case SWITCHOVER_TARGET_NOT_READY ->
+          first(each -> each.code().impairsPrimary() && names(effect, each.subject()));
       case STANDBY_STALLED -> standbyOutage(name -> names(effect, name));
       case ARCHIVE_FAILING, ARCHIVE_LAGGING, RESTORE_COMMAND_HANGS -> on(server, ARCHIVE_UNUSABLE);
       case BACKUP_FAILED, SWITCHOVER_ARCHIVE_PENDING ->

@@ -15,12 +15,11 @@ public record ServerSummary(
     boolean chosen = member.equals(leader);
     boolean primary = chosen && (member.acceptsWrites() || member.state() == Member.State.BUSY);
     boolean standby = member.state() == Member.State.REPLICA;
+    boolean outdated = member.acceptsWrites() && !chosen;
     long end = leader == null ? Text.UNKNOWN : leader.lsn();
     return new ServerSummary(
-        cluster.isDeposed(member)
-            ? "old primary"
-            : role(primary, chosen, cluster.quorum().contains(member.name())),
-        cluster.isDeposed(member) ? "not reporting" : state(member),
+        outdated ? "old primary" : role(primary, chosen, cluster.quorum().contains(member.name())),
+        outdated ? "deposed" : state(member),
         primary,
         primary ? member.acceptsWrites() : standby && member.streaming(),
         standby && end >= 0 && member.replayed() >= 0

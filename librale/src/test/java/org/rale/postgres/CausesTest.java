@@ -90,4 +90,15 @@ class CausesTest {
         .map(Cause::message)
         .containsExactly("pg1: archive_unusable");
   }
+
+  @Test
+  void refusalOfASwitchoverFollowsFromTheProblemOfItsTarget() {
+    Problem library = Problem.of(ProblemCode.LIBRARY_MISSING, "a library is missing").about("pg2");
+    Problem refusal =
+        Problem.of(ProblemCode.SWITCHOVER_TARGET_NOT_READY, "pg2 is not ready").about("pg1");
+
+    assertThat(Causes.of(States.healthy(), List.of(refusal, library), StoreNodes.UNKNOWN))
+        .map(Cause::problems)
+        .containsExactly(List.of(library, refusal));
+  }
 }

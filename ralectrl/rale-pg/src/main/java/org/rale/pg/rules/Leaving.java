@@ -221,7 +221,9 @@ final class Leaving implements Role {
 
   private void leaveLock(Observation seen) {
     ChangeCause cause =
-        new ChangeCause(ChangeCause.Code.AGENT_STOPPED, "rale-pg was stopped on " + seen.node());
+        shutdown.explain(
+            new ChangeCause(
+                ChangeCause.Code.AGENT_STOPPED, "rale-pg was stopped on " + seen.node()));
     Update update = PromotionHistory.recordRelease(seen, cause);
     long waitedMs =
         phase.get() instanceof AwaitingStandby waiting ? seen.since(waiting.since()) : 0;

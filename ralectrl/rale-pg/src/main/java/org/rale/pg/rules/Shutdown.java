@@ -4,6 +4,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
+import org.rale.postgres.ChangeCause;
 import org.rale.postgres.Cutover;
 import org.rale.postgres.Member;
 import org.rale.postgres.Position;
@@ -16,6 +17,7 @@ final class Shutdown {
   private static final long URGE_MS = 1000;
 
   private static final long FENCE_AGAIN_MS = 1000;
+  private static final long NOTABLE_ARCHIVING_MS = 2000;
 
   /** What a primary's shutdown lets the archiver finish, while clients are locked out. */
   enum ArchiveWait {
@@ -59,6 +61,9 @@ final class Shutdown {
   private int drainedRun;
   private String firstReason = "";
   private int stoppedRun = -1;
+
+  /** For how long the last shutdown had lasted when only the archiver was last seen running. */
+  private long archivingUntilMs;
 
   Shutdown(Outbox out, ServerHealth health) {
     this.out = out;
@@ -129,12 +134,23 @@ final class Shutdown {
     if (stoppedRun != health.starts()) {
       stoppedRun = health.starts();
       firstReason = reason;
+      archivingUntilMs = 0;
     }
   }
 
   /** Returns why the agent began to stop this run of PostgreSQL; empty if it has not. */
   String reason() {
     return stoppedRun == health.starts() ? firstReason : "";
+  }
+
+  /** Adds to the cause of an outage that the archiver has prolonged it. */
+  ChangeCause explain(ChangeCause cause) {
+    return reason().isEmpty() || archivingUntilMs < NOTABLE_ARCHIVING_MS
+        ? cause
+        : cause.followedBy(
+            "; after "
+                + archivingUntilMs / 1000
+                + " s, its shutdown was still waiting for the WAL archive");
   }
 
   void noteDrained(Input.Drained result) {
@@ -182,6 +198,9 @@ final class Shutdown {
   /** Continues to stop PostgreSQL, and returns false if that is not under way. */
   boolean step(Observation seen) {
     if (phase.get() instanceof Stopping stopping) {
+      if (seen.isUnavailable(Server.Cause.ARCHIVING)) {
+        archivingUntilMs = seen.since(stopping.since());
+      }
       await(seen, stopping);
     } else if (isFencing()) {
       fence(seen, "it is still running");

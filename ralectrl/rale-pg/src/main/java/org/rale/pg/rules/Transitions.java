@@ -314,7 +314,7 @@ final class Transitions {
           new Event(Poolers.Paused.class, Level.INFO, "the poolers are paused: "),
           new Event(Poolers.Resuming.class, Level.INFO, "resuming the poolers: "),
           new Event(Repair.Rewinding.class, Level.INFO, ""),
-          new Event(Repair.Cloning.class, Level.WARN, ""),
+          new Event(Repair.Cloning.class, Level.INFO, "a clone is needed: "),
           new Event(Shutdown.Stopping.class, Level.INFO, "shutting down PostgreSQL: "),
           new Event(Shutdown.Fencing.class, Level.WARN, ""),
           new Event(Requests.Testing.class, Level.INFO, ""));

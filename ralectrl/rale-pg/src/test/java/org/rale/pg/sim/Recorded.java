@@ -5,7 +5,7 @@ import java.util.stream.Stream;
 import org.rale.postgres.ChangeCause;
 import org.rale.ralectrl.output.Failure;
 
-/** The condition {@code recorded KIND [CODE [LEAST MOST]]} of a {@link Scenario}. */
+/** The condition {@code recorded KIND [CODE [LEAST MOST [WORD]]]} of a {@link Scenario}. */
 record Recorded(World world, List<String> words) {
   boolean holds() {
     try {
@@ -23,6 +23,7 @@ record Recorded(World world, List<String> words) {
   private boolean matches(String kind, ChangeCause cause, long ms) {
     return kind.equals(words.get(0))
         && (words.size() < 2 || cause.code().word().equals(words.get(1)))
+        && (words.size() < 5 || cause.message().contains(words.get(4)))
         && (words.size() < 4
             || (ms >= Long.parseLong(words.get(2)) * 1000
                 && ms <= Long.parseLong(words.get(3)) * 1000));

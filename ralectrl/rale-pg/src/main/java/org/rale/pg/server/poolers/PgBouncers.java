@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -175,12 +176,14 @@ public final class PgBouncers {
    */
   private Map<PoolerSurvey, Set<String>> plan(String inTheWay) throws OperationException {
     Set<PoolerSurvey> surveys = ConcurrentHashMap.newKeySet();
-    String problem =
-        forEach(
-            running(host.settings().pgbouncers()), "reach", pooler -> surveys.add(survey(pooler)));
+    Map<Address, Port> ports = running(host.settings().pgbouncers());
+    String problem = forEach(ports.keySet(), "reach", pooler -> surveys.add(survey(pooler)));
     if (!problem.isEmpty()) {
       throw new OperationException(
-          problem + "; pgbouncer_user must be among its admin_users, with a password in passfile");
+          problem
+              + (ports.containsValue(Port.SILENT)
+                  ? "; check its machine and the network"
+                  : "; pgbouncer_user must be among its admin_users, with a password in passfile"));
     }
     Map<PoolerSurvey, Set<String>> plans = new HashMap<>();
     Set<String> backends = new HashSet<>();
@@ -272,7 +275,7 @@ public final class PgBouncers {
     }
     Set<Address> poolers = new HashSet<>(paused.keySet());
     poolers.addAll(host.settings().pgbouncers());
-    String problem = forEach(running(poolers), "resume", this::resume);
+    String problem = forEach(running(poolers).keySet(), "resume", this::resume);
     // Another agent may pause the whole pooler before this one resumes again.
     notWhollyPaused.clear();
     if (problem.isEmpty()) {
@@ -365,18 +368,27 @@ public final class PgBouncers {
   }
 
   /** A PgBouncer that is not running has no clients, and is not paused when it starts. */
-  private static List<Address> running(Collection<Address> poolers) {
-    return poolers.stream().filter(pooler -> !refusesConnections(pooler)).toList();
+  private static Map<Address, Port> running(Collection<Address> poolers) {
+    Map<Address, Port> ports = new LinkedHashMap<>();
+    poolers.forEach(pooler -> ports.put(pooler, probe(pooler)));
+    ports.values().removeIf(Port.CLOSED::equals);
+    return ports;
   }
 
-  private static boolean refusesConnections(Address pooler) {
+  private enum Port {
+    OPEN,
+    CLOSED,
+    SILENT
+  }
+
+  private static Port probe(Address pooler) {
     try (Socket socket = new Socket()) {
       socket.connect(
           new InetSocketAddress(pooler.host(), pooler.port()),
           PoolerConsole.CONNECT_SECONDS * 1000);
-      return false;
+      return Port.OPEN;
     } catch (IOException e) {
-      return e instanceof ConnectException;
+      return e instanceof ConnectException ? Port.CLOSED : Port.SILENT;
     }
   }
 
