@@ -111,7 +111,7 @@ groups:
           severity: critical
         annotations:
           summary: "PostgreSQL {{ $labels.pg_cluster }} has no primary"
-          runbook: "rale-pg status or patronictl list says why. If the cluster was retired, delete its keys."
+          runbook: "rale-pg list or patronictl list says why. If the cluster was retired, delete its keys."
 
       - alert: RalePgWritesWait
         expr: max by (job, agent, pg_cluster) (rale_pg_writes_waiting) == 1

@@ -36,7 +36,7 @@ final class StoreDiagnosis {
               searched == Extent.PART ? WARNING : HINT,
               "PostgreSQL clusters may be missing on this page",
               "The store has more keys than this page can search, or this node is too busy."
-                  + " \"rale-pg status\" and \"patronictl list\" show each cluster."));
+                  + " \"rale-pg list\" and \"patronictl list\" show each cluster."));
     }
     return findings;
   }

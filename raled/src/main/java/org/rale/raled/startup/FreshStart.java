@@ -215,7 +215,7 @@ public record FreshStart(
             + " --server "
             + MemberAddress.of(self));
     if (marked.index() != source.index()) {
-      print("rale-pg promotes no server until all have reported their WAL: see rale-pg status");
+      print("rale-pg promotes no server until all have reported their WAL: see rale-pg list");
     }
   }
 

@@ -373,7 +373,7 @@ class FreshStartTest {
     assertThat(table.size()).isEqualTo(7);
     assertThat(table.get(Bytes.utf8("pg/a/restored")).revision()).isEqualTo(10);
     assertThat(table.get(Bytes.utf8("pg/b/restored")).revision()).isEqualTo(11);
-    assertThat(err()).contains("with 5 keys as of index 9", "see rale-pg status");
+    assertThat(err()).contains("with 5 keys as of index 9", "see rale-pg list");
   }
 
   @Test

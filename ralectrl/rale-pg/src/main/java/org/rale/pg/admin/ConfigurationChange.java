@@ -103,8 +103,7 @@ public final class ConfigurationChange {
           "Set shared_configuration = on in rale-pg.conf there, and run rale-pg reload --all. To"
               + " leave those servers out, use --force.");
     } else if (servers.isEmpty()) {
-      throw Failure.failed(
-          "no server is running that could test the change", "See rale-pg status.");
+      throw Failure.failed("no server is running that could test the change", "See rale-pg list.");
     }
   }
 
@@ -220,7 +219,7 @@ public final class ConfigurationChange {
     if (!errors.isEmpty()) {
       throw Failure.failed(
               "the change is stored, but not every server has applied it",
-              "The agents keep trying; see rale-pg status.")
+              "The agents keep trying; see rale-pg list.")
           .with(errors);
     }
     return reports;

@@ -45,7 +45,7 @@ public final class CutoverControl {
     } else if (state.has(Key.PAUSE)) {
       throw Failure.failed("the cluster is in maintenance", "Run rale-pg resume first.");
     } else if (state.has(Key.RESTORED) || state.has(Key.SWITCHOVER) || state.has(Key.HANDOVER)) {
-      throw Failure.failed("the primary is changing", "See rale-pg status, and try again.");
+      throw Failure.failed("the primary is changing", "See rale-pg list, and try again.");
     } else if (state.member(state.lastHolder()) == null) {
       throw Failure.failed(
           "the agent of the last primary is not running",
@@ -65,7 +65,7 @@ public final class CutoverControl {
       if (!member.streaming() && !member.name().equals(primary)) {
         throw Failure.failed(
             member.name() + " does not stream, so the database was not stopped",
-            "See rale-pg status, and try again.");
+            "See rale-pg list, and try again.");
       }
     }
   }
@@ -273,7 +273,7 @@ public final class CutoverControl {
       }
       state.missing().forEach(server -> activities.add("waiting for the agent of " + server));
       if (deadline.isOver()) {
-        throw Failure.failed(otherwise, "The agents keep trying; see rale-pg status.")
+        throw Failure.failed(otherwise, "The agents keep trying; see rale-pg list.")
             .with(activities);
       } else if (!activities.isEmpty() && nextNote.isOver()) {
         admin.progress(String.join("; ", activities));

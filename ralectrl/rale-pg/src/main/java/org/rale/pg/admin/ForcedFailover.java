@@ -47,7 +47,7 @@ public record ForcedFailover(ClusterState state, Member target) {
         || target.state() != Member.State.REPLICA
         || target.timeline() <= 0
         || Math.min(target.lsn(), target.replayed()) <= 0) {
-      throw Failure.failed(name + " is not a running standby", "See rale-pg status.");
+      throw Failure.failed(name + " is not a running standby", "See rale-pg list.");
     }
     if (!target.mayLead()) {
       throw Failure.failed(

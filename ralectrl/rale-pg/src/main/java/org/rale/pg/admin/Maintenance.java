@@ -56,7 +56,7 @@ public enum Maintenance {
     Deadline quiet = Deadline.in(QUIET);
     for (ClusterState state = admin.next(); ; state = admin.next()) {
       if (state.has(Key.PAUSE) != (this == PAUSE)) {
-        throw Failure.failed("another command has undone " + command, "See rale-pg status.");
+        throw Failure.failed("another command has undone " + command, "See rale-pg list.");
       }
       String late = String.join(", ", unconfirmed(state));
       if (late.isEmpty()) {

@@ -65,7 +65,7 @@ public final class Orders implements AutoCloseable {
   /** Returns the name of the primary, and fails if there is none. */
   public static String primary(ClusterState state) throws Failure {
     if (!state.hasPrimary()) {
-      throw Failure.failed("there is no primary", "See rale-pg status.");
+      throw Failure.failed("there is no primary", "See rale-pg list.");
     }
     return state.holder();
   }

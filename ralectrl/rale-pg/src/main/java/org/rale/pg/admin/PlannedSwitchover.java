@@ -38,7 +38,7 @@ public final class PlannedSwitchover {
       throws Failure, InterruptedException {
     ClusterState before = admin.store.read();
     if (!before.has(Key.PRIMARY)) {
-      throw Failure.failed("there is no primary", "See rale-pg status.");
+      throw Failure.failed("there is no primary", "See rale-pg list.");
     }
     requireNoMaintenance(before);
     String to = standby.isEmpty() ? SwitchoverRequest.ANY : standby;
@@ -50,7 +50,7 @@ public final class PlannedSwitchover {
         throw Failure.failed(
             to
                 + " is not a running standby; "
-                + (to.equals(before.holder()) ? "it is already the primary" : "see rale-pg status"),
+                + (to.equals(before.holder()) ? "it is already the primary" : "see rale-pg list"),
             null);
       }
     }
@@ -118,7 +118,7 @@ public final class PlannedSwitchover {
     long leftNanos = PATIENCE.toNanos();
     while (!state.hasPrimary()) {
       if (leftNanos <= 0) {
-        throw Failure.failed("no server was promoted within a minute", "See rale-pg status.");
+        throw Failure.failed("no server was promoted within a minute", "See rale-pg list.");
       }
       admin.progress(state.leader(), "accept writes");
       long began = System.nanoTime();

@@ -114,7 +114,7 @@ public final class Reinit {
     Member leader = state.leader();
     Address source = leader == null || !state.hasPrimary() ? null : leader.address();
     if (source == null) {
-      throw new OperationException("there is no primary to clone: see rale-pg status");
+      throw new OperationException("there is no primary to clone: see rale-pg list");
     } else if (Root.isCurrentUser()) {
       throw new OperationException(
           "no other user than root owns " + local.dataDirectory() + ": start the agent first");

@@ -234,7 +234,7 @@ record BackupActions(
     if (state.member(server) == null) {
       throw Failure.failed(
           "no agent is running for the server \"" + server + "\"",
-          "See rale-pg status, and choose one with --node.");
+          "See rale-pg list, and choose one with --node.");
     }
     List<String> words = dialog.arguments.operands();
     String label = words.size() > 1 ? words.get(1) : "";

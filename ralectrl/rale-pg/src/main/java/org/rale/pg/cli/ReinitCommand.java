@@ -38,10 +38,7 @@ final class ReinitCommand extends ChangeCommand {
             ? " when its agent runs"
             : state.has(Key.PAUSE) ? " after rale-pg resume" : "";
     context.note(
-        context.settings().node()
-            + " will be cloned"
-            + when
-            + "; rale-pg status shows the progress");
+        context.settings().node() + " will be cloned" + when + "; rale-pg list shows the progress");
   }
 
   private static List<String> plan(String node, ClusterState state, Consent.ToReinit consent) {

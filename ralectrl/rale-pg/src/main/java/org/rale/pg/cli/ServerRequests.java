@@ -142,7 +142,7 @@ record ServerRequests(ClusterAdmin admin, Consumer<String> print) {
       if (!state.hasPrimary() || Successors.ready(state).isEmpty()) {
         throw Failure.failed(
             "no standby could take over, so nothing was restarted",
-            "See rale-pg status, or leave out --switchover.");
+            "See rale-pg list, or leave out --switchover.");
       }
       if (!force) {
         requireSlotsSurvive(state);

@@ -138,7 +138,7 @@ final class Requests {
           seen,
           request,
           Answer.Outcome.REFUSED,
-          "nothing was done: PostgreSQL is not running; see rale-pg status");
+          "nothing was done: PostgreSQL is not running; see rale-pg list");
     } else if (phase.get() instanceof Answering refusal) {
       out.write(seen, request.answer(seen.cluster(), refusal.answer()));
     } else if (phase.get() instanceof Pausing pausing) {
@@ -221,14 +221,14 @@ final class Requests {
           seen,
           request,
           Answer.Outcome.FAILED,
-          "PostgreSQL was stopped, and keeps exiting; see rale-pg status");
+          "PostgreSQL was stopped, and keeps exiting; see rale-pg list");
     } else if (!jobs.isReplacingData()
         && health.stalledMs(seen, restarting.since()) > seen.policy().startTimeoutMs()) {
       answer(
           seen,
           request,
           Answer.Outcome.FAILED,
-          "PostgreSQL is not in service after the restart; see rale-pg status");
+          "PostgreSQL is not in service after the restart; see rale-pg list");
     }
   }
 

@@ -97,7 +97,7 @@ final class SwitchoverChecks {
       return new Obstacle(
           Check.STREAMING,
           0,
-          Problem.of(ProblemCode.SWITCHOVER_NO_TARGET, message, "see rale-pg status"));
+          Problem.of(ProblemCode.SWITCHOVER_NO_TARGET, message, "see rale-pg list"));
     }
     Problem impairment = forced ? null : newImpairment(seen, member);
     if (impairment != null) {

@@ -60,7 +60,7 @@ public final class OrderRun implements Runnable {
     } catch (IOException e) {
       failure = OperationException.of(e).text();
     } catch (SQLException e) {
-      failure = "could not query PostgreSQL (" + SqlSession.describe(e) + "): see rale-pg status";
+      failure = "could not query PostgreSQL (" + SqlSession.describe(e) + "): see rale-pg list";
     }
     context.fail(cancellation.isEmpty() ? failure : cancellation);
   }
@@ -72,7 +72,7 @@ public final class OrderRun implements Runnable {
     if (Cutover.underWay(cluster) != null
         || (context.staging().awaitingClone(cluster) != null && !stranded)) {
       throw new OperationException(
-          "the last restore or upgrade has not ended here: see rale-pg status");
+          "the last restore or upgrade has not ended here: see rale-pg list");
     }
     TypedOrder typed = decode(order);
     BackupOrders backups = new BackupOrders(context);

@@ -101,7 +101,7 @@ record ClusterWaiter(
     return state.has(Key.SYSTEM) || founder.revision() == 0
         ? Failure.failed(
             "there is no primary to clone",
-            "See rale-pg status on a server that has the data, then run this again.")
+            "See rale-pg list on a server that has the data, then run this again.")
         : Failure.failed(
             founder.node() + " has not provided the database",
             "Run rale-pg setup there again. If that machine is gone, run ralectrl DELETE %s, and then this command."
@@ -169,7 +169,7 @@ record ClusterWaiter(
         && !state.holder().equals(policy.node())
         && !(state.quorum().contains(policy.node()) && state.term() != 0)) {
       if (deadline.isOver() || !state.members().stream().allMatch(Member::fast)) {
-        listener.warn("this standby is not yet ready for a fast failover: see rale-pg status");
+        listener.warn("this standby is not yet ready for a fast failover: see rale-pg list");
         break;
       }
       Thread.sleep(POLL_MS);

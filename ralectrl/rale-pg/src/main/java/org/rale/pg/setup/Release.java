@@ -149,7 +149,7 @@ public final class Release {
           Update.NONE.ifUnchanged(state, Key.PRIMARY, Key.LAST).put(Key.PAUSE, settings.node()))) {
         throw Failure.failed(
             "the primary has just changed, so nothing was done",
-            "See rale-pg status, and try again.");
+            "See rale-pg list, and try again.");
       }
       listener.changed("paused the cluster");
     }
@@ -270,7 +270,7 @@ public final class Release {
     } else if (state.isRestored()
         || (self != null && !(isPrimary(state) ? self.acceptsWrites() : self.streaming()))) {
       throw refusal(
-          "this server is neither the running primary nor streaming", "See rale-pg status.");
+          "this server is neither the running primary nor streaming", "See rale-pg list.");
     }
   }
 

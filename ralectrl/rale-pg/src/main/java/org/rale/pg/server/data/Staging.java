@@ -100,7 +100,7 @@ public final class Staging {
     if (!Disk.list(root).isEmpty()) {
       throw new OperationException(
           exists()
-              ? "the agent has not concluded the last restore or upgrade: see rale-pg status"
+              ? "the agent has not concluded the last restore or upgrade: see rale-pg list"
               : root + " is in the way, and rale-pg did not create it: move it away");
     }
     Disk.createPrivate(root);

@@ -92,7 +92,7 @@ public final class Reload {
           : failure(
               agent,
               Answer.Outcome.FAILED,
-              "PostgreSQL has not confirmed the reload (%s): see rale-pg status, and try again"
+              "PostgreSQL has not confirmed the reload (%s): see rale-pg list, and try again"
                   .formatted(SqlSession.describe(e)));
     }
     List<Problem> problems = new ArrayList<>();
