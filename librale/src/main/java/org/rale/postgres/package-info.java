@@ -30,7 +30,8 @@
  * <p>The shared configuration is JSON of version 1 too: {@code current}, {@code proposal} and
  * {@code history/N} under {@code pg-config/CLUSTER/}, and each agent's report on it in {@code
  * pg/CLUSTER/detail/config/NAME}. Beside it, {@code shared-names} has the {@link
- * org.rale.postgres.SharedNames}.
+ * org.rale.postgres.SharedNames}, and a running command may hold {@code turn/SUBJECT}, whose value
+ * is its version, 1.
  *
  * <p>Readers skip unknown members. They fall back on the plain key if its revision differs, or if
  * the JSON is malformed, longer than 64 kB or of another version. The cause of a promotion is the

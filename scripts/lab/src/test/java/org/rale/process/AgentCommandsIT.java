@@ -22,8 +22,11 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.rale.pg.admin.AgentRequests;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.admin.Maintenance;
+import org.rale.pg.admin.PlannedSwitchover;
+import org.rale.pg.admin.Turn;
 import org.rale.pg.config.ClientSettings;
 import org.rale.pg.store.ClusterStore;
 import org.rale.pg.store.StoreChannel;
@@ -31,6 +34,7 @@ import org.rale.postgres.Answer;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
 import org.rale.postgres.Position;
+import org.rale.postgres.ServerRequest;
 
 /** The commands of rale-pg against a real raled. The test plays the part of the agents. */
 @Timeout(value = 400, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -171,9 +175,17 @@ class AgentCommandsIT {
     assertThat(get("switchover-force")).isNotEmpty();
     put("node/pg1", "state=primary says=waiting~for~pg2");
     Until.holds("progress", () -> Files.readString(command.err()).contains("pg1: waiting for pg2"));
+    try (ClusterAdmin admin = admin()) {
+      assertThatThrownBy(() -> PlannedSwitchover.run(admin, "", false))
+          .hasMessageContaining("another switchover");
+    }
     put("primary", "pg2 i 4");
     Until.holds("the request is withdrawn", () -> get("switchover").isEmpty());
     assertThat(command.process().isAlive()).isTrue();
+    try (ClusterAdmin admin = admin()) {
+      assertThatThrownBy(() -> PlannedSwitchover.run(admin, "", false))
+          .hasMessageContaining("pg2 is being promoted");
+    }
     put("node/pg2", "state=promoted");
 
     assertThat(command.end()).extracting("exitCode", "out").containsExactly(0, "primary is pg2\n");
@@ -294,11 +306,68 @@ class AgentCommandsIT {
   void restartFailsAndClearsItsRequestIfTheTargetAgentDisappears() throws Exception {
     RalePg command = start("", "restart", "--node", "pg2");
     await("request", "restart pg2");
-    assertThat(run("reload", "--node", "pg1").err()).contains("another request is under way");
+    try (ClusterAdmin admin = admin()) {
+      assertThatThrownBy(
+              () -> AgentRequests.ask(admin, ServerRequest.Verb.RELOAD, "pg1", Duration.ZERO))
+          .hasMessageContaining("another request is under way (restart pg2)");
+    }
     delete("node/pg2");
 
     assertThat(command.end().exitCode()).isEqualTo(1);
     assertThat(get("request")).isEmpty();
+  }
+
+  @Test
+  void reloadWaitsForAnotherRequestButRestartGivesUpIfThePrimaryChanges() throws Exception {
+    put("request", "reload pg1 7");
+    RalePg reload = start("", "reload", "--node", "pg2");
+    RalePg restart = start("", "restart", "--node", "pg2");
+    for (RalePg each : List.of(reload, restart)) {
+      Until.holds("it waits", () -> Files.readString(each.err()).contains("waiting for it"));
+    }
+    put("request", "done pg1 not~yet~read");
+    put("primary", "pg2 i 4");
+    assertThat(restart.end().err()).contains("pg1 is no longer the primary");
+    assertThat(get("request")).startsWith("done pg1");
+
+    delete("request");
+    await("request", "reload pg2");
+    put("request", "done pg2 all~fine");
+    assertThat(reload.end()).extracting("exitCode", "out").containsExactly(0, "pg2: all fine\n");
+  }
+
+  @Test
+  void backupWaitsItsTurnButASecondRestoreIsRefused() throws Exception {
+    RalePg backup;
+    try (ClusterAdmin admin = admin();
+        Turn first = new Turn(admin, Turn.Subject.BACKUP);
+        Turn impatient = new Turn(admin, Turn.Subject.BACKUP);
+        Turn cutover = new Turn(admin, Turn.Subject.CUTOVER)) {
+      first.take();
+      cutover.take();
+      long held = admin.configuration().turn("backup");
+      impatient.take(Duration.ZERO);
+      assertThat(admin.configuration().turn("backup")).isEqualTo(held);
+
+      backup = start("", "backup", "take", "--yes");
+      assertThat(run("restore", "--to", "latest", "--yes").err())
+          .contains("another restore or upgrade is under way");
+      Until.holds("it waits", () -> Files.readString(backup.err()).contains("waiting for another"));
+      assertThat(backup.process().isAlive()).isTrue();
+    }
+    assertThat(backup.end().err()).contains("backups are not enabled").doesNotContain("warning");
+  }
+
+  @Test
+  void restoreBeginsWhenTheTurnOfAKilledCommandExpires() throws Exception {
+    String key = "pg-config/" + cluster + "/turn/cutover";
+    assertThat(client.ask("PUT " + key + " 1")).startsWith("OK");
+    RalePg command = start("", "restore", "--to", "latest", "--yes");
+    Until.holds("it checks", () -> Files.readString(command.err()).contains("still runs"));
+    assertThat(client.ask("DELETE " + key)).startsWith("OK");
+
+    assertThat(command.end().err()).contains("backups are not enabled");
+    assertThat(client.ask("GET " + key)).contains("not found");
   }
 
   @Test

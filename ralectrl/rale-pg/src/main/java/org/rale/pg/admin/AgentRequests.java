@@ -22,6 +22,9 @@ public final class AgentRequests {
 
   private static final Duration NEXT_REPORT = Duration.ofSeconds(5);
 
+  /** How long an answer is left for its command, which may have been killed. */
+  private static final Duration COLLECTION = Duration.ofSeconds(10);
+
   private AgentRequests() {}
 
   /** Returns the running servers in the order in which to ask them: the primary last. */
@@ -73,7 +76,7 @@ public final class AgentRequests {
         deadline = Deadline.in(RETURN);
       } else if (deadline.isOver()) {
         throw Failure.failed(
-            node + " has not returned as a standby", "See rale-pg status and its log.");
+            node + " has not returned as a standby", "See rale-pg list and its log.");
       }
       admin.progress(member, "stream from the primary");
     }
@@ -105,25 +108,23 @@ public final class AgentRequests {
     }
   }
 
-  /** Asks the agent of a server, and waits for its answer. */
+  /** Asks the agent of a server when no other request is under way, and waits for its answer. */
   public static Answer ask(ClusterAdmin admin, ServerRequest.Verb verb, String node)
       throws Failure, InterruptedException {
-    ClusterState state = admin.store.read();
-    if (state.member(node) == null) {
-      throw Failure.failed("the agent of " + node + " is not running", "See rale-pg status.");
-    }
-    ServerRequest other = state.request();
-    // An answer that its command did not wait for may be replaced.
-    if (other != null) {
-      throw Failure.failed(
-          "another request is under way (%s %s): try again when it has ended"
-              .formatted(other.verb().word(), other.node()),
-          null);
-    }
+    return ask(admin, verb, node, Turn.PATIENCE);
+  }
+
+  /**
+   * @param patience how long to wait for other requests
+   */
+  public static Answer ask(
+      ClusterAdmin admin, ServerRequest.Verb verb, String node, Duration patience)
+      throws Failure, InterruptedException {
+    ClusterState state;
     ServerRequest request;
     try (RequestLease lease = new RequestLease(admin)) {
       request = new ServerRequest(verb, node, lease.id());
-      admin.write(request.submit(state));
+      submit(admin, request, lease, patience);
       do {
         lease.keepAlive();
         state = admin.next();
@@ -137,6 +138,46 @@ public final class AgentRequests {
               .formatted(node, verb.word()),
           null);
     }
+    admin.lastAnswer = state.get(Key.REQUEST).revision();
     return answer;
+  }
+
+  private static void submit(
+      ClusterAdmin admin, ServerRequest request, RequestLease lease, Duration patience)
+      throws Failure, InterruptedException {
+    Deadline deadline = Deadline.in(patience);
+    ClusterState state = admin.store.read();
+    String primary = state.holder();
+    Deadline collected = Deadline.in(COLLECTION);
+    while (true) {
+      if (state.member(request.node()) == null) {
+        throw Failure.failed(
+            "the agent of " + request.node() + " is not running", "See rale-pg list.");
+      }
+      ServerRequest other = state.request();
+      long revision = state.get(Key.REQUEST).revision();
+      boolean free =
+          other == null && (revision == 0 || revision == admin.lastAnswer || collected.isOver());
+      if (free && admin.tryWrite(request.submit(state))) {
+        return;
+      }
+      String obstacle =
+          "another request is under way"
+              + (other == null ? "" : " (%s %s)".formatted(other.verb().word(), other.node()));
+      if (deadline.isOver()) {
+        throw Failure.failed(obstacle + ": try again when it has ended", null);
+      } else if (other != null) {
+        admin.progress(obstacle + ": waiting for it");
+      }
+      lease.keepAlive();
+      state = admin.next();
+      if (state.get(Key.REQUEST).revision() != revision) {
+        collected = Deadline.in(COLLECTION);
+      }
+      if (request.verb() == ServerRequest.Verb.RESTART) {
+        // What was meant as the restart of a standby must not hit a new primary.
+        requirePrimary(admin, primary);
+      }
+    }
   }
 }

@@ -59,6 +59,10 @@ public final class ClusterAdmin implements AutoCloseable {
   private final StoreChannel channel;
   private final PatientChannel requests;
   final ClusterStore store;
+
+  /** The revision of the last answer that this command has read in {@link Key#REQUEST}. */
+  long lastAnswer;
+
   private @Nullable StoreWatch watch;
   private String progress = "";
   private Deadline silence = Deadline.in(SILENCE);
@@ -170,7 +174,7 @@ public final class ClusterAdmin implements AutoCloseable {
       throw Failure.failed("the agent of " + node + " is running", "Stop it first.");
     }
     if (state.server(node) == null) {
-      throw Failure.failed("the cluster has no server " + node, "See rale-pg status.");
+      throw Failure.failed("the cluster has no server " + node, "See rale-pg list.");
     }
     KnownServer reporter = state.reporter();
     if (reporter != null && reporter.name().equals(node)) {
@@ -200,18 +204,21 @@ public final class ClusterAdmin implements AutoCloseable {
 
   /** Applies an update, or explains why it was not applied. */
   void write(Update update) throws Failure {
-    boolean written;
-    try {
-      written = store.write(update);
-    } catch (Failure e) {
-      throw e.code() == ErrorCode.UNKNOWN_OUTCOME
-          ? Failure.failed(e.text(), "See rale-pg status.")
-          : e;
-    }
-    if (!written) {
+    if (!tryWrite(update)) {
       throw Failure.failed(
           "the cluster changed in the meantime, so nothing was done",
-          "See rale-pg status and try again.");
+          "See rale-pg list and try again.");
+    }
+  }
+
+  /** Applies an update, and returns false if one of its conditions does not hold. */
+  boolean tryWrite(Update update) throws Failure {
+    try {
+      return store.write(update);
+    } catch (Failure e) {
+      throw e.code() == ErrorCode.UNKNOWN_OUTCOME
+          ? Failure.failed(e.text(), "See rale-pg list.")
+          : e;
     }
   }
 

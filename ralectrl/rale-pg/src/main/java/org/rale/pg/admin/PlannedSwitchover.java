@@ -41,6 +41,7 @@ public final class PlannedSwitchover {
       throw Failure.failed("there is no primary", "See rale-pg list.");
     }
     requireNoMaintenance(before);
+    requireNoOther(before);
     String to = standby.isEmpty() ? SwitchoverRequest.ANY : standby;
     if (!standby.isEmpty()) {
       Member target = before.member(to);
@@ -67,6 +68,19 @@ public final class PlannedSwitchover {
     return new Result.Promoted(primary);
   }
 
+  /** A request that waited for another switchover would undo it. */
+  private static void requireNoOther(ClusterState state) throws Failure {
+    Member leader = state.leader();
+    if (state.has(Key.SWITCHOVER)) {
+      throw Failure.failed(
+          "another switchover is under way, so nothing was done",
+          "Wait for that command, or interrupt it.");
+    } else if (leader != null && leader.state() == Member.State.REPLICA) {
+      throw Failure.failed(
+          leader.name() + " is being promoted, so nothing was done", "See rale-pg list.");
+    }
+  }
+
   static void requireNoMaintenance(ClusterState state) throws Failure {
     if (state.has(Key.PAUSE)) {
       throw Failure.failed("the cluster is in maintenance", "Run rale-pg resume first.");
@@ -78,7 +92,9 @@ public final class PlannedSwitchover {
       ClusterAdmin admin, ClusterState before, String to, boolean force)
       throws Failure, InterruptedException {
     try (RequestLease lease = new RequestLease(admin)) {
-      admin.write(SwitchoverRequest.submit(before, to, force, lease.id()));
+      admin.write(
+          SwitchoverRequest.submit(before, to, force, lease.id())
+              .ifUnchanged(before, Key.SWITCHOVER));
       Deadline patience = Deadline.in(PATIENCE);
       while (true) {
         ClusterState state = admin.next();

@@ -20,15 +20,19 @@ final class RequestLease implements AutoCloseable {
   private Deadline due = Deadline.in(RENEWAL);
 
   RequestLease(ClusterAdmin admin) throws Failure {
+    // The main thread would take the end of the request for the agent's refusal.
+    this(admin, admin.listener::interrupted);
+  }
+
+  RequestLease(ClusterAdmin admin, Runnable onInterrupt) throws Failure {
     store = admin.store;
     long lease = store.grant(TTL_MS);
     id = lease;
     onSignal =
         new ShutdownAction(
             () -> {
-              // The main thread would take the end of the request for the agent's refusal.
-              admin.listener.interrupted();
-              // It is also still using the connection.
+              onInterrupt.run();
+              // The main thread is still using the connection.
               try (ClusterAdmin own = new ClusterAdmin(admin.settings, admin.listener)) {
                 revoke(own.store, lease);
               }

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import org.rale.pg.admin.ClusterAdmin;
+import org.rale.pg.admin.Turn;
 import org.rale.pg.server.backup.SideCopy;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.syntax.Option;
@@ -80,6 +81,11 @@ final class BackupCommand extends OperationCommand {
   @Override
   public void check(Arguments arguments) throws Failure {
     CopyDialog.check(arguments);
+  }
+
+  @Override
+  Turn.Subject subject() {
+    return Turn.Subject.BACKUP;
   }
 
   @Override

@@ -16,6 +16,7 @@ import org.rale.pg.admin.ChangeReview;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.admin.ConfigurationChange;
 import org.rale.pg.admin.ConfigurationText;
+import org.rale.pg.admin.Turn;
 import org.rale.pg.config.ClientSettings;
 import org.rale.pg.config.Settings;
 import org.rale.pg.config.SettingsFile;
@@ -81,7 +82,11 @@ final class ConfigActions {
     checkUsage();
     try {
       ClientSettings privileged = Administrator.settings(arguments, settings, admin, changes());
-      try (ClusterAdmin used = ClusterAdmin.patient(privileged, listener)) {
+      try (ClusterAdmin used = ClusterAdmin.patient(privileged, listener);
+          Turn turn = new Turn(used, Turn.Subject.CONFIG)) {
+        if (waitsItsTurn()) {
+          turn.take();
+        }
         dispatch(used);
       }
     } catch (Failure e) {
@@ -94,6 +99,17 @@ final class ConfigActions {
     if (ineffective.isPresent()) {
       throw ineffective.get();
     }
+  }
+
+  /**
+   * A question or an editor would keep the others waiting, and a second rollback would undo the
+   * first.
+   */
+  private boolean waitsItsTurn() {
+    return changes()
+        && (arguments.yes() || arguments.has(CommonOptions.DRY_RUN))
+        && !action.equals("edit")
+        && !(action.equals("rollback") && operands.isEmpty());
   }
 
   private boolean changes() {

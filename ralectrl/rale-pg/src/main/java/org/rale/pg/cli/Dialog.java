@@ -7,6 +7,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.rale.pg.admin.Turn;
 import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.Text;
 import org.rale.protocol.JsonLine;
@@ -21,6 +22,7 @@ final class Dialog {
   final Terminal terminal;
   private final List<String> plan = new ArrayList<>();
   private final Set<String> warnings = new LinkedHashSet<>();
+  private @Nullable Turn turn;
 
   /** The command adds its own members. */
   final JsonLine json = JsonLine.object();
@@ -50,10 +52,20 @@ final class Dialog {
     }
   }
 
+  /** Takes the turn, and gives it up only while the administrator reads the plan. */
+  void hold(Turn wanted) throws Failure, InterruptedException {
+    wanted.take();
+    turn = wanted;
+  }
+
   /** Shows the plan, and returns false for a dry run. It fails if the administrator declines. */
-  boolean agree(String question, List<String> steps) throws Failure {
+  boolean agree(String question, List<String> steps) throws Failure, InterruptedException {
     boolean goesOn = show(steps);
-    if (goesOn) {
+    if (goesOn && turn != null && !arguments.yes()) {
+      turn.close();
+      confirm(question);
+      turn.take();
+    } else if (goesOn) {
       confirm(question);
     }
     return goesOn;

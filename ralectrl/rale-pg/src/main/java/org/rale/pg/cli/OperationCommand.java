@@ -3,6 +3,7 @@ package org.rale.pg.cli;
 import java.util.List;
 import java.util.stream.Stream;
 import org.rale.pg.admin.ClusterAdmin;
+import org.rale.pg.admin.Turn;
 import org.rale.pg.config.ClientSettings;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.syntax.Option;
@@ -33,10 +34,20 @@ abstract class OperationCommand extends ChangeCommand {
       throws Failure, InterruptedException {
     ClientSettings privileged =
         Administrator.settings(context.arguments(), context.settings(), agents, writes(dialog));
-    try (ClusterAdmin admin = ClusterAdmin.patient(privileged, context)) {
+    try (ClusterAdmin admin = ClusterAdmin.patient(privileged, context);
+        Turn turn = new Turn(admin, subject())) {
+      if (writes(dialog)
+          && !dialog.arguments.has(CommonOptions.DRY_RUN)
+          && !dialog.arguments.has(CommonOptions.CANCEL)) {
+        dialog.hold(turn);
+      }
       operate(
           dialog, new CommandContext(context.arguments(), context.terminal(), privileged), admin);
     }
+  }
+
+  Turn.Subject subject() {
+    return Turn.Subject.CUTOVER;
   }
 
   /** Returns false if the right to read is enough. */

@@ -22,7 +22,8 @@ final class ReinitCommand extends ChangeCommand {
   }
 
   @Override
-  void change(Dialog dialog, CommandContext context, ClusterAdmin admin) throws Failure {
+  void change(Dialog dialog, CommandContext context, ClusterAdmin admin)
+      throws Failure, InterruptedException {
     Reinit reinit = new Reinit(admin);
     ClusterState state = reinit.state();
     if (dialog.arguments.has(CommonOptions.IN_PLACE)) {

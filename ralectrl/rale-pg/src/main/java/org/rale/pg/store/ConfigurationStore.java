@@ -20,6 +20,9 @@ import org.rale.ralectrl.output.Failure;
  * methods fail as those of {@link ClusterStore} do.
  */
 public final class ConfigurationStore {
+  private static final String TURN = "turn/";
+  private static final String TURN_VERSION = "1";
+
   private final ClusterStore keys;
   private final String cluster;
 
@@ -145,6 +148,23 @@ public final class ConfigurationStore {
         policy == null
             ? Update.NONE.delete(BackupPolicy.PATH)
             : Update.NONE.put(BackupPolicy.PATH, policy.encode(), 0));
+  }
+
+  /** Returns the revision of the key by which a command holds this turn; 0 if it is free. */
+  public long turn(String name) throws Failure {
+    return keys.getExact(List.of(TURN + name)).getOrDefault(TURN + name, Entry.ABSENT).revision();
+  }
+
+  /** Returns false if another command holds the turn. */
+  public boolean takeTurn(String name, long lease) throws Failure {
+    return keys.write(
+        new Update(List.of(new Update.Condition(TURN + name, 0)), List.of())
+            .put(TURN + name, TURN_VERSION, lease));
+  }
+
+  /** Gives the key a new revision. It fails if the lease has ended. */
+  public void touchTurn(String name, long lease) throws Failure {
+    keys.write(Update.NONE.put(TURN + name, TURN_VERSION, lease));
   }
 
   /** Fails unless this connection may change the configuration. It changes nothing. */
