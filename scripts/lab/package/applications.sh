@@ -12,6 +12,7 @@ applications() {
   behind_pgbouncer
   scraped_by_prometheus
   healthy
+  without_rale
   no_row_lost
 }
 
@@ -95,4 +96,25 @@ scraped_by_prometheus() {
   # Only a login that may read all keys gets this metric.
   within 120 prometheus_finds 'sum(rale_pg_has_primary)' 3
   say 'Prometheus scrapes all three machines'
+}
+
+# Follows docs/ADOPTION.md. Replication and the way through PgBouncer must outlast RALE, and a reboot.
+without_rale() {
+  local machine
+  assign_roles
+  place['each machine with HAProxy']='pg1 pg2'
+  value[directory]=/var/lib/postgresql/rale/data value[version]=$(at pg1 ls /usr/lib/postgresql)
+  follow docs/ADOPTION.md 'Leaving rale-pg'
+  run_script 'each standby and the primary' 'rale-pg release --yes'
+  said pg1 'health checks end'
+  everywhere apt_get purge rale
+  follow docs/ADOPTION.md "Returning to Debian's tools"
+  power_off "${value[standby]}"
+  boot "${value[standby]}"
+  within 60 answers "${value[standby]}" 'select status from pg_stat_wal_receiver' streaming
+  for machine in pg1 pg2; do
+    logged $machine systemctl restart pgbouncer
+    within 30 logs_in "hostaddr=${address[$machine]}"
+  done
+  inserts_go_on
 }

@@ -71,7 +71,7 @@ return_to_patroni() {
   inserts_go_on
   ! slots | grep . || fail "rale-pg's slots are left"
   assign_roles
-  follow docs/ADOPTION.md 'Leaving rale-pg' 1
+  follow docs/ADOPTION.md 'Returning to Patroni' 1
   within 60 patroni_lists Leader
   logged pg2 patronictl -c "${value[file]}" resume
   within 60 patroni_lists 'pg1.*Sync Standby'

@@ -31,6 +31,7 @@ import org.rale.pg.server.data.RecoveryTarget;
 import org.rale.pg.server.session.Row;
 import org.rale.pg.server.session.SqlSession;
 import org.rale.pg.store.ClusterStore;
+import org.rale.pg.store.ConfigurationStore;
 import org.rale.pg.store.StoreChannel;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
@@ -68,6 +69,7 @@ public final class Release {
   private static final Map<String, String> OUTPUTS =
       Map.of("log_directory", "log", "stats_temp_directory", "pg_stat_tmp");
 
+  private static final Path PGBOUNCER = Path.of("/etc/pgbouncer/pgbouncer.ini");
   private static final String USUAL_SOCKETS = "/var/run/postgresql";
   private static final int START_SECONDS = 86_400;
   private static final Duration STREAM = Duration.ofMinutes(1);
@@ -75,6 +77,7 @@ public final class Release {
   private final Path config;
   private final Settings settings;
   private final ClusterStore store;
+  private final ConfigurationStore configuration;
   private final SetupListener listener;
   private final RetainedFiles files;
 
@@ -99,10 +102,11 @@ public final class Release {
     }
   }
 
-  private Release(Path config, Settings settings, ClusterStore store, SetupListener listener) {
+  private Release(Path config, Settings settings, StoreChannel channel, SetupListener listener) {
     this.config = config;
     this.settings = settings;
-    this.store = store;
+    this.store = new ClusterStore(channel, settings.cluster());
+    this.configuration = new ConfigurationStore(channel, settings.cluster());
     this.listener = listener;
     this.files = new RetainedFiles(settings, listener);
   }
@@ -120,8 +124,7 @@ public final class Release {
                 ? retired
                 : config);
     try (StoreChannel channel = new StoreChannel(settings.storeWithMembers(), listener::warn)) {
-      return new Release(config, settings, new ClusterStore(channel, settings.cluster()), listener)
-          .run(confirmed);
+      return new Release(config, settings, channel, listener).run(confirmed);
     } catch (IOException e) {
       throw Failure.failed(
           OperationException.of(e).text(), "Correct that, and repeat the command.");
@@ -133,6 +136,7 @@ public final class Release {
   private Result run(boolean confirmed) throws Failure, IOException, OperationException {
     check(store.read());
     requireReadable();
+    warnOfWhatEnds();
     if (!confirmed) {
       listener.confirm(
           "PostgreSQL on %s will be restarted without rale-pg, and the cluster will have no automatic failover any more."
@@ -187,6 +191,7 @@ public final class Release {
             "Stop PostgreSQL, and repeat the command, which moves them and starts it.");
       }
     }
+    files.adaptPooler(PGBOUNCER);
     TlsFiles tls = settings.serverTls();
     if (tls != null && files.credentials().contains(tls.certificate())) {
       listener.warn(
@@ -207,6 +212,37 @@ public final class Release {
       store.write(Update.NONE.delete(ClusterState.SERVER + settings.node()));
     }
     return new Result(settings.node(), standby);
+  }
+
+  /** Comes before the question, because the applications may have to be redirected first. */
+  private void warnOfWhatEnds() {
+    if (settings.httpPort().number() != 0) {
+      listener.warn(
+          "the agent's health checks end, so HAProxy or a load balancer that uses them will send no"
+              + " client to "
+              + settings.node()
+              + ": give it the primary's address without them, as \"Leaving rale-pg\" in"
+              + " ADOPTION.md shows");
+    }
+    if (hasBackups()) {
+      listener.warn(
+          "the daily backups and their expiry end with the primary's agent, but WAL is still"
+              + " archived, so the repository keeps growing: schedule pgbackrest backup yourself");
+    }
+    if (!settings.onPromote().isEmpty() || !settings.onDemote().isEmpty()) {
+      listener.warn(
+          "on_promote and on_demote no longer run: if they move an address, assign it to the"
+              + " primary yourself");
+    }
+  }
+
+  private boolean hasBackups() {
+    try {
+      return configuration.instructions().policy() != null;
+    } catch (Failure e) {
+      // An agent that may not read the schedule takes no backups.
+      return false;
+    }
   }
 
   /** The agent's unit may have a group that PostgreSQL's user lacks. */

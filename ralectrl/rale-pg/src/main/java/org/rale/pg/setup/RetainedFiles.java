@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -120,6 +121,41 @@ final class RetainedFiles {
     }
     if (!copied.isEmpty()) {
       listener.changed("copied the files of RALE that PostgreSQL needs to " + retained);
+    }
+  }
+
+  /**
+   * Makes a PgBouncer that uses the server's certificates name their copies, if it runs as the same
+   * user. It would not start without them.
+   */
+  void adaptPooler(Path file) throws IOException {
+    String text = Files.isReadable(file) ? Files.readString(file, StandardCharsets.ISO_8859_1) : "";
+    String next = text;
+    for (Path credential : credentials) {
+      Matcher named =
+          Pattern.compile(
+                  "(?m)^(\\h*\\w+\\h*=\\h*)" + Pattern.quote(credential.toString()) + "(?=\\h*$)")
+              .matcher(next);
+      if (!named.find()) {
+        continue;
+      }
+      if (Files.isWritable(file) && Files.getOwner(file).equals(Files.getOwner(data))) {
+        next = named.replaceAll("$1" + Matcher.quoteReplacement(copy(credential).toString()));
+      } else {
+        listener.warn(
+            "%s names %s, which may disappear with RALE: give PgBouncer a copy before you remove the package"
+                .formatted(file, credential));
+      }
+    }
+    if (!next.equals(text)) {
+      // The directory is root's, so the file can't be replaced. The text has only grown.
+      Files.writeString(
+          file,
+          next,
+          StandardCharsets.ISO_8859_1,
+          StandardOpenOption.WRITE,
+          StandardOpenOption.SYNC);
+      listener.changed("made " + file + " name the copies of the certificates");
     }
   }
 

@@ -64,6 +64,23 @@ class RetainedFilesTest implements SetupListener {
   }
 
   @Test
+  void poolerGetsCopiesOfOnlyTheServersCredentials() throws Exception {
+    write("data/postgresql.conf", "");
+    write("etc/pgpass", "secret");
+    write("pgbouncer.ini", "; ~/etc/pgpass\na = ~/etc/pgpass\nb = ~/etc/pgpass.own\n");
+
+    files().adaptPooler(home.resolve("pgbouncer.ini"));
+    files().adaptPooler(home.resolve("pgbouncer.ini"));
+    files().adaptPooler(home.resolve("absent.ini"));
+
+    assertThat(home.resolve("pgbouncer.ini"))
+        .hasContent(
+            "; ~/etc/pgpass\na = ~/data/retained~/etc/pgpass\nb = ~/etc/pgpass.own\n"
+                .replace("~", home.toString()));
+    assertThat(home.resolve("data/retained" + home + "/etc/pgpass")).hasContent("secret");
+  }
+
+  @Test
   void archiveCommandPathInARaleDirectoryThatCannotBeCopiedGivesAWarning() throws Exception {
     write("data/postgresql.conf", "# ~/rale/old\narchive_command = 'cp %p ~/rale/wal/%f'\n");
     files().copy();
