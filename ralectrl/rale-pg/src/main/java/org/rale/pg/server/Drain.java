@@ -120,13 +120,13 @@ final class Drain {
     boolean archives = waitsForArchive && (configuration == null || configuration.archives());
     long deadline = Uptime.now() + STEP_MS;
     while (true) {
-      boolean quiet = session.query(END_LATECOMERS).isEmpty();
+      boolean quiet = session.change(END_LATECOMERS).isEmpty();
       // As in a clean switchover, subscribers, other standbys and the archiver get a moment too.
       boolean othersHadTime = Uptime.now() >= deadline - STEP_MS / 2;
       List<Copies> rows =
           session.query(PROGRESS.formatted(SqlSession.literal(standby)), Copies.class);
       if (rows.isEmpty()) {
-        session.query(FLUSH);
+        session.change(FLUSH);
       } else if (quiet
           && rows.get(0).standbyHasAll()
           && (rows.get(0).sentToAll() || othersHadTime)

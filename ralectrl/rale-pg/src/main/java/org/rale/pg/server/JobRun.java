@@ -138,7 +138,7 @@ public final class JobRun {
       watch.start(() -> Processes.activity(checkpointer), session::abort);
       session.setTimeout(0);
       for (int done = 0; done < count; done++) {
-        session.query("checkpoint");
+        session.change("checkpoint");
       }
       return new Job.Result.Done();
     } catch (SQLException e) {

@@ -219,7 +219,7 @@ final class Monitor {
           return standby(row);
         }
         promoted = true;
-        session.query(END_CALLERS);
+        session.query(SqlSession.AUDITED + END_CALLERS);
       }
       return primary(session.query("execute leader").get(0).as(LeaderRow.class));
     } catch (SQLException e) {

@@ -96,11 +96,12 @@ final class ServerCommands {
     monitor
         .session()
         .query(
-            """
-            select pg_terminate_backend(pid) from pg_stat_get_activity(null)
-              where backend_type = 'client backend' and pid <> pg_backend_pid() and pg_is_in_recovery()
-                and (state <> 'idle' or backend_xmin is not null)
-            """);
+            SqlSession.AUDITED
+                + """
+                select pg_terminate_backend(pid) from pg_stat_get_activity(null)
+                  where backend_type = 'client backend' and pid <> pg_backend_pid() and pg_is_in_recovery()
+                    and (state <> 'idle' or backend_xmin is not null)
+                """);
   }
 
   void promote(long timeline, WalDirectory wal, Guard guard, long fencesSeen)

@@ -45,16 +45,16 @@ final class SqlMaintenance {
       """
       do $$ declare what text; begin
         if not exists (select from pg_roles where rolname = '%1$s') then
-          create role "%1$s" with login replication;
+          %2$s create role "%1$s" with login replication;
         end if;
         if not has_database_privilege('%1$s', 'postgres', 'connect') then
-          grant connect on database postgres to "%1$s";
+          %2$s grant connect on database postgres to "%1$s";
         end if;
         foreach what in array array['pg_ls_dir(text, boolean, boolean)',
             'pg_stat_file(text, boolean)', 'pg_read_binary_file(text)',
             'pg_read_binary_file(text, bigint, bigint, boolean)'] loop
           if not has_function_privilege('%1$s', 'pg_catalog.' || what, 'execute') then
-            execute 'grant execute on function pg_catalog.' || what || ' to "%1$s"';
+            %2$s execute 'grant execute on function pg_catalog.' || what || ' to "%1$s"';
           end if;
         end loop;
       end $$
@@ -66,7 +66,7 @@ final class SqlMaintenance {
       do $$ begin
         if current_setting('log_replication_commands')::boolean
             and not has_parameter_privilege('%1$s', 'log_replication_commands', 'set') then
-          grant set on parameter log_replication_commands to "%1$s";
+          %2$s grant set on parameter log_replication_commands to "%1$s";
         end if;
       end $$
       """;
@@ -224,7 +224,9 @@ final class SqlMaintenance {
       if (primary && hasRole && host.settings().policy().fast() && host.version() >= 15) {
         attempt(
             "keep the short lease out of the log",
-            session -> session.query(QUIET_LEASE.formatted(host.settings().replicationUser())));
+            session ->
+                session.query(
+                    QUIET_LEASE.formatted(host.settings().replicationUser(), SqlSession.AUDITED)));
       }
       attempt("read the settings", session -> settings = configuration.report(session));
     }
@@ -268,7 +270,7 @@ final class SqlMaintenance {
   }
 
   private void createRole(SqlSession session) throws SQLException {
-    session.query(ROLE.formatted(host.settings().replicationUser()));
+    session.query(ROLE.formatted(host.settings().replicationUser(), SqlSession.AUDITED));
     hasRole = true;
   }
 

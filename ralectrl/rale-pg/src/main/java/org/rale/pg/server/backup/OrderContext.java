@@ -111,7 +111,7 @@ public final class OrderContext {
     try (SqlSession session = SqlSession.openRegular(host(), database)) {
       tools.runner().onCancel(session::abort);
       session.setTimeout(0);
-      return session.query("set lock_timeout = '10s'; " + sql);
+      return session.change("set lock_timeout = '10s'; " + sql);
     }
   }
 }

@@ -65,8 +65,9 @@ public record Configuration(
               when unit = '8kB' then reset_val::bigint * 8 || 'kB'
               else reset_val || coalesce(unit, '') end as value
             from pg_settings
-            where (source in ('configuration file', 'command line') or name = 'lock_timeout'
-                and exists (select from pg_file_settings where lower(name) = 'lock_timeout'))
+            where (source in ('configuration file', 'command line')
+                or name in ('lock_timeout', 'pgaudit.log')
+                  and name in (select lower(name) from pg_file_settings))
               and reset_val is distinct from boot_val
               and name !~ ('^(listen_addresses|port|cluster_name|hot_standby|unix_socket_.*'
                 || '|.*_file|.*_directory|primary_.*|synchronous_standby_names|recovery_.*'

@@ -313,7 +313,10 @@ public final class SharedFiles {
     try (SqlSession session = SqlSession.open(host, SqlSession.DATABASE)) {
       if (reloadDue) {
         String before =
-            session.row("select " + Configuration.LOADED_AT + ", pg_reload_conf()").text();
+            session
+                .change("select " + Configuration.LOADED_AT + ", pg_reload_conf()")
+                .get(0)
+                .text();
         if (!Processes.await(RELOAD_MS, 10, () -> hasReloaded(session, before))) {
           return "PostgreSQL has not reloaded its files";
         }

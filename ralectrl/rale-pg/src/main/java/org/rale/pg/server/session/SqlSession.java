@@ -32,6 +32,12 @@ public final class SqlSession implements AutoCloseable {
   public static final String DATABASE = "postgres";
 
   public static final String TOO_MANY_CONNECTIONS = "53300";
+
+  /**
+   * Lets pgaudit see the rest of the transaction. It sees nothing else, since polls would flood it.
+   */
+  public static final String AUDITED = "set local pgaudit.log to default;";
+
   private static final int SSL_REQUEST = 80877103;
 
   private final Connection connection;
@@ -58,7 +64,8 @@ public final class SqlSession implements AutoCloseable {
     if (host.version() >= 17) {
       overrides.put("transaction_timeout", "0");
     }
-    StringBuilder sql = new StringBuilder("set lock_timeout = 20;");
+    // Without pgaudit, its setting is a placeholder that has no effect.
+    StringBuilder sql = new StringBuilder("set pgaudit.log = none; set lock_timeout = 20;");
     overrides.forEach((name, value) -> sql.append("set " + name + " = " + value + ";"));
     try {
       query(sql + "set search_path = pg_catalog");
@@ -127,6 +134,11 @@ public final class SqlSession implements AutoCloseable {
     return query(sql).stream().map(row -> row.as(type)).toList();
   }
 
+  /** Like {@link #query(String)}, for statements that belong in an audit log. */
+  public List<Row> change(String sql) throws SQLException {
+    return query(AUDITED + sql);
+  }
+
   /** Runs a query that returns exactly one row. */
   public Row row(String sql) throws SQLException {
     List<Row> rows = query(sql);
@@ -138,7 +150,7 @@ public final class SqlSession implements AutoCloseable {
 
   /**
    * Like {@link #row}, but pg_settings shows what this session's own settings otherwise hide,
-   * except for lock_timeout.
+   * except for lock_timeout and pgaudit.log.
    */
   public Row rowWithServerSettings(String sql) throws SQLException {
     StringBuilder reset = new StringBuilder();

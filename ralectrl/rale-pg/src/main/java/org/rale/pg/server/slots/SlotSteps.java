@@ -49,17 +49,17 @@ final class SlotSteps {
   private void take(SqlSession session, SlotPlan.Step step) throws SQLException {
     try {
       if (step instanceof SlotPlan.Create create) {
-        session.query("select pg_create_physical_replication_slot('" + create.slot() + "', true)");
+        session.change("select pg_create_physical_replication_slot('" + create.slot() + "', true)");
       } else if (step instanceof SlotPlan.CreateUnused create) {
-        session.query("select pg_create_physical_replication_slot('" + create.slot() + "')");
+        session.change("select pg_create_physical_replication_slot('" + create.slot() + "')");
       } else if (step instanceof SlotPlan.Renew renew) {
-        session.query(RENEW.formatted(renew.slot(), Position.format(renew.lsn())));
+        session.change(RENEW.formatted(renew.slot(), Position.format(renew.lsn())));
       } else if (step instanceof SlotPlan.Advance advance) {
         session.query(
             "select pg_replication_slot_advance('%s', '%s')"
                 .formatted(advance.slot(), Position.format(advance.lsn())));
       } else if (step instanceof SlotPlan.Drop drop) {
-        session.query(
+        session.change(
             """
             select pg_terminate_backend(active_pid, 300) from pg_replication_slots
               where slot_name = '%1$s';
@@ -93,7 +93,7 @@ final class SlotSteps {
   private void requestCheckpoint() {
     try (SqlSession requester = SqlSession.open(host, SqlSession.DATABASE)) {
       requester.setTimeout(CHECKPOINT_WAIT_MS);
-      requester.query("checkpoint");
+      requester.change("checkpoint");
     } catch (SQLException e) {
       if (!SqlSession.isTimeout(e)) {
         warning = Problem.taskFailed("request a checkpoint", SqlSession.describe(e));

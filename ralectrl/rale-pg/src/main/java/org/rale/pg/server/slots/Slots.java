@@ -180,7 +180,7 @@ public final class Slots {
   /** A promotion waits for the slot sync worker, which may be waiting for the lost primary. */
   public void endSynchronization(SqlSession session) throws SQLException {
     if (hasSynchronized) {
-      session.query(
+      session.change(
           "select pg_terminate_backend(pid) from pg_stat_get_activity(null)"
               + " where backend_type = 'slotsync worker'");
     }
@@ -311,7 +311,7 @@ public final class Slots {
    * needs, and let logical subscribers get ahead of the standby.
    */
   private void evict(SqlSession session, SlotRow slot, String node) throws SQLException {
-    session.query("select pg_terminate_backend(" + slot.activePid() + ")");
+    session.change("select pg_terminate_backend(" + slot.activePid() + ")");
     eviction =
         Problem.of(
             ProblemCode.UNKNOWN_WAL_RECEIVER,
@@ -405,7 +405,7 @@ public final class Slots {
                 "the slot " + name + " is no longer synchronized, and retains WAL",
                 "set slot_size above 0, or run rale-pg reinit here");
       } else if (synchronizing && row.failover() && !row.synced() && !row.active()) {
-        session.query("select pg_drop_replication_slot(" + SqlSession.literal(name) + ")");
+        session.change("select pg_drop_replication_slot(" + SqlSession.literal(name) + ")");
         host.log()
             .info(
                 "dropped the logical slot %s, so that it can be synchronized from the primary"
