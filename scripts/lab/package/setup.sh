@@ -30,13 +30,17 @@ set_up() {
   say "the set-up took $commands commands and $seconds s"
   ((commands <= 12 && seconds < 300)) || fail 'at most 12 commands and five minutes are allowed'
 
+  connect_client
+  protected
+  no_clone_failed
+}
+
+connect_client() {
   value[password]=secret
   follow $page 'Connect'
   copy pg1 /var/lib/rale/tls/ca.crt client /ca.crt
   start_inserts "$(grep -A 2 '^host=' $page)"
   synchronous
-  protected
-  no_clone_failed
 }
 
 # Fails unless the store, replication and clients use TLS and refuse to do without it or without a login.

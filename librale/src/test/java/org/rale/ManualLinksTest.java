@@ -35,8 +35,9 @@ class ManualLinksTest {
 
   @Test
   void linksWorkInInstallation() throws IOException, InterruptedException {
-    // scripts/install puts these two in place itself.
+    // scripts/install puts these in place itself.
     copy("conf/monitoring", "share/rale");
+    copy("conf/ansible", "share/rale/ansible");
     copy("scripts/postgresql/examples", "lib/rale/postgresql/examples");
     Process process =
         new ProcessBuilder(CLONE + "/scripts/packaging/documents", temporary.toString())
