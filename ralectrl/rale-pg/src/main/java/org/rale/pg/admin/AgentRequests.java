@@ -87,7 +87,7 @@ public final class AgentRequests {
     if (!expected.isEmpty() && !admin.store.read().holder().equals(expected)) {
       throw Failure.failed(
           expected + " is no longer the primary, so the restart was not completed",
-          "See rale-pg history and rale-pg status.");
+          "See rale-pg history and rale-pg list.");
     }
   }
 
@@ -134,7 +134,7 @@ public final class AgentRequests {
     Answer answer = request.answerIn(state);
     if (answer == null) {
       throw Failure.failed(
-          "%s has not reported that the %s is done; see rale-pg status and its log"
+          "%s has not reported that the %s is done; see rale-pg list and its log"
               .formatted(node, verb.word()),
           null);
     }
