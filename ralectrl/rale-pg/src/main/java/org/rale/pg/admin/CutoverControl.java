@@ -162,7 +162,7 @@ public final class CutoverControl {
     for (Cutover now; (now = Cutover.underWay(state)) != null; state = orders.next()) {
       Member member = state.member(now.node());
       Progress progress = member == null ? null : member.agent().progress();
-      if (progress == null || now.phase() == Cutover.Phase.STOPPING) {
+      if (progress == null || progress.task() == Progress.Task.CHECKPOINT) {
         admin.progress(now.node() + ": " + activity(now));
       } else if (nextNote.isOver()) {
         admin.progress(now.node() + ": " + progress.text());

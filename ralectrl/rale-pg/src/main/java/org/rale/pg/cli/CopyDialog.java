@@ -225,7 +225,7 @@ final class CopyDialog {
   }
 
   private void printCommands(Host host) {
-    String as = source.wasRoot ? "runuser -u " + Host.user() + " -- " : "";
+    String as = source.wasRoot ? "runuser -u " + Host.user() + " -- env -C / " : "";
     String login =
         " -h %s -p %d -U %s -d DATABASE"
             .formatted(directory, host.settings().address().port(), source.superuser());

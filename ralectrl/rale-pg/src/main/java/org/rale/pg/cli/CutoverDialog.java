@@ -197,7 +197,7 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
       return (servers == 1 ? "" : "Overwrite the standbys with clones." + meanwhile + " ")
           + "NO SERVER KEEPS THE OLD VERSION'S DATA"
           + (upgrade.policy().isPresent()
-              ? ", so back it up before the database stops."
+              ? ", so a backup is taken before the database stops."
               : ". Backups are not enabled, so THERE IS NO WAY BACK unless you have your own.");
     }
     return servers == 1

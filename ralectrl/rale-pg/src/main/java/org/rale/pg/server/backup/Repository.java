@@ -205,8 +205,12 @@ public final class Repository implements ArchivedWal.Reader {
     }
     progress.accept("backing up");
     copy("backup", options, percent -> progress.accept("backing up, " + percent + "%")).stream()
-        // A differential backup has the compression of its full one, and says so.
-        .filter(warning -> !warning.contains("cannot alter compress-type"))
+        // Neither needs attention: a differential backup has its full one's compression, and
+        // compares checksums after a failover.
+        .filter(
+            warning ->
+                !warning.contains("cannot alter compress-type")
+                    && !warning.contains("a timeline switch has occurred"))
         .forEach(warn);
   }
 
