@@ -278,7 +278,11 @@ final class Repair {
     reportWaiting();
     Address from = availableSource(seen);
     if (from != null) {
-      plan("the server has no usable data", new Job.Clone(from, null, keep));
+      plan(
+          seen.isOtherSystem()
+              ? "the cluster has another database than this server"
+              : "the server has no usable data",
+          new Job.Clone(from, null, keep));
     }
   }
 
@@ -332,7 +336,9 @@ final class Repair {
           "this server has WAL beyond "
               + fork
               + ", where the primary's history forks"
-              + (keep ? ". It may hold acknowledged commits, so its data are kept" : ""),
+              + (keep && request.method() != Job.Clone.Method.DISCARDING
+                  ? ". It may hold acknowledged commits, so its data are kept"
+                  : ""),
           rewind ? new Job.Rewind(from, fork) : new Job.Clone(from, fork, keep));
     } else if (suspicion == Suspicion.FORMER_PRIMARY) {
       findings.problem = null;

@@ -21,6 +21,7 @@ import org.rale.pg.rules.Command;
 import org.rale.pg.server.archive.Archive;
 import org.rale.pg.server.configuration.ConfigurationKeeper;
 import org.rale.pg.server.data.RecoveryTarget;
+import org.rale.pg.server.data.Replacement;
 import org.rale.pg.server.data.UnmanagedFiles;
 import org.rale.pg.server.fencing.Guard;
 import org.rale.postgres.Address;
@@ -72,6 +73,7 @@ final class Starter {
     ControlFile control = prepare(start.source(), start.syncNames());
     data.markStarting(control);
     if (host.settings().cloneCommand().isEmpty()
+        && !new Replacement(host).isRemovable()
         && Disk.read(data.file("backup_label")).contains("\nLABEL: pgBackRest")) {
       host.log()
           .warn(

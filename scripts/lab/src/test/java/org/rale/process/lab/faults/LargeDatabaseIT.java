@@ -35,7 +35,15 @@ class LargeDatabaseIT {
           + Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
 
   @ClusterTest
-  @WithCluster(olderMachines = "all", settings = "max_wal_size = 256MB", limitSeconds = 3000)
+  @WithCluster(
+      olderMachines = "all",
+      agentSettings = {
+        "http_port = 8008",
+        "ttl = " + UpgradeIT.TTL_SECONDS,
+        "pause_tolerance = 3s"
+      },
+      settings = "max_wal_size = 256MB",
+      limitSeconds = 3000)
   void backupsAndRecoveriesAreMeasured(PgCluster cluster) {
     cluster.expectDisruption("the load saturates the machine");
     long bytes = fill(cluster.primary());
@@ -74,7 +82,7 @@ class LargeDatabaseIT {
           table > 0
               ? "table part0"
               : "select i, clock_timestamp(), random(), md5(i::text), rpad('order ' || i, 160, ' of"
-                    + " customer ' || i % 997) from generate_series(1, "
+                  + " customer ' || i % 997) from generate_series(1, "
                   + ROWS
                   + ") i";
       primary.startSql("create table part" + table + " as " + rows).await().require();
