@@ -162,6 +162,10 @@ final class Leader implements Role {
         && Cutover.underWay(seen.cluster()) == null;
   }
 
+  boolean isStalled(String standby) {
+    return progress.isStalled(standby);
+  }
+
   boolean isServing(Observation seen) {
     return isInCharge(seen)
         && phase.get() instanceof Primary

@@ -68,6 +68,9 @@ final class Leaving implements Role {
   /** The standby that the shutdown has waited for; empty if none was chosen. */
   private String successor = "";
 
+  /** Whether the archiver is still behind although it has had its time. */
+  private boolean archiveOverdue;
+
   Leaving(Components parts, int exitCode, @Nullable Leader leader) {
     out = parts.out;
     lock = parts.lock;
@@ -154,7 +157,11 @@ final class Leaving implements Role {
       if (seen.since(checkpointing.since()) >= CHECKPOINT_MS) {
         preparation.hurry();
       }
-      if (seen.since(checkpointing.since()) < 2 * CHECKPOINT_MS && !preparation.step(seen)) {
+      if (seen.since(checkpointing.since()) < 2 * CHECKPOINT_MS
+          && !preparation.step(
+              seen,
+              !(seen.server() instanceof Server.Primary primary)
+                  || leavesBacklog(seen, choose(seen, primary)))) {
         return true;
       }
       phase.enter(new Pausing(seen.now()));
@@ -175,9 +182,17 @@ final class Leaving implements Role {
     } else if (phase.get() instanceof Archiving last && primary.unarchived() < last.least()) {
       phase.enter(new Archiving(last.since(), primary.unarchived(), seen.now()));
     }
-    return phase.get() instanceof Archiving archiving
-        && seen.since(archiving.advancedAt()) < SwitchoverChecks.STALL_MS
-        && seen.since(archiving.since()) < ARCHIVE_MS;
+    if (!(phase.get() instanceof Archiving archiving)) {
+      return false;
+    }
+    archiveOverdue =
+        seen.since(archiving.advancedAt()) >= SwitchoverChecks.STALL_MS
+            || seen.since(archiving.since()) >= ARCHIVE_MS;
+    return !archiveOverdue;
+  }
+
+  private boolean leavesBacklog(Observation seen, String standby) {
+    return archiveOverdue || ArchiveRetention.of(seen.cluster(), standby) != ArchiveRetention.NONE;
   }
 
   private static List<String> candidates(Observation seen) {
@@ -185,12 +200,15 @@ final class Leaving implements Role {
   }
 
   /** Returns the standby to hand over to; empty if none could take over. */
-  private static String choose(Observation seen, Server.Primary primary) {
+  private String choose(Observation seen, Server.Primary primary) {
     List<String> standbys = StandbyChoice.standbys(seen.cluster(), primary);
     standbys.retainAll(candidates(seen));
     List<String> lagging =
         seen.cluster().members().stream()
-            .filter(member -> member.lagSeconds() * 1000 >= SwitchoverChecks.MAX_LAG_MS)
+            .filter(
+                member ->
+                    member.lagSeconds() * 1000 >= SwitchoverChecks.MAX_LAG_MS
+                        || (leader != null && leader.isStalled(member.name())))
             .map(Member::name)
             .toList();
     if (!lagging.containsAll(standbys)) {
@@ -201,17 +219,23 @@ final class Leaving implements Role {
 
   private void stop(Observation seen) {
     String reason = "rale-pg is stopping";
-    if (!(seen.server() instanceof Server.Primary primary)) {
-      shutdown.begin(seen, reason);
+    if (leader == null
+        || !leader.isServing(seen)
+        || !(seen.server() instanceof Server.Primary primary)) {
+      // Nothing could be archived in advance, as when all machines shut down and raled goes first.
+      if (seen.fresh()
+          && candidates(seen).stream().anyMatch(standby -> leavesBacklog(seen, standby))) {
+        shutdown.begin(seen, reason);
+      } else {
+        shutdown.begin(seen, reason, Shutdown.ArchiveWait.EVERYTHING);
+      }
       return;
     }
-    successor = leader != null && leader.isServing(seen) ? choose(seen, primary) : "";
-    // An archiver that is still behind has had its time.
+    successor = choose(seen, primary);
     Shutdown.ArchiveWait archive =
-        primary.unarchived() == 0
-                && ArchiveRetention.of(seen.cluster(), successor) == ArchiveRetention.NONE
-            ? Shutdown.ArchiveWait.LAST_SEGMENT
-            : preparation.archiveWait(seen);
+        leavesBacklog(seen, successor)
+            ? preparation.archiveWait(seen)
+            : Shutdown.ArchiveWait.LAST_SEGMENT;
     if (successor.isEmpty()) {
       shutdown.begin(seen, reason, archive);
     } else {

@@ -2,6 +2,7 @@ package org.rale.pg.rules;
 
 import org.jspecify.annotations.Nullable;
 import org.rale.postgres.Answer;
+import org.rale.postgres.Cutover;
 import org.rale.postgres.Entry;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
@@ -133,6 +134,14 @@ final class Requests {
           request,
           Answer.Outcome.REFUSED,
           "nothing was done: the cluster is in maintenance; run rale-pg resume first");
+    } else if (Cutover.underWay(seen.cluster()) != null) {
+      // The cutover's shutdown needs the archiver.
+      preparation.abandon();
+      answer(
+          seen,
+          request,
+          Answer.Outcome.REFUSED,
+          "nothing was done: a restore or an upgrade is under way");
     } else if (!seen.running() || jobs.isReplacingData()) {
       answer(
           seen,

@@ -34,11 +34,19 @@ final class ShutdownPreparation {
 
   /** Takes the next step, and returns whether more time would not shorten the shutdown. */
   boolean step(Observation seen) {
+    return step(seen, /* leavesBacklog= */ true);
+  }
+
+  /**
+   * @param leavesBacklog false if the archiver must go on, because no other server would do its
+   *     work
+   */
+  boolean step(Observation seen, boolean leavesBacklog) {
     out.pollSoon();
     if (isWaiting(seen)) {
       return false;
     }
-    if (checkpoints > 0 && archiverStoppedAt.isEmpty() && isArchiving(seen)) {
+    if (leavesBacklog && checkpoints > 0 && archiverStoppedAt.isEmpty() && isArchiving(seen)) {
       archiverStoppedAt = OptionalLong.of(seen.now());
       out.command(new Command.StopArchiver());
       // Pages become dirty meanwhile.
