@@ -1,7 +1,10 @@
 package org.rale.pg.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import java.nio.file.Files;
+import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.rale.pg.host.ControlFile;
 import org.rale.pg.rules.Command;
@@ -100,6 +103,26 @@ final class ReportJobIT {
           .contains("postgresql.conf:", "work_mem");
       assertThat(Configuration.read(session).hidden()).containsEntry("TimeZone", "Asia/Tokyo");
     }
+  }
+
+  @Test
+  void pgauditLogsTheAgentsChangesButNotItsPolls(TestCluster cluster) throws Exception {
+    assumeTrue(
+        Files.exists(Installation.CURRENT.programs().resolveSibling("lib/pgaudit.so")),
+        "pgaudit is not installed");
+    TestServer server =
+        cluster.primary(Layout.PLAIN, "shared_preload_libraries = pgaudit", "pgaudit.log = all");
+    Path log = server.host().state("postgresql.log");
+    cluster.standbyOf(server);
+    assertThat(log).content().contains("ROLE,GRANT");
+    server.await(
+        "the new slot is logged",
+        () -> Files.readString(log).contains("pg_create_physical_replication_slot"));
+    server.await(
+        "it reports the server's own value",
+        () -> server.poll().notes().settings().contains("pgaudit.log=all"));
+
+    assertThat(log).content().doesNotContain("execute leader", "pg_settings", "lock_timeout");
   }
 
   @Test
