@@ -78,7 +78,11 @@ final class SlotPlan {
   record Advance(String slot, long lsn) implements Step {}
 
   /** Drops a slot, after ending its WAL sender. */
-  record Drop(String slot, String reason) implements Step {}
+  record Drop(String slot, String reason) implements Step {
+    /** This is routine after a restore or an upgrade. */
+    static final Drop ARCHIVE_UNNEEDED =
+        new Drop(ARCHIVE, "no WAL is to be retained for the archive");
+  }
 
   /** Requests a checkpoint, because only that removes the WAL of a dropped slot. */
   record Reclaim() implements Step {}
@@ -285,7 +289,7 @@ final class SlotPlan {
           ? List.of()
           : List.of(fits ? new Create(ARCHIVE) : new NoRoom(ARCHIVE));
     } else if (wanted.isEmpty()) {
-      return List.of(new Drop(ARCHIVE, "no WAL is to be retained for the archive"));
+      return List.of(Drop.ARCHIVE_UNNEEDED);
     } else if (!fits) {
       return List.of(new Drop(ARCHIVE, "max_replication_slots is reached"));
     } else if (slot.restart() == 0) {

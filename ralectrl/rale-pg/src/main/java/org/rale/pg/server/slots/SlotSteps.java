@@ -66,7 +66,12 @@ final class SlotSteps {
             select pg_drop_replication_slot('%1$s')
             """
                 .formatted(drop.slot()));
-        host.log().warn("dropped the slot %s: %s".formatted(drop.slot(), drop.reason()));
+        String message = "dropped the slot %s: %s".formatted(drop.slot(), drop.reason());
+        if (drop.equals(SlotPlan.Drop.ARCHIVE_UNNEEDED)) {
+          host.log().info(message);
+        } else {
+          host.log().warn(message);
+        }
       } else if (step instanceof SlotPlan.Reclaim) {
         requestCheckpoint();
       } else if (step instanceof SlotPlan.NoRoom missing) {
