@@ -381,9 +381,10 @@ public final class Bootstrap {
         Event.Level.INFO,
         String.format(
             java.util.Locale.ROOT,
-            "creating cluster %016x with %d nodes",
+            "creating cluster %016x with %d %s",
             clusterId,
-            membership.size()));
+            membership.size(),
+            membership.size() == 1 ? "node" : "nodes"));
   }
 
   /** Joins a cluster, because its leader has sent entries to this node, which is in none. */

@@ -161,9 +161,10 @@ public final class Access implements AutoCloseable {
           if (CurrentUsers.isAuthoritative(response) && !administratorKnown) {
             administratorKnown = true;
             if (users().users().values().stream().noneMatch(User::isAdmin)) {
-              log.warn(
-                  "require_auth is on, and there is no administrator yet. Create one on this"
-                      + " machine: {}",
+              // The set-up needs none, because root uses the control socket.
+              log.info(
+                  "require_auth is on, and there is no administrator yet. If you need one, create"
+                      + " it on this machine: {}",
                   firstUserCommand);
             }
           }

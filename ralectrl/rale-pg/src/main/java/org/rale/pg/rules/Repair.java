@@ -281,7 +281,9 @@ final class Repair {
       plan(
           seen.isOtherSystem()
               ? "the cluster has another database than this server"
-              : "the server has no usable data",
+              : seen.server() instanceof Server.Empty
+                  ? "this server has no database yet, so it is cloned"
+                  : "the server has no usable data",
           new Job.Clone(from, null, keep));
     }
   }

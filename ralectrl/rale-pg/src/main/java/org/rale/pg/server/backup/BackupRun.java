@@ -32,11 +32,12 @@ record BackupRun(Host host, Repository repository, BackupPolicy policy, Consumer
     }
     boolean full =
         after == TypedOrder.PlanExpiry.After.FULL_BACKUP || BackupSchedule.isFullDue(catalog, now);
+    List<String> expired = retention.expiredAfter(full, catalog.ends(), now);
     return List.of(
         retention.describe(),
-        "After the next backup, delete "
-            + names(retention.expiredAfter(full, catalog.ends(), now))
-            + ".");
+        expired.isEmpty()
+            ? "No backup will expire after the next one."
+            : "After the next backup, delete " + names(expired) + ".");
   }
 
   /**

@@ -41,7 +41,7 @@ final class BackupJobIT {
         .extracting(Catalog.Backup::type)
         .containsExactly("full", "diff", "full");
 
-    assertThat(plan("next_backup")).endsWith("delete no backup.");
+    assertThat(plan("next_backup")).endsWith("No backup will expire after the next one.");
     assertThat(plan("full_backup")).contains("Keep 2 full", labels().get(1)).doesNotContain(second);
     assertThat(primary.complete(Order.Task.CHECK_REPOSITORY, repository.argument()).facts())
         .containsEntry("backups", "3");
