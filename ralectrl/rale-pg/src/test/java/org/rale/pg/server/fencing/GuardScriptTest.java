@@ -110,7 +110,7 @@ public @Tag("slow") class GuardScriptTest {
 
     guard.destroy();
 
-    assertKilled(postmaster, "asked for it");
+    assertKilled(postmaster, "received SIGTERM");
   }
 
   @Test
@@ -303,7 +303,7 @@ public @Tag("slow") class GuardScriptTest {
     awaitFrozen(family, false);
     guard.destroy();
 
-    assertKilled(family.get(0), "asked for it");
+    assertKilled(family.get(0), "received SIGTERM");
   }
 
   @Test
