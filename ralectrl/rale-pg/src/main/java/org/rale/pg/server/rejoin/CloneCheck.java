@@ -87,12 +87,15 @@ public final class CloneCheck {
     Source.Facts primary =
         new Staging(host).plan() == null ? source.inspectForCopy() : source.inspect();
     requireNothingLost(divergence, primary);
-    if (!job.overwrites()) {
+    Optional<String> shortage = shortage();
+    if (shortage.isPresent()) {
+      return new Job.Result.NoRoom(shortage.get());
+    } else if (!job.overwrites()) {
       requireLocations();
     } else if (!host.data().isOverwritten()) {
       new Overwrite(host).requireLocations(source.tablespaces());
     }
-    return shortage().<Job.Result>map(Job.Result.NoRoom::new).orElse(new Job.Result.Done());
+    return new Job.Result.Done();
   }
 
   /** What an earlier attempt has claimed will be released first. */

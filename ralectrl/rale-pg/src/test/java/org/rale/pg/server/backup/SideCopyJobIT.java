@@ -31,7 +31,10 @@ final class SideCopyJobIT {
         "data_directory = '" + primary.data().path() + "'",
         "include = '/absent'");
     primary.insert("kept");
-    repository.backUp();
+    Path backup = Path.of(repository.policy().path(), "backup/main", repository.backUp());
+    assertThat(backup.resolve("pg_data/PG_VERSION.lz4"))
+        .as("the compression that scripts/lab/jobs configures")
+        .exists();
     Instant target = Instant.now();
     primary.sql("truncate twin");
     repository.archiveWal();

@@ -67,9 +67,10 @@ final class OverwriteJobIT {
     repository.backUp();
     server.insert("first");
     Path needed = repository.archiveWal();
-    String target = TestRepository.now();
+
+    // The backup for the way back would reach this target, but is not the one that was planned.
     server.complete(
-        Order.Task.PREPARE_RESTORE, repository.inPlace(/* alone= */ true, target, "reserved=2"));
+        Order.Task.PREPARE_RESTORE, repository.inPlace(/* alone= */ true, "reserved=2"));
     server.insert("last");
     String segment = server.value("select pg_walfile_name(pg_current_wal_lsn())");
     server.stop();
@@ -83,7 +84,7 @@ final class OverwriteJobIT {
 
     Files.writeString(needed, "damaged");
     assertThat(server.run(new Job.Convert(TestServer.ORDER)).problem())
-        .contains("the recovery has failed");
+        .contains("before the end of the archive");
     assertThat(server.data().isOverwritten()).isTrue();
     server.complete(new Job.Revert());
     server.resume();
