@@ -14,12 +14,16 @@ final class Caller {
   /** When the last question that was answered with the term was sent, by the guard's clock. */
   long grantedAt = Long.MIN_VALUE / 2;
 
+  /** The same for the last answer that came from a promoted server. */
+  long promotedAt = Long.MIN_VALUE / 2;
+
   private final World world;
   private final long term;
   private @Nullable Postgres session;
   private boolean asking;
   private boolean arrived;
-  private long answer;
+  private long answer = -1;
+  private boolean promoted;
   private long askedAt = Long.MIN_VALUE / 2;
   private long askedByClock;
   private long dueAt;
@@ -54,6 +58,7 @@ final class Caller {
     if (asking && arrived && now >= dueAt && to.sendsTo(from)) {
       asking = false;
       grantedAt = answer == term ? askedByClock : grantedAt;
+      promotedAt = promoted ? askedByClock : promotedAt;
     }
   }
 
@@ -70,6 +75,7 @@ final class Caller {
     } else if (server == session || to.sendsTo(from)) {
       session = server;
       arrived = true;
+      promoted = answer == 0 && server.isWritable();
       answer = server.grantor.answer(this);
       dueAt = world.now() + delay();
     }

@@ -48,6 +48,10 @@ final class Freezer {
       world.trace(machine, "is killed while frozen", "");
       world.saw(Seen.KILLED_FROZEN);
       postgres.kill();
+    } else if (!postgres.isDying()
+        && callers.stream().anyMatch(each -> each.promotedAt >= frozenAt)) {
+      world.trace(machine, "is killed, because it has a successor", "");
+      postgres.kill();
     }
   }
 

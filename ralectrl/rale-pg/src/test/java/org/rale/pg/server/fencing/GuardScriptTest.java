@@ -225,6 +225,36 @@ public @Tag("slow") class GuardScriptTest {
   }
 
   @Test
+  void killsFrozenPrimaryOnceItsStandbyIsPromoted() throws Exception {
+    ttlMs = 600_000;
+    List<Long> family = startWithGrantor();
+    write("answer.a", 0);
+    lease(0, 1, "a:1");
+    awaitFrozen(family, true);
+    awaitQuestion("a", Uptime.now() + 200);
+    awaitCheck();
+    assertThat(guard.isAlive()).isTrue();
+
+    write("promoted", "");
+
+    assertKilled(family.get(0), "the standby at a:1 has been promoted");
+    assertThat(root.resolve("ran")).doesNotExist();
+  }
+
+  @Test
+  void promotedStandbyDoesNotStopAPrimaryWhoseLeaseHolds() throws Exception {
+    List<Long> family = startWithGrantor();
+    write("answer.a", 0);
+    write("promoted", "");
+
+    await(() -> Disk.read(state.resolve("grant.a:1")).contains("promoted"));
+    awaitCheck();
+    awaitCheck();
+
+    awaitFrozen(family, false);
+  }
+
+  @Test
   void slowStandbyReplyDoesNotRenewTheShortLease() throws Exception {
     fakePsql();
     write("answer.a", 7);
@@ -439,6 +469,8 @@ public @Tag("slow") class GuardScriptTest {
         while read -r line; do
           case $line in
             'SHOW log'*) [[ -e logs && $3 != *options=* ]] && echo on || echo off ;;
+            'SHOW in_hot_standby'*) ;;
+            *:in_hot_standby) [[ -e promoted ]] && echo standby off || echo standby on ;;
             'SHOW rale.term;')
               [[ ! -e delay ]] || sleep "$(<delay)"
               read -r answer <"answer.$host"; echo "$answer" ;;
