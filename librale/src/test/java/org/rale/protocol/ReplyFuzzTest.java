@@ -35,6 +35,7 @@ final class ReplyFuzzTest {
           new Request.Keys(KEY, 2),
           new Request.Add(2, "n", "h", 1, 2),
           new Request.Remove(2),
+          new Request.Move(2, "db2", 7400, 7401),
           new Request.Transfer(0),
           new Request.WatchLeader(),
           new Request.Stop(),

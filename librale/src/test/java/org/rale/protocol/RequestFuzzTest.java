@@ -57,6 +57,7 @@ final class RequestFuzzTest {
                 "KEYS pre",
                 "ADD 2 node2 [::1] 7400 7401",
                 "REMOVE 2",
+                "MOVE 2 [::1] 7400 7401",
                 "TRANSFER",
                 "watch-leader",
                 "WATCH-LEADER -1 7 250",
