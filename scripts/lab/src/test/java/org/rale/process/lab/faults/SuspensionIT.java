@@ -10,6 +10,7 @@ import org.rale.process.lab.PgCluster;
 import org.rale.process.lab.Processes;
 import org.rale.process.lab.Server;
 import org.rale.process.lab.StandardFault;
+import org.rale.process.lab.WithCluster;
 
 /** A process of the primary stands still for longer than the lock lasts. */
 class SuspensionIT {
@@ -29,6 +30,18 @@ class SuspensionIT {
   @ClusterTest
   void guardFencesPrimaryWhoseAgentHangs(PgCluster cluster) {
     surviveWithFence(cluster, StandardFault.SUSPEND_AGENT);
+  }
+
+  @ClusterTest
+  @WithCluster(failover = "fast")
+  void frozenPrimaryDisconnectsItsClientsOnceItHasASuccessor(PgCluster cluster) {
+    Server primary = cluster.primary();
+    Processes postgres = primary.postgres();
+
+    primary.agent().suspend();
+    cluster.awaitNewPrimary(primary);
+
+    Until.holds("PostgreSQL has exited", PgCluster.TTL.dividedBy(2), () -> !postgres.isAlive());
   }
 
   @ClusterTest
