@@ -174,8 +174,8 @@ final class StoreThreads {
     try {
       boolean isNew = exchange.lease() == 0;
       long lease = isNew ? store.grant(newTtlMs) : exchange.lease();
-      long ttlMs = isNew ? newTtlMs : store.renew(lease);
-      return ttlMs == 0
+      long ttlMs = isNew ? newTtlMs : exchange.renew() ? store.renew(lease) : 0;
+      return exchange.renew() && ttlMs == 0
           ? new Input.LeaseEnded()
           : new Input.Exchanged(lease, ttlMs, store.read(), written, writeError);
     } catch (Failure e) {

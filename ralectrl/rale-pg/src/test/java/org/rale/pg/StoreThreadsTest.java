@@ -36,7 +36,7 @@ class StoreThreadsTest {
           return response;
         };
     return StoreThreads.exchange(
-        new ClusterStore(channel, "main"), new Action.Exchange(lease, UPDATE), 10_000);
+        new ClusterStore(channel, "main"), new Action.Exchange(lease, true, UPDATE), 10_000);
   }
 
   private Response reply(Request request) {
@@ -68,6 +68,16 @@ class StoreThreadsTest {
     assertThat(exchange(0, "write", ErrorCode.STORE_FULL))
         .extracting("lease", "ttlMs", "written", "writeError")
         .containsExactly(4L, 10_000L, false, "write failed");
+  }
+
+  @Test
+  void exchangeWithoutRenewalOnlyReadsAndReportsNoTtl() {
+    Input result =
+        StoreThreads.exchange(
+            new ClusterStore(this::reply, "main"), new Action.Exchange(3, false, null), 10_000);
+
+    assertThat(result).extracting("lease", "ttlMs").containsExactly(3L, 0L);
+    assertThat(steps).containsExactly("read");
   }
 
   @Test

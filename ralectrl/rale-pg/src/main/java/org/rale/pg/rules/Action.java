@@ -15,8 +15,9 @@ public sealed interface Action {
    * {@link Input.LeaseEnded} or {@link Input.StoreFailed}. At most one is under way.
    *
    * @param lease 0 asks for a new lease of {@link Policy#ttlMs}
+   * @param renew false omits the renewal; never with a new lease
    */
-  record Exchange(long lease, @Nullable Update update) implements Action {}
+  record Exchange(long lease, boolean renew, @Nullable Update update) implements Action {}
 
   /**
    * Carries out the commands, then looks at the server; yields {@link Input.Polled}. At most one is

@@ -12,8 +12,9 @@ public sealed interface Input {
   record Tick() implements Input {}
 
   /**
-   * The lease was granted or renewed, and the cluster was read afterwards.
+   * The cluster was read, after any grant or renewal of the lease.
    *
+   * @param ttlMs that of the lease; 0 if no renewal was asked for
    * @param written whether the update is known to have been applied
    * @param writeError why the update failed, if its outcome is unknown or raled refused it; empty
    *     if there was none, or if only its conditions did not hold

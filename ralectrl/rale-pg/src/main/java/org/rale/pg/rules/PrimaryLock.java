@@ -75,12 +75,17 @@ final class PrimaryLock {
   void renewed(Observation seen, Input.Exchanged reply, long sentAt) {
     lease = reply.lease();
     validUntil = sentAt + reply.ttlMs() * TRUSTED_PERCENT / 100 - seen.policy().fenceMarginMs();
-    // A backup from before initdb has the first lock, but no database to mark as restored.
-    boolean restored = seen.cluster().isRestored() || (armed && seen.cluster().knowsNoDatabase());
-    held = !restored && isOwned(seen);
+    read(seen);
     if (held && armed) {
       out.emit(new Action.Deadline(validUntil));
     }
+  }
+
+  /** Takes a fresh state of the cluster, which does not move the deadline. */
+  void read(Observation seen) {
+    // A backup from before initdb has the first lock, but no database to mark as restored.
+    boolean restored = seen.cluster().isRestored() || (armed && seen.cluster().knowsNoDatabase());
+    held = !restored && isOwned(seen);
   }
 
   /** Notes that {@link #validUntil} has passed. */

@@ -11,6 +11,12 @@ final class StoreExchanges {
   private static final long URGENT_READS_MS = 250;
   private static final long RETRY_MS = 200;
 
+  /** The short lease needs only reads, and a renewal with each would double raled's work. */
+  private static final long RENEWAL_MS = 500;
+
+  /** A slower store gets a renewal with every read, so that {@link LeaseExtension} times both. */
+  private static final long PROMPT_MS = 20;
+
   private final PollSchedule polls;
   private final Outbox out;
   private final Witnesses witnesses;
@@ -22,6 +28,9 @@ final class StoreExchanges {
   private Outbox.@Nullable Write sent;
   private long sentAt = LONG_AGO;
   private boolean notified;
+
+  /** Until then the lease needs no renewal. */
+  private long renewalDueAt = LONG_AGO;
 
   /** When the first exchange was sent that the store has not answered. */
   private long waitingSince;
@@ -62,7 +71,15 @@ final class StoreExchanges {
    * @param seen already includes the reply's state of the cluster
    */
   void succeeded(Observation seen, Input.Exchanged reply) {
-    lock.renewed(seen, reply, sentAt);
+    if (reply.ttlMs() == 0) {
+      lock.read(seen);
+    } else {
+      lock.renewed(seen, reply, sentAt);
+      renewalDueAt = sentAt + RENEWAL_MS;
+    }
+    if (seen.since(sentAt) > PROMPT_MS) {
+      renewalDueAt = LONG_AGO;
+    }
     shortLease.renewed(seen, sentAt);
     failover.storeAnswered(seen, seen.since(waitingSince));
     if (!reply.writeError().isEmpty()) {
@@ -81,6 +98,7 @@ final class StoreExchanges {
   void failed(String message) {
     // A write that is still waiting rests on a state that is now stale.
     out.takeWrite();
+    renewalDueAt = LONG_AGO;
     end(message);
   }
 
@@ -128,7 +146,11 @@ final class StoreExchanges {
     notified = false;
     sentAt = seen.now();
     sent = out.takeWrite();
-    out.emit(new Action.Exchange(lock.lease(), sent == null ? null : sent.update()));
+    boolean renew =
+        sent != null
+            || !shortLease.wanted(seen)
+            || sentAt + shortLease.renewalMs(seen) > renewalDueAt;
+    out.emit(new Action.Exchange(lock.lease(), renew, sent == null ? null : sent.update()));
   }
 
   long dueAt(Observation seen) {

@@ -15,6 +15,7 @@ final class Exchange {
   private final Machine machine;
   private final World world;
   private final Store store;
+  private final boolean renew;
   private long lease;
   private long ttlMs;
   private boolean written;
@@ -26,6 +27,7 @@ final class Exchange {
     world = machine.world;
     store = world.store;
     lease = action.lease();
+    renew = action.renew();
     Update update = action.update();
     agent.after(latency(), update == null ? this::renew : () -> write(update));
   }
@@ -83,11 +85,11 @@ final class Exchange {
     }
     try {
       lease = lease == 0 ? store.client.grant(machine.policy.ttlMs()) : lease;
-      ttlMs = store.client.renew(lease);
+      ttlMs = renew ? store.client.renew(lease) : 0;
     } catch (Failure e) {
       throw new IllegalStateException(e);
     }
-    if (ttlMs == 0) {
+    if (renew && ttlMs == 0) {
       world.saw(Seen.LEASE_ENDED);
       agent.after(latency(), () -> agent.exchanged(new Input.LeaseEnded()));
     } else if (machine.has(Trouble.STORE_SLOW) || machine.has(Trouble.STORE_FLAKY)) {
@@ -101,6 +103,9 @@ final class Exchange {
     if (isLost()) {
       fail();
       return;
+    }
+    if (!renew) {
+      world.saw(Seen.READ_WITHOUT_RENEWAL);
     }
     Input reply = new Input.Exchanged(lease, ttlMs, store.state(), written, writeError);
     agent.after(

@@ -59,6 +59,7 @@ enum Seen implements Coverage.Situation {
   KEPT_BY_STANDBYS("ticks in which only standbys renewed a short lease"),
   FROZEN("primaries frozen"),
   THAWED("primaries thawed"),
+  READ_WITHOUT_RENEWAL("reads of the store without a renewal of the lease"),
   KILLED_FROZEN("primaries killed after a freeze of ttl"),
   RESIGNED("primaries that challenged themselves"),
   UNKILLABLE("ticks in which a hung disk kept killed processes from ending"),
