@@ -25,8 +25,12 @@ lab_need() {
     printf '%s: no PostgreSQL in %s: apt-get install postgresql-15, or set RALE_PG_BIN to where another one is\n' "$lab_name" "$lab_bin" >&2
     return 1
   }
-  [[ -f $lab_root/raled/target/raled.jar ]] || {
-    printf '%s: builds the daemons: mvn -q package -Dquick\n' "$lab_name"
+  [[ -f $lab_root/raled/target/raled.jar && -f $lab_root/ralectrl/target/ralectrl.jar ]] || {
+    command -v mvn >/dev/null || {
+      printf '%s: mvn is missing: apt-get install default-jdk-headless maven\n' "$lab_name" >&2
+      return 1
+    }
+    printf '%s: building RALE: mvn -q package -Dquick\n' "$lab_name"
     (cd "$lab_root" && mvn -q -B -ntp package -Dquick) || return 1
   }
   local tool
