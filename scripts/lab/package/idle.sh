@@ -9,12 +9,18 @@ declare -A process_pattern=(
 )
 
 idle() {
+  local machine
   form_cluster
   follow "$page" 'Start PostgreSQL'
   say 'Java gets ten minutes to compile its code'
   sleep 600
-  print_costs 120
+  print_costs 60
   print_command_cost pg1 rale-pg status
+  say 'with pause_tolerance = 5s'
+  for machine in pg1 pg2; do at "$machine" sh -c 'echo pause_tolerance = 5s >>/etc/rale/rale-pg.conf'; done
+  logged pg1 rale-pg reload --all
+  sleep 15
+  print_costs 60
   start_over
   start_patroni
   touch "$work/enough"

@@ -46,7 +46,7 @@ public sealed class Machine permits Server {
   private final Disk storeDisk;
   private final Map<String, String> archives = new java.util.concurrent.ConcurrentHashMap<>();
   private Release release;
-  private boolean fastHashes;
+  private boolean optimizing;
   private Duration earlierBoots = Duration.ZERO;
   private volatile @Nullable Namespace namespace;
   @Nullable Job raled;
@@ -95,8 +95,8 @@ public sealed class Machine permits Server {
    * Gives raled the optimizing compiler from its next start on, as in an installation. Without it,
    * the check of a password takes several seconds of processor time.
    */
-  public void useFastHashes() {
-    fastHashes = true;
+  public void useOptimizingCompiler() {
+    optimizing = true;
   }
 
   public boolean isOn() {
@@ -342,7 +342,7 @@ public sealed class Machine permits Server {
                     release.script("postgresql")),
             "RALE_JAVA_OPTS=-Xmx256m -Drale.skipWarmup=true "
                 + javaOptions(startsRaled ? "raled" : "ralectrl")
-                + (startsRaled && fastHashes ? " -XX:TieredStopAtLevel=4" : ""),
+                + (startsRaled && optimizing ? " -XX:TieredStopAtLevel=4" : ""),
             "RALE_PG_JAVA_OPTS=" + javaOptions("ralectrl")));
     words.addAll(variables);
     String line =

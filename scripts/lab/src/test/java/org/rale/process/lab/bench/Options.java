@@ -19,6 +19,7 @@ final class Options {
       list("events").stream().map(HarmlessEvent::named).toList();
   static final long SEED = Long.parseLong(text("seed"));
   static final Duration PAUSE = Duration.ofSeconds(Long.parseLong(text("pause")));
+  static final Duration AGE = Duration.ofSeconds(Long.parseLong(text("age")));
   static final int RUNS = Integer.parseInt(text("runs"));
   static final boolean CHECKPOINT = Boolean.parseBoolean(text("checkpoint"));
   static final boolean KEEP = Boolean.parseBoolean(text("keep"));
@@ -50,7 +51,13 @@ final class Options {
             standard.postgresql(),
             standard.releases(),
             List.of("shared_buffers = " + (128 + DIRTY_MEGABYTES) + "MB"),
-            List.of("http_port = 8008"));
+            // The lock must outlast a run of pgbench for which its agent is suspended.
+            PGBENCH_SECONDS == 0
+                ? List.of("http_port = 8008")
+                : List.of(
+                    "http_port = 8008",
+                    "ttl = " + (30 + PGBENCH_SECONDS),
+                    "health_timeout = " + (30 + PGBENCH_SECONDS)));
     return switch (SYSTEM) {
       case "patroni" -> new PatroniCluster(spec, Map.of());
       case "patroni-short" ->

@@ -25,25 +25,18 @@ public final class PgFailoverBench {
               return true;
             });
       } else if (Options.PGBENCH_SECONDS > 0) {
-        printThroughput();
+        withCluster(
+            2,
+            cluster -> {
+              new Throughput(cluster).compare();
+              return true;
+            });
       } else if (!printTable()) {
         System.exit(1);
       }
     } catch (AssertionError | IllegalStateException e) {
       System.err.println("postgresql-failover: " + e.getMessage());
       System.exit(1);
-    }
-  }
-
-  private static void printThroughput() {
-    Throughput.printHeader();
-    for (int run = 0; run < Options.RUNS; run++) {
-      withCluster(
-          2,
-          cluster -> {
-            new Throughput(cluster).compare();
-            return true;
-          });
     }
   }
 

@@ -1,29 +1,35 @@
 package org.rale.process.lab.bench;
 
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Supplier;
+import java.util.function.ToDoubleFunction;
+import org.rale.process.lab.Fault;
 import org.rale.process.lab.Machine;
 import org.rale.process.lab.PgCluster;
 import org.rale.process.lab.Server;
 import org.rale.process.lab.bench.ProcessorTimes.Kind;
 
-/** pgbench's rate under rale-pg, and on the same two servers without any of RALE's processes. */
+/**
+ * pgbench's rate under rale-pg and with plain PostgreSQL, in alternating runs on the same servers.
+ * For a plain run all of RALE's processes are suspended, so that they keep their compiled code.
+ */
 final class Throughput {
-  private static final String ROW = "%-12s %-8s %6s %6s %11s %9s %6s %7s %7s%n";
+  /** Precedes each run, for the elections and reconnections that follow a suspension. */
+  private static final Duration SETTLING = Duration.ofSeconds(2);
+
+  private static final int LIGHT_RATE = 20;
 
   /** A run of pgbench, with its transactions a second. */
-  private record Run(int rate, ProcessorTimes before, ProcessorTimes after) {
-    long microsPerTransaction(Kind kind) {
-      return Math.round(1e6 * after.coresSince(before, kind) / rate);
-    }
+  private record Run(int rate, ProcessorTimes before, ProcessorTimes after) {}
 
-    String percentOfCore(Kind kind) {
-      return String.format(Locale.ROOT, "%.1f", 100 * after.coresSince(before, kind));
+  private record Pair(Run managed, Run plain) {
+    double ratio() {
+      return (double) managed.rate() / plain.rate();
     }
   }
-
-  private record Runs(Run synchronous, Run alone) {}
 
   private final PgCluster cluster;
   private final Server primary;
@@ -35,77 +41,76 @@ final class Throughput {
     primary = cluster.primary();
     standby = cluster.standby();
     pgbench = new Pgbench(cluster.client(), primary);
+  }
+
+  void compare() {
+    for (Machine machine : cluster.machines()) {
+      machine.useOptimizingCompiler();
+      machine.restartRaled();
+    }
+    cluster.moveStoreLeader(primary);
+    cluster.awaitHealthy();
     // The judges' clients would take a share of the processors.
     cluster.servers().forEach(cluster.load()::detach);
-  }
+    pgbench.createTables();
+    // A light load lets Java compile what it runs for a working database.
+    for (long left = Options.AGE.toSeconds(); left > 0; left -= 60) {
+      Pgbench.rateOf(pgbench.start(Duration.ofSeconds(Math.min(60, left)), LIGHT_RATE));
+    }
 
-  static void printHeader() {
-    System.out.println(
-        "processor time on all machines: microseconds per transaction for PostgreSQL and the"
-            + " stand-in, % of a core for the others");
-    System.out.printf(
-        ROW,
-        "commits",
-        "system",
-        "tps",
-        "ratio",
-        "PostgreSQL",
-        "stand-in",
-        "raled",
-        "agents",
-        "guards");
-  }
-
-  /** Prints four rows, and leaves the cluster without its agents. */
-  void compare() {
-    Runs managed = underAgents();
-    Runs plain = plain();
-    print("synchronous", "rale-pg", managed.synchronous(), plain.synchronous());
-    print("synchronous", "plain", plain.synchronous(), plain.synchronous());
-    print("alone", "rale-pg", managed.alone(), plain.alone());
-    print("alone", "plain", plain.alone(), plain.alone());
-  }
-
-  private static void print(String commits, String system, Run run, Run plain) {
-    System.out.printf(
-        ROW,
-        commits,
-        system,
-        run.rate(),
-        String.format(Locale.ROOT, "%.2f", (double) run.rate() / plain.rate()),
-        run.microsPerTransaction(Kind.POSTGRESQL),
-        run.microsPerTransaction(Kind.STAND_IN),
-        run.percentOfCore(Kind.RALED),
-        run.percentOfCore(Kind.AGENT),
-        run.percentOfCore(Kind.GUARD));
-  }
-
-  private Runs underAgents() {
-    Run synchronous = measure();
+    alternate("with a synchronous standby", this::plainWithStandby);
     standby.stopAgent();
-    primary.awaitSql(
-        "select application_name from pg_stat_replication where sync_state = 'quorum'",
-        "rale-pg:alone");
-    return new Runs(synchronous, measure());
+    alternate("alone", this::plainAlone);
   }
 
-  /** Call this after {@link #underAgents}. */
-  private Runs plain() {
-    primary.stopAgent();
-    cluster.machines().forEach(Machine::stopRaled);
-    primary.run("rm", "-f", Server.DATA + "/standby.signal").require();
-    List.of(primary, standby).forEach(server -> control(server, "restart"));
-    waitFor("ANY 1 (*)");
-    primary.awaitSql("select sync_state from pg_stat_replication", "quorum");
-    Run synchronous = measure();
-    control(standby, "stop");
+  private void alternate(String title, Supplier<Run> plain) {
+    // The first run has most of the full-page writes.
+    measure();
+    String synchronous = synchronousReceiver();
+    List<Pair> pairs = new ArrayList<>();
+    while (pairs.size() < Options.RUNS) {
+      Pair pair = new Pair(measure(), plain.get());
+      pairs.add(pair);
+      System.err.printf("  %s: %d / %d%n", title, pair.managed().rate(), pair.plain().rate());
+      if (!synchronousReceiver().equals(synchronous)) {
+        throw new AssertionError(synchronous + " is not synchronous: is the machine overloaded?");
+      }
+    }
+    print(title, pairs);
+  }
+
+  private String synchronousReceiver() {
+    return primary.sql(
+        "select application_name from pg_stat_replication where sync_state = 'quorum'");
+  }
+
+  private Run plainWithStandby() {
+    Fault suspension = suspendRale(List.of(standby, primary));
+    Run run = measure();
+    suspension.heal();
+    return run;
+  }
+
+  private Run plainAlone() {
+    Fault suspension = suspendRale(List.of(primary));
+    String names = primary.sql("show synchronous_standby_names");
     waitFor("");
-    return new Runs(synchronous, measure());
+    Fault standIn = primary.processes("DiscardingReceiver|walsender").suspend();
+    Run run = measure();
+    standIn.heal();
+    waitFor(names);
+    suspension.heal();
+    return run;
   }
 
-  /** "restart" also starts a stopped server, with the options of its last start. */
-  private static void control(Server server, String action) {
-    server.run("pg_ctl", "-D", Server.DATA, "-l", server.logs() + "/plain.log", action).require();
+  /** The agents are suspended first and resumed last, since they watch the other processes. */
+  private Fault suspendRale(List<Server> servers) {
+    List<Fault> parts = new ArrayList<>();
+    servers.forEach(server -> parts.add(0, server.agent().suspend()));
+    parts.add(0, () -> cluster.moveStoreLeader(primary));
+    cluster.machines().forEach(machine -> parts.add(0, machine.raled().suspend()));
+    servers.forEach(server -> parts.add(0, Kind.GUARD.on(server).suspend()));
+    return Fault.all(parts);
   }
 
   private void waitFor(String standbys) {
@@ -116,13 +121,48 @@ final class Throughput {
   }
 
   private Run measure() {
-    pgbench.createTables();
-    primary.sql("checkpoint");
-    Duration duration = Duration.ofSeconds(Options.PGBENCH_SECONDS);
-    // The first run has the full-page writes, and the start of Java's processes.
-    Pgbench.rateOf(pgbench.start(duration, 0));
+    Pgbench.rateOf(pgbench.start(SETTLING, 0));
     ProcessorTimes before = new ProcessorTimes(cluster);
-    int rate = Pgbench.rateOf(pgbench.start(duration, 0));
+    int rate = Pgbench.rateOf(pgbench.start(Duration.ofSeconds(Options.PGBENCH_SECONDS), 0));
     return new Run(rate, before, new ProcessorTimes(cluster));
+  }
+
+  private void print(String title, List<Pair> pairs) {
+    double managed = mean(pairs, pair -> pair.managed().rate());
+    double plain = mean(pairs, pair -> pair.plain().rate());
+    var ratios = pairs.stream().mapToDouble(Pair::ratio).summaryStatistics();
+    System.out.printf(
+        Locale.ROOT,
+        "%s: %.0f tps under rale-pg, %.0f plain; ratio %.3f, in single pairs %.2f to %.2f%n",
+        title,
+        managed,
+        plain,
+        managed / plain,
+        ratios.getMin(),
+        ratios.getMax());
+    System.out.printf("  %-12s", "% of a core");
+    for (Kind kind : Kind.values()) {
+      System.out.printf("%11s", kind.title);
+    }
+    System.out.println();
+    printShares("primary", primary, pairs);
+    printShares("standby", standby, pairs);
+    printShares("witness", cluster.witness(), pairs);
+  }
+
+  private static void printShares(String role, Machine machine, List<Pair> pairs) {
+    System.out.printf("  %-12s", role);
+    for (Kind kind : Kind.values()) {
+      double cores =
+          mean(
+              pairs,
+              pair -> pair.managed().after().coresSince(pair.managed().before(), machine, kind));
+      System.out.printf(Locale.ROOT, "%11.1f", 100 * cores);
+    }
+    System.out.println();
+  }
+
+  private static double mean(List<Pair> pairs, ToDoubleFunction<Pair> figure) {
+    return pairs.stream().mapToDouble(figure).average().orElseThrow();
   }
 }

@@ -202,7 +202,7 @@ class ApplicationsIT {
     cluster.expectDisruption("restarts of raled");
     for (Machine machine : cluster.machines()) {
       file.runCommands(machine, command -> command.contains("http_ip"));
-      machine.useFastHashes();
+      machine.useOptimizingCompiler();
       machine.restartRaled();
     }
     file.runCommands(
