@@ -199,13 +199,14 @@ public final class Staging {
   /** Returns null unless the preparation is complete. */
   public @Nullable Plan plan() {
     Map<String, String> fields = Text.fields(Disk.read(file("plan")));
-    if (!"1".equals(fields.get("version"))) {
+    String programs = fields.getOrDefault("programs", "");
+    if (!"1".equals(fields.get("version")) || programs.contains("\0")) {
       return null;
     }
     return new Plan(
         fields.getOrDefault("id", ""),
         "upgrade".equals(fields.get("kind")) ? Cutover.Kind.UPGRADE : Cutover.Kind.RESTORE,
-        Path.of(fields.getOrDefault("programs", "")),
+        Path.of(programs),
         Text.number(fields.getOrDefault("timeline", "")),
         "true".equals(fields.get("own")),
         "true".equals(fields.get("in-place")));

@@ -1,0 +1,124 @@
+package org.rale.pg.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.code_intelligence.jazzer.junit.FuzzTest;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.rale.pg.host.OperationException;
+import org.rale.pg.host.PlainFiles;
+import org.rale.pg.host.TimelineHistory;
+import org.rale.pg.server.backup.Catalog;
+import org.rale.pg.server.configuration.AccessRule;
+import org.rale.pg.server.configuration.HiddenRules;
+import org.rale.pg.server.data.Staging;
+import org.rale.postgres.Position;
+import org.rale.ralectrl.output.Failure;
+
+/**
+ * Text that rale-pg reads from users, files and programs. Every parser gets the whole input and may
+ * fail only as it declares. Where there is a writer, the result must survive a round trip.
+ */
+final class AgentTextFuzzTest {
+  private static final List<String> ZONES = List.of("Europe/Berlin");
+  private static final Instant FAR_FUTURE = Instant.parse("9999-01-01T00:00:00Z");
+
+  private static Staging staging;
+
+  @BeforeAll
+  static void beginStaging(@TempDir Path home) throws Exception {
+    staging = new Staging(PlainFiles.host(home));
+    staging.begin(17);
+  }
+
+  static Stream<byte[]> seeds() {
+    return Stream.of(
+            "2026-03-01 14:30:00.123456+01",
+            "2026-03-01T14:30 Europe/Berlin",
+            "2026-10-25 02:30 CEST",
+            "1\t0/3000000\tno recovery target specified\n2\t1/A0\tbefore 2026\n"
+                + new TimelineHistory.Restore(2, Instant.EPOCH, 9).comment(),
+            "version=1 id=o kind=upgrade programs=/usr/bin timeline=2 own=true in-place=true",
+            "version=1 programs=/a\0",
+            "host all all 10.0.0.0/8 md5\nhostssl a,\"b c\" +r 10.1.0.0 255.255.0.0 reject # c\n",
+            "local replication all peer map=m\nhost all @f \\\n ::1/128 trust\n",
+            """
+            [{"repo":[{"key":1,"status":{"code":0,"message":"ok"}}],
+            "db":[{"id":1,"system-id":7,"version":"17"}],
+            "backup":[{"label":"20260301-143000F","type":"full","database":{"id":1},"error":false,
+            "timestamp":{"start":1,"stop":2},"archive":{"start":"000000010000000000000002"},
+            "lsn":{"start":"0/2000028","stop":"0/2000100"},"info":{"size":9},
+            "tablespace":[{"oid":5,"destination":"/t"}]}]}]
+            """,
+            """
+            [{"repo":[{"key":1,"status":{"code":99,"message":"[031]: invalid option 'x'"}}]}]
+            """)
+        .map(text -> text.getBytes(UTF_8));
+  }
+
+  @MethodSource("seeds")
+  @FuzzTest
+  void text(byte[] input) throws Exception {
+    String text = new String(input, UTF_8);
+    checkTarget(text);
+    checkHistory(text);
+    checkCatalog(text);
+    List<AccessRule> rules = AccessRule.in(text);
+    assertThat(HiddenRules.among(rules, "r")).hasSizeLessThan(Math.max(1, rules.size()));
+    // Files are slow, so only what may be a plan goes to disk.
+    if (text.contains("version=")) {
+      Files.write(staging.file("plan"), input);
+      Staging.Plan plan = staging.plan();
+      if (plan != null) {
+        staging.complete(plan);
+        assertThat(staging.plan()).isEqualTo(plan);
+      }
+    }
+  }
+
+  private static void checkTarget(String text) throws Failure {
+    Instant time;
+    try {
+      time = RestoreTarget.parse(text, ZONES, ZONES);
+    } catch (Failure e) {
+      assertThat(e.getMessage()).isNotEmpty();
+      return;
+    }
+    // An offset can push the year beyond four digits; the command refuses such times anyway.
+    if (time.isAfter(Instant.EPOCH) && time.isBefore(FAR_FUTURE)) {
+      assertThat(RestoreTarget.parse(RestoreTarget.format(time), ZONES, ZONES)).isEqualTo(time);
+    }
+  }
+
+  private static void checkHistory(String text) {
+    List<Position> forks = TimelineHistory.parse(text);
+    assertThat(forks.stream().map(Position::lsn).toList()).isSorted();
+    if (!forks.isEmpty()) {
+      long last = forks.get(forks.size() - 1).timeline();
+      assertThat(TimelineHistory.parse(TimelineHistory.derive(text, last)))
+          .noneMatch(fork -> fork.timeline() == last);
+    }
+    TimelineHistory.restore(text)
+        .ifPresent(
+            restore -> assertThat(TimelineHistory.restore(restore.comment())).contains(restore));
+  }
+
+  private static void checkCatalog(String text) {
+    try {
+      Catalog catalog = Catalog.parse(text);
+      for (Catalog.Backup backup : catalog.backups()) {
+        assertThat(catalog.databases()).contains(backup.database());
+        assertThat(catalog.ends()).containsKey(backup.label());
+      }
+    } catch (OperationException e) {
+      assertThat(e.text()).isNotEmpty();
+    }
+  }
+}
