@@ -371,14 +371,14 @@ public final class Raft {
    * Handles a pause of this process. A leader that was paused for the longest election timeout, as
    * recent pauses have raised it, has most likely been replaced, so it steps down (S-13). A shorter
    * pause is harmless: reads don't rely on a lease, and acknowledgements still decide who is
-   * active.
+   * active. The only member of a cluster has no successor, and would just refuse its clients.
    */
   private void woke(int missedTicks) {
     Leading leading = roles.leading();
     int tolerated = core.settings.electionTicksMax() + core.delays.pause(core.now);
     core.now += missedTicks;
     announcePause(missedTicks);
-    if (leading != null && missedTicks >= tolerated) {
+    if (leading != null && missedTicks >= tolerated && hasOtherMembers()) {
       core.out.note(
           Event.Level.WARNING,
           "this process was paused for "
@@ -388,6 +388,10 @@ public final class Raft {
     } else if (leading == null) {
       core.timer.slept(core.now);
     }
+  }
+
+  private boolean hasOtherMembers() {
+    return core.membership().members().stream().anyMatch(member -> member.id() != core.self());
   }
 
   private void announcePause(int missedTicks) {

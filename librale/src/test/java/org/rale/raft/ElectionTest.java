@@ -204,6 +204,14 @@ class ElectionTest {
   }
 
   @Test
+  void S_13_onlyMemberKeepsServingAfterAPause() {
+    Node leader = node(1, 1).leading();
+    leader.step(new Input.Woke(10 * Node.TIMEOUT_MAX));
+    leader.ticks(1);
+    assertThat(leader.step(new Input.Read(9))).containsExactly(new Effect.ReadReady(9, 1, 1));
+  }
+
+  @Test
   void aPreCandidateThatGivesItsVoteAwayEndsItsOwnCampaign() {
     Node node = node(1, 1, 2, 3).term(1).start();
     node.ticks(Node.TIMEOUT);

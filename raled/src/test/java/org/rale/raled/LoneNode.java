@@ -2,6 +2,8 @@ package org.rale.raled;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
 import org.rale.PeerEvents;
 import org.rale.Rale;
 import org.rale.RaleConfig;
@@ -9,6 +11,8 @@ import org.rale.Transport;
 import org.rale.clusterdb.RewriteLimits;
 import org.rale.replica.ClusterView;
 import org.rale.request.Limits;
+import org.rale.request.Request;
+import org.rale.request.Response;
 import org.rale.wire.PeerMessage;
 
 /** A cluster of one node without a network, for tests of the layers above the node. */
@@ -55,9 +59,11 @@ public final class LoneNode {
             "rale-loop");
     turns.setDaemon(true);
     turns.start();
-    String added = node.processCommand("ADD 1 node1 127.0.0.1 7400 7401");
-    if (!added.startsWith("OK")) {
-      throw new IllegalStateException(added);
+    // On an overloaded machine, the first syncs can take longer than a request may by default.
+    BlockingQueue<Response> replies = new LinkedBlockingQueue<>();
+    node.submit(new Request.Add(1, "node1", "127.0.0.1", 7400, 7401), 60_000, replies::add);
+    if (replies.take() instanceof Response.Failed failed) {
+      throw new IllegalStateException(failed.text());
     }
   }
 
