@@ -71,8 +71,10 @@ public final class TlsFailure {
       }
     }
     String message = String.valueOf(last.getMessage());
-    if (message.contains("AEAD cipher fragment (2)")) {
+    if (message.contains("AEAD cipher fragment (2)")
+        || message.contains("Unexpected plaintext alert")) {
       // OpenSSL sends this alert of two bytes in plain text, where Java expects it encrypted.
+      // Java 17 and 25 complain in different words.
       return "it aborted the handshake: check that it trusts the authority of this node's"
           + " certificate, and uses a name in that certificate";
     }
