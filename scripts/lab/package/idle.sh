@@ -15,12 +15,13 @@ idle() {
   say 'Java gets ten minutes to compile its code'
   sleep 600
   print_costs 60
-  print_command_cost pg1 rale-pg status
   say 'with pause_tolerance = 5s'
   for machine in pg1 pg2; do at "$machine" sh -c 'echo pause_tolerance = 5s >>/etc/rale/rale-pg.conf'; done
   logged pg1 rale-pg reload --all
-  sleep 15
+  sleep 45
   print_costs 60
+  # Last, because Java compiles for a while after so many handshakes.
+  print_command_cost pg1 rale-pg status
   start_over
   start_patroni
   touch "$work/enough"

@@ -2,7 +2,7 @@
  * What drives a node in a real process: the bounded inbox, the disk thread, and the clock that
  * produces ticks. The node itself ({@link org.rale.replica}) depends on none of them.
  *
- * <p>Three bare threads that only pass and sync a write take 0.29 ms on the machine of
+ * <p>Three bare threads that only pass and sync a write take 0.32 ms on the machine of
  * docs/PERFORMANCE.md. A node also hands each write to the disk thread and back, so that a hung
  * disk cannot stop elections.
  */

@@ -53,9 +53,11 @@ final class Throughput {
     // The judges' clients would take a share of the processors.
     cluster.servers().forEach(cluster.load()::detach);
     pgbench.createTables();
-    // A light load lets Java compile what it runs for a working database.
-    for (long left = Options.AGE.toSeconds(); left > 0; left -= 60) {
-      Pgbench.rateOf(pgbench.start(Duration.ofSeconds(Math.min(60, left)), LIGHT_RATE));
+    // A light load lets Java compile what it runs for a working database. The suspensions belong to
+    // that, or the first ones would make it compile everything again during the measurement.
+    for (long left = Options.AGE.toSeconds(); left > 0; left -= 30) {
+      suspendRale(List.of(standby, primary)).healAfter(Duration.ofSeconds(3));
+      Pgbench.rateOf(pgbench.start(Duration.ofSeconds(Math.min(30, left)), LIGHT_RATE));
     }
 
     alternate("with a synchronous standby", this::plainWithStandby);
