@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * The contents of global/pg_control.
  *
  * @param checkpoint the LSN at which the last checkpoint record begins
+ * @param minRecoveryPoint the LSN up to which recovery has changed the data files; may be 0
  * @param timeline that of the last checkpoint or of the minimum recovery point, whichever is higher
  * @param minimalWal whether the server last ran with wal_level = minimal
  * @param required the least values of the settings that a standby needs for replay
@@ -30,6 +31,7 @@ public record ControlFile(
     String system,
     State state,
     long checkpoint,
+    long minRecoveryPoint,
     long timeline,
     boolean minimalWal,
     Map<String, Long> required,
@@ -78,6 +80,7 @@ public record ControlFile(
         Long.toUnsignedString(header.getLong(0)),
         State.values()[state],
         header.getLong(32),
+        0,
         Integer.toUnsignedLong(header.getInt(48)),
         false,
         Map.of(),
@@ -107,6 +110,7 @@ public record ControlFile(
           State.valueOf(
               field.apply("Database cluster state").toUpperCase(Locale.ROOT).replace(' ', '_')),
           TimelineHistory.parseLsn(field.apply("Latest checkpoint location")),
+          TimelineHistory.parseLsn(field.apply("Minimum recovery ending location")),
           Math.max(
               Long.parseLong(field.apply("Latest checkpoint's TimeLineID")),
               Long.parseLong(field.apply("Min recovery ending loc's timeline"))),

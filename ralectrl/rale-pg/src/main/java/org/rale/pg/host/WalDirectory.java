@@ -41,15 +41,28 @@ public final class WalDirectory {
     return path.resolve("archive_status").resolve(name);
   }
 
-  /** Returns the highest timeline with a segment and a history, or the control file's if higher. */
+  /**
+   * Returns the highest timeline with a segment and a history, or the control file's if higher. One
+   * whose fork recovery has passed does not count: its files were fetched, but can never be
+   * replayed.
+   */
   public long timeline(ControlFile control) {
     index();
     for (long timeline : histories.descendingKeySet()) {
-      if (timelinesWithSegments.contains(timeline)) {
+      if (timelinesWithSegments.contains(timeline) && isReachable(timeline, control)) {
         return Math.max(timeline, control.timeline());
       }
     }
     return control.timeline();
+  }
+
+  private boolean isReachable(long timeline, ControlFile control) {
+    return histories.getOrDefault(timeline, List.of()).stream()
+        .anyMatch(
+            fork ->
+                fork.timeline() == control.timeline()
+                    && fork.lsn() > control.checkpoint()
+                    && fork.lsn() >= control.minRecoveryPoint());
   }
 
   /** Returns the highest timeline that has a history; 0 if none has. */

@@ -18,6 +18,7 @@ import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Processes;
 import org.rale.pg.host.WalDirectory;
 import org.rale.pg.rules.Command;
+import org.rale.pg.rules.Data;
 import org.rale.pg.server.archive.Archive;
 import org.rale.pg.server.configuration.ConfigurationKeeper;
 import org.rale.pg.server.data.RecoveryTarget;
@@ -71,6 +72,8 @@ final class Starter {
 
   void start(Command.Start start, long fencesSeen) throws IOException, OperationException {
     ControlFile control = prepare(start.source(), start.syncNames());
+    archive.beginOnOwnTimeline(
+        data.role(control) != Data.Role.STANDBY && !data.isFreshCopy(control));
     data.markStarting(control);
     if (host.settings().cloneCommand().isEmpty()
         && !new Replacement(host).isRemovable()

@@ -78,6 +78,7 @@ final class DataDirectoryTest {
         ControlFile.State.SHUT_DOWN,
         checkpoint,
         0,
+        0,
         false,
         Map.of(),
         1 << 20,

@@ -20,7 +20,8 @@ class WalDirectoryTest {
   private static final String SECOND = "1\t0/300000\tno recovery target specified\n";
   private static final String FOURTH = SECOND + "\n2\t1/A0\tno recovery target specified\n";
   private static final ControlFile CONTROL =
-      new ControlFile("1", ControlFile.State.IN_PRODUCTION, 0, 1, false, Map.of(), SEGMENT, PAGE);
+      new ControlFile(
+          "1", ControlFile.State.IN_PRODUCTION, 0, 0, 1, false, Map.of(), SEGMENT, PAGE);
 
   @TempDir Path path;
   private WalDirectory wal;
@@ -63,6 +64,33 @@ class WalDirectoryTest {
     assertThat(wal.highestTimeline()).isEqualTo(4);
     assertThat(wal.endingAt(4, 1L << 33).forks())
         .containsExactly(new Position(1, 0x300000), new Position(2, 0x1_0000_00A0L));
+  }
+
+  @Test
+  void timelineWhoseForkRecoveryHasPassedIsNotTheCurrentOne() throws IOException {
+    history(2, SECOND);
+    segment(2, 3 * SEGMENT, 3 * SEGMENT, 0);
+
+    assertThat(wal.timeline(control(1, 0x200000, 0x300000))).isEqualTo(2);
+    assertThat(wal.timeline(control(1, 0x200000, 0x300028))).isEqualTo(1);
+    assertThat(wal.timeline(control(1, 0x300000, 0))).isEqualTo(1);
+
+    history(3, SECOND);
+    segment(3, 3 * SEGMENT, 3 * SEGMENT, 0);
+    assertThat(wal.timeline(control(2, 0x200000, 0x300028))).as("beside a sibling").isEqualTo(2);
+  }
+
+  private static ControlFile control(long timeline, long checkpoint, long recoveredTo) {
+    return new ControlFile(
+        "1",
+        ControlFile.State.IN_ARCHIVE_RECOVERY,
+        checkpoint,
+        recoveredTo,
+        timeline,
+        false,
+        Map.of(),
+        SEGMENT,
+        PAGE);
   }
 
   @Test

@@ -90,12 +90,26 @@ public final class Archive {
 
   /** See {@link Command.UseArchive}. */
   public void use(boolean use) throws IOException {
-    if (use) {
-      Files.deleteIfExists(host.state("restore-off"));
-    } else {
-      Disk.overwrite(host.state("restore-off"), "");
-    }
+    mark("restore-off", !use);
     off = !use;
+  }
+
+  /**
+   * Sets whether the next recovery begins on the server's own timeline, as a former primary's must.
+   * PostgreSQL does not stop at the fork of a timeline that it has chosen at its start, so it could
+   * replay the successor's WAL on top of diverged data. It does check a timeline that it finds
+   * later.
+   */
+  public void beginOnOwnTimeline(boolean own) throws IOException {
+    mark("restore-local", own);
+  }
+
+  private void mark(String name, boolean present) throws IOException {
+    if (present) {
+      Disk.overwrite(host.state(name), "");
+    } else {
+      Files.deleteIfExists(host.state(name));
+    }
   }
 
   /** Kills the configured command below this startup process if the archive must not be used. */

@@ -57,6 +57,17 @@ class RestoreScriptTest {
   }
 
   @Test
+  void hidesHistoryFilesFromAFormerPrimaryUntilItAsksForASegment() throws Exception {
+    write("archive/0000000A.history", "ours");
+    write("restore-local", "");
+
+    assertThat(restore(SEGMENT, "--any")).isEqualTo(1);
+    assertThat(restore("0000000A.history")).isEqualTo(1);
+    assertThat(restore(SEGMENT)).isEqualTo(1);
+    assertThat(restore("0000000A.history")).isZero();
+  }
+
+  @Test
   void historyFileAlreadyInPgWalIsNotRestoredFromTheArchive() throws Exception {
     write("archive/0000000A.history", "foreign");
     write("pg_wal/0000000A.history", "ours");

@@ -18,6 +18,7 @@ import org.rale.pg.host.WalDirectory;
 import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Job;
+import org.rale.pg.rules.Server;
 import org.rale.pg.rules.Wal;
 import org.rale.pg.server.JobTests;
 import org.rale.pg.server.Layout;
@@ -50,6 +51,59 @@ final class RewindJobIT {
     server.follow(primary);
     assertThat(server.rows()).containsExactly("shared", "new");
     assertThat(server.value("show work_mem")).isEqualTo("5MB");
+  }
+
+  @Test
+  void p07SuccessorsWalFromTheArchiveDoesNotHideTheDivergence(TestCluster cluster)
+      throws Exception {
+    TestServer server = cluster.primary(Layout.PLAIN);
+    TestServer primary = cluster.divergeFrom(server);
+    String segment = primary.switchWal();
+    server.configure(restoreSecondTimelineFrom(primary));
+
+    for (int start = 0; start < 2; start++) {
+      server.poll(new Command.Start(null, ""));
+      server.await(
+          "it has replayed all that it can",
+          () ->
+              server.poll().server() instanceof Server.Standby standby
+                  && standby.replay() == Server.Replay.IDLE);
+
+      assertThat(server.rows()).containsExactly("shared", "lost");
+      assertThat(server.data().file("pg_wal/" + segment)).doesNotExist();
+      assertThat(server.poll().data().wal().end().timeline()).isEqualTo(1);
+      server.stop();
+    }
+
+    assertThat(server.inspect(primary).commits()).isTrue();
+    server.complete(server.rewindTo(primary));
+    assertThat(Disk.list(server.disk().resolve("data.wal-kept"))).hasSize(1);
+    server.follow(primary);
+    assertThat(server.rows()).containsExactly("shared", "new");
+  }
+
+  @Test
+  void formerPrimaryThatHasNotDivergedReplaysItsSuccessorsWalFromTheArchive(TestCluster cluster)
+      throws Exception {
+    TestServer server = cluster.primary(Layout.PLAIN);
+    TestServer primary = cluster.standbyOf(server);
+    server.insert("shared");
+    server.stop();
+    primary.promote(2);
+    primary.insert("new");
+    primary.switchWal();
+    server.configure(restoreSecondTimelineFrom(primary));
+
+    server.poll(new Command.Start(null, ""));
+
+    server.await("it has the new row", () -> server.rows().equals(List.of("shared", "new")));
+    assertThat(server.poll().data().wal().end().timeline()).isEqualTo(2);
+  }
+
+  private static String restoreSecondTimelineFrom(TestServer primary) {
+    return "restore_command = 'expr %f : 00000002 && cp "
+        + primary.data().file("pg_wal")
+        + "/%f %p'";
   }
 
   @Test
