@@ -8,18 +8,25 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.rale.pg.config.Sibling;
+import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.PlainFiles;
+import org.rale.pg.host.ReinitRequest;
 import org.rale.pg.host.TimelineHistory;
+import org.rale.pg.rules.Consent;
 import org.rale.pg.server.backup.Catalog;
 import org.rale.pg.server.configuration.AccessRule;
 import org.rale.pg.server.configuration.HiddenRules;
+import org.rale.pg.server.configuration.SecretCipher;
 import org.rale.pg.server.data.Staging;
 import org.rale.postgres.Position;
+import org.rale.postgres.SharedConfiguration;
 import org.rale.ralectrl.output.Failure;
 
 /**
@@ -30,11 +37,19 @@ final class AgentTextFuzzTest {
   private static final List<String> ZONES = List.of("Europe/Berlin");
   private static final Instant FAR_FUTURE = Instant.parse("9999-01-01T00:00:00Z");
 
+  private static final SecretCipher CIPHER =
+      SecretCipher.of("Mock authentication nonce: " + "a".repeat(64)).orElseThrow();
+
   private static Staging staging;
+  private static ReinitRequest reinit;
+  private static Path reinitFile;
 
   @BeforeAll
-  static void beginStaging(@TempDir Path home) throws Exception {
-    staging = new Staging(PlainFiles.host(home));
+  static void prepareFiles(@TempDir Path home) throws Exception {
+    Host host = PlainFiles.host(home);
+    reinit = new ReinitRequest(host.settings());
+    reinitFile = host.data().beside(Sibling.REINIT);
+    staging = new Staging(host);
     staging.begin(17);
   }
 
@@ -43,6 +58,9 @@ final class AgentTextFuzzTest {
             "2026-03-01 14:30:00.123456+01",
             "2026-03-01T14:30 Europe/Berlin",
             "2026-10-25 02:30 CEST",
+            "host all all all ldap ldapbindpasswd=$1",
+            SharedConfiguration.ENCRYPTED_PREFIX + "00".repeat(30),
+            "version=1 lock=7 discards=true",
             "1\t0/3000000\tno recovery target specified\n2\t1/A0\tbefore 2026\n"
                 + new TimelineHistory.Restore(2, Instant.EPOCH, 9).comment(),
             "version=1 id=o kind=upgrade programs=/usr/bin timeline=2 own=true in-place=true",
@@ -70,15 +88,21 @@ final class AgentTextFuzzTest {
     checkTarget(text);
     checkHistory(text);
     checkCatalog(text);
+    checkSecrets(text);
     List<AccessRule> rules = AccessRule.in(text);
     assertThat(HiddenRules.among(rules, "r")).hasSizeLessThan(Math.max(1, rules.size()));
-    // Files are slow, so only what may be a plan goes to disk.
+    // Files are slow, so only what has a version goes to disk.
     if (text.contains("version=")) {
       Files.write(staging.file("plan"), input);
       Staging.Plan plan = staging.plan();
       if (plan != null) {
         staging.complete(plan);
         assertThat(staging.plan()).isEqualTo(plan);
+      }
+      Files.write(reinitFile, input);
+      if (reinit.consent() instanceof Consent.ToReinit consent) {
+        reinit.submit(consent);
+        assertThat(reinit.consent()).isEqualTo(consent);
       }
     }
   }
@@ -95,6 +119,12 @@ final class AgentTextFuzzTest {
     if (time.isAfter(Instant.EPOCH) && time.isBefore(FAR_FUTURE)) {
       assertThat(RestoreTarget.parse(RestoreTarget.format(time), ZONES, ZONES)).isEqualTo(time);
     }
+  }
+
+  private static void checkSecrets(String text) {
+    SharedConfiguration plain =
+        SharedConfiguration.NONE.with(Map.of("archive_command", text), List.of(text));
+    assertThat(CIPHER.decrypt(CIPHER.encrypt(plain))).isEqualTo(plain);
   }
 
   private static void checkHistory(String text) {
