@@ -117,7 +117,10 @@ class PoolersIT {
     String settings = primary.read(Server.AGENT_CONF);
     primary.configureAgent("pgbouncer_databases = mistyped");
     primary.ralePg("reload").require();
-    assertThat(primary.awaitProblem(ProblemCode.POOLER_FAILED).message()).contains("mistyped");
+    // The agent may still report that PgBouncer was not running yet.
+    Until.holds(
+        "the database is reported",
+        () -> primary.awaitProblem(ProblemCode.POOLER_FAILED).message().contains("mistyped"));
     primary.write(Server.AGENT_CONF, settings);
     primary.ralePg("reload").require();
     cluster.store().awaitNoProblem(ProblemCode.POOLER_FAILED);
