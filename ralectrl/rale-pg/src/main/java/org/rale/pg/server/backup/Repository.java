@@ -26,6 +26,7 @@ public final class Repository implements ArchivedWal.Reader {
   private static final long UNLIMITED = 0;
   private static final int NOT_FOUND = 127;
   private static final int LOCK_HELD = 50;
+  private static final int NO_SERVER = 56;
   private static final String CHECKSUM_ERROR = "[026]";
   private static final Duration LOCK_RETRY = Duration.ofMillis(200);
   private static final int MAX_WARNINGS = 10;
@@ -398,10 +399,22 @@ public final class Repository implements ArchivedWal.Reader {
             });
   }
 
-  private static OperationException failure(String command, Runner.Output output) {
-    return new OperationException(
-        output.code() == NOT_FOUND
-            ? "pgBackRest is not installed: install the package pgbackrest"
-            : "pgbackrest " + command + " failed: " + output.error());
+  static OperationException failure(String command, Runner.Output output) {
+    if (output.code() == NOT_FOUND) {
+      return new OperationException("pgBackRest is not installed: install the package pgbackrest");
+    }
+    String reason = output.error();
+    if (output.code() == NO_SERVER) {
+      // Only the last warning says why pgBackRest has passed over the server.
+      reason +=
+          WARNING
+                  .matcher(String.join("\n", output.lines()))
+                  .results()
+                  .map(warning -> " (" + warning.group(1) + ")")
+                  .reduce("", (earlier, later) -> later)
+              + ": check that PostgreSQL is running, and that this release of pgBackRest supports"
+              + " its version";
+    }
+    return new OperationException("pgbackrest " + command + " failed: " + reason);
   }
 }
