@@ -143,6 +143,16 @@ final class MissingSegmentsTest {
         .isEqualTo(2);
   }
 
+  @Test
+  void standbyDoesNotInheritTheMarkerOfAFormerPrimaryThatFailedToStart() throws Exception {
+    Files.createDirectories(host.settings().stateDirectory());
+    new Archive(host, Path.of("restore")).beginOnOwnTimeline(true);
+    assertThat(host.state("restore-local")).exists();
+
+    new Archive(host, Path.of("restore")).beginOnOwnTimeline(false);
+    assertThat(host.state("restore-local")).doesNotExist();
+  }
+
   private UnarchivedWal lackingFromFive(Data local) {
     String backlog = new ArchiveBacklog(2, 8 * SIZE, 0, LsnRanges.ALL.minus(0, 5 * SIZE)).encode();
     return new UnarchivedWal(
