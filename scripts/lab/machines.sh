@@ -153,6 +153,11 @@ lab_postgres() {
   true
 }
 
+# The processes that have inherited the environment of lab_as. Those of PostgreSQL overwrite theirs.
+lab_descendants() {
+  [[ -z $lab_work ]] || { grep -lszxF "HOME=$lab_work" /proc/[0-9]*/environ || :; } | cut -d / -f 3
+}
+
 # lab_end: every process that was started here, and the namespaces; the directory unless told to keep it.
 lab_end() {
   local n pid
@@ -163,6 +168,12 @@ lab_end() {
     [[ ! -f $lab_work/n$n/pg/data.rale/guard ]] || kill -CONT "$(<"$lab_work/n$n/pg/data.rale/guard")" 2>/dev/null
   done
   sleep 1
+  # A guard and its helpers outlive their agent, and would write to the directory while it is removed.
+  local until=$((SECONDS + 30))
+  while pid=$(lab_descendants) && [[ -n $pid ]] && ((SECONDS < until)); do
+    # shellcheck disable=SC2086 # ids
+    kill -KILL $pid 2>/dev/null
+  done
   for n in 1 2 3; do
     pid=$(lab_postgres "$n")
     # shellcheck disable=SC2086 # ids
