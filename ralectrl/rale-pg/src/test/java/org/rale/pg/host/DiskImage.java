@@ -1,6 +1,7 @@
 package org.rale.pg.host;
 
 import java.io.IOException;
+import java.lang.ref.WeakReference;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -9,11 +10,12 @@ import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermission;
 import java.util.Arrays;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.WeakHashMap;
 import java.util.zip.CRC32;
 
 /** The files below a directory at one moment, by their absolute paths. */
@@ -49,8 +51,11 @@ public record DiskImage(NavigableMap<String, Node> nodes) {
 
     private record Stamp(Object inode, FileTime modified, long size) {}
 
-    private final Map<Stamp, Content> unchanged = new HashMap<>();
-    private final Map<Content, Content> contents = new HashMap<>();
+    private record Version(Stamp stamp, WeakReference<Content> content) {}
+
+    // Only images keep contents alive. A thorough test writes more of them than fit into the heap.
+    private final Map<Path, Version> lastRead = new HashMap<>();
+    private final Map<Content, WeakReference<Content>> contents = new WeakHashMap<>();
 
     /** The image is empty if the path does not exist. */
     public DiskImage take(Path root) throws IOException {
@@ -77,13 +82,18 @@ public record DiskImage(NavigableMap<String, Node> nodes) {
     }
 
     private Content read(Path path, PosixFileAttributes file) throws IOException {
-      // pgBackRest gives many files the same time, and a file system may reuse their inodes.
-      Stamp stamp = new Stamp(List.of(file.fileKey(), path), file.lastModifiedTime(), file.size());
-      Content content = unchanged.get(stamp);
+      Stamp stamp = new Stamp(file.fileKey(), file.lastModifiedTime(), file.size());
+      // By path: pgBackRest gives many files the same time, and a file system may reuse their
+      // inodes.
+      Version last = lastRead.get(path);
+      Content content = last != null && last.stamp().equals(stamp) ? last.content().get() : null;
       if (content == null) {
-        content = contents.computeIfAbsent(Content.of(Files.readAllBytes(path)), first -> first);
+        Content read = Content.of(Files.readAllBytes(path));
+        content =
+            Objects.requireNonNullElse(
+                contents.computeIfAbsent(read, WeakReference::new).get(), read);
         if (System.currentTimeMillis() - stamp.modified().toMillis() > RESOLUTION_MS) {
-          unchanged.put(stamp, content);
+          lastRead.put(path, new Version(stamp, new WeakReference<>(content)));
         }
       }
       return content;

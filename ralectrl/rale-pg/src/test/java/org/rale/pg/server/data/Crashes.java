@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.rale.pg.host.CrashingDisk;
@@ -23,10 +23,13 @@ final class Crashes {
   /** A run of pg_basebackup or pg_upgrade is too slow to follow every step in each push. */
   private static final int STRIDE = THOROUGH ? 1 : 20;
 
+  /** Each holds on to its files, and every repetition of a job makes a new one. */
+  private static final int REMEMBERED_DATABASES = 16;
+
   private final TestServer server;
   private final DiskImage.Store images = new DiskImage.Store();
   private final CrashingDisk disk;
-  private final Map<List<Object>, List<String>> rows = new HashMap<>();
+  private final Map<List<Object>, List<String>> rows = new LinkedHashMap<>();
 
   Crashes(TestServer server) {
     this.server = server;
@@ -97,7 +100,8 @@ final class Crashes {
   }
 
   /**
-   * Like {@link TestServer#rowsIn}, but starts PostgreSQL only for files that it has not seen yet.
+   * Like {@link TestServer#rowsIn}, but starts PostgreSQL only for files that it has not seen
+   * lately.
    */
   List<String> rowsIn(Path directory) throws Exception {
     List<Path> parts = new ArrayList<>(Disk.list(directory));
@@ -108,9 +112,12 @@ final class Crashes {
     for (Path part : parts) {
       files.add(List.of(Disk.name(part), images.take(Disk.real(part)).contents()));
     }
-    if (!rows.containsKey(files)) {
-      rows.put(files, server.rowsIn(directory));
+    List<String> known = rows.remove(files);
+    List<String> found = known == null ? server.rowsIn(directory) : known;
+    rows.put(files, found);
+    if (rows.size() > REMEMBERED_DATABASES) {
+      rows.remove(rows.keySet().iterator().next());
     }
-    return rows.get(files);
+    return found;
   }
 }
