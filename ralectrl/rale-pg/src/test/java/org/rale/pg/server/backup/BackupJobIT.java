@@ -173,12 +173,16 @@ final class BackupJobIT {
     primary.insert("later");
     primary.stop();
     List<Path> archived = repository.archived("");
+    // Unlike the command of backup enable, a user's own also works in a copy.
+    Path ownArchive = Files.createDirectory(primary.disk().resolve("own-archive"));
+    primary.configure("archive_command = 'cp %p " + ownArchive + "'");
 
     Order.Reply reply =
         primary.complete(Order.Task.VERIFY_BACKUP, repository.argument(), "backup=" + label);
 
     assertThat(TimelineHistory.parseLsn(reply.text("lsn"))).isGreaterThanOrEqualTo(written);
     assertThat(repository.archived("")).hasSameElementsAs(archived);
+    assertThat(ownArchive).isEmptyDirectory();
     assertThat(primary.disk().resolve("data.staging")).doesNotExist();
     assertThat(primary.rowsIn(primary.data().path())).containsExactly("archived", "later");
   }
