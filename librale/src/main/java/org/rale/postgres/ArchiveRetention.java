@@ -11,6 +11,14 @@ public enum ArchiveRetention {
   /** It has not said so, as before release 0.6. */
   UNKNOWN;
 
+  /** How many segments a standby with {@link #LATEST} keeps at least. */
+  public static final int LATEST_SEGMENTS = 4;
+
+  /** Returns whether the standby keeps this number of segments that a handover has completed. */
+  public boolean keeps(int segments) {
+    return this == ALL || segments <= (this == LATEST ? LATEST_SEGMENTS : 0);
+  }
+
   /** Returns what a primary that hands over to this standby can rely on; never {@link #UNKNOWN}. */
   public static ArchiveRetention of(ClusterState cluster, String standby) {
     Member member = cluster.member(standby);

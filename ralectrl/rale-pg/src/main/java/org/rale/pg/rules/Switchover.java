@@ -50,12 +50,12 @@ final class Switchover {
   record Refusing(Request request, Problem reason) implements BeforeShutdown {}
 
   /**
-   * @param archives whether this server must archive its last segment, which the successor would
-   *     not
+   * @param retention the successor's, when the shutdown began
    */
-  record Stopping(Request request, String successor, boolean archives) implements AfterShutdown {}
+  record Stopping(Request request, String successor, ArchiveRetention retention)
+      implements AfterShutdown {}
 
-  record Confirming(Request request, String successor, boolean archives, long stoppedAt)
+  record Confirming(Request request, String successor, ArchiveRetention retention, long stoppedAt)
       implements AfterShutdown {}
 
   /** The update may reach the store late, so it is repeated until the lock is gone. */
@@ -183,9 +183,9 @@ final class Switchover {
   }
 
   private void stop(Observation seen, Request request, String target) {
-    boolean archives =
-        !request.forced() && ArchiveRetention.of(seen.cluster(), target) == ArchiveRetention.NONE;
-    phase.enter(new Stopping(request, target, archives));
+    ArchiveRetention retention = ArchiveRetention.of(seen.cluster(), target);
+    boolean archives = !request.forced() && retention == ArchiveRetention.NONE;
+    phase.enter(new Stopping(request, target, retention));
     shutdown.beginHandover(
         seen,
         "switchover to " + target,
@@ -200,7 +200,7 @@ final class Switchover {
     if (phase.get() instanceof Stopping stopping) {
       phase.enter(
           new Confirming(
-              stopping.request(), stopping.successor(), stopping.archives(), seen.now()));
+              stopping.request(), stopping.successor(), stopping.retention(), seen.now()));
     }
     if (phase.get() instanceof Confirming confirming) {
       phase.enter(confirm(seen, confirming));
@@ -224,7 +224,7 @@ final class Switchover {
               ProblemCode.SWITCHOVER_FAILED,
               "PostgreSQL did not shut down cleanly",
               "see the server log"));
-    } else if (stopped.unarchived() > 0 && confirming.archives()) {
+    } else if (!request.forced() && !confirming.retention().keeps(stopped.unarchived())) {
       return new Canceling(request, SwitchoverChecks.unarchived(stopped.unarchived()));
     } else if (successor != null && shutdown.hasReached(seen, successor)) {
       return new HandingOver(successor.name());

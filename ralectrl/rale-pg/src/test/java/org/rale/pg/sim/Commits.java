@@ -15,6 +15,11 @@ import org.rale.sim.SimFailure;
 
 /** Demands that a new primary has the commits that the synchronous mode promises. */
 final class Commits {
+  /**
+   * So many of the segments that a handover completes are kept even by a standby without a slot.
+   */
+  private static final int LATEST_SEGMENTS = 4;
+
   private final World world;
 
   /** The modes that any server was ever given. */
@@ -230,9 +235,12 @@ final class Commits {
       throw new SimFailure(
           "the switchover loses the commit at " + latest.upTo(latest.acknowledged));
     }
+    long segments = (Log.segmentStart(base.end()) - latest.archived) / Log.SEGMENT;
     boolean inherited =
         successor.retention == ArchiveRetention.ALL
-            || (successor.retention == ArchiveRetention.LATEST && !latest.seenUnarchived);
+            || (successor.retention == ArchiveRetention.LATEST
+                && !latest.seenUnarchived
+                && segments <= LATEST_SEGMENTS);
     if (world.plan.archive()
         && !stopped
         && !inherited

@@ -126,6 +126,10 @@ final class Polls {
   }
 
   private String execute(Command command, Postgres postgres) {
+    boolean stops = command instanceof Command.Stop || command instanceof Command.Drain;
+    if (stops) {
+      postgres.stopOrderedBy = agent;
+    }
     if (machine.has(Trouble.COMMANDS_FAIL) && world.dice.chance(0.5)) {
       return "PostgreSQL refuses the command";
     }
@@ -138,7 +142,7 @@ final class Polls {
       return "";
     }
     Startup recovery = postgres.recovery;
-    if (command instanceof Command.Stop || command instanceof Command.Drain) {
+    if (stops) {
       if (postgres.isWritable()) {
         world.pooler.primaryStops();
       }

@@ -55,6 +55,9 @@ final class Postgres {
   private long checkpointAt = NEVER;
   private long archiverStoppedUntil;
 
+  /** The agent that has asked for a shutdown, even if its request was lost. */
+  @Nullable AgentProcess stopOrderedBy;
+
   /** Whether archive_command is running. */
   private boolean archiving;
 
@@ -460,7 +463,9 @@ final class Postgres {
     }
     boolean provable = !syncCommit.waits() || proofs >= syncCommit.required();
     stint.seen.putIfAbsent(stint.end, provable ? stint.acknowledged : 0);
-    stint.seenUnarchived = unarchived() > 0;
+    if (stopOrderedBy != machine.agent) {
+      stint.seenUnarchived = unarchived() > 0;
+    }
     rows.sort(Comparator.comparingLong(Server.Sender::flushed).reversed());
     return new Server.Primary(
         vitals,

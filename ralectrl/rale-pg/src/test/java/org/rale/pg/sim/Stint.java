@@ -45,7 +45,9 @@ final class Stint {
   /** Up to where the archive has the WAL of this timeline. */
   long archived;
 
-  /** Whether segments waited for the archive when the agent last had a session. */
+  /**
+   * Whether segments waited for the archive at the agent's last look before it ordered a shutdown.
+   */
   boolean seenUnarchived;
 
   /** Whether a forced failover gave up commits of this stint. */

@@ -8,9 +8,6 @@ import org.rale.postgres.ArchiveRetention;
 
 /** Finds out how much unarchived WAL the slot {@link SlotPlan#ARCHIVE} keeps on a standby. */
 public final class ArchiveSlot {
-  /** Without the slot, wal_keep_size must cover the segments that a handover completes. */
-  private static final int HANDOVER_SEGMENTS = 4;
-
   private static final String FACTS =
       """
       select coalesce((select restart_lsn - '0/0' from pg_replication_slots where slot_name = '%s'), 0) as restart,
@@ -29,7 +26,8 @@ public final class ArchiveSlot {
     if (restart > 0 && restart - restart % segment <= backlog.retained().firstFrom(0)) {
       return ArchiveRetention.ALL;
     }
-    return restart > 0 || row.number("keep_size") >= HANDOVER_SEGMENTS * segment
+    // Without the slot, wal_keep_size must cover the segments that a handover completes.
+    return restart > 0 || row.number("keep_size") >= ArchiveRetention.LATEST_SEGMENTS * segment
         ? ArchiveRetention.LATEST
         : ArchiveRetention.NONE;
   }
