@@ -11,8 +11,11 @@ public enum ArchiveRetention {
   /** It has not said so, as before release 0.6. */
   UNKNOWN;
 
-  /** How many segments a standby with {@link #LATEST} keeps at least. */
-  public static final int LATEST_SEGMENTS = 4;
+  /**
+   * How many segments a standby with {@link #LATEST} keeps at least. The wal_keep_size of setup
+   * covers that, and a handover hardly ever completes more.
+   */
+  public static final int LATEST_SEGMENTS = 16;
 
   /** Returns whether the standby keeps this number of segments that a handover has completed. */
   public boolean keeps(int segments) {

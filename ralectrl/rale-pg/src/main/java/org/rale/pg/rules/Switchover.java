@@ -225,7 +225,13 @@ final class Switchover {
               "PostgreSQL did not shut down cleanly",
               "see the server log"));
     } else if (!request.forced() && !confirming.retention().keeps(stopped.unarchived())) {
-      return new Canceling(request, SwitchoverChecks.unarchived(stopped.unarchived()));
+      Problem pending = SwitchoverChecks.unarchived(stopped.unarchived());
+      return new Canceling(
+          request,
+          confirming.retention() == ArchiveRetention.NONE
+              ? pending
+              : Problem.of(
+                  pending.code(), pending.message(), "try again under less load, or use --force"));
     } else if (successor != null && shutdown.hasReached(seen, successor)) {
       return new HandingOver(successor.name());
     } else if (seen.since(confirming.stoppedAt()) >= CONFIRMATION_MS) {

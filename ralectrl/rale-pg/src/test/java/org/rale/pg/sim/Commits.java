@@ -18,7 +18,7 @@ final class Commits {
   /**
    * So many of the segments that a handover completes are kept even by a standby without a slot.
    */
-  private static final int LATEST_SEGMENTS = 4;
+  private static final int LATEST_SEGMENTS = 16;
 
   private final World world;
 
