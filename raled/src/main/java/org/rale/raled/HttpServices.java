@@ -53,7 +53,12 @@ final class HttpServices {
         new MemberStatuses(new MemberClient(net.loops(), security, access::nodeLogin), node.view());
     ClientUrls urls =
         new ClientUrls(
-            config.nodeId(), config.ownHttpIp(), config.httpPort(), members::latest, security);
+            config.nodeId(),
+            config.ownHttpIp(),
+            config.httpPort(),
+            members::latest,
+            members::firstReports,
+            security);
     etcd =
         new EtcdServer(
             requests,

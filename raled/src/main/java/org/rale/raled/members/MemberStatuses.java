@@ -28,6 +28,9 @@ public final class MemberStatuses implements AutoCloseable {
   /** How long a report stays current while the next poll is under way. */
   private static final long CURRENT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
+  /** Patroni may allow a member list as little as one second. */
+  private static final int FIRST_REPORT_MS = 800;
+
   /**
    * @param failedSince whether a later poll has failed
    */
@@ -42,6 +45,7 @@ public final class MemberStatuses implements AutoCloseable {
   private final Map<Member, CompletableFuture<?>> polls = new HashMap<>();
 
   private volatile List<Member> others = List.of();
+  private volatile long othersChangedNanos;
   private volatile boolean closed;
 
   /** Starts polling. Closing this object closes the client. */
@@ -58,6 +62,7 @@ public final class MemberStatuses implements AutoCloseable {
             .filter(member -> member.id() != view.self().nodeId())
             .toList();
     if (!next.equals(others)) {
+      othersChangedNanos = System.nanoTime();
       others = next;
       refresh();
     }
@@ -69,6 +74,21 @@ public final class MemberStatuses implements AutoCloseable {
             () -> others.stream().map(this::poll).toArray(CompletableFuture<?>[]::new),
             client.loop())
         .thenCompose(CompletableFuture::allOf);
+  }
+
+  /**
+   * Polls the members if one has never answered. Completes at once, or on the client's event loop
+   * within {@value #FIRST_REPORT_MS} ms. A member that is down causes that delay only in the first
+   * minute after this node's start or a change of the membership.
+   */
+  public CompletableFuture<Void> firstReports() {
+    if (others.stream().allMatch(member -> entries.containsKey(member.id()))
+        || System.nanoTime() - othersChangedNanos > POLL_NANOS) {
+      return CompletableFuture.completedFuture(null);
+    }
+    CompletableFuture<Void> polled = refresh();
+    client.loop().schedule(() -> polled.complete(null), FIRST_REPORT_MS);
+    return polled;
   }
 
   /** The reports of the members that have answered within the last seconds, by node id. */

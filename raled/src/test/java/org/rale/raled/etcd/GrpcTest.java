@@ -16,6 +16,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -105,6 +106,28 @@ class GrpcTest {
                 .getMembers(0)
                 .getClientURLsList())
         .containsExactly("http://10.0.0.1:2379");
+  }
+
+  @Test
+  void memberListWaitsForTheMembersFirstReports() throws Exception {
+    CompletableFuture<Void> wanted = new CompletableFuture<>();
+    CompletableFuture<Void> reported = new CompletableFuture<>();
+    server.firstReports =
+        () -> {
+          wanted.complete(null);
+          return reported;
+        };
+
+    var list =
+        ClusterGrpc.newFutureStub(channel).memberList(MemberListRequest.getDefaultInstance());
+    wanted.get(PATIENCE_S, TimeUnit.SECONDS);
+    server.firstReports = () -> CompletableFuture.completedFuture(null);
+    var later =
+        ClusterGrpc.newBlockingStub(channel).memberList(MemberListRequest.getDefaultInstance());
+    assertThat(list).isNotDone();
+
+    reported.complete(null);
+    assertThat(list.get(PATIENCE_S, TimeUnit.SECONDS)).isEqualTo(later);
   }
 
   @Test

@@ -8,6 +8,7 @@ import io.netty.channel.nio.NioIoHandler;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.rale.raled.auth.Access;
@@ -27,6 +28,7 @@ final class GrpcWarmupTest {
             Optional.empty(),
             2379,
             id -> Optional.empty(),
+            () -> CompletableFuture.completedFuture(null),
             new SecurityContext(SecuritySettings.OFF));
     try (Access access =
         new Access(

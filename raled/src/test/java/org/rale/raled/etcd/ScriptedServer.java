@@ -16,6 +16,7 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -50,6 +51,8 @@ final class ScriptedServer implements AutoCloseable {
   private final HttpPort http;
   private final Channel port;
   private volatile ClusterView view = view(1);
+  volatile Supplier<CompletableFuture<Void>> firstReports =
+      () -> CompletableFuture.completedFuture(null);
 
   /**
    * @param requests what the node does with a request
@@ -82,6 +85,7 @@ final class ScriptedServer implements AutoCloseable {
                 Optional.empty(),
                 HTTP_PORT,
                 id -> Optional.empty(),
+                () -> firstReports.get(),
                 new SecurityContext(SecuritySettings.OFF)));
     http = new HttpPort(server::route, EtcdServer.JSON_LIMIT, server::acceptGrpc);
     port =

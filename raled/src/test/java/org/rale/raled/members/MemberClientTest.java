@@ -102,6 +102,22 @@ class MemberClientTest {
   }
 
   @Test
+  void waitForFirstReportsEndsAlthoughAMemberIsSilent() throws Exception {
+    Member self = new Member(1, "n1", HOST, 1, 1, 1, true);
+    try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getByName(HOST));
+        MemberStatuses statuses =
+            new MemberStatuses(
+                MemberClient.standalone(OPEN),
+                TestNode.view(
+                    new Identity(7, 1, 1),
+                    self,
+                    new Member(2, "n2", HOST, 2, silent.getLocalPort(), 1, true)))) {
+      statuses.firstReports().join();
+      assertThat(statuses.latest(2)).isEmpty();
+    }
+  }
+
+  @Test
   void lastStatusOfUnreachableMemberIsKeptButNotListedAsCurrent() throws Exception {
     TestNode node = node(SecuritySettings.OFF);
     Member self = new Member(1, "n1", HOST, 1, 1, 1, true);
@@ -115,6 +131,7 @@ class MemberClientTest {
       }
       statuses.refresh().join();
       assertThat(statuses.current()).isEmpty();
+      assertThat(statuses.firstReports()).as("an old report is not waited for again").isDone();
       assertThat(statuses.latest(2).orElseThrow().text("role")).isEqualTo("follower");
     }
   }

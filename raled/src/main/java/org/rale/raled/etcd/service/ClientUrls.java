@@ -1,7 +1,9 @@
 package org.rale.raled.etcd.service;
 
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import org.rale.raft.Member;
 import org.rale.raled.members.MemberAddress;
 import org.rale.raled.members.NodeReport;
@@ -16,12 +18,14 @@ import org.rale.raled.security.SecurityContext;
  * @param httpIp this node's {@code http_ip}, if clients reach it there
  * @param httpPort this node's {@code http_port}
  * @param reports the latest report of another member, by node id
+ * @param firstReports completes when a missing report is no longer worth waiting for
  */
 public record ClientUrls(
     int nodeId,
     Optional<String> httpIp,
     int httpPort,
     IntFunction<Optional<NodeReport>> reports,
+    Supplier<CompletableFuture<Void>> firstReports,
     SecurityContext security) {
   /**
    * Returns a URL such as {@code http://10.0.0.1:2379}.

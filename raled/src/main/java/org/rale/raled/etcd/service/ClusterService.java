@@ -1,5 +1,6 @@
 package org.rale.raled.etcd.service;
 
+import io.grpc.Context;
 import io.grpc.stub.StreamObserver;
 import org.rale.bytes.Bytes;
 import org.rale.raft.Member;
@@ -26,7 +27,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   @Override
   public void memberList(MemberListRequest request, StreamObserver<MemberListResponse> call) {
     if (!request.getLinearizable()) {
-      EtcdNode.answer(members(), call);
+      answer(call);
       return;
     }
     // After a linearizable read of any key, this node knows all earlier membership changes.
@@ -39,9 +40,19 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
           if (response instanceof Failed failed && failed.code() != ErrorCode.KEY_NOT_FOUND) {
             call.onError(EtcdError.of(failed).asRuntimeException());
           } else {
-            EtcdNode.answer(members(), call);
+            answer(call);
           }
         });
+  }
+
+  /**
+   * Patroni keeps the list for five minutes, so a guessed URL could leave it with only this node.
+   */
+  private void answer(StreamObserver<MemberListResponse> call) {
+    var unused =
+        urls.firstReports()
+            .get()
+            .thenRun(Context.current().wrap(() -> EtcdNode.answer(members(), call)));
   }
 
   private MemberListResponse members() {
