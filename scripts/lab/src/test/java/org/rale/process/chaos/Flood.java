@@ -51,22 +51,26 @@ final class Flood {
     // This also loads the clients' classes, which would delay the first renewals.
     requireService("before");
     testbed.fault("flood", "scenario flood: all protocols, for " + duration.toSeconds() + " s");
-    List<LeaseHolder> leases = new ArrayList<>();
+    Map<Protocol, List<LeaseHolder>> leases = new EnumMap<>(Protocol.class);
     for (Protocol protocol : Protocol.values()) {
-      for (Daemon node : nodes) {
-        leases.add(LeaseHolder.start(protocol, node, LEASE_TTL));
-      }
+      leases.put(
+          protocol,
+          nodes.stream().map(node -> LeaseHolder.start(protocol, node, LEASE_TTL)).toList());
     }
     List<Duration> before = processorTimes();
     flood(duration);
     reportProcessorTimes(before);
-    Duration longestGap = Duration.ZERO;
+    Map<Protocol, List<Long>> gapsMs = new EnumMap<>(Protocol.class);
     List<String> failures = new ArrayList<>();
-    for (LeaseHolder lease : leases) {
-      lease.release().ifPresent(failures::add);
-      longestGap = lease.longestGap().compareTo(longestGap) > 0 ? lease.longestGap() : longestGap;
+    for (Protocol protocol : Protocol.values()) {
+      for (LeaseHolder lease : leases.get(protocol)) {
+        lease.release().ifPresent(failures::add);
+        gapsMs
+            .computeIfAbsent(protocol, unused -> new ArrayList<>())
+            .add(lease.longestGap().toMillis());
+      }
     }
-    testbed.say("longest gap between renewals of a lease: " + longestGap.toMillis() + " ms");
+    testbed.say("longest gap between renewals of a lease at each node, in ms: " + gapsMs);
     for (Protocol protocol : Protocol.values()) {
       report(protocol, failures);
     }
