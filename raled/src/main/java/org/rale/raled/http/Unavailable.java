@@ -1,11 +1,10 @@
 package org.rale.raled.http;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.netty.handler.codec.http.FullHttpResponse;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpResponseStatus;
+import org.rale.protocol.JsonLine;
 
 /**
  * The answer that says that this node can't serve a request, and another one may: etcd's error with
@@ -44,8 +43,12 @@ public final class Unavailable {
 
   /** Returns etcd's error with any gRPC code. Clients read the text under either name. */
   public static String json(int code, String message) {
-    ObjectNode error = JsonNodeFactory.instance.objectNode();
-    return error.put("error", message).put("message", message).put("code", code).toString();
+    // Jackson would load 400 classes for the first error, when the node may well be overloaded.
+    return JsonLine.object()
+        .field("error", message)
+        .field("message", message)
+        .field("code", code)
+        .end();
   }
 
   /**

@@ -1,10 +1,9 @@
 package org.rale.raled.etcd.json;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.grpc.Status;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.Objects;
+import org.rale.protocol.JsonLine;
 import org.rale.raled.http.Unavailable;
 
 /** Errors in the JSON of etcd. */
@@ -19,14 +18,16 @@ final class JsonErrors {
   /** The error of a stream. Clients read the code under either name. */
   static String streamError(Status status) {
     HttpResponseStatus http = httpStatus(status);
-    ObjectNode line = JsonNodeFactory.instance.objectNode();
-    line.putObject("error")
-        .put("grpc_code", status.getCode().value())
-        .put("code", status.getCode().value())
-        .put("http_code", http.code())
-        .put("message", text(status))
-        .put("http_status", http.reasonPhrase());
-    return line.toString();
+    return JsonLine.object()
+        .name("error")
+        .open('{')
+        .field("grpc_code", status.getCode().value())
+        .field("code", status.getCode().value())
+        .field("http_code", http.code())
+        .field("message", text(status))
+        .field("http_status", http.reasonPhrase())
+        .close('}')
+        .end();
   }
 
   private static String text(Status status) {

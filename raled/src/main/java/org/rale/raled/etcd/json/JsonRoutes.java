@@ -1,7 +1,5 @@
 package org.rale.raled.etcd.json;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import io.grpc.Metadata;
@@ -21,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.rale.protocol.JsonLine;
 import org.rale.raled.auth.Caller;
 import org.rale.raled.etcd.service.Authentication;
 import org.rale.raled.etcd.service.EtcdError;
@@ -54,14 +53,13 @@ public final class JsonRoutes {
   /** Returns the route of a path, or null. */
   public @Nullable Route route(String path) {
     if (path.equals("/version")) {
-      ObjectNode version =
-          JsonNodeFactory.instance
-              .objectNode()
-              .put("etcdserver", MaintenanceService.ETCD_VERSION)
-              .put("etcdcluster", MaintenanceService.ETCD_VERSION);
+      String version =
+          JsonLine.object()
+              .field("etcdserver", MaintenanceService.ETCD_VERSION)
+              .field("etcdcluster", MaintenanceService.ETCD_VERSION)
+              .end();
       return Route.get(
-          (request, answer) ->
-              answer.whole(HttpResponseStatus.OK, Answer.JSON, version.toString()));
+          (request, answer) -> answer.whole(HttpResponseStatus.OK, Answer.JSON, version));
     }
     ServerMethodDefinition<?, ?> method =
         methods.get(
