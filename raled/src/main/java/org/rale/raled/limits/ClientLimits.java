@@ -34,6 +34,12 @@ public record ClientLimits(int maxConnections, int requestTimeoutMs, int maxValu
       new WriteBufferWaterMark(MAX_UNREAD_BYTES / 4, MAX_UNREAD_BYTES);
 
   /**
+   * The most bytes that are read from one connection in a round of its event loop. A lease's
+   * renewal takes several rounds, and in each of them it waits for all other connections.
+   */
+  public static final int READ_BYTES_PER_ROUND = 64 << 10;
+
+  /**
    * How often a connection is checked for a stall: a first line that has not arrived, an incomplete
    * line, or replies that are not read. If nothing has moved since the previous check, the
    * connection is closed. A connection whose lines are complete and whose replies are read may stay

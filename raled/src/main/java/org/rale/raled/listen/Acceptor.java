@@ -1,12 +1,14 @@
 package org.rale.raled.listen;
 
 import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelPipeline;
+import io.netty.channel.MaxMessagesRecvByteBufAllocator;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.socket.DuplexChannelConfig;
@@ -312,6 +314,10 @@ final class Acceptor {
 
     private void add(ChannelPipeline pipeline, byte @Nullable [] refusal) {
       ClientSession session = ClientSession.of(pipeline.channel());
+      // Not an option of the port, because the links of other nodes arrive there too.
+      MaxMessagesRecvByteBufAllocator reads = pipeline.channel().config().getRecvByteBufAllocator();
+      reads.maxMessagesPerRead(
+          ClientLimits.READ_BYTES_PER_ROUND / AdaptiveRecvByteBufAllocator.DEFAULT_MAXIMUM);
       pipeline.addLast(new TextConnection(session, parser, limits.requestTimeoutMs(), refusal));
       textClients.add(pipeline.channel());
     }

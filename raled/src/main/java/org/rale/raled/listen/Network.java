@@ -155,7 +155,8 @@ public final class Network implements AutoCloseable {
     // Decoding HTTP is expensive, so reads are short: a handler can pause after each.
     server.childOption(
         ChannelOption.RECVBUF_ALLOCATOR,
-        new AdaptiveRecvByteBufAllocator(64, 2 << 10, HTTP_READ_BYTES).maxMessagesPerRead(16));
+        new AdaptiveRecvByteBufAllocator(64, 2 << 10, HTTP_READ_BYTES)
+            .maxMessagesPerRead(ClientLimits.READ_BYTES_PER_ROUND / HTTP_READ_BYTES));
     http =
         bindTcp(
             server, new InetSocketAddress(address("http_ip", host), port), "http_port", "http_ip");

@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.SimpleChannelInboundHandler;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -162,6 +165,46 @@ final class NetworkTest {
       network.acceptHttp(true);
       assertThat(accepted.poll(30, TimeUnit.SECONDS)).isNotNull();
       assertThat(network.connections()).isEqualTo(2);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aLongRequestOverHttpIsReadInShortRounds(boolean nio) throws Exception {
+    Network network = network(nio);
+    BlockingQueue<Integer> rounds = new LinkedBlockingQueue<>();
+    network.bindHttp("127.0.0.1", 0);
+    network.openHttp(channel -> channel.pipeline().addLast(new RoundMeter(rounds)));
+    try (Socket http = new Socket()) {
+      http.connect(network.httpAddress());
+      int unread = 8 << 20;
+      http.getOutputStream().write(new byte[unread]);
+      while (unread > 0) {
+        Integer bytes = rounds.poll(30, TimeUnit.SECONDS);
+        assertThat(bytes).isLessThanOrEqualTo(ClientLimits.READ_BYTES_PER_ROUND);
+        unread -= bytes;
+      }
+    }
+  }
+
+  /** Reports how many bytes each round of the event loop has read. */
+  private static final class RoundMeter extends SimpleChannelInboundHandler<ByteBuf> {
+    private final BlockingQueue<Integer> rounds;
+    private int bytes;
+
+    RoundMeter(BlockingQueue<Integer> rounds) {
+      this.rounds = rounds;
+    }
+
+    @Override
+    protected void channelRead0(ChannelHandlerContext ctx, ByteBuf read) {
+      bytes += read.readableBytes();
+    }
+
+    @Override
+    public void channelReadComplete(ChannelHandlerContext ctx) {
+      rounds.add(bytes);
+      bytes = 0;
     }
   }
 
