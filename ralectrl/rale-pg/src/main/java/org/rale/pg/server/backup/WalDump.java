@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -26,9 +27,10 @@ import org.rale.postgres.Position;
  * meanwhile.
  */
 public final class WalDump implements WalEvents, AutoCloseable {
+  /** It skips nothing before "desc", because the name of a prepared transaction can follow it. */
   private static final Pattern RECORD =
       Pattern.compile(
-          "rmgr: .*? lsn: (\\p{XDigit}{1,8}/\\p{XDigit}{1,8}), prev \\S+ desc:"
+          "rmgr: [^,]*, tx: [^,]*, lsn: (\\p{XDigit}{1,8}/\\p{XDigit}{1,8}), prev \\S+ desc:"
               + " (?:COMMIT|ABORT|END_OF_RECOVERY).*? (\\d{4}-\\d\\d-\\d\\d)"
               + " (\\d\\d:\\d\\d:\\d\\d\\.\\d{6})");
 
@@ -106,17 +108,9 @@ public final class WalDump implements WalEvents, AutoCloseable {
                 600,
                 process,
                 line -> {
-                  Matcher record = RECORD.matcher(line);
-                  long lsn = record.lookingAt() ? TimelineHistory.parseLsn(record.group(1)) : -1;
-                  if (lsn >= from && lsn < to) {
-                    // Concurrent commits can be slightly out of order. All have happened by the
-                    // latest time.
-                    Instant time = Instant.parse(record.group(2) + "T" + record.group(3) + "Z");
-                    var event =
-                        Optional.of(
-                            new Event(lsn, Collections.max(List.of(time, found[0].time()))));
-                    found[0] = new Found(found[0].first().or(() -> event), event, "");
-                  }
+                  parse(line)
+                      .filter(event -> event.lsn() >= from && event.lsn() < to)
+                      .ifPresent(event -> found[0] = followedBy(found[0], event));
                   return true;
                 });
     return output.succeeded()
@@ -126,6 +120,28 @@ public final class WalDump implements WalEvents, AutoCloseable {
             found[0].last(),
             "could not read the WAL after %s (%s)"
                 .formatted(Position.format(from), output.error()));
+  }
+
+  /** Returns the event in a line of pg_waldump's output, which must have times in UTC. */
+  static Optional<Event> parse(String line) {
+    Matcher record = RECORD.matcher(line);
+    if (!record.lookingAt()) {
+      return Optional.empty();
+    }
+    try {
+      Instant time = Instant.parse(record.group(2) + "T" + record.group(3) + "Z");
+      return Optional.of(new Event(TimelineHistory.parseLsn(record.group(1)), time));
+    } catch (DateTimeParseException e) {
+      // The name of a prepared transaction can have lines of its own.
+      return Optional.empty();
+    }
+  }
+
+  /** Concurrent commits can be slightly out of order. All have happened by the latest time. */
+  private static Found followedBy(Found found, Event next) {
+    Optional<Event> last =
+        Optional.of(new Event(next.lsn(), Collections.max(List.of(next.time(), found.time()))));
+    return new Found(found.first().or(() -> last), last, "");
   }
 
   private static Found unreadable(String fault) {
