@@ -111,7 +111,8 @@ record PoolerConsole(Host host, Address address, Executor background) {
     return words;
   }
 
-  private static List<Reply> parse(List<String> lines) {
+  /** Splits the output of psql into replies, and omits an unfinished one. */
+  static List<Reply> parse(List<String> lines) {
     List<Reply> replies = new ArrayList<>();
     List<String> pending = new ArrayList<>();
     for (String line : lines) {
