@@ -16,6 +16,7 @@ import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Processes;
+import org.rale.pg.host.Runner;
 import org.rale.pg.host.WalDirectory;
 import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Data;
@@ -26,12 +27,15 @@ import org.rale.pg.server.data.Replacement;
 import org.rale.pg.server.data.UnmanagedFiles;
 import org.rale.pg.server.fencing.Guard;
 import org.rale.postgres.Address;
+import org.rale.postgres.Position;
 import org.rale.postgres.Text;
 
 /** Starts PostgreSQL below a new guard, whatever an earlier recovery has left in its files. */
 final class Starter {
   /** An argument by which a postmaster is recognized as started by rale-pg. */
   static final String SIGNATURE = "recovery_target_action=pause";
+
+  private static final int WAL_READ_SECONDS = 10;
 
   private final Host host;
   private final DataDirectory data;
@@ -72,8 +76,7 @@ final class Starter {
 
   void start(Command.Start start, long fencesSeen) throws IOException, OperationException {
     ControlFile control = prepare(start.source(), start.syncNames());
-    archive.beginOnOwnTimeline(
-        data.role(control) != Data.Role.STANDBY && !data.isFreshCopy(control));
+    archive.beginOnOwnTimeline(mayHaveDiverged(control));
     data.markStarting(control);
     if (host.settings().cloneCommand().isEmpty()
         && !new Replacement(host).isRemovable()
@@ -93,6 +96,37 @@ final class Starter {
     }
     overrides.add("restore_command=" + archive.wrapper());
     launch(overrides, fencesSeen);
+  }
+
+  /**
+   * Returns whether pg_wal may have records that the cluster's timeline lacks. A standby that ends
+   * at or before the fork must know that timeline from the start, or it would fetch such records
+   * from the archive.
+   */
+  private boolean mayHaveDiverged(ControlFile control) throws IOException {
+    if (data.isFreshCopy(control)) {
+      return false;
+    }
+    if (data.role(control) != Data.Role.STANDBY) {
+      return true;
+    }
+    Position lastPage = wal.scan(control).end();
+    long fork = archive.knownSharedUpTo(lastPage.timeline());
+    return fork < lastPage.lsn()
+        || (fork < lastPage.lsn() + control.pageSize() && hasRecordFrom(lastPage.timeline(), fork));
+  }
+
+  /** A WAL receiver leaves old bytes in the rest of a page, so it takes a checksum to tell. */
+  private boolean hasRecordFrom(long timeline, long lsn) throws IOException {
+    return new Runner(host)
+        .run(
+            WAL_READ_SECONDS,
+            host.program("pg_waldump"),
+            "--path=" + wal.file(""),
+            "--timeline=" + timeline,
+            "--start=" + Position.format(lsn),
+            "--limit=1")
+        .succeeded();
   }
 
   void resume(Command.Resume resume, long fencesSeen) throws IOException, OperationException {

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -15,7 +16,9 @@ import org.rale.pg.host.Runner;
 import org.rale.pg.host.TimelineHistory;
 import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Data;
+import org.rale.pg.rules.Wal;
 import org.rale.postgres.ClusterState;
+import org.rale.postgres.Position;
 
 /**
  * Controls how recovery uses the WAL archive, through scripts/postgresql/restore. It is
@@ -24,6 +27,10 @@ import org.rale.postgres.ClusterState;
 public final class Archive {
   private static final String FATAL_MARK = "restore-fatal";
   private static final int FETCH_SECONDS = 30;
+
+  /** A start waits this long for a history file, and then does without it. */
+  private static final int HISTORY_SECONDS = 5;
+
   private static final int MAX_SCANNED = 10_000;
 
   private final Host host;
@@ -95,13 +102,30 @@ public final class Archive {
   }
 
   /**
-   * Sets whether the next recovery begins on the server's own timeline, as a former primary's must.
-   * PostgreSQL does not stop at the fork of a timeline that it has chosen at its start, so it could
-   * replay the successor's WAL on top of diverged data. It does check a timeline that it finds
-   * later.
+   * Sets whether the next recovery begins on the server's own timeline, as a diverged server's
+   * must. PostgreSQL does not stop at the fork of a timeline that it has chosen at its start, so it
+   * could replay the successor's WAL on top of diverged data. It does check a timeline that it
+   * finds later.
    */
   public void beginOnOwnTimeline(boolean own) throws IOException {
     mark("restore-local", own);
+  }
+
+  /**
+   * Returns the LSN up to which the archive shows that a timeline is part of the cluster's later
+   * one. That is 0 if it does not, or if the cluster has no later one yet, since a failover may be
+   * under way. Before the first primary, nothing can diverge.
+   */
+  public long knownSharedUpTo(long timeline) throws IOException {
+    long current = clusterTimeline;
+    if (current == 0) {
+      return Long.MAX_VALUE;
+    }
+    if (current <= timeline) {
+      return 0;
+    }
+    List<Position> forks = history(current, HISTORY_SECONDS).orElse(List.of());
+    return new Wal(new Position(current, Long.MAX_VALUE), forks).endOn(timeline);
   }
 
   private void mark(String name, boolean present) throws IOException {
@@ -157,6 +181,10 @@ public final class Archive {
 
   /** Fetches a file from the archive; returns false if that fails, or if there is no command. */
   public boolean restore(String name, Path target) throws IOException {
+    return restore(name, target, FETCH_SECONDS);
+  }
+
+  private boolean restore(String name, Path target, int seconds) throws IOException {
     List<String> command =
         List.of(
             "bash",
@@ -167,21 +195,27 @@ public final class Archive {
             target.toString(),
             "0".repeat(24));
     ProcessBuilder fetch = host.process(command).directory(host.data().path().toFile());
-    return hasCommand() && new Runner(host).run(FETCH_SECONDS, fetch, line -> true).succeeded();
+    return hasCommand() && new Runner(host).run(seconds, fetch, line -> true).succeeded();
   }
 
   private void scan(long from) throws IOException {
-    Path target = host.state("scanned-" + Thread.currentThread().getId());
     for (long timeline = from; timeline < from + MAX_SCANNED; timeline++) {
-      boolean fetched = restore(TimelineHistory.fileName(timeline), target);
-      boolean real = !TimelineHistory.parse(Disk.read(target)).isEmpty();
-      if (!Files.deleteIfExists(target) || !fetched) {
+      Optional<List<Position>> forks = history(timeline, FETCH_SECONDS);
+      if (forks.isEmpty()) {
         return;
       }
-      if (real) {
+      if (!forks.get().isEmpty()) {
         highest.accumulateAndGet(timeline, Math::max);
       }
     }
+  }
+
+  /** Returns the forks in an archived history file, if there is one. A placeholder has none. */
+  private Optional<List<Position>> history(long timeline, int seconds) throws IOException {
+    Path target = host.state("scanned-" + Thread.currentThread().getId());
+    boolean fetched = restore(TimelineHistory.fileName(timeline), target, seconds);
+    List<Position> forks = TimelineHistory.parse(Disk.read(target));
+    return Files.deleteIfExists(target) && fetched ? Optional.of(forks) : Optional.empty();
   }
 
   private synchronized void updateLimit() {

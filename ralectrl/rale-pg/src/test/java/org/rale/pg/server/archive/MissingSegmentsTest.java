@@ -144,13 +144,28 @@ final class MissingSegmentsTest {
   }
 
   @Test
-  void standbyDoesNotInheritTheMarkerOfAFormerPrimaryThatFailedToStart() throws Exception {
+  void laggingStandbyDoesNotInheritTheMarkerOfAStartThatFailed() throws Exception {
     Files.createDirectories(host.settings().stateDirectory());
     new Archive(host, Path.of("restore")).beginOnOwnTimeline(true);
     assertThat(host.state("restore-local")).exists();
 
     new Archive(host, Path.of("restore")).beginOnOwnTimeline(false);
     assertThat(host.state("restore-local")).doesNotExist();
+  }
+
+  @Test
+  void noWalIsKnownToBeSharedWithoutTheHistoryOfALaterTimeline() throws Exception {
+    Files.createDirectories(host.settings().stateDirectory());
+    Archive archive = new Archive(host, Path.of("restore"));
+    assertThat(archive.knownSharedUpTo(1)).as("before the store has answered").isZero();
+
+    archive.observe(new ClusterState(Map.of(), null));
+    assertThat(archive.knownSharedUpTo(1)).as("before the first primary").isEqualTo(Long.MAX_VALUE);
+
+    archive.observe(
+        new ClusterState(Map.of(Key.POSITION.path(), new Entry(1, PRIMARY.end().encode())), null));
+    assertThat(archive.knownSharedUpTo(2)).as("on the cluster's timeline").isZero();
+    assertThat(archive.knownSharedUpTo(1)).as("without an archive").isZero();
   }
 
   private UnarchivedWal lackingFromFive(Data local) {

@@ -57,7 +57,7 @@ class RestoreScriptTest {
   }
 
   @Test
-  void hidesHistoryFilesFromAFormerPrimaryUntilItAsksForASegment() throws Exception {
+  void hidesHistoryFilesFromADivergedServerUntilItAsksForASegment() throws Exception {
     write("archive/0000000A.history", "ours");
     write("restore-local", "");
 

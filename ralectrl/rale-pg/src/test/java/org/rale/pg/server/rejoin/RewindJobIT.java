@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.rale.pg.host.ControlFile;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Runner;
@@ -57,7 +58,29 @@ final class RewindJobIT {
   void p07SuccessorsWalFromTheArchiveDoesNotHideTheDivergence(TestCluster cluster)
       throws Exception {
     TestServer server = cluster.primary(Layout.PLAIN);
-    TestServer primary = cluster.divergeFrom(server);
+    assertDivergenceIsSeenDespiteTheArchive(server, cluster.divergeFrom(server));
+  }
+
+  @Test
+  void p07SuccessorsWalFromTheArchiveDoesNotHideTheDivergenceOfAStandby(TestCluster cluster)
+      throws Exception {
+    TestServer former = cluster.primary(Layout.PLAIN);
+    former.insert("shared");
+    TestServer server = cluster.standbyOf(former);
+    TestServer primary = cluster.standbyOf(former);
+    primary.promote(2);
+    primary.insert("new");
+    former.insert("lost");
+    server.catchUp(former);
+    // After a crash, the control file does not show how far the WAL goes.
+    server.kill();
+    former.kill();
+
+    assertDivergenceIsSeenDespiteTheArchive(server, primary);
+  }
+
+  private static void assertDivergenceIsSeenDespiteTheArchive(TestServer server, TestServer primary)
+      throws Exception {
     String segment = primary.switchWal();
     server.configure(restoreSecondTimelineFrom(primary));
 
@@ -98,6 +121,36 @@ final class RewindJobIT {
 
     server.await("it has the new row", () -> server.rows().equals(List.of("shared", "new")));
     assertThat(server.poll().data().wal().end().timeline()).isEqualTo(2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void standbyThatHasNotDivergedDoesNotPassTheForkInTheArchive(boolean lags, TestCluster cluster)
+      throws Exception {
+    TestServer former = cluster.primary(Layout.PLAIN, "wal_keep_size = 256MB");
+    former.insert("shared");
+    TestServer server = cluster.standbyOf(former);
+    TestServer primary = cluster.standbyOf(former);
+    server.catchUp(former);
+    server.stop();
+    if (lags) {
+      former.switchWal();
+    }
+    primary.catchUp(former);
+    primary.promote(2);
+    primary.insert("new");
+    primary.switchWal();
+    former.insert("lost");
+    former.kill();
+    server.configure(
+        "restore_command = 'cp %s/%%f %%p || cp %s/%%f %%p'"
+            .formatted(former.data().file("pg_wal"), primary.data().file("pg_wal")));
+
+    server.poll(new Command.Start(null, ""));
+
+    server.await(
+        "it has the new row, and not the lost one",
+        () -> server.rows().equals(List.of("shared", "new")));
   }
 
   private static String restoreSecondTimelineFrom(TestServer primary) {
