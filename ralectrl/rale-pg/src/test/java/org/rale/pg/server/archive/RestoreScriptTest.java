@@ -10,6 +10,8 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.rale.pg.server.fencing.GuardScriptTest;
 
 /** Runs scripts/postgresql/restore in a directory that also serves as the state directory. */
@@ -73,6 +75,46 @@ class RestoreScriptTest {
     write("pg_wal/0000000A.history", "ours");
 
     assertThat(restore("0000000A.history")).isEqualTo(1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "000000010000000000000002, 16M, true",
+    "000000010000000000000003, 16M, false",
+    "000000010000000000000004, 16M, false",
+    "00000001000000000000002F, 1M, true",
+    "000000010000000000000030, 1M, false",
+    "000000020000000000000003, 16M, true",
+    "000000020000000A0000000A, 16M, true",
+    "000000020000000A0000000B, 16M, false",
+    "0000000A0000000A0000000B, 16M, true"
+  })
+  void restoresASegmentOnlyIfAllOfItIsInTheClustersHistory(
+      String segment, String size, boolean restored) throws Exception {
+    write("restore_command", "truncate -s " + size + " %p");
+    write("pg_wal/00000009.history", "1\t0/1000000\tabandoned\n");
+    write("pg_wal/0000000A.history", "1\t0/3000148\tx\n\n2\tC/0\tx\n# note\n3\tA/B000000\tx\n");
+    write("pg_wal/0000000B.history", "1\t0/1000000\tforeign\n");
+
+    assertThat(restore(segment)).isEqualTo(restored ? 0 : 1);
+    assertThat(Files.exists(root.resolve("target"))).isEqualTo(restored);
+    assertThat(restore(segment, "--any")).isZero();
+  }
+
+  @ParameterizedTest(name = "{0}")
+  @CsvSource({
+    "after a failover, 2, 1",
+    "while the agent restarts, 0, 1",
+    "after a forced failover on the older timeline, 1, 0",
+    "before the first primary, none, 0"
+  })
+  void restoresTheSegmentOfAForkOnlyIfThereIsNoSuccessor(String when, String limit, int code)
+      throws Exception {
+    write("restore_command", "truncate -s 16M %p");
+    write("pg_wal/00000002.history", "1\t0/3000148\tno recovery target specified\n");
+    write("restore-limit", limit + "\n");
+
+    assertThat(restore(SEGMENT)).as(when).isEqualTo(code);
   }
 
   @Test

@@ -86,11 +86,7 @@ final class RewindJobIT {
 
     for (int start = 0; start < 2; start++) {
       server.poll(new Command.Start(null, ""));
-      server.await(
-          "it has replayed all that it can",
-          () ->
-              server.poll().server() instanceof Server.Standby standby
-                  && standby.replay() == Server.Replay.IDLE);
+      awaitEndOfReplay(server);
 
       assertThat(server.rows()).containsExactly("shared", "lost");
       assertThat(server.data().file("pg_wal/" + segment)).doesNotExist();
@@ -151,6 +147,44 @@ final class RewindJobIT {
     server.await(
         "it has the new row, and not the lost one",
         () -> server.rows().equals(List.of("shared", "new")));
+  }
+
+  /** A new primary archives its history file at once, but its first segment only when full. */
+  @Test
+  void laggingStandbyStreamsTheSegmentOfTheForkIfOnlyTheAbandonedOneIsArchived(TestCluster cluster)
+      throws Exception {
+    TestServer former = cluster.primary(Layout.PLAIN, "wal_keep_size = 256MB");
+    TestServer server = cluster.standbyOf(former);
+    TestServer primary = cluster.standbyOf(former);
+    server.stop();
+    former.insert("archived");
+    former.switchWal();
+    former.insert("shared");
+    primary.catchUp(former);
+    primary.promote(2);
+    primary.insert("new");
+    former.insert("lost");
+    former.switchWal();
+    former.kill();
+    Path archive = former.data().file("pg_wal");
+    Files.copy(primary.data().file("pg_wal/00000002.history"), archive.resolve("00000002.history"));
+    server.configure("restore_command = 'cp " + archive + "/%f %p'");
+
+    server.poll(new Command.Start(null, ""));
+    awaitEndOfReplay(server);
+    assertThat(server.rows()).containsExactly("archived");
+
+    server.stop();
+    server.follow(primary);
+    assertThat(server.rows()).containsExactly("archived", "shared", "new");
+  }
+
+  private static void awaitEndOfReplay(TestServer server) {
+    server.await(
+        "it has replayed all that it can",
+        () ->
+            server.poll().server() instanceof Server.Standby standby
+                && standby.replay() == Server.Replay.IDLE);
   }
 
   private static String restoreSecondTimelineFrom(TestServer primary) {
