@@ -46,19 +46,28 @@ public final class Disk {
 
   /** Leaves no free space. Existing files can still be overwritten. */
   public Fault fill() {
+    return leaveFree(0);
+  }
+
+  /** Leaves enough space for PostgreSQL to keep running, but less than rale-pg's reserve. */
+  public Fault nearlyFill() {
+    return leaveFree(200 << 20);
+  }
+
+  private Fault leaveFree(long bytes) {
+    String state = mount + " has " + bytes + " bytes free";
     // The copy of the template has holes, where a real WAL segment has blocks.
     site.hub.evaluate(
         "find " + mount + " -path '*/pg_wal/*' -size 16M -exec fallocate -n -l 16M {} ';'");
     Until.holds(
-        mount + " is full",
+        state,
         () ->
             site.hub
                 .evaluate(
-                    "mount -o remount,size=$(($(stat -f -c '(%%b - %%f) * %%S' %1$s))) %1$s"
-                        .formatted(mount))
+                    "mount -o remount,size=$(($(stat -f -c '(%%b - %%f) * %%S' %1$s) + %2$d)) %1$s"
+                        .formatted(mount, bytes))
                 .succeeded());
-    return site.fault(
-        mount + " is full", () -> site.hub.script("mount -o remount,size=" + SIZE + " " + mount));
+    return site.fault(state, () -> site.hub.script("mount -o remount,size=" + SIZE + " " + mount));
   }
 
   /** Blocks writes and syncs. Unlike with a real disk, a waiting process can be killed. */

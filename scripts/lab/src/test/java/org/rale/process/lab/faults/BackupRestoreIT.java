@@ -126,7 +126,7 @@ class BackupRestoreIT {
     cluster.standby().awaitProblem(ProblemCode.ARCHIVE_UNUSABLE);
     primary.shell("mv %1$s.away %1$s".formatted(REPOSITORY));
 
-    Fault full = cluster.standby().disk().fill();
+    Fault full = cluster.standby().disk().nearlyFill();
     assertThat(primary.ralePg(target.restore()).requireExit(1)).contains("disk space is needed");
     full.heal();
     cluster.awaitHealthy();

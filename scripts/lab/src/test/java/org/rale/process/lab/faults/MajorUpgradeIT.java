@@ -145,8 +145,8 @@ class MajorUpgradeIT {
     assertThat(primary.ralePg(UPGRADE).requireExit(1)).contains("public.odd.procedure");
     primary.sql("drop table odd");
 
-    standby.disk().fill();
-    assertThat(primary.ralePg(UPGRADE).requireExit(1)).contains("space");
+    standby.disk().nearlyFill();
+    assertThat(primary.ralePg(UPGRADE).requireExit(1)).contains("disk space is needed");
     assertThat(primary.startTime()).isEqualTo(started);
   }
 
