@@ -46,8 +46,9 @@ class ProgressIT {
   @ClusterTest
   void checkpointBeforeRestartShowsProgress(PgCluster cluster) {
     Server primary = cluster.primary();
-    primary.dirtyBuffers(32);
-    Fault slow = primary.disk().limitPageWrites(100);
+    primary.dirtyBuffers(64);
+    // The trial of the configuration comes first, and its initdb writes thousands of pages.
+    Fault slow = primary.disk().limitPageWrites(400);
     Job restart = primary.startRalePg("restart");
     awaitProgress(cluster, primary, Progress.Task.CHECKPOINT);
     slow.heal();
