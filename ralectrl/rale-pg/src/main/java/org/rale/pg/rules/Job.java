@@ -123,10 +123,13 @@ public sealed interface Job {
     /**
      * @param primary the primary's WAL
      * @param oldest the LSN at which the primary's oldest WAL segment begins; 0 if unknown
+     * @param streamable the lowest LSN from which a standby can catch up without the archive; at
+     *     least {@code oldest}
      * @param commits whether the local WAL has, or may have, a commit beyond {@link Wal#forkFrom}.
      *     If the local data are {@link Data.Role#UNMANAGED} and the primary's history has their
      *     timeline's number, it is whether they have one on that timeline
      */
-    record Inspected(Wal primary, long oldest, boolean commits) implements Result {}
+    record Inspected(Wal primary, long oldest, long streamable, boolean commits)
+        implements Result {}
   }
 }

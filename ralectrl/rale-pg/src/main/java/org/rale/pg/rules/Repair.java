@@ -374,9 +374,10 @@ final class Repair {
             && standby.replay() == Server.Replay.RESTORING;
     boolean behind = seen.position().lsn() < found.oldest();
     boolean removed = seen.server() instanceof Server.Standby && !restoring && behind;
+    boolean needsArchive = seen.position().lsn() < found.streamable();
     if (findings.skipsArchive
-        ? behind
-        : !behind && (restoring || seen.isUnavailable(Server.Cause.STARTING))) {
+        ? needsArchive
+        : !needsArchive && (restoring || seen.isUnavailable(Server.Cause.STARTING))) {
       // PostgreSQL streams only after restore_command has failed.
       findings.skipsArchive = !findings.skipsArchive;
       findings.reachableSince = seen.now();

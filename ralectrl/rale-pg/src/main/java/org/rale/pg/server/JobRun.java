@@ -101,8 +101,10 @@ public final class JobRun {
           .<Job.Result>map(problem -> new Job.Result.Failed(problem.text()))
           .orElse(new Job.Result.Done());
     } else if (job instanceof Job.Inspect inspect) {
-      Source.Facts facts = new Source(host, runner, inspect.source()).inspect();
-      return new Job.Result.Inspected(facts.wal(), facts.oldest(), divergence.hasCommits(facts));
+      Source source = new Source(host, runner, inspect.source());
+      Source.Facts facts = source.inspect();
+      return new Job.Result.Inspected(
+          facts.wal(), facts.oldest(), source.streamableFrom(facts), divergence.hasCommits(facts));
     } else if (job instanceof Job.Rewind rewind) {
       // pg_rewind may have to run crash recovery, which reads the configuration.
       configuration.ensureLoadable();

@@ -20,6 +20,9 @@ final class Disk {
   /** The start of the oldest segment in pg_wal. */
   long oldest;
 
+  /** A fork that no WAL sender can cross, because its segment is missing; 0 if there is none. */
+  long missingFork;
+
   long checkpointTimeline;
   long highestTimeline;
 
@@ -52,12 +55,17 @@ final class Disk {
     copy.redo = redo;
     copy.consistentAt = consistentAt;
     copy.oldest = oldest;
+    copy.missingFork = missingFork;
     copy.checkpointTimeline = checkpointTimeline;
     copy.highestTimeline = highestTimeline;
     copy.damaged = damaged;
     copy.overwritten = overwritten;
     copy.unloggedRows = unloggedRows;
     return copy;
+  }
+
+  long streamable() {
+    return Math.max(oldest, missingFork);
   }
 
   boolean isUsable() {

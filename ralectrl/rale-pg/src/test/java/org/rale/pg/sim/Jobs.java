@@ -183,7 +183,7 @@ final class Jobs {
           own.hasCommitAfter(own.wal().forkFrom(theirs).lsn())
               || (sameNumber && own.hasCommitAfter(own.stint().start()));
     }
-    finish(new Job.Result.Inspected(theirs, source.disk.oldest, commits));
+    finish(new Job.Result.Inspected(theirs, source.disk.oldest, source.disk.streamable(), commits));
   }
 
   /** Like pg_rewind, this trusts the history files and the source's control file. */

@@ -259,7 +259,8 @@ final class Startup {
   }
 
   static boolean canStream(Disk standby, Disk source) {
-    return source.log.contains(standby.log.complete()) && standby.log.recordEnd() >= source.oldest;
+    return source.log.contains(standby.log.complete())
+        && standby.log.recordEnd() >= source.streamable();
   }
 
   Server.Standby look(Server.Vitals vitals) {

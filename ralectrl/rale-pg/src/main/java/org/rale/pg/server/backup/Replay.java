@@ -125,9 +125,11 @@ record Replay(
         values(contents, "commit").stream()
             .findFirst()
             .map(micros -> Instant.EPOCH.plus(Text.number(micros), ChronoUnit.MICROS));
+    Position begin = begin(directory, stop);
+    removeAbandonedWal(new WalDirectory(directory.resolve("pg_wal")), begin);
     // PostgreSQL does not note the time of a record that is its target.
     return new Result(
-        begin(directory, stop),
+        begin,
         lastRecord(stop).map(WalEvents.Event::time).or(() -> lastCommit),
         halfDropped,
         unopened);
@@ -174,6 +176,22 @@ record Replay(
               .formatted(Position.format(reached)));
     }
     return new Position(timeline, reached);
+  }
+
+  /**
+   * Removes the copy of the archived segment in which the recovery has stopped. If that was before
+   * a promotion, the history file still lets the old timeline run up to that promotion, so a WAL
+   * sender would give a standby the commits after the target.
+   */
+  private void removeAbandonedWal(WalDirectory wal, Position begin) throws IOException {
+    for (String name : wal.names()) {
+      if (WalDirectory.isSegment(name)
+          && WalDirectory.timelineOf(name) < begin.timeline()
+          && lineage.segments().startOf(name) >= lineage.segments().floor(begin.lsn())) {
+        Disk.unmark(wal.file(name));
+        Disk.deleteEntry(wal.status(name + ".done"));
+      }
+    }
   }
 
   private Optional<WalEvents.Event> lastRecord(Stop stop) {

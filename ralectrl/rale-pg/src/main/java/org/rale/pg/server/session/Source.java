@@ -153,6 +153,29 @@ public final class Source {
         Text.number(server[2]));
   }
 
+  /**
+   * Returns the lowest LSN from which a standby can catch up by streaming; 0 if unknown. A WAL
+   * sender reads the end of a timeline from the next one's first segment, which can be missing
+   * after a restore, or after two promotions in one segment.
+   */
+  public long streamableFrom(Facts facts) throws IOException, OperationException {
+    List<Position> forks = facts.wal().forks();
+    if (facts.oldest() == 0 || forks.stream().noneMatch(fork -> fork.lsn() > facts.oldest())) {
+      return facts.oldest();
+    }
+    List<String> segments = listSegments("pg_wal");
+    long next = facts.wal().end().timeline();
+    for (int index = forks.size() - 1; index >= 0; index--) {
+      Position fork = forks.get(index);
+      if (fork.lsn() % facts.segmentSize() != 0
+          && !segments.contains(WalDirectory.segmentAt(next, fork.lsn(), facts.segmentSize()))) {
+        return Math.max(facts.oldest(), fork.lsn());
+      }
+      next = fork.timeline();
+    }
+    return facts.oldest();
+  }
+
   /** Logs in as a standby and pg_rewind would, whatever the role of the other server. */
   public void tryLogins() throws IOException, OperationException {
     replicationCommand("IDENTIFY_SYSTEM");

@@ -8,6 +8,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import org.junit.jupiter.api.Test;
 import org.rale.pg.host.Disk;
+import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Job;
 import org.rale.pg.rules.Server;
 import org.rale.pg.server.Installation;
@@ -84,6 +85,43 @@ final class RestoreJobIT {
     primary.cutOver();
 
     assertThat(primary.rows()).containsExactly("saved", "abandoned");
+  }
+
+  @Test
+  void standbyDoesNotStreamPastARestoreToBeforeAPromotion(TestCluster cluster) throws Exception {
+    backUp(cluster, Layout.PLAIN);
+    primary.configure("wal_keep_size = 256MB");
+    TestServer standby = cluster.standbyOf(primary);
+    standby.stop();
+    primary.insert("wanted");
+    String target = TestRepository.now();
+    primary.insert("mistake");
+    primary.switchWal();
+    primary.stop();
+    primary.poll(new Command.Start(null, ""));
+    primary.await("it is in recovery", () -> primary.poll().server() instanceof Server.Standby);
+    primary.promote(2);
+    primary.insert("later");
+    primary.complete(Order.Task.PREPARE_RESTORE, repository.argument(), target, "reserved=3");
+    primary.cutOver();
+    primary.insert("new");
+    primary.switchWal();
+
+    standby.poll(new Command.Start(primary.address(), ""));
+    standby.await(
+        "the primary has sent all that it can",
+        () ->
+            Disk.read(standby.host().state("postgresql.log")).contains("already been removed")
+                || standby.rows().size() > 1);
+
+    assertThat(standby.rows()).containsExactly("saved");
+    assertThat(standby.inspect(primary).streamable())
+        .as("the agent must not skip the archive")
+        .isGreaterThan(standby.poll().data().wal().end().lsn());
+    standby.stop();
+    repository.introduceTo(standby);
+    standby.follow(primary);
+    assertThat(standby.rows()).containsExactly("saved", "wanted", "new");
   }
 
   @Test

@@ -173,6 +173,8 @@ final class RewindJobIT {
     server.poll(new Command.Start(null, ""));
     awaitEndOfReplay(server);
     assertThat(server.rows()).containsExactly("archived");
+    assertThat(server.inspect(primary).streamable())
+        .isBetween(1L, server.poll().data().wal().end().lsn());
 
     server.stop();
     server.follow(primary);
