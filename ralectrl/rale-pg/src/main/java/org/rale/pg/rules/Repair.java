@@ -34,6 +34,8 @@ final class Repair {
   /** The pause before another clone, if the primary removed WAL while the last one was made. */
   private static final long CLONE_AGAIN_MS = 60_000;
 
+  private static final long WAL_PAGE_BYTES = 8192;
+
   /** Why the primary is inspected. */
   enum Suspicion {
     FORMER_PRIMARY,
@@ -374,7 +376,9 @@ final class Repair {
             && standby.replay() == Server.Replay.RESTORING;
     boolean behind = seen.position().lsn() < found.oldest();
     boolean removed = seen.server() instanceof Server.Standby && !restoring && behind;
-    boolean needsArchive = seen.position().lsn() < found.streamable();
+    // Until a server accepts sessions, the end of its WAL is known only to within a page.
+    long slack = seen.server() instanceof Server.Standby ? 0 : WAL_PAGE_BYTES;
+    boolean needsArchive = behind || seen.position().lsn() + slack < found.streamable();
     if (findings.skipsArchive
         ? needsArchive
         : !needsArchive && (restoring || seen.isUnavailable(Server.Cause.STARTING))) {
