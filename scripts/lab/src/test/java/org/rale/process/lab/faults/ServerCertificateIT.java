@@ -56,6 +56,10 @@ class ServerCertificateIT {
       first
           .run("certificates", "node", company, server + "=db.example.com," + server.address())
           .require();
+      if (server.majorVersion() < 15) {
+        // This also lists the address among the DNS names, where that libpq looks for it.
+        first.run("certificates", "extend", company, server.name(), server.address()).require();
+      }
       server.shell("cat %s/ca.crt %s >servers-ca.crt".formatted(company, ClientFile.CA));
       server.configureAgent("replication_ca_file = " + Machine.HOME + "/servers-ca.crt");
     }
