@@ -289,7 +289,14 @@ public final class FileStorage implements Storage {
       missing.push(path);
     }
     for (Path path : missing) {
-      Files.createDirectory(path, permissions(path, "rwx------"));
+      try {
+        Files.createDirectory(path, permissions(path, "rwx------"));
+      } catch (FileAlreadyExistsException e) {
+        // Nodes that start together may share a parent directory.
+        if (!Files.isDirectory(path)) {
+          throw e;
+        }
+      }
       Path parent = path.getParent();
       if (parent != null) {
         syncDirectory(parent);
