@@ -14,6 +14,8 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.CyclicBarrier;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,6 +40,25 @@ final class FileStorageTest {
       }
     }
     return contents;
+  }
+
+  @Test
+  void nodesThatStartTogetherMayShareANewParentDirectory() throws Exception {
+    for (int round = 0; round < 20; round++) {
+      Path parent = temp.resolve(round + "/a/b/c");
+      CyclicBarrier start = new CyclicBarrier(2);
+      FutureTask<Path> other = new FutureTask<>(() -> create(start, parent.resolve("node2")));
+      new Thread(other).start();
+
+      assertThat(create(start, parent.resolve("node1"))).isDirectory();
+      assertThat(other.get()).isDirectory();
+    }
+  }
+
+  private static Path create(CyclicBarrier start, Path directory) throws Exception {
+    start.await();
+    FileStorage.open(directory).close();
+    return directory;
   }
 
   @Test
