@@ -47,10 +47,15 @@ public record CommandContext(
   static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
 
   /**
-   * The default timeout of commands that wait until a process starts or ends, a node catches up, or
-   * a password is hashed.
+   * The default timeout of commands that wait until a process starts or ends, or a node catches up.
    */
   static final Duration LONG_TIMEOUT = Duration.ofSeconds(60);
+
+  /**
+   * The default timeout for a new password. Without SHA instructions, its hash takes seconds of
+   * processor time, which can be over a minute on a busy machine.
+   */
+  private static final Duration PASSWORD_TIMEOUT = Duration.ofMinutes(2);
 
   public static CommandContext of(
       GlobalOptions options,
@@ -108,7 +113,7 @@ public record CommandContext(
       throws Failure, IOException {
     boolean hashes =
         request instanceof AccessRequest.AddUser || request instanceof AccessRequest.SetPassword;
-    Duration limit = timeout(hashes ? LONG_TIMEOUT : REQUEST_TIMEOUT);
+    Duration limit = timeout(hashes ? PASSWORD_TIMEOUT : REQUEST_TIMEOUT);
     AccessClient.Reply reply = new AccessClient(servers(), access, limit).ask(request);
     if (output.isJson()) {
       output.line(reply.json());

@@ -38,7 +38,7 @@ public record GlobalOptions(ParsedArguments before, ParsedArguments after) {
   private static final Option TIMEOUT =
       Option.text(
           "SECONDS",
-          "Overall timeout (5; 60 for ADD, INIT, JOIN, START, STOP, TOKEN, WAIT and a new"
+          "Overall timeout (5; 60 for ADD, INIT, JOIN, START, STOP, TOKEN and WAIT; 120 for a new"
               + " password).",
           "-t",
           "--timeout");
