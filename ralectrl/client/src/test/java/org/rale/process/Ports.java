@@ -17,7 +17,11 @@ public final class Ports implements AutoCloseable {
   private static final int FIRST = 20_000;
   private static final int END = 32_000;
   private static final int BLOCK = 1_000;
-  private static final Ports OWN = new Ports();
+
+  /** Reserved on first use, because it is never released and each canary loads this class again. */
+  private static final class Shared {
+    static final Ports PORTS = new Ports();
+  }
 
   private final ServerSocket mark = mark();
   private int last = mark.getLocalPort();
@@ -35,7 +39,7 @@ public final class Ports implements AutoCloseable {
 
   /** Returns a port that is free for both UDP and TCP, and that no other test gets. */
   public static int free() {
-    return OWN.next();
+    return Shared.PORTS.next();
   }
 
   /** Reuses the ports of stopped servers only after all others. */
