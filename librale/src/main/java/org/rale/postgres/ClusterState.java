@@ -181,6 +181,13 @@ public final class ClusterState {
   }
 
   /**
+   * Returns whether a forced failover or a restore has given up WAL of this or a later timeline.
+   */
+  public boolean isAbandoned(long timeline) {
+    return has(Key.ABANDONED) && get(Key.ABANDONED).number() >= timeline;
+  }
+
+  /**
    * Returns whether the keys may be older than the database. That also ends when an administrator
    * or an agent of release 0.2 has replaced the timeline and the position.
    */

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import org.rale.pg.rules.Wal;
@@ -15,7 +16,9 @@ import org.rale.postgres.Position;
 
 /** The directory pg_wal. It is not thread-safe. */
 public final class WalDirectory {
-  private static final int PAGE_ADDRESS_OFFSET = 8;
+  static final int PAGE_ADDRESS_OFFSET = 8;
+
+  private static final int TAIL_PAGES = 16;
 
   private final Path path;
   private final Listing files;
@@ -103,6 +106,32 @@ public final class WalDirectory {
           && length.getInt(0) == 0;
     } catch (IOException e) {
       return false;
+    }
+  }
+
+  /**
+   * Returns the last written pages of a segment, without trailing zeros; empty if it is unreadable,
+   * or only waits to be reused.
+   *
+   * @param before the LSN at which to cut them off, which must lie after the segment's start
+   */
+  public Optional<WalExcerpt> tail(String segment, long before, ControlFile control) {
+    long start = startOf(segment, control.segmentSize());
+    long page = control.pageSize();
+    long end = Math.min(before - start, lastOffset(segment, control) + page);
+    long offset = Math.max(0, end - end % page - TAIL_PAGES * page);
+    byte[] bytes = new byte[(int) (end - offset)];
+    try (FileChannel channel = FileChannel.open(file(segment))) {
+      int length =
+          hasPage(channel, start, offset) ? channel.read(ByteBuffer.wrap(bytes), offset) : 0;
+      while (length > 0 && bytes[length - 1] == 0) {
+        length--;
+      }
+      return length < PAGE_ADDRESS_OFFSET + Long.BYTES
+          ? Optional.empty()
+          : Optional.of(WalExcerpt.of(offset, bytes, length));
+    } catch (IOException e) {
+      return Optional.empty();
     }
   }
 

@@ -61,9 +61,7 @@ final class Eligibility {
   /** Returns whether an administrator has overruled the record of what the last primary had. */
   static boolean isForced(ClusterState cluster) {
     return !cluster.has(Key.POSITION)
-        || (cluster.has(Key.ABANDONED)
-            && cluster.get(Key.ABANDONED).number() >= cluster.position().timeline()
-            && cluster.reporter() == null);
+        || (cluster.isAbandoned(cluster.position().timeline()) && cluster.reporter() == null);
   }
 
   /** Returns why the server may not be promoted with the WAL that it has; empty if it may. */

@@ -153,6 +153,8 @@ final class Follower implements Role {
       repair.inspect(seen, Repair.Suspicion.REINIT);
     } else if (stopped.ending() != Server.Ending.IN_RECOVERY && !repair.cleared(seen)) {
       repair.inspect(seen, Repair.Suspicion.FORMER_PRIMARY);
+    } else if (repair.needsComparison(seen)) {
+      repair.inspect(seen, Repair.Suspicion.FORCED_FAILOVER);
     } else if (failing && stopped.recoveryFailed() && repair.mayClone()) {
       repair.inspect(seen, Repair.Suspicion.RECOVERY_FAILS);
     } else {
@@ -174,7 +176,9 @@ final class Follower implements Role {
     // A WAL receiver retries only every 5 s by itself.
     boolean wake = leader.acceptsWrites() && !leaderServed && !streaming;
     leaderServed = leader.acceptsWrites();
-    if (wake || (!known && recovery.mayFollowAgain(seen))) {
+    if (!known && repair.needsComparison(seen)) {
+      repair.inspect(seen, Repair.Suspicion.FORCED_FAILOVER);
+    } else if (wake || (!known && recovery.mayFollowAgain(seen))) {
       if (!known) {
         out.info("following " + leader.name());
       }

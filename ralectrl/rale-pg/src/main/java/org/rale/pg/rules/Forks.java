@@ -1,6 +1,5 @@
 package org.rale.pg.rules;
 
-import org.rale.postgres.Key;
 import org.rale.postgres.KnownServer;
 import org.rale.postgres.Position;
 
@@ -45,7 +44,7 @@ final class Forks {
 
   /** Returns whether commits beyond the fork are known, or likely, to have been acknowledged. */
   static boolean mayHoldAcknowledged(Observation seen, Position fork, Position lastFlushed) {
-    if (seen.data().role() == Data.Role.UNMANAGED || isAbandoned(seen, fork)) {
+    if (seen.data().role() == Data.Role.UNMANAGED || seen.cluster().isAbandoned(fork.timeline())) {
       return true;
     }
     for (KnownServer server : seen.cluster().servers()) {
@@ -54,11 +53,6 @@ final class Forks {
       }
     }
     return seen.policy().mode() == Policy.Mode.OFF && isBeyond(seen, lastFlushed, fork);
-  }
-
-  /** Returns whether a forced failover has given up WAL of the fork's timeline or a later one. */
-  static boolean isAbandoned(Observation seen, Position fork) {
-    return seen.cluster().get(Key.ABANDONED).number() >= fork.timeline();
   }
 
   /** Returns whether the position lies beyond the fork on this server's side of it. */

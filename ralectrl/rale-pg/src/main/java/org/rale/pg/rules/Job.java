@@ -128,8 +128,10 @@ public sealed interface Job {
      * @param commits whether the local WAL has, or may have, a commit beyond {@link Wal#forkFrom}.
      *     If the local data are {@link Data.Role#UNMANAGED} and the primary's history has their
      *     timeline's number, it is whether they have one on that timeline
+     * @param differs whether the two servers were seen to have different WAL before the fork. It is
+     *     compared only if a forced failover or a restore has abandoned the fork's timeline
      */
-    record Inspected(Wal primary, long oldest, long streamable, boolean commits)
+    record Inspected(Wal primary, long oldest, long streamable, boolean commits, boolean differs)
         implements Result {}
   }
 }

@@ -39,6 +39,7 @@ final class Repair {
   /** Why the primary is inspected. */
   enum Suspicion {
     FORMER_PRIMARY,
+    FORCED_FAILOVER,
     STALLED,
     RECOVERY_FAILS,
     REINIT
@@ -65,6 +66,11 @@ final class Repair {
 
     /** The timeline on which the server was last started since it was cleared; 0 if it was not. */
     long startedOn;
+
+    /**
+     * Whether the WAL before the fork was compared with the primary's, and showed no difference.
+     */
+    boolean compared;
 
     boolean skipsArchive;
     long reachableSince = LONG_AGO;
@@ -158,6 +164,14 @@ final class Repair {
     // A promotion by hand begins a timeline that has not been inspected.
     return findings.cleared
         && (findings.startedOn == 0 || findings.startedOn == seen.position().timeline());
+  }
+
+  /**
+   * Returns whether the server must not stream before an inspection. A primary that was forced may
+   * have another timeline under the same number, and PostgreSQL would replay one after the other.
+   */
+  boolean needsComparison(Observation seen) {
+    return !findings.compared && seen.cluster().isAbandoned(seen.position().timeline());
   }
 
   void noteStart(Observation seen) {
@@ -319,17 +333,26 @@ final class Repair {
     Wal own = seen.data().wal();
     Position fork = own.forkFrom(found.primary());
     // A server that was forced may have written on a shared timeline, so even WAL before the fork
-    // can hold commits that the primary lacks.
-    boolean abandoned = Forks.isAbandoned(seen, fork);
+    // can hold commits that the primary lacks. Every clone then keeps the data.
+    boolean abandoned = seen.cluster().isAbandoned(fork.timeline());
     // A second promotion by hand hides the first from the inspection, and with it any commits.
     boolean hidden =
         unmanagedSince != 0
             && unmanagedSince != seen.position().timeline()
             && fork.timeline() == unmanagedSince;
-    if (hidden || Forks.isLookalike(seen, found.primary(), fork) || fork.timeline() == 0) {
+    findings.compared = !found.differs();
+    if (found.differs()) {
+      plan(
+          "this server and the primary have different WAL on timeline "
+              + fork.timeline()
+              + ", as after a promotion by hand",
+          new Job.Clone(from, null, /* keep= */ true));
+    } else if (suspicion == Suspicion.FORCED_FAILOVER) {
+      findings.problem = null;
+    } else if (hidden || Forks.isLookalike(seen, found.primary(), fork) || fork.timeline() == 0) {
       plan(
           "this server's timeline history does not match the primary's",
-          new Job.Clone(from, null, hidden || found.commits()));
+          new Job.Clone(from, null, hidden || abandoned || found.commits()));
     } else if (Forks.hasDiverged(seen, fork, found.commits())
         && !(Forks.wasDrainedAt(seen, fork, shutdown) && !found.commits())) {
       boolean forced = abandoned && seen.position().isAfter(fork);
@@ -343,7 +366,7 @@ final class Repair {
               + (keep && request.method() != Job.Clone.Method.DISCARDING
                   ? ". It may hold acknowledged commits, so its data are kept"
                   : ""),
-          rewind ? new Job.Rewind(from, fork) : new Job.Clone(from, fork, keep));
+          rewind ? new Job.Rewind(from, fork) : new Job.Clone(from, fork, keep || abandoned));
     } else if (suspicion == Suspicion.FORMER_PRIMARY) {
       findings.problem = null;
       findings.cleared = true;

@@ -104,7 +104,11 @@ public final class JobRun {
       Source source = new Source(host, runner, inspect.source());
       Source.Facts facts = source.inspect();
       return new Job.Result.Inspected(
-          facts.wal(), facts.oldest(), source.streamableFrom(facts), divergence.hasCommits(facts));
+          facts.wal(),
+          facts.oldest(),
+          source.streamableFrom(facts),
+          divergence.hasCommits(facts),
+          divergence.differsBeforeFork(source, facts, cluster));
     } else if (job instanceof Job.Rewind rewind) {
       // pg_rewind may have to run crash recovery, which reads the configuration.
       configuration.ensureLoadable();

@@ -8,6 +8,7 @@ import org.rale.pg.rules.Job;
 import org.rale.pg.rules.Server;
 import org.rale.pg.rules.Wal;
 import org.rale.postgres.Address;
+import org.rale.postgres.Position;
 import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Progress;
 
@@ -183,7 +184,29 @@ final class Jobs {
           own.hasCommitAfter(own.wal().forkFrom(theirs).lsn())
               || (sameNumber && own.hasCommitAfter(own.stint().start()));
     }
-    finish(new Job.Result.Inspected(theirs, source.disk.oldest, source.disk.streamable(), commits));
+    finish(
+        new Job.Result.Inspected(
+            theirs,
+            source.disk.oldest,
+            source.disk.streamable(),
+            commits,
+            machine.disk != null && differsBeforeFork(machine.disk, source.disk)));
+  }
+
+  /** This needs the segment on both servers, and can't read the last page of a stopped standby. */
+  private boolean differsBeforeFork(Disk own, Disk source) {
+    Position fork = own.log.wal().forkFrom(source.log.wal());
+    long end = own.log.recordEnd();
+    if (own.ending == Server.Ending.IN_RECOVERY
+        && (machine.postgres == null || !machine.postgres.answersAgent())) {
+      end -= end % Log.PAGE;
+    }
+    end = Math.min(end, fork.lsn());
+    return own.system.equals(source.system)
+        && world.store.state().isAbandoned(fork.timeline())
+        && end > Math.max(own.oldest, source.oldest)
+        && end <= source.log.end()
+        && own.log.shared(source.log) < end;
   }
 
   /** Like pg_rewind, this trusts the history files and the source's control file. */

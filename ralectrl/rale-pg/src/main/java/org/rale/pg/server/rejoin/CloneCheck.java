@@ -31,7 +31,6 @@ import org.rale.pg.server.data.Staging;
 import org.rale.pg.server.data.UnmanagedFiles;
 import org.rale.pg.server.session.Source;
 import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
 import org.rale.postgres.Text;
 
 /**
@@ -205,7 +204,7 @@ public final class CloneCheck {
     ControlFile control = data.control();
     Wal own = new WalDirectory(data.file("pg_wal")).scan(control);
     Source.Facts primary = source.inspect();
-    return cluster.get(Key.ABANDONED).number() >= own.forkFrom(primary.wal()).timeline()
+    return cluster.isAbandoned(own.forkFrom(primary.wal()).timeline())
         || new Divergence(host, runner, new Data(control.system(), own, 0, Data.Role.STANDBY))
             .exceeds(primary);
   }

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.host.ControlFile;
@@ -15,11 +16,14 @@ import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Processes;
 import org.rale.pg.host.Runner;
+import org.rale.pg.host.Segments;
 import org.rale.pg.host.TimelineHistory;
 import org.rale.pg.host.WalDirectory;
+import org.rale.pg.host.WalExcerpt;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Job;
 import org.rale.pg.server.session.Source;
+import org.rale.postgres.ClusterState;
 import org.rale.postgres.Position;
 import org.rale.postgres.Text;
 
@@ -60,6 +64,33 @@ public final class Divergence {
       return hasCommitsAfter(begin.isAfter(fork) ? fork : begin);
     }
     return hasCommitsAfter(fork);
+  }
+
+  /**
+   * See {@link Job.Result.Inspected#differs}. Two servers that are promoted at one LSN can have the
+   * same history file, if one of them is promoted by hand.
+   */
+  public boolean differsBeforeFork(Source source, Source.Facts primary, ClusterState cluster)
+      throws IOException, OperationException {
+    Position fork = local.wal().forkFrom(primary.wal());
+    if (!local.system().equals(primary.system()) || !cluster.isAbandoned(fork.timeline())) {
+      return false;
+    }
+    ControlFile control = host.data().control();
+    long end = local.wal().end().lsn();
+    // A primary fills its last page with zeros, but a standby leaves what the file held before.
+    if (!control.state().isStandby()) {
+      end += control.pageSize() - end % control.pageSize();
+    }
+    end = Math.min(end, fork.lsn());
+    if (end <= 0) {
+      return false;
+    }
+    long size = control.segmentSize();
+    Optional<WalExcerpt> own =
+        wal.tail(new Segments(local.wal(), size).nameAt(end - 1), end, control);
+    return own.isPresent()
+        && source.hasOtherWal(new Segments(primary.wal(), size).nameAt(end - 1), own.get());
   }
 
   /**

@@ -18,6 +18,7 @@ import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Runner;
 import org.rale.pg.host.TimelineHistory;
 import org.rale.pg.host.WalDirectory;
+import org.rale.pg.host.WalExcerpt;
 import org.rale.pg.rules.Job;
 import org.rale.pg.rules.Wal;
 import org.rale.postgres.Address;
@@ -249,6 +250,29 @@ public final class Source {
         "from pg_ls_dir("
             + SqlSession.literal(directory)
             + ", true, false) f where f ~ '^[0-9A-F]{24}$' order by f desc");
+  }
+
+  /**
+   * Returns whether a WAL segment differs from an excerpt; false if the server lacks that part, or
+   * the role may not read it.
+   */
+  public boolean hasOtherWal(String segment, WalExcerpt excerpt)
+      throws IOException, OperationException {
+    String function = "pg_read_binary_file(text, bigint, bigint, boolean)";
+    if (!value("has_function_privilege('" + function + "', 'execute')::int").equals("1")) {
+      return false;
+    }
+    // A recycled file has an older page address.
+    List<String> hashes =
+        values(
+            "encode(sha256(wal), 'hex')",
+            "from pg_read_binary_file(%s, %s, %s, true) wal where encode(substr(wal, 9, 8), 'hex') = '%s'"
+                .formatted(
+                    SqlSession.literal("pg_wal/" + segment),
+                    excerpt.offset(),
+                    excerpt.length(),
+                    excerpt.pageAddress()));
+    return !hashes.isEmpty() && !hashes.contains(excerpt.sha256());
   }
 
   /** Copies so many bytes, a multiple of 1 MB, of a file below the data directory. */

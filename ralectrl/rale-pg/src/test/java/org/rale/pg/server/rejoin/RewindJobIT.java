@@ -29,6 +29,7 @@ import org.rale.pg.server.data.PrivateServer;
 import org.rale.pg.server.data.Replacement;
 import org.rale.pg.server.session.Source;
 import org.rale.pg.server.session.Tools;
+import org.rale.postgres.Key;
 import org.rale.postgres.Position;
 
 @JobTests
@@ -214,6 +215,64 @@ final class RewindJobIT {
                 "--path=" + kept.get(0),
                 "--start=" + Position.format(rewind.fork().lsn()));
     assertThat(records.lines()).anyMatch(line -> line.contains("desc: COMMIT"));
+  }
+
+  /** Equal work ends at equal LSNs, so PostgreSQL could replay one timeline after the other. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void p07TimelinesWithTheSameHistoryAreToldApartByTheirWal(
+      boolean forksBetweenSegments, TestCluster cluster) throws Exception {
+    TestServer former = cluster.primary(Layout.PLAIN, "wal_keep_size = 256MB");
+    TestServer server = cluster.standbyOf(former);
+    TestServer primary = cluster.standbyOf(former);
+    former.stop();
+    for (TestServer each : List.of(server, primary)) {
+      each.promote(2);
+      each.insert(each.name());
+      if (forksBetweenSegments) {
+        each.switchWal();
+      }
+      each.kill();
+    }
+    primary.poll(new Command.Start(null, ""));
+    awaitEndOfReplay(primary);
+    primary.promote(3);
+    cluster.put(Key.ABANDONED.path(), "2");
+    assertThat(server.rewindTo(primary).fork().timeline()).as("the histories agree").isEqualTo(2);
+
+    assertThat(server.inspect(primary).differs()).as("after a crash").isTrue();
+    server.poll(new Command.Start(null, ""));
+    awaitEndOfReplay(server);
+    assertThat(server.inspect(primary).differs()).as("in recovery").isTrue();
+    assertThat(former.inspect(primary).differs()).as("their common ancestor").isFalse();
+  }
+
+  @Test
+  void sharedWalShowsNoDifferenceAfterAForcedFailover(TestCluster cluster) throws Exception {
+    TestServer former = cluster.primary(Layout.PLAIN, "wal_keep_size = 256MB");
+    TestServer primary = cluster.standbyOf(former);
+    TestServer behind = cluster.standbyOf(former);
+    former.insert("shared");
+    behind.catchUp(former);
+    behind.kill();
+    former.insert("later");
+    primary.catchUp(former);
+    primary.promote(2);
+    primary.insert("new");
+    former.insert("lost");
+    former.kill();
+    cluster.put(Key.ABANDONED.path(), "1");
+
+    assertThat(former.inspect(primary).differs()).isFalse();
+    assertThat(behind.inspect(primary).differs()).isFalse();
+    behind.poll(new Command.Start(null, ""));
+    awaitEndOfReplay(behind);
+    assertThat(behind.inspect(primary).differs()).isFalse();
+
+    primary.sql(
+        "revoke all on function pg_read_binary_file(text, bigint, bigint, boolean) from "
+            + primary.host().settings().replicationUser());
+    assertThat(behind.inspect(primary).differs()).as("a standby needs no such right").isFalse();
   }
 
   @ParameterizedTest
