@@ -16,7 +16,7 @@ import org.rale.postgres.Position;
 
 /** The directory pg_wal. It is not thread-safe. */
 public final class WalDirectory {
-  static final int PAGE_ADDRESS_OFFSET = 8;
+  private static final int PAGE_ADDRESS_OFFSET = 8;
 
   private static final int TAIL_PAGES = 16;
 
@@ -127,9 +127,9 @@ public final class WalDirectory {
       while (length > 0 && bytes[length - 1] == 0) {
         length--;
       }
-      return length < PAGE_ADDRESS_OFFSET + Long.BYTES
+      return length <= 0
           ? Optional.empty()
-          : Optional.of(WalExcerpt.of(offset, bytes, length));
+          : Optional.of(WalExcerpt.of(start, offset, bytes, length));
     } catch (IOException e) {
       return Optional.empty();
     }

@@ -1,7 +1,7 @@
 package org.rale.pg.host;
 
-import static org.rale.pg.host.WalDirectory.PAGE_ADDRESS_OFFSET;
-
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
@@ -11,19 +11,20 @@ import java.util.HexFormat;
  *
  * @param offset where its first page begins in the file, in bytes
  * @param length in bytes
- * @param pageAddress the bytes of that page's xlp_pageaddr, in hexadecimal
+ * @param segmentAddress the bytes of xlp_pageaddr in the segment's header, in hexadecimal
  * @param sha256 of all its bytes, in hexadecimal
  */
-public record WalExcerpt(long offset, int length, String pageAddress, String sha256) {
-  static WalExcerpt of(long offset, byte[] bytes, int length) {
+public record WalExcerpt(long offset, int length, String segmentAddress, String sha256) {
+  static WalExcerpt of(long segmentStart, long offset, byte[] bytes, int length) {
     try {
       MessageDigest digest = MessageDigest.getInstance("SHA-256");
       digest.update(bytes, 0, length);
+      ByteBuffer address = ByteBuffer.allocate(Long.BYTES).order(ByteOrder.nativeOrder());
       HexFormat hex = HexFormat.of();
       return new WalExcerpt(
           offset,
           length,
-          hex.formatHex(bytes, PAGE_ADDRESS_OFFSET, PAGE_ADDRESS_OFFSET + Long.BYTES),
+          hex.formatHex(address.putLong(segmentStart).array()),
           hex.formatHex(digest.digest()));
     } catch (NoSuchAlgorithmException e) {
       throw new IllegalStateException("every JVM has SHA-256", e);

@@ -153,7 +153,7 @@ final class Follower implements Role {
       repair.inspect(seen, Repair.Suspicion.REINIT);
     } else if (stopped.ending() != Server.Ending.IN_RECOVERY && !repair.cleared(seen)) {
       repair.inspect(seen, Repair.Suspicion.FORMER_PRIMARY);
-    } else if (repair.needsComparison(seen)) {
+    } else if (repair.comparison.holdsBack(seen)) {
       repair.inspect(seen, Repair.Suspicion.FORCED_FAILOVER);
     } else if (failing && stopped.recoveryFailed() && repair.mayClone()) {
       repair.inspect(seen, Repair.Suspicion.RECOVERY_FAILS);
@@ -176,7 +176,9 @@ final class Follower implements Role {
     // A WAL receiver retries only every 5 s by itself.
     boolean wake = leader.acceptsWrites() && !leaderServed && !streaming;
     leaderServed = leader.acceptsWrites();
-    if (!known && repair.needsComparison(seen)) {
+    boolean heldBack = !known && repair.comparison.holdsBack(seen);
+    if (heldBack) {
+      recovery.useArchive(false);
       repair.inspect(seen, Repair.Suspicion.FORCED_FAILOVER);
     } else if (wake || (!known && recovery.mayFollowAgain(seen))) {
       if (!known) {
@@ -188,7 +190,7 @@ final class Follower implements Role {
       out.report(ProblemCode.COMMAND_FAILED, seen.report().failure());
     }
     // During a promotion, the archive could lead this standby past the fork on the old timeline.
-    if (leader.acceptsWrites()) {
+    if (leader.acceptsWrites() && !heldBack) {
       recovery.useArchive(!repair.skipsArchive());
     }
     prepareForPromotion(seen, standby);

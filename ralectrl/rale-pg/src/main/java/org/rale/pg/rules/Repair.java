@@ -67,11 +67,6 @@ final class Repair {
     /** The timeline on which the server was last started since it was cleared; 0 if it was not. */
     long startedOn;
 
-    /**
-     * Whether the WAL before the fork was compared with the primary's, and showed no difference.
-     */
-    boolean compared;
-
     boolean skipsArchive;
     long reachableSince = LONG_AGO;
     long notBefore = LONG_AGO;
@@ -104,6 +99,7 @@ final class Repair {
   private final Shutdown shutdown;
   private final StateMachine<Phase> phase;
 
+  final WalComparison comparison;
   final CloneRequest request = new CloneRequest();
   private Findings findings = new Findings(null, 0);
   private Attempts attempts = new Attempts();
@@ -118,6 +114,7 @@ final class Repair {
     this.health = health;
     this.shutdown = shutdown;
     phase = new StateMachine<>(out, new Idle());
+    comparison = new WalComparison(out);
   }
 
   /** Returns the name of the state, unless it is idle. */
@@ -164,14 +161,6 @@ final class Repair {
     // A promotion by hand begins a timeline that has not been inspected.
     return findings.cleared
         && (findings.startedOn == 0 || findings.startedOn == seen.position().timeline());
-  }
-
-  /**
-   * Returns whether the server must not stream before an inspection. A primary that was forced may
-   * have another timeline under the same number, and PostgreSQL would replay one after the other.
-   */
-  boolean needsComparison(Observation seen) {
-    return !findings.compared && seen.cluster().isAbandoned(seen.position().timeline());
   }
 
   void noteStart(Observation seen) {
@@ -316,14 +305,14 @@ final class Repair {
             if (start == health.starts()
                 && from.equals(findings.source)
                 && (suspicion != Suspicion.REINIT || request.isPending())) {
-              inspected(later, from, suspicion, result, seen.now());
+              inspected(later, from, suspicion, result, seen);
             }
           });
     }
   }
 
   private void inspected(
-      Observation seen, Address from, Suspicion suspicion, Job.Result result, long began) {
+      Observation seen, Address from, Suspicion suspicion, Job.Result result, Observation began) {
     if (!(result instanceof Job.Result.Inspected found)) {
       findings.problem = Problem.of(ProblemCode.PRIMARY_UNREACHABLE, result.problem());
       findings.reachableSince = LONG_AGO;
@@ -340,8 +329,8 @@ final class Repair {
         unmanagedSince != 0
             && unmanagedSince != seen.position().timeline()
             && fork.timeline() == unmanagedSince;
-    findings.compared = !found.differs();
-    if (found.differs()) {
+    comparison.inspected(began, found);
+    if (comparison.differs()) {
       plan(
           "this server and the primary have different WAL on timeline "
               + fork.timeline()
@@ -372,7 +361,7 @@ final class Repair {
       findings.cleared = true;
       findings.startedOn = 0;
     } else if (suspicion == Suspicion.STALLED) {
-      stalled(seen, from, found, began, abandoned);
+      stalled(seen, from, found, began.now(), abandoned);
     } else {
       plan(
           suspicion == Suspicion.REINIT
@@ -486,6 +475,7 @@ final class Repair {
       attempts.cloned = job instanceof Job.Clone;
       // pg_rewind leaves a server as it is if it finds nothing to undo.
       findings.cleared = true;
+      comparison.dataReplaced();
       health.resetFailures();
       retryNow();
     } else if (result instanceof Job.Result.Failed) {

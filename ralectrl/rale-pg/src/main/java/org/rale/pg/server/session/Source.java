@@ -253,8 +253,8 @@ public final class Source {
   }
 
   /**
-   * Returns whether a WAL segment differs from an excerpt; false if the server lacks that part, or
-   * the role may not read it.
+   * Returns whether a WAL segment differs from an excerpt; false if the server lacks the segment,
+   * or the role may not read it.
    */
   public boolean hasOtherWal(String segment, WalExcerpt excerpt)
       throws IOException, OperationException {
@@ -266,12 +266,13 @@ public final class Source {
     List<String> hashes =
         values(
             "encode(sha256(wal), 'hex')",
-            "from pg_read_binary_file(%s, %s, %s, true) wal where encode(substr(wal, 9, 8), 'hex') = '%s'"
+            ("from concat(%s) f, pg_read_binary_file(f, %s, %s, true) wal where wal is not null"
+                    + " and encode(pg_read_binary_file(f, 8, 8, true), 'hex') = '%s'")
                 .formatted(
                     SqlSession.literal("pg_wal/" + segment),
                     excerpt.offset(),
                     excerpt.length(),
-                    excerpt.pageAddress()));
+                    excerpt.segmentAddress()));
     return !hashes.isEmpty() && !hashes.contains(excerpt.sha256());
   }
 
