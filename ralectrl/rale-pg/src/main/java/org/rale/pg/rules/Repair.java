@@ -147,6 +147,7 @@ final class Repair {
 
   void succeeded() {
     forgetPrimary();
+    comparison.settle();
     attempts = new Attempts();
   }
 
@@ -475,7 +476,7 @@ final class Repair {
       attempts.cloned = job instanceof Job.Clone;
       // pg_rewind leaves a server as it is if it finds nothing to undo.
       findings.cleared = true;
-      comparison.dataReplaced();
+      comparison.settle();
       health.resetFailures();
       retryNow();
     } else if (result instanceof Job.Result.Failed) {

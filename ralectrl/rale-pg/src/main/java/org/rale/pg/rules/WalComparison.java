@@ -1,5 +1,8 @@
 package org.rale.pg.rules;
 
+import org.rale.postgres.Key;
+import org.rale.postgres.Member;
+
 /**
  * Holds back a server on an abandoned timeline until its WAL has been compared with the primary's
  * (P-07). A primary that was forced may have another timeline under the same number, and PostgreSQL
@@ -20,6 +23,9 @@ final class WalComparison {
   /** The token of the primary to which the state applies. */
   private long token = -1;
 
+  /** The revision of {@link Key#ABANDONED}. Until it changes, all primaries have one history. */
+  private long forcedAt;
+
   private long pendingSince;
   private State state = State.PENDING;
 
@@ -33,6 +39,11 @@ final class WalComparison {
       return false;
     }
     notePrimary(seen);
+    Member leader = seen.cluster().leader();
+    if (leader == null || !(leader.acceptsWrites() || leader.state() == Member.State.BUSY)) {
+      // During a promotion no commit waits, and no inspection is possible.
+      pendingSince = seen.now();
+    }
     if (state == State.PENDING && seen.since(pendingSince) >= PATIENCE_MS) {
       state = State.MAY_FOLLOW;
       out.warn("could not compare this server's WAL with the new primary's: following it anyway");
@@ -55,12 +66,15 @@ final class WalComparison {
     return state == State.DIFFERS;
   }
 
-  void dataReplaced() {
+  /** Notes that the server has been repaired, or streams. */
+  void settle() {
     state = State.MAY_FOLLOW;
   }
 
   private void notePrimary(Observation seen) {
-    if (token != seen.token()) {
+    long revision = seen.cluster().get(Key.ABANDONED).revision();
+    if (forcedAt != revision || (token != seen.token() && !differs())) {
+      forcedAt = revision;
       token = seen.token();
       pendingSince = seen.now();
       state = State.PENDING;

@@ -79,7 +79,8 @@ final class ScenarioConditions {
                   && machine.postgres.recovery.streamsFrom(world.primary());
       case "has-archived" -> () -> machine.disk.unarchived() == 0;
       case "has-stand-in" -> () -> machine.postgres.syncCommit.standInRow().isPresent();
-      case "has-source" -> () -> machine.postgres.recovery.source != null;
+      case "has-source" ->
+          () -> machine.postgres != null && machine.postgres.recovery.source != null;
       case "receives" -> () -> machine.postgres.recovery.isStreaming();
       case "holds-lock" -> () -> state().holder().equals(machine.name);
       case "confirms" ->
