@@ -39,7 +39,18 @@ public sealed interface TypedOrder {
     public enum After {
       NO_BACKUP,
       NEXT_BACKUP,
-      FULL_BACKUP
+      FULL_BACKUP,
+      /** The full backup that is its way back, and then the next one. */
+      RESTORE_IN_PLACE,
+      /** The first backup of the new version. */
+      UPGRADE,
+      /** Likewise, after a differential one as the way back. */
+      UPGRADE_IN_PLACE;
+
+      /** Release 0.6 knows none of these, and is asked about a full backup instead. */
+      public boolean involvesWayBack() {
+        return this == RESTORE_IN_PLACE || this == UPGRADE || this == UPGRADE_IN_PLACE;
+      }
     }
 
     @Override
@@ -48,7 +59,15 @@ public sealed interface TypedOrder {
           id,
           Order.Task.CHECK_REPOSITORY,
           servers,
-          Map.of("policy", policy.encode(), "expiry-after", Text.word(after)));
+          after.involvesWayBack()
+              ? Map.of(
+                  "policy",
+                  policy.encode(),
+                  "expiry-after",
+                  Text.word(After.FULL_BACKUP),
+                  "cutover",
+                  Text.word(after))
+              : Map.of("policy", policy.encode(), "expiry-after", Text.word(after)));
     }
   }
 
@@ -233,12 +252,13 @@ public sealed interface TypedOrder {
   }
 
   private static PlanExpiry planExpiry(Order order) throws MalformedException {
+    String name = order.arguments().containsKey("cutover") ? "cutover" : "expiry-after";
     for (PlanExpiry.After after : PlanExpiry.After.values()) {
-      if (Text.word(after).equals(order.argument("expiry-after"))) {
+      if (Text.word(after).equals(order.argument(name))) {
         return new PlanExpiry(policy(order), after);
       }
     }
-    throw invalid("expiry-after");
+    throw invalid(name);
   }
 
   private static CheckRestore restore(Order order) throws MalformedException {

@@ -40,6 +40,9 @@ final class TypedOrderTest {
     assertStored(
         new TypedOrder.PlanExpiry(POLICY, TypedOrder.PlanExpiry.After.FULL_BACKUP),
         "CHECK_REPOSITORY expiry-after=full_backup");
+    assertStored(
+        new TypedOrder.PlanExpiry(POLICY, TypedOrder.PlanExpiry.After.UPGRADE_IN_PLACE),
+        "CHECK_REPOSITORY expiry-after=full_backup cutover=upgrade_in_place");
     assertStored(new TypedOrder.ExpireBackups(POLICY), "EXPIRE_BACKUPS");
     assertStored(new TypedOrder.CreateStanza(POLICY), "CREATE_STANZA");
     assertStored(new TypedOrder.CheckStanza(POLICY), "CHECK_STANZA");

@@ -140,7 +140,13 @@ record BackupActions(
   static List<String> expiry(Dialog dialog, ClusterAdmin admin, PlanExpiry order, String server)
       throws Failure, InterruptedException {
     try (Orders orders = new Orders(admin, dialog::warn)) {
-      String plan = orders.run(order, server).facts().get("plan");
+      Order.Reply reply = orders.run(order, server);
+      if (order.after().involvesWayBack() && !reply.text("keeps-way-back").equals("true")) {
+        dialog.warn(
+            "the agent of %s counts the way back like any other backup, so that or an earlier one may expire at once: upgrade RALE there first, or raise --keep"
+                .formatted(server));
+      }
+      String plan = reply.facts().get("plan");
       if (plan != null) {
         return plan.lines().toList();
       }
@@ -162,6 +168,7 @@ record BackupActions(
     List<String> plan =
         new ArrayList<>(expiry(dialog, admin, new PlanExpiry(policy, After.NO_BACKUP), primary));
     plan.add("MAKE NO EXCEPTION for the last sound backup and its WAL.");
+    plan.add("Make none for the way back from a restore or an upgrade either.");
     if (dialog.agree("Delete what has expired?", plan)) {
       try (Orders orders = new Orders(admin, dialog::warn)) {
         orders.run(new TypedOrder.ExpireBackups(policy), primary);

@@ -144,7 +144,10 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
         restore.inPlace().filter(terms -> terms.alone() && terms.archive().isPresent()).isPresent();
     List<String> plan = RestoreOutput.plan(dialog, restore, replies, own);
     if (!agree(
-        "Restore the database?", leader, backsUp ? After.FULL_BACKUP : After.NEXT_BACKUP, plan)) {
+        "Restore the database?",
+        leader,
+        backsUp ? After.RESTORE_IN_PLACE : After.NEXT_BACKUP,
+        plan)) {
       return;
     }
     try (Orders orders = new Orders(admin, dialog::warn)) {
@@ -255,7 +258,7 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
     if (!agree(
         "Upgrade the database?",
         primary,
-        After.FULL_BACKUP,
+        upgrade.inPlace() ? After.UPGRADE_IN_PLACE : After.UPGRADE,
         List.of(
             pauses
                 ? "Pause any PgBouncers, and stop the database."

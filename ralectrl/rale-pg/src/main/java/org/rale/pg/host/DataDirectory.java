@@ -240,6 +240,11 @@ public final class DataDirectory {
     return has(Sibling.INCOMPLETE) && Disk.read(beside(Sibling.INCOMPLETE)).equals(OVERWRITTEN);
   }
 
+  /** Returns whether there is a database that no clone, rewind or restore has begun to change. */
+  public boolean isIntact() {
+    return !has(Sibling.INCOMPLETE) && Files.exists(file("global/pg_control"));
+  }
+
   public void markComplete() throws IOException {
     Disk.unmark(beside(Sibling.INCOMPLETE));
   }

@@ -79,8 +79,19 @@ public final class ReinitRequest {
     Disk.unmark(durable);
   }
 
-  /** Describes a pending request. */
-  public Problem warning(boolean primary) {
+  /**
+   * Describes a pending request.
+   *
+   * @param intact false once the data have been overwritten, moved or deleted
+   */
+  public Problem warning(boolean primary, boolean intact) {
+    if (!intact) {
+      return Problem.of(
+          ProblemCode.REINIT_PENDING,
+          "rale-pg reinit was run on this server, which has no usable data until its clone is"
+              + " complete",
+          "wait for the clone");
+    }
     return Problem.of(
         ProblemCode.REINIT_PENDING,
         "rale-pg reinit was run on this server, but its data have not been replaced yet",

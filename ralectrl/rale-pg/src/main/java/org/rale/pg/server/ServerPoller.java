@@ -129,7 +129,9 @@ final class ServerPoller {
       pollRequest(cluster);
     }
     if (reinit) {
-      warnings.add(0, reinitRequest.warning(last.server() instanceof Server.Primary));
+      warnings.add(
+          0,
+          reinitRequest.warning(last.server() instanceof Server.Primary, host.data().isIntact()));
     }
     if (!observer.failure().isEmpty()) {
       warnings.add(0, Problem.of(ProblemCode.TASK_FAILED, observer.failure()));

@@ -89,6 +89,7 @@ public final class BackupOrders {
 
   public void planExpiry(TypedOrder.PlanExpiry order) throws IOException, OperationException {
     run.found("plan", String.join("\n", backupRun(order.policy()).plan(order.after())));
+    run.found("keeps-way-back", true);
   }
 
   /** Recovery knows that it has reached a time only when it finds a later commit. */
@@ -110,6 +111,7 @@ public final class BackupOrders {
   }
 
   private BackupRun backupRun(BackupPolicy policy) {
-    return new BackupRun(host, Repository.of(tools, policy), policy, run::warn);
+    return new BackupRun(
+        host, Repository.of(tools, policy), policy, cluster.position().timeline(), run::warn);
   }
 }

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.rale.pg.host.Host;
@@ -14,9 +15,11 @@ import org.rale.postgres.TypedOrder;
 /**
  * Takes a backup, and deletes those that have expired. The orders and the timer both use it.
  *
+ * @param timeline that of the primary
  * @param warn gets the warnings of pgBackRest, and those about damage
  */
-record BackupRun(Host host, Repository repository, BackupPolicy policy, Consumer<String> warn) {
+record BackupRun(
+    Host host, Repository repository, BackupPolicy policy, long timeline, Consumer<String> warn) {
   private static final int MAX_LABELS = 500;
 
   /** Returns the retention in force and what it will delete, as sentences. It changes nothing. */
@@ -24,17 +27,19 @@ record BackupRun(Host host, Repository repository, BackupPolicy policy, Consumer
     Catalog catalog = repository.catalog();
     Retention retention = repository.retention(policy.keep());
     Instant now = Instant.now();
+    BackupSeries series = series(catalog).after(after, BackupSchedule.isFullDue(catalog, now), now);
+    List<String> expired = retention.allowingFor(series, now).expired(series, now);
     if (after == TypedOrder.PlanExpiry.After.NO_BACKUP) {
-      return List.of(
-          retention.describe(), "Delete " + names(retention.expired(catalog.ends(), now)) + ".");
+      return List.of(retention.describe(), "Delete " + names(expired) + ".");
     } else if (!retention.automatic()) {
       return List.of("Delete no backup, because pgBackRest's option expire-auto is off.");
     }
-    boolean full =
-        after == TypedOrder.PlanExpiry.After.FULL_BACKUP || BackupSchedule.isFullDue(catalog, now);
-    List<String> expired = retention.expiredAfter(full, catalog.ends(), now);
     return List.of(
-        retention.describe(),
+        retention.describe()
+            + (series.spared().findAny().isEmpty()
+                ? ""
+                : " Also keep the way back from a restore or an upgrade, at least until two full"
+                    + " backups follow it."),
         expired.isEmpty()
             ? "No backup will expire after the next one."
             : "After the next backup, delete " + names(expired) + ".");
@@ -48,7 +53,8 @@ record BackupRun(Host host, Repository repository, BackupPolicy policy, Consumer
       throws IOException, OperationException {
     Retention retention = repository.retention(policy.keep());
     Catalog before = repository.catalog();
-    repository.backUp(full || BackupSchedule.isFullDue(before, Instant.now()), progress, warn);
+    repository.backUp(
+        full || BackupSchedule.isFullDue(before, Instant.now()), Map.of(), progress, warn);
     Catalog catalog = repository.catalog();
     Catalog.Backup backup =
         catalog.backups().stream()
@@ -68,10 +74,12 @@ record BackupRun(Host host, Repository repository, BackupPolicy policy, Consumer
     if (!retention.automatic()) {
       return backup;
     }
+    BackupSeries series = series(catalog);
+    Retention raised = retention.allowingFor(series, Instant.now());
     if (backup.damaged()) {
-      expire(retention, catalog, sound);
-    } else if (repository.tryExpire(retention)) {
-      logDeleted(retention.expired(catalog.ends(), Instant.now()));
+      expire(raised, series, sound);
+    } else if (repository.tryExpire(raised)) {
+      logDeleted(raised.expired(series, Instant.now()));
     } else {
       warn.accept(
           "pgBackRest has deleted nothing, because the oldest backup to keep is damaged: wait for"
@@ -80,14 +88,22 @@ record BackupRun(Host host, Repository repository, BackupPolicy policy, Consumer
     return backup;
   }
 
-  /** Applies the retention, even to the last sound backup. */
+  /** Applies the retention, even to the last sound backup and to the ways back. */
   void expire() throws IOException, OperationException {
-    expire(repository.retention(policy.keep()), repository.catalog(), Optional.empty());
+    BackupSeries series = series(repository.catalog()).sparingNone();
+    expire(
+        repository.retention(policy.keep()).allowingFor(series, Instant.now()),
+        series,
+        Optional.empty());
   }
 
-  private void expire(Retention retention, Catalog catalog, Optional<String> spared)
+  private BackupSeries series(Catalog catalog) throws IOException {
+    return BackupSeries.of(catalog, repository.canAnnotate(), timeline);
+  }
+
+  private void expire(Retention retention, BackupSeries series, Optional<String> spared)
       throws IOException, OperationException {
-    List<String> expired = new ArrayList<>(retention.expired(catalog.ends(), Instant.now()));
+    List<String> expired = new ArrayList<>(retention.expired(series, Instant.now()));
     if (spared.isEmpty()) {
       repository.expire(retention);
     } else {

@@ -26,7 +26,7 @@ final class BackupSchedule {
   private static final Duration RETRY = Duration.ofMinutes(30);
 
   private static final Duration OVERDUE = Duration.ofHours(36);
-  private static final Duration BETWEEN_FULL = Duration.ofDays(7).minusHours(1);
+  static final Duration BETWEEN_FULL = Duration.ofDays(7).minusHours(1);
 
   /**
    * The result of a look at the repository.
@@ -110,6 +110,8 @@ final class BackupSchedule {
   static boolean isFullDue(Catalog catalog, Instant now) {
     return catalog.backups().stream()
         .filter(each -> each.type().equals("full") && catalog.belongsTo(each.database().system()))
+        // Otherwise nothing would ever expire where a restore takes place each week.
+        .filter(each -> !BackupSeries.isMarked(catalog, each))
         .noneMatch(each -> each.began().plus(BETWEEN_FULL).isAfter(now));
   }
 

@@ -126,7 +126,9 @@ public final class BackupTimer {
             .noneMatch(each -> each.code() == ProblemCode.BACKUP_FAILED)) {
           last = new Look(survey.findings());
         }
-        BackupRun run = new BackupRun(host, repository, policy, host.log()::warn);
+        BackupRun run =
+            new BackupRun(
+                host, repository, policy, cluster.position().timeline(), host.log()::warn);
         host.log().info("took the backup " + run.take(false, progress -> {}).label());
         survey = survey(repository, cluster);
       }

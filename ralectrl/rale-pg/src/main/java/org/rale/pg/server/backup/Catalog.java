@@ -28,9 +28,13 @@ import org.rale.protocol.JsonObject;
  *     exist
  * @param backups the oldest first
  * @param ends when each backup ended, by its label. It includes those that rale-pg cannot restore
+ * @param annotations those of each backup that has any, by its label
  */
 public record Catalog(
-    List<Database> databases, List<Backup> backups, NavigableMap<String, Instant> ends) {
+    List<Database> databases,
+    List<Backup> backups,
+    NavigableMap<String, Instant> ends,
+    Map<String, Map<String, String>> annotations) {
   /** The status codes for a stanza that is in order, is missing, or has no backup. */
   private static final Set<Long> READABLE = Set.of(0L, 1L, 2L, 3L);
 
@@ -71,7 +75,13 @@ public record Catalog(
     this(
         databases,
         backups,
-        new TreeMap<>(backups.stream().collect(Collectors.toMap(Backup::label, Backup::ended))));
+        new TreeMap<>(backups.stream().collect(Collectors.toMap(Backup::label, Backup::ended))),
+        Map.of());
+  }
+
+  /** Returns an annotation of a backup; empty if it lacks that one. */
+  String annotation(String label, String name) {
+    return annotations.getOrDefault(label, Map.of()).getOrDefault(name, "");
   }
 
   boolean isDamaged(String label) {
@@ -122,11 +132,19 @@ public record Catalog(
       }
       List<Backup> backups = new ArrayList<>();
       NavigableMap<String, Instant> ends = new TreeMap<>();
+      Map<String, Map<String, String>> annotations = new TreeMap<>();
       for (Object each : stanza.list("backup")) {
         JsonObject json = JsonObject.of(each);
         ends.put(
             json.text("label"),
             Instant.ofEpochSecond(member(json, "timestamp").number("stop") + 1));
+        if (json.has("annotation")) {
+          Map<String, String> texts = new TreeMap<>();
+          member(json, "annotation")
+              .members()
+              .forEach((name, value) -> texts.put(name, String.valueOf(value)));
+          annotations.put(json.text("label"), texts);
+        }
         Database database = databases.get(member(json, "database").number("id"));
         // A backup of a stopped server has no positions, and neither has one by a release before
         // 2.38.
@@ -134,7 +152,7 @@ public record Catalog(
           backups.add(backup(json, database));
         }
       }
-      return new Catalog(List.copyOf(databases.values()), backups, ends);
+      return new Catalog(List.copyOf(databases.values()), backups, ends, annotations);
     } catch (MalformedException | IllegalArgumentException | DateTimeException e) {
       throw notUnderstood(e);
     }

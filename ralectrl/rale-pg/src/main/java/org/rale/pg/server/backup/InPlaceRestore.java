@@ -103,7 +103,7 @@ public final class InPlaceRestore {
       try {
         // Whatever damage makes the restore fail must not also block the way back.
         Repository.of(run.tools(), terms.archive().get())
-            .backUp(/* full= */ true, run::progress, run::warn);
+            .takeWayBack(/* full= */ true, run::progress, run::warn);
       } catch (OperationException e) {
         String failure = "could not back up the present database (" + e.text() + ")";
         if (!order.checked().force()) {

@@ -189,10 +189,32 @@ public final class Repository implements ArchivedWal.Reader {
         .orElseThrow(() -> failure("backup", output));
   }
 
-  /** Backs up the primary, and deletes nothing. */
-  public void backUp(boolean full, Consumer<String> progress, Consumer<String> warn)
+  /** Returns whether pgBackRest can store annotations, as it does from release 2.41 on. */
+  boolean canAnnotate() throws IOException {
+    return attempt(QUERY_SECONDS, "help", List.of("backup", "annotation"), line -> {}).succeeded();
+  }
+
+  /** Takes the backup by which a restore or an upgrade can be undone; see {@link BackupSeries}. */
+  public void takeWayBack(boolean full, Consumer<String> progress, Consumer<String> warn)
+      throws IOException, OperationException {
+    backUp(full, BackupSeries.WAY_BACK, progress, warn);
+  }
+
+  /**
+   * Backs up the primary, and deletes nothing.
+   *
+   * @param annotations are stored with the backup if pgBackRest {@link #canAnnotate}
+   */
+  void backUp(
+      boolean full,
+      Map<String, String> annotations,
+      Consumer<String> progress,
+      Consumer<String> warn)
       throws IOException, OperationException {
     List<String> options = connection();
+    if (!annotations.isEmpty() && canAnnotate()) {
+      annotations.forEach((name, value) -> options.add("--annotation=" + name + "=" + value));
+    }
     options.addAll(
         List.of(repo(), "--start-fast", "--no-expire-auto", full ? "--type=full" : "--type=diff"));
     // Otherwise pgBackRest would warn that there is no retention.

@@ -5,9 +5,9 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.BinaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -65,36 +65,56 @@ record Retention(Map<String, String> settings, boolean automatic) {
     if (limits("diff")) {
       text += ", differential ones only among the last " + limit("diff") + " backups";
     }
-    String type = settings.getOrDefault("archive-type", "full");
-    String wal = type.equals("diff") && !settings.containsKey("archive") ? "diff" : "archive";
+
+    String wal = walLimit();
     if (limits(wal)) {
       text +=
           ", continuous WAL only for the last %d backups of the type %s"
-              .formatted(limit(wal), type);
+              .formatted(limit(wal), walType());
     }
     return text + (limits("full") ? ", and delete what is older." : ".");
   }
 
   /**
-   * Returns the labels of the backups that are not kept, the oldest first.
-   *
-   * @param ends see {@link Catalog#ends}
+   * Returns the retention to give pgBackRest, which counts every backup and spares none. Each limit
+   * is raised as far as the ways back require.
    */
-  List<String> expired(NavigableMap<String, Instant> ends, Instant now) {
-    String oldestFull =
-        isByTime()
-            ? ends.entrySet().stream()
-                .filter(
-                    each ->
-                        each.getKey().endsWith("F")
-                            && !each.getValue().isAfter(now.minus(Duration.ofDays(limit("full")))))
-                .map(Map.Entry::getKey)
-                .reduce("", (earlier, later) -> later)
-            : oldestKept(ends, ".*F", limit("full"));
-    String oldestDiff = oldestKept(ends, ".*[FD]", limit("diff"));
+  Retention allowingFor(BackupSeries series, Instant now) {
+    Map<String, String> raised = new TreeMap<>(settings);
+    for (String name : List.of("full", "diff", "archive")) {
+      String labels = labels(name.equals("archive") ? walType() : name);
+      String limit = name.equals("archive") ? walLimit() : name;
+      Stream<String> needed =
+          series
+              .spared()
+              // The limit of differential backups deletes no full one.
+              .filter(label -> !(name.equals("diff") && label.endsWith("F")))
+              .flatMap(
+                  label -> series.all(labels).filter(base -> base.compareTo(label) <= 0).limit(1));
+      String oldest =
+          needed.reduce(
+              oldestKept(limit, series.counted(labels), series, now),
+              BinaryOperator.minBy(String::compareTo));
+      if (!oldest.equals(oldestKept(limit, series.all(labels), series, now))) {
+        long count = series.all(labels).filter(label -> label.compareTo(oldest) >= 0).count();
+        raised.put(name, oldest.isEmpty() ? FOREVER : Long.toString(count));
+        if (name.equals("full")) {
+          raised.remove("full-type");
+        }
+      }
+    }
+    return new Retention(raised, automatic);
+  }
+
+  /**
+   * Returns the labels of the backups that pgBackRest deletes with these options, the oldest first.
+   */
+  List<String> expired(BackupSeries series, Instant now) {
+    String oldestFull = oldestKept("full", series.all(labels("full")), series, now);
+    String oldestDiff = oldestKept("diff", series.all(labels("diff")), series, now);
     List<String> expired = new ArrayList<>();
     String base = "";
-    for (String label : ends.keySet()) {
+    for (String label : series.ends().keySet()) {
       // An incremental backup goes with the full or differential one before it.
       base = label.endsWith("I") ? base : label;
       if (label.compareTo(oldestFull) < 0
@@ -103,14 +123,6 @@ record Retention(Map<String, String> settings, boolean automatic) {
       }
     }
     return expired;
-  }
-
-  /** Like {@link #expired}, if a sound backup ends now. */
-  List<String> expiredAfter(boolean full, NavigableMap<String, Instant> ends, Instant now) {
-    NavigableMap<String, Instant> after = new TreeMap<>(ends);
-    // Real labels begin with a digit, so this one is the last.
-    after.put(full ? "nextF" : "nextD", now);
-    return expired(after, now);
   }
 
   /**
@@ -129,12 +141,34 @@ record Retention(Map<String, String> settings, boolean automatic) {
     return other.startsWith(label.split("_", 2)[0]) && other.compareTo(label) <= 0;
   }
 
-  private static String oldestKept(NavigableMap<String, Instant> ends, String labels, long count) {
-    return ends.descendingKeySet().stream()
-        .filter(label -> label.matches(labels))
-        .skip(count - 1)
-        .findFirst()
-        .orElse("");
+  /** Applies a limit to labels that begin with the latest. The result is empty if all are kept. */
+  private String oldestKept(String name, Stream<String> labels, BackupSeries series, Instant now) {
+    if (name.equals("full") && isByTime()) {
+      Instant covered = now.minus(Duration.ofDays(limit(name)));
+      return labels
+          .filter(label -> !series.ends().getOrDefault(label, now).isAfter(covered))
+          .findFirst()
+          .orElse("");
+    }
+    return labels.skip(limit(name) - 1).findFirst().orElse("");
+  }
+
+  /** Returns a pattern for the backups that a limit of this type counts. */
+  private static String labels(String type) {
+    return switch (type) {
+      case "full" -> ".*F";
+      case "diff" -> ".*[FD]";
+      default -> ".*";
+    };
+  }
+
+  private String walType() {
+    return settings.getOrDefault("archive-type", "full");
+  }
+
+  /** Returns the name of the setting that limits the continuous WAL. */
+  private String walLimit() {
+    return walType().equals("diff") && !settings.containsKey("archive") ? "diff" : "archive";
   }
 
   private boolean isByTime() {

@@ -88,7 +88,9 @@ public final class Stanza implements ArchivedWal.Reader {
         holders.keySet().stream().sorted(Comparator.comparing(Catalog.Backup::ended)).toList();
     NavigableMap<String, Instant> ends = new TreeMap<>();
     catalogs.values().forEach(each -> ends.putAll(each.ends()));
-    return new Catalog(databases, backups, ends);
+    Map<String, Map<String, String>> annotations = new TreeMap<>();
+    catalogs.values().forEach(each -> annotations.putAll(each.annotations()));
+    return new Catalog(databases, backups, ends, annotations);
   }
 
   Repository holding(Catalog.Backup backup) {

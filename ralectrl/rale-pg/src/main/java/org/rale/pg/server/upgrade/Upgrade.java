@@ -162,7 +162,7 @@ public final class Upgrade {
       if (inPlace && policy.isPresent()) {
         // No standby will keep the old version's data.
         Repository.of(run.tools(), policy.get())
-            .backUp(/* full= */ false, run::progress, run::warn);
+            .takeWayBack(/* full= */ false, run::progress, run::warn);
       }
       run.progress("running a checkpoint");
       run.query(SqlSession.DATABASE, "checkpoint");

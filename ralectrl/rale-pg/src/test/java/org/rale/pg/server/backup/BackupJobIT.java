@@ -54,6 +54,30 @@ final class BackupJobIT {
   }
 
   @Test
+  void wayBackOfARestoreDisplacesNoBackupAndExpiresInItsTurn() throws Exception {
+    repository = new TestRepository(repository.policy().withKeep(1), primary);
+    String scheduled = repository.backUp();
+    Path wal = repository.archiveWal();
+    primary.complete(
+        Order.Task.PREPARE_RESTORE, repository.inPlace(/* alone= */ true, "reserved=2"));
+    primary.cutOver();
+    String wayBack = labels().get(1);
+
+    String daily = repository.backUp();
+    primary.complete(Order.Task.EXPIRE_BACKUPS, repository.argument());
+    assertThat(labels()).containsExactly(scheduled, wayBack, daily);
+    assertThat(wal).exists();
+
+    assertThat(plan("full_backup")).contains(scheduled).doesNotContain(wayBack);
+    String weekly = fullBackup();
+    assertThat(labels()).containsExactly(wayBack, daily, weekly);
+
+    assertThat(plan("no_backup")).contains(wayBack);
+    primary.complete(Order.Task.EXPIRE_BACKUPS, repository.argument());
+    assertThat(labels()).containsExactly(weekly);
+  }
+
+  @Test
   void lastSoundBackupAndItsWalStayUntilTheyAreGivenUp(TestCluster cluster) throws Exception {
     repository = new TestRepository(repository.policy().withKeep(1), primary);
     primary.sql("create table rotten with (autovacuum_enabled = off) as select 1 as n");

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -54,12 +55,13 @@ final class BackupOutputFuzzTest {
     for (String label : LABELS) {
       ends.put(label, NOW.minus(Duration.ofDays(LABELS.size() - ends.size())));
     }
-    List<String> expired = retention.expired(ends, NOW);
+    BackupSeries series = new BackupSeries(ends, Set.of(), Set.of());
+    List<String> expired = retention.expired(series, NOW);
     assertThat(expired).doesNotContain("4F", "4F_5D");
     assertThat(expired.contains("1F") && !expired.contains("1F_3I")).isFalse();
 
     Retention passed = Retention.parse(" " + String.join(" ", retention.options()), 0);
     assertThat(passed.describe()).isEqualTo(retention.describe());
-    assertThat(passed.expired(ends, NOW)).isEqualTo(expired);
+    assertThat(passed.expired(series, NOW)).isEqualTo(expired);
   }
 }

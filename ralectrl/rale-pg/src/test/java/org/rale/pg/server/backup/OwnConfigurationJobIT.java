@@ -37,11 +37,17 @@ final class OwnConfigurationJobIT {
     TestServer primary = repository.primary();
     assertThat(plan(repository)).contains("last 30 days");
     repository.backUp();
+    repository.backUp();
     primary.complete(Order.Task.TAKE_BACKUP, repository.argument(), "full=true");
-    assertThat(repository.backups()).hasSize(2);
+    assertThat(repository.backups()).hasSize(3);
+    List<Catalog.Backup> before = repository.backups();
     Files.writeString(
-        Path.of(repository.policy().path()), "expire-auto=n\n", StandardOpenOption.APPEND);
+        Path.of(repository.policy().path()),
+        "expire-auto=n\nrepo1-retention-diff=1\n",
+        StandardOpenOption.APPEND);
     assertThat(plan(repository)).startsWith("Delete no backup");
+    repository.backUp();
+    assertThat(repository.backups()).containsAll(before);
 
     Problem none = look(cluster, repository).get(0);
     assertThat(none.message()).startsWith("repo3: there is no backup");

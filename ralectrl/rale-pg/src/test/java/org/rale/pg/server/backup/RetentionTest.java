@@ -3,12 +3,14 @@ package org.rale.pg.server.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Instant;
-import java.util.NavigableMap;
-import java.util.TreeMap;
-import java.util.stream.Stream;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.rale.pg.host.OperationException;
+import org.rale.postgres.TypedOrder.PlanExpiry.After;
 
 final class RetentionTest {
   /** A label begins with the day on which the backup ended, and today is day 9. */
@@ -30,15 +32,75 @@ final class RetentionTest {
           """)
   void planFollowsTheRulesOfPgBackRest(
       String options, long keep, String backups, boolean full, String deleted, String words) {
-    Retention retention =
-        Retention.parse(
-            (" " + options).replace(" ", " --repo1-retention-") + " --repo2-retention-full=1",
-            keep);
-    NavigableMap<String, Instant> ends = new TreeMap<>();
-    Stream.of(backups.split(" ")).forEach(label -> ends.put(label, day(label.charAt(0) - '0')));
+    Retention retention = retention(options, keep);
+    BackupSeries series = series(backups, true).after(After.NEXT_BACKUP, full, day(9));
 
-    assertThat(String.join(" ", retention.expiredAfter(full, ends, day(9)))).isEqualTo(deleted);
+    assertThat(retention.allowingFor(series, day(9))).isEqualTo(retention);
+    assertThat(String.join(" ", retention.expired(series, day(9)))).isEqualTo(deleted);
     assertThat(retention.describe()).contains(words);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      textBlock =
+          """
+          # pgBackRest's options, backups,             after,            deleted
+          full=2,                 1F 2wF 3wF,          NEXT_BACKUP,      ''
+          full=2,                 1F 2wF 3wF,          FULL_BACKUP,      ''
+          full=2,                 1F 2wF 3wF,          NO_BACKUP,        ''
+          full=2,                 1F 2wF 3wF 4F,       FULL_BACKUP,      1F 2wF 3wF
+          full=3,                 1F 2F 3wF 4F,        FULL_BACKUP,      1F
+          full=1,                 1F,                  RESTORE_IN_PLACE, ''
+          full=1,                 1F 2wF,              FULL_BACKUP,      1F
+          full=1,                 2wF 3F,              FULL_BACKUP,      2wF 3F
+          full=1,                 1F 2F,               UPGRADE,          1F
+          full=1 diff=1,          1F 2D,               UPGRADE,          ''
+          full=1 diff=1,          1F 2D,               UPGRADE_IN_PLACE, 2D
+          full=1,                 1F 2D upgrade,       FULL_BACKUP,      ''
+          full=1,                 1F 2wD upgrade 3F,   NEXT_BACKUP,      ''
+          full=1,                 1F 2wD upgrade 3F,   FULL_BACKUP,      1F 2wD 3F
+          full=1,                 1F 2wD upgrade 3F,   NO_BACKUP,        1F 2wD
+          diff=2,                 1F 2D 3wF 4wF,       NEXT_BACKUP,      ''
+          diff=1,                 1F 2wF 3D,           NEXT_BACKUP,      3D
+          full=5 full-type=time,  1F 2F 3wF 6F,        NEXT_BACKUP,      1F
+          full=5 full-type=time,  1F 2wF 3F 6F,        NEXT_BACKUP,      1F 2wF
+          full=1,                 1F 2F promotion 3D,  NEXT_BACKUP,      1F
+          """)
+  void wayBackIsSparedAndNotCountedUntilItExpires(
+      String options, String backups, After after, String deleted) {
+    assertThat(deleted(options, series(backups, true).after(after, false, day(9))))
+        .isEqualTo(deleted);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "1F 2F promotion 3F promotion, ''",
+    "1F 2F, 1F",
+    "1F 2F 3D promotion, 1F",
+    "1F 8F promotion, 1F",
+    "1F 2F promotion 3F 4F, 1F 2F 3F"
+  })
+  void withoutAnnotationsAnExtraFullBackupBeforeANewTimelineIsAWayBack(
+      String backups, String deleted) {
+    assertThat(deleted("full=1", series(backups, false))).isEqualTo(deleted);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "archive=1, 1F 2F 3wF, 2",
+    "archive=1, 1F 2wF 3F, 2",
+    "archive=1, 1wF 2F 3F, 1",
+    "diff=1 archive-type=diff, 1F 2wF 3D, 2"
+  })
+  void walIsKeptForTheWayBackAndForTheBackupsThatCount(String options, String backups, int count) {
+    assertThat(retention(options, 0).allowingFor(series(backups, true), day(9)).options())
+        .contains("--repo1-retention-archive=" + count);
+  }
+
+  @Test
+  void wayBackDoesNotPostponeTheWeeklyFullBackup() {
+    assertThat(BackupSchedule.isFullDue(catalog("1F 8wF"), day(9))).isTrue();
+    assertThat(BackupSchedule.isFullDue(catalog("1F 8F"), day(9))).isFalse();
   }
 
   @Test
@@ -46,6 +108,58 @@ final class RetentionTest {
     ArchiveModel model = ArchiveModel.of("full full restore:0");
 
     assertThat(Retention.lastSound(model.catalog(), model.lineage())).contains("0");
+  }
+
+  private static String deleted(String options, BackupSeries series) {
+    return String.join(
+        " ", retention(options, 0).allowingFor(series, day(9)).expired(series, day(9)));
+  }
+
+  private static Retention retention(String options, long keep) {
+    return Retention.parse(
+        (" " + options).replace(" ", " --repo1-retention-") + " --repo2-retention-full=1", keep);
+  }
+
+  private static BackupSeries series(String events, boolean annotated) {
+    return BackupSeries.of(catalog(events), annotated, events.split("promotion", -1).length);
+  }
+
+  /** Takes the words promotion and upgrade, and labels. One with a w is marked as a way back. */
+  private static Catalog catalog(String events) {
+    int database = 1;
+    int timeline = 1;
+    List<String> backups = new ArrayList<>();
+    for (String event : events.split(" ", -1)) {
+      switch (event) {
+        case "upgrade" -> database++;
+        case "promotion" -> timeline++;
+        default ->
+            backups.add(
+                """
+                {"label": "%s", "type": "%s", "database": {"id": %d}, "info": {"size": 1},
+                 "archive": {"start": "%08X0000000000000001", "stop": "%<08X0000000000000001"},
+                 "lsn": {"start": "0/1000028", "stop": "0/1000100"},
+                 "timestamp": {"start": %d, "stop": %<d}, "annotation": {"%s": "way-back"}}
+                """
+                    .formatted(
+                        event,
+                        event.endsWith("F") ? "full" : "diff",
+                        database,
+                        timeline,
+                        day(event.charAt(0) - '0').getEpochSecond(),
+                        event.contains("w") ? "rale-pg-purpose" : "other"));
+      }
+    }
+    List<String> databases =
+        IntStream.rangeClosed(1, database)
+            .mapToObj(id -> "{\"id\": %d, \"system-id\": %<d, \"version\": \"1%<d\"}".formatted(id))
+            .toList();
+    try {
+      return Catalog.parse(
+          "[{\"repo\": [], \"db\": %s, \"backup\": %s}]".formatted(databases, backups));
+    } catch (OperationException e) {
+      throw new AssertionError(e);
+    }
   }
 
   private static Instant day(int number) {

@@ -35,6 +35,11 @@ final class OverwriteJobIT {
         .isTrue();
     assertThat(server.run(careful).problem()).contains("commits that the primary lacks");
     assertThat(server.data().file("global/pg_control")).exists();
+    new ReinitRequest(server.host().settings()).submit();
+    assertThat(server.poll().notes().warnings()).anyMatch(each -> each.hint().contains(".reinit"));
+    server.data().markOverwritten();
+    assertThat(server.poll().notes().warnings()).noneMatch(each -> each.hint().contains(".reinit"));
+    server.data().markComplete();
 
     server.complete(new Job.Clone(source, null, false, Job.Clone.Method.DISCARDING));
     new Replacement(server.host()).removeReplaced();

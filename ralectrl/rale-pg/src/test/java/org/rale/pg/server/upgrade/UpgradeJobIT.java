@@ -44,17 +44,7 @@ final class UpgradeJobIT {
     standby.complete(Order.Task.PREPARE_UPGRADE, to, repository.argument());
     standby.stop();
     primary.cutOver();
-    cluster.put(
-        new Cutover(
-            TestServer.ORDER,
-            Cutover.Kind.UPGRADE,
-            Cutover.Phase.COMMITTED,
-            primary.name(),
-            formerSystem,
-            "",
-            false,
-            Cutover.Method.BESIDE,
-            ""));
+    commit(cluster, primary, formerSystem);
     primary.complete(Order.Task.FINISH_UPGRADE, repository.argument());
     primary.insert("new");
 
@@ -78,6 +68,30 @@ final class UpgradeJobIT {
     Path diverged = Files.createDirectory(standby.disk().resolve("data.kept-20200101-000000"));
     Files.writeString(diverged.resolve("PG_VERSION"), "13");
     assertThat(keptWarnings(standby)).hasSize(2).allMatch(text -> text.contains("primary lacks"));
+  }
+
+  @Test
+  void wayBackOutlastsAnUpgradeInPlaceThatKeepsOneBackup(TestCluster cluster) throws Exception {
+    TestRepository created = TestRepository.create(cluster, Installation.OLDER, Layout.PLAIN);
+    TestServer primary = created.primary();
+    TestRepository repository = new TestRepository(created.policy().withKeep(1), primary);
+    String formerSystem = cluster.state().system();
+    String formerVersion = primary.data().version();
+
+    primary.complete(Order.Task.PREPARE_UPGRADE, to, repository.argument(), "in-place=true");
+    Path wal = repository.archiveWal();
+    primary.cutOver();
+    commit(cluster, primary, formerSystem);
+    primary.complete(Order.Task.FINISH_UPGRADE, repository.argument());
+
+    assertThat(repository.backups())
+        .extracting(each -> each.database().version())
+        .containsExactly(formerVersion, primary.data().version());
+    assertThat(wal).exists();
+
+    primary.complete(Order.Task.TAKE_BACKUP, repository.argument(), "full=true");
+    assertThat(repository.backups()).hasSize(1);
+    assertThat(wal).doesNotExist();
   }
 
   @Test
@@ -138,6 +152,20 @@ final class UpgradeJobIT {
 
     assertThat(primary.refusal(Order.Task.PREPARE_UPGRADE, to))
         .contains("lies inside the data directory");
+  }
+
+  private static void commit(TestCluster cluster, TestServer primary, String formerSystem) {
+    cluster.put(
+        new Cutover(
+            TestServer.ORDER,
+            Cutover.Kind.UPGRADE,
+            Cutover.Phase.COMMITTED,
+            primary.name(),
+            formerSystem,
+            "",
+            false,
+            Cutover.Method.BESIDE,
+            ""));
   }
 
   private static String secretKey(TestServer server) throws Exception {

@@ -1,0 +1,121 @@
+package org.rale.pg.server.backup;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.rale.postgres.TypedOrder.PlanExpiry.After;
+
+/**
+ * The backups as the {@link Retention} sees them. It is pure.
+ *
+ * <p>A way back is a backup by which a restore or an upgrade can be undone: one that the command
+ * has taken for that, or the last one of an earlier major version.
+ *
+ * @param ends see {@link Catalog#ends}
+ * @param uncounted the ways back that were taken in addition to the regular backups
+ * @param waysBack all of them
+ */
+record BackupSeries(
+    NavigableMap<String, Instant> ends, Set<String> uncounted, Set<String> waysBack) {
+  private static final String PURPOSE = "rale-pg-purpose";
+
+  /** The annotation of a backup that a command takes as its way back. It is stored. */
+  static final Map<String, String> WAY_BACK = Map.of(PURPOSE, "way-back");
+
+  /** One is too few, because an upgrade takes that itself, and a restore can make one due. */
+  private static final int OUTLASTED_BY = 2;
+
+  /**
+   * @param annotated see {@link Repository#canAnnotate}. If not, a full backup is taken for a way
+   *     back if none was due, and its timeline has no later backup and has ended
+   * @param timeline that of the primary
+   */
+  static BackupSeries of(Catalog catalog, boolean annotated, long timeline) {
+    Set<String> uncounted = new TreeSet<>();
+    Set<String> waysBack = new TreeSet<>();
+    List<Catalog.Backup> backups = catalog.backups();
+    Instant fullDue = Instant.MIN;
+    for (int index = 0; index < backups.size(); index++) {
+      Catalog.Backup backup = backups.get(index);
+      Optional<Catalog.Backup> next = backups.stream().skip(index + 1L).findFirst();
+      boolean full = backup.type().equals("full");
+      boolean endsTimeline =
+          next.map(each -> each.end().timeline()).orElse(timeline) > backup.end().timeline();
+      if (isMarked(catalog, backup)
+          || (!annotated && full && endsTimeline && backup.began().isBefore(fullDue))) {
+        uncounted.add(backup.label());
+        waysBack.add(backup.label());
+      } else if (full) {
+        fullDue = backup.began().plus(BackupSchedule.BETWEEN_FULL);
+      }
+      if (!next.map(Catalog.Backup::database)
+          .or(catalog::current)
+          .equals(Optional.of(backup.database()))) {
+        waysBack.add(backup.label());
+        fullDue = Instant.MIN;
+      }
+    }
+    return new BackupSeries(catalog.ends(), uncounted, waysBack);
+  }
+
+  static boolean isMarked(Catalog catalog, Catalog.Backup backup) {
+    return catalog.annotation(backup.label(), PURPOSE).equals(WAY_BACK.get(PURPOSE));
+  }
+
+  /** Returns the series as the next expiry will find it, if the backups until then are sound. */
+  BackupSeries after(After after, boolean fullDue, Instant now) {
+    return switch (after) {
+      case NO_BACKUP -> sparingNone();
+      case NEXT_BACKUP -> plus(fullDue, now);
+      case FULL_BACKUP -> plus(/* full= */ true, now);
+      case RESTORE_IN_PLACE -> plusWayBack(/* full= */ true, now).plus(fullDue, now);
+      case UPGRADE ->
+          new BackupSeries(ends, uncounted, withLast(waysBack)).plus(/* full= */ true, now);
+      case UPGRADE_IN_PLACE -> plusWayBack(/* full= */ false, now).plus(/* full= */ true, now);
+    };
+  }
+
+  /** Returns the series for {@code rale-pg backup expire}, which makes no exceptions. */
+  BackupSeries sparingNone() {
+    return new BackupSeries(ends, uncounted, Set.of());
+  }
+
+  /** Returns the ways back that stay however short the retention is. */
+  Stream<String> spared() {
+    String replacement = counted(".*F").skip(OUTLASTED_BY - 1).findFirst().orElse("");
+    return waysBack.stream().filter(label -> label.compareTo(replacement) >= 0);
+  }
+
+  /** Returns the labels that match a pattern, the latest first. */
+  Stream<String> all(String labels) {
+    return ends.descendingKeySet().stream().filter(label -> label.matches(labels));
+  }
+
+  /** Like {@link #all}, for the backups that count toward the retention. */
+  Stream<String> counted(String labels) {
+    return all(labels).filter(label -> !uncounted.contains(label));
+  }
+
+  private BackupSeries plus(boolean full, Instant now) {
+    NavigableMap<String, Instant> more = new TreeMap<>(ends);
+    // This label sorts after all others.
+    more.put((ends.isEmpty() ? "" : ends.lastKey()) + (full ? "+F" : "+D"), now);
+    return new BackupSeries(more, uncounted, waysBack);
+  }
+
+  private BackupSeries plusWayBack(boolean full, Instant now) {
+    BackupSeries more = plus(full, now);
+    return new BackupSeries(more.ends, more.withLast(uncounted), more.withLast(waysBack));
+  }
+
+  private Set<String> withLast(Set<String> labels) {
+    return Stream.concat(labels.stream(), all(".*").limit(1)).collect(Collectors.toSet());
+  }
+}
