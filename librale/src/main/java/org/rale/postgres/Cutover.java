@@ -12,9 +12,12 @@ import org.rale.protocol.MessageWord;
  *
  * @param node the server that makes the exchange, which is the last one to have held the lock
  * @param formerSystem the system identifier of the database that is replaced
- * @param target a hash of the command's arguments, by which a repetition is recognized
+ * @param target a hash of the command's arguments as they were typed. Releases up to 0.6 recognize
+ *     a repetition by this alone
  * @param method release 0.5 knows only {@link Method#BESIDE}
  * @param reason why it was canceled; otherwise empty
+ * @param goal null for an upgrade, and once a command or an agent before release 0.7 has written
+ *     the key
  */
 public record Cutover(
     String id,
@@ -25,7 +28,22 @@ public record Cutover(
     String target,
     boolean pausesPoolers,
     Method method,
-    String reason) {
+    String reason,
+    @Nullable RestoreGoal goal) {
+
+  /** Makes one without a goal. */
+  public Cutover(
+      String id,
+      Kind kind,
+      Phase phase,
+      String node,
+      String formerSystem,
+      String target,
+      boolean pausesPoolers,
+      Method method,
+      String reason) {
+    this(id, kind, phase, node, formerSystem, target, pausesPoolers, method, reason, null);
+  }
 
   /** What becomes of the former database. The names are stored. */
   public enum Method {
@@ -44,6 +62,11 @@ public record Cutover(
 
     public String word() {
       return Text.word(this);
+    }
+
+    /** Returns the command that never replaces the database, however late or often it is run. */
+    public String finishCommand() {
+      return "rale-pg " + word() + " --finish";
     }
   }
 
@@ -79,7 +102,8 @@ public record Cutover(
         fields.getOrDefault("target", ""),
         "true".equals(fields.get("poolers")),
         Text.constant(fields.getOrDefault("method", ""), Method.BESIDE),
-        MessageWord.decode(fields.getOrDefault("reason", "")));
+        MessageWord.decode(fields.getOrDefault("reason", "")),
+        RestoreGoal.parse(fields));
   }
 
   /** Returns the cutover during which no server may take the lock; null if none is under way. */
@@ -98,13 +122,29 @@ public record Cutover(
         && (cutover.phase == Phase.COMMITTED || cutover.phase == Phase.FINISHED);
   }
 
+  public boolean isUnfinished() {
+    return phase != Phase.FINISHED && phase != Phase.CANCELED;
+  }
+
+  /** Returns its kind, with the target if that is known. */
+  public String describe() {
+    return kind.word() + (goal == null ? "" : " to " + goal.describe());
+  }
+
+  /** Returns what the history records once it is committed. */
+  public ChangeCause cause() {
+    return kind == Kind.UPGRADE
+        ? ChangeCause.DATABASE_UPGRADED
+        : ChangeCause.DATABASE_RESTORED.followedBy(goal == null ? "" : ", to " + goal.describe());
+  }
+
   public Cutover in(Phase next) {
-    return new Cutover(id, kind, next, node, formerSystem, target, pausesPoolers, method, "");
+    return new Cutover(id, kind, next, node, formerSystem, target, pausesPoolers, method, "", goal);
   }
 
   public Cutover canceled(String why) {
     return new Cutover(
-        id, kind, Phase.CANCELED, node, formerSystem, target, pausesPoolers, method, why);
+        id, kind, Phase.CANCELED, node, formerSystem, target, pausesPoolers, method, why, goal);
   }
 
   /**
@@ -125,7 +165,8 @@ public record Cutover(
                         target,
                         pausesPoolers,
                         MessageWord.encode(reason))
-                + (method == Method.BESIDE ? "" : " method=" + Text.word(method)));
+                + (method == Method.BESIDE ? "" : " method=" + Text.word(method))
+                + (goal == null ? "" : " " + goal.encode()));
   }
 
   /** Returns what the administrator has to know, unless it has ended. */
@@ -141,9 +182,8 @@ public record Cutover(
           Optional.of(
               Problem.of(
                   ProblemCode.CUTOVER_UNFINISHED,
-                  "the database was replaced, but rale-pg %s has not finished"
-                      .formatted(kind.word()),
-                  "if it was interrupted, repeat it with the same options"));
+                  "the database was replaced, but the %s has not finished".formatted(describe()),
+                  "if its command was interrupted, run " + kind.finishCommand()));
       case FINISHED, CANCELED -> Optional.empty();
     };
   }

@@ -61,7 +61,8 @@
  *
  * <p>The keys {@code cutover} and {@code detail/order/NAME}, and {@code order} and {@code backup}
  * under {@code pg-config/CLUSTER/}, have version 1. A cutover begins only after every server has
- * answered an order, which earlier agents don't.
+ * answered an order, which earlier agents don't. Release 0.7 adds the fields of {@link
+ * org.rale.postgres.RestoreGoal} to {@code cutover}; earlier agents ignore and drop them.
  *
  * <h2>New in release 0.6</h2>
  *

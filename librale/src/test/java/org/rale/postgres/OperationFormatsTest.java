@@ -34,6 +34,23 @@ final class OperationFormatsTest {
   }
 
   @Test
+  void goalOfARestoreIsOptionalAndSurvivesEachPhase() {
+    String of06 =
+        "version=1 id=7f kind=restore phase=committed node=pg1 former=71 target=ab poolers=false"
+            + " reason= method=in_place";
+    String stored = of06 + " to=2027-03-01T14:30:00.000001Z timeline=2 stanza=main repository=cd";
+    for (String value : List.of(of06, stored)) {
+      ClusterState state = state(Key.CUTOVER, value);
+      Cutover cutover = Cutover.of(state).canceled("why").in(Cutover.Phase.COMMITTED);
+      assertThat(cutover.replacing(state).changes().get(0).value()).isEqualTo(value);
+      assertThat(cutover.problem().orElseThrow().hint()).endsWith("rale-pg restore --finish");
+    }
+    assertThat(Cutover.of(state(Key.CUTOVER, stored)).cause().message())
+        .endsWith("to 2027-03-01 14:30:00.000001 UTC on timeline 2");
+    assertThat(Cutover.of(state(Key.CUTOVER, stored.replace("-03-", "-13-"))).goal()).isNull();
+  }
+
+  @Test
   void agentTaskOrderRoundTripsInVersion1AndNewerVersionIsIgnored() {
     String stored =
         "{'version':1,'id':'7f','task':'check_upgrade','servers':['pg1'],'arguments':{'to':'18'}}"

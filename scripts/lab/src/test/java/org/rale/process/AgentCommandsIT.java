@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -31,9 +32,11 @@ import org.rale.pg.config.ClientSettings;
 import org.rale.pg.store.ClusterStore;
 import org.rale.pg.store.StoreChannel;
 import org.rale.postgres.Answer;
+import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
 import org.rale.postgres.Position;
+import org.rale.postgres.RestoreGoal;
 import org.rale.postgres.ServerRequest;
 
 /** The commands of rale-pg against a real raled. The test plays the part of the agents. */
@@ -371,6 +374,43 @@ class AgentCommandsIT {
   }
 
   @Test
+  void interruptedRestoreNamesWhatCancelsItAndWhatOnlyFinishesIt() throws Exception {
+    assertThat(run("restore", "--finish").err()).contains("no restore to finish");
+    String cutover =
+        "version=1 id=7f kind=restore node=pg1 method=in_place to=2026-03-01T14:30:00Z timeline=1 stanza=main repository=%s phase="
+            .formatted(
+                RestoreGoal.of(
+                        Optional.empty(),
+                        1,
+                        new BackupPolicy(
+                            BackupPolicy.Location.DIRECTORY, home.toString(), "main", null, 0))
+                    .repository());
+    put("cutover", cutover + "stopping");
+    RalePg watching = start("", "restore", "--finish");
+    Until.holds(
+        "it watches", () -> Files.readString(watching.err()).contains("stopping the database"));
+    watching.process().destroy();
+    assertThat(watching.end().err())
+        .contains("goes on", "overwrites", "rale-pg restore --cancel", "rale-pg restore --finish");
+
+    put("cutover", cutover + "committed");
+    assertThat(
+            run(
+                    "restore",
+                    "--to",
+                    "2026-03-01 15:30+01",
+                    "--repository",
+                    home.toString(),
+                    "--stanza",
+                    "main",
+                    "--yes")
+                .out())
+        .contains("not replaced a second time");
+    assertThat(get("cutover")).contains("id=7f", "phase=finished");
+    assertThat(run("restore", "--finish").out()).contains("complete already");
+  }
+
+  @Test
   void failoverNeedsNoPrimaryARunningStandbyAndConfirmationOfWalLoss() throws Exception {
     assertThat(run("failover", "--to", "pg2", "--yes").err()).contains("Use rale-pg switchover");
     delete("primary");
@@ -442,7 +482,7 @@ class AgentCommandsIT {
           public void note(String text) {}
 
           @Override
-          public void interrupted() {}
+          public void interrupted(String outcome) {}
         });
   }
 

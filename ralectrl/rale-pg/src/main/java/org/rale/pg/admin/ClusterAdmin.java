@@ -50,8 +50,12 @@ public final class ClusterAdmin implements AutoCloseable {
   public interface Listener {
     void note(String text);
 
-    /** The process is ending, and withdraws its request. Any later failure results from that. */
-    void interrupted();
+    /**
+     * The process is ending, and withdraws its request. Any later failure results from that.
+     *
+     * @param outcome what becomes of the work
+     */
+    void interrupted(String outcome);
   }
 
   final ClientSettings settings;

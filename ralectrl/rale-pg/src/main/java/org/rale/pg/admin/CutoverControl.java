@@ -41,7 +41,8 @@ public final class CutoverControl {
     if (other != null) {
       throw Failure.failed(
           "the database is stopped for another " + other.kind().word(),
-          "Wait for it, or run rale-pg " + other.kind().word() + " --cancel.");
+          "Wait for it with %s, or run rale-pg %s --cancel."
+              .formatted(other.kind().finishCommand(), other.kind().word()));
     } else if (state.has(Key.PAUSE)) {
       throw Failure.failed("the cluster is in maintenance", "Run rale-pg resume first.");
     } else if (state.has(Key.RESTORED) || state.has(Key.SWITCHOVER) || state.has(Key.HANDOVER)) {
@@ -89,6 +90,37 @@ public final class CutoverControl {
         && Successors.canReplace(state, state.holder());
   }
 
+  /**
+   * Fails unless the cluster is still the one for which the administrator has agreed to the plan.
+   */
+  static void requireAsPlanned(
+      ClusterState planned, ClusterState state, Cutover cutover, long reserved) throws Failure {
+    Cutover last = Cutover.of(state);
+    if (last != null
+        && Cutover.isCommitted(state, last.id())
+        && !Cutover.isCommitted(planned, last.id())) {
+      throw Failure.failed(
+          "another %s has been made since the plan, so the database was not stopped"
+              .formatted(last.describe()),
+          "See rale-pg history.");
+    }
+    if (!leader(state).equals(planned.lastHolder())
+        || !Orders.allServers(state).equals(Orders.allServers(planned))
+        || !state.system().equals(planned.system())
+        || (reserved != 0 && state.get(Key.TIMELINE).number() != reserved)) {
+      throw Failure.failed(
+          "the primary or the servers have changed during the preparation, so the database was not"
+              + " stopped",
+          "Try again.");
+    }
+    if (cutover.kind() == Cutover.Kind.UPGRADE) {
+      requireStreaming(state);
+    }
+    if (cutover.method() != Cutover.Method.BESIDE) {
+      requireSameTerms(planned, state, cutover.method());
+    }
+  }
+
   private static void requireSameTerms(
       ClusterState planned, ClusterState state, Cutover.Method method) throws Failure {
     Reinit.requireOverwriting(state);
@@ -115,44 +147,20 @@ public final class CutoverControl {
    * @param planned the state for which the servers have prepared
    * @param reserved the timeline of a restored database; 0 for an upgrade
    */
-  public Cutover begin(
-      ClusterState planned,
-      Cutover.Kind kind,
-      Cutover.Method method,
-      String target,
-      long reserved,
-      boolean pausesPoolers)
-      throws Failure {
+  public void begin(ClusterState planned, Cutover cutover, long reserved) throws Failure {
     ClusterState state = admin.state();
-    if (!leader(state).equals(planned.lastHolder())
-        || !Orders.allServers(state).equals(Orders.allServers(planned))
-        || !state.system().equals(planned.system())
-        || (reserved != 0 && state.get(Key.TIMELINE).number() != reserved)) {
-      throw Failure.failed(
-          "the primary or the servers have changed during the preparation, so the database was not"
-              + " stopped",
-          "Try again.");
-    }
-    if (kind == Cutover.Kind.UPGRADE) {
-      requireStreaming(state);
-    }
-    if (method != Cutover.Method.BESIDE) {
-      requireSameTerms(planned, state, method);
-    }
+    requireAsPlanned(planned, state, cutover, reserved);
     orders.requireCurrent();
-    Cutover cutover =
-        new Cutover(
-            orders.id,
-            kind,
-            Cutover.Phase.STOPPING,
-            state.lastHolder(),
-            state.system(),
-            target,
-            pausesPoolers,
-            method,
-            "");
+    orders.ifInterrupted(goesOn(cutover));
     admin.write(Protocol.beginCutover(state, cutover).ifUnchanged(state, Key.TIMELINE));
-    return cutover;
+  }
+
+  private static String goesOn(Cutover cutover) {
+    return "the %1$s goes on without this command, and %2$s the database. To prevent that, run rale-pg %1$s --cancel at once. Otherwise run %3$s"
+        .formatted(
+            cutover.kind().word(),
+            cutover.method() == Cutover.Method.BESIDE ? "replaces" : "overwrites",
+            cutover.kind().finishCommand());
   }
 
   /** Returns the primary of the new database, or fails once the former database is back. */
@@ -160,6 +168,7 @@ public final class CutoverControl {
     ClusterState state = admin.state();
     Deadline nextNote = Deadline.in(Duration.ZERO);
     for (Cutover now; (now = Cutover.underWay(state)) != null; state = orders.next()) {
+      orders.ifInterrupted(goesOn(now));
       Member member = state.member(now.node());
       Progress progress = member == null ? null : member.agent().progress();
       if (progress == null || progress.task() == Progress.Task.CHECKPOINT) {
@@ -170,13 +179,20 @@ public final class CutoverControl {
       }
     }
     if (Cutover.isCommitted(state, begun.id())) {
+      orders.ifInterrupted(
+          "the database is replaced already, so it is too late for --cancel. The agents go on to"
+              + " start it, and to clone any standbys. Run "
+              + begun.kind().finishCommand());
       return await("the new database has no primary", ClusterState::hasPrimary).holder();
     }
     Cutover ended = Cutover.of(state);
-    String canceled =
-        "the %s was canceled: %s"
-            .formatted(
-                begun.kind().word(), ended == null ? "raled has lost its record" : ended.reason());
+    if (ended == null || !ended.id().equals(begun.id())) {
+      throw Failure.failed(
+          "raled no longer has the record of this %s, which may have replaced the database"
+              .formatted(begun.kind().word()),
+          "See rale-pg history and rale-pg list.");
+    }
+    String canceled = "the %s was canceled: %s".formatted(begun.kind().word(), ended.reason());
     admin.progress("returning to the former database");
     throw Failure.failed(
         canceled,
@@ -220,6 +236,7 @@ public final class CutoverControl {
   }
 
   private String awaitFormer(String outcome) throws Failure, InterruptedException {
+    orders.ifInterrupted("the agents go on returning to the former database");
     return await(
             outcome + ", but the former database has no primary",
             state -> {

@@ -33,19 +33,37 @@ public final class Orders implements AutoCloseable {
   private static final Duration BETWEEN_NOTES = Duration.ofSeconds(2);
 
   final ClusterAdmin admin;
-  final String id = Long.toHexString(new SecureRandom().nextLong());
+  public final String id = Long.toHexString(new SecureRandom().nextLong());
   private final ConfigurationStore store;
   private final RequestLease lease;
   private final Consumer<String> warn;
   private final Map<String, String> shown = new HashMap<>();
   private Deadline nextNote = Deadline.in(Duration.ZERO);
   private long revision;
+  private String outcome = RequestLease.NOT_UNDONE;
+  private boolean interrupted;
 
   public Orders(ClusterAdmin admin, Consumer<String> warn) throws Failure {
     this.admin = admin;
     this.warn = warn;
     store = admin.configuration();
-    lease = new RequestLease(admin);
+    lease = new RequestLease(admin, this::interrupt);
+  }
+
+  /**
+   * Sets what Ctrl-C reports from now on. The main thread outlives the signal for a moment, so this
+   * fails if another outcome has been reported already.
+   */
+  public synchronized void ifInterrupted(String next) throws Failure {
+    if (interrupted) {
+      throw Failure.failed("the command was interrupted", null);
+    }
+    outcome = next;
+  }
+
+  private synchronized void interrupt() {
+    interrupted = true;
+    admin.listener.interrupted(outcome);
   }
 
   /** Returns the names of all servers, and fails if one could not be checked. */

@@ -11,6 +11,8 @@ import org.rale.ralectrl.output.ShutdownAction;
  * never acts on a request for which nobody waits.
  */
 final class RequestLease implements AutoCloseable {
+  static final String NOT_UNDONE = "what the agent has begun is not undone";
+
   private static final long TTL_MS = 30_000;
   private static final Duration RENEWAL = Duration.ofSeconds(3);
 
@@ -21,7 +23,7 @@ final class RequestLease implements AutoCloseable {
 
   RequestLease(ClusterAdmin admin) throws Failure {
     // The main thread would take the end of the request for the agent's refusal.
-    this(admin, admin.listener::interrupted);
+    this(admin, () -> admin.listener.interrupted(NOT_UNDONE));
   }
 
   RequestLease(ClusterAdmin admin, Runnable onInterrupt) throws Failure {

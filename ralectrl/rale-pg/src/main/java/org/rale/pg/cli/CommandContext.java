@@ -17,8 +17,8 @@ record CommandContext(Arguments arguments, Terminal terminal, ClientSettings set
   }
 
   @Override
-  public void interrupted() {
-    note("interrupted; what the agent has begun is not undone");
+  public void interrupted(String outcome) {
+    note("interrupted; " + outcome);
     terminal.err().close();
   }
 }

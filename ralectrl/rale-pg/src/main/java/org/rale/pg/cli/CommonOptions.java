@@ -34,6 +34,8 @@ final class CommonOptions {
   static final Option CANCEL =
       Option.flag(
           "Return to the former database while it is stopped for the exchange.", "--cancel");
+  static final Option FINISH =
+      Option.flag("Only finish what an interrupted command has begun.", "--finish");
 
   static final Option IN_PLACE =
       Option.flag(

@@ -4,7 +4,6 @@ import static org.rale.pg.cli.CommonOptions.CANCEL;
 import static org.rale.pg.cli.CommonOptions.PGBACKREST_CONFIG;
 import static org.rale.pg.cli.CommonOptions.REPOSITORY;
 import static org.rale.pg.cli.CommonOptions.STANZA;
-import static org.rale.pg.cli.CommonOptions.TO;
 
 import java.util.List;
 import org.rale.pg.admin.ClusterAdmin;
@@ -58,15 +57,15 @@ final class RestoreCommand extends OperationCommand {
             STANZA,
             KEEP_SETTINGS,
             FORCE,
-            CANCEL));
+            CANCEL,
+            CommonOptions.FINISH));
   }
 
   @Override
   public void check(Arguments arguments) throws Failure {
-    if (arguments.has(TO) == arguments.has(CANCEL)) {
-      throw arguments.usage("restore needs either --to or --cancel");
-    }
-    for (Option other : List.of(CommonOptions.IN_PLACE, KEEP_SETTINGS, CANCEL)) {
+    CutoverDialog.checkOptions(arguments);
+    for (Option other :
+        List.of(CommonOptions.IN_PLACE, KEEP_SETTINGS, CANCEL, CommonOptions.FINISH)) {
       if (arguments.has(CommonOptions.INTO) && arguments.has(other)) {
         throw arguments.usage("--into and " + other.name() + " exclude each other");
       }

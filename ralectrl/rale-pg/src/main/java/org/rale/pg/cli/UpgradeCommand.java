@@ -1,7 +1,6 @@
 package org.rale.pg.cli;
 
 import static org.rale.pg.cli.CommonOptions.CANCEL;
-import static org.rale.pg.cli.CommonOptions.TO;
 
 import java.util.List;
 import org.rale.pg.admin.ClusterAdmin;
@@ -34,14 +33,13 @@ final class UpgradeCommand extends OperationCommand {
                 "Upgrade although the WAL archive is not known to keep the versions apart.",
                 "--force"),
             CommonOptions.IN_PLACE,
-            CANCEL));
+            CANCEL,
+            CommonOptions.FINISH));
   }
 
   @Override
   public void check(Arguments arguments) throws Failure {
-    if (arguments.has(TO) == arguments.has(CANCEL)) {
-      throw arguments.usage("upgrade needs either --to or --cancel");
-    }
+    CutoverDialog.checkOptions(arguments);
   }
 
   @Override

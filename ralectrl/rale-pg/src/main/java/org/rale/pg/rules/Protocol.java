@@ -186,15 +186,13 @@ public final class Protocol {
             .putFor(Key.HANDOVER, seen.node(), reservedMs);
     if (cutover.kind() == Cutover.Kind.UPGRADE) {
       return withDatabase(
-          because(update, seen, ChangeCause.DATABASE_UPGRADED, stoppedAt),
-          state,
-          converted.system());
+          because(update, seen, cutover.cause(), stoppedAt), state, converted.system());
     }
     if (!converted.system().equals(state.system())) {
       update = update.put(Key.SYSTEM, converted.system()).delete(Key.ARCHIVED);
     }
     Position end = converted.end();
-    return because(update, seen, ChangeCause.DATABASE_RESTORED, stoppedAt)
+    return because(update, seen, cutover.cause(), stoppedAt)
         .ifUnchanged(state, Key.PRIMARY, Key.LAST)
         .put(Key.SYNC, Quorum.NONE.encode(seen.node(), 0))
         .put(Key.POSITION, end.encode())

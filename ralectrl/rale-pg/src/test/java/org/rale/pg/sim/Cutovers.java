@@ -1,5 +1,7 @@
 package org.rale.pg.sim;
 
+import java.time.Instant;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.rules.Consent;
@@ -11,6 +13,7 @@ import org.rale.postgres.ClusterState;
 import org.rale.postgres.Cutover;
 import org.rale.postgres.Key;
 import org.rale.postgres.Position;
+import org.rale.postgres.RestoreGoal;
 import org.rale.postgres.Successors;
 import org.rale.postgres.Update;
 import org.rale.sim.SimFailure;
@@ -82,7 +85,11 @@ final class Cutovers {
                 "",
                 kind == Cutover.Kind.UPGRADE,
                 method,
-                "")));
+                "",
+                kind == Cutover.Kind.UPGRADE
+                    ? null
+                    : new RestoreGoal(
+                        Optional.of(Instant.parse("2027-03-01T14:30:00Z")), 1, "main", "ab"))));
   }
 
   private static boolean answersOrders(Machine machine, ClusterState state) {

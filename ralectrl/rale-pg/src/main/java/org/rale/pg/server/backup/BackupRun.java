@@ -10,7 +10,7 @@ import java.util.function.Consumer;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.postgres.BackupPolicy;
-import org.rale.postgres.TypedOrder;
+import org.rale.postgres.TypedOrder.PlanExpiry.After;
 
 /**
  * Takes a backup, and deletes those that have expired. The orders and the timer both use it.
@@ -23,13 +23,20 @@ record BackupRun(
   private static final int MAX_LABELS = 500;
 
   /** Returns the retention in force and what it will delete, as sentences. It changes nothing. */
-  List<String> plan(TypedOrder.PlanExpiry.After after) throws IOException, OperationException {
+  List<String> plan(After after) throws IOException, OperationException {
     Catalog catalog = repository.catalog();
     Retention retention = repository.retention(policy.keep());
     Instant now = Instant.now();
-    BackupSeries series = series(catalog).after(after, BackupSchedule.isFullDue(catalog, now), now);
+    // After an interrupted upgrade, the stanza may not know the new version yet.
+    String version = host.data().version();
+    boolean upgraded =
+        after != After.NO_BACKUP
+            && catalog.current().filter(each -> !each.version().equals(version)).isPresent();
+    BackupSeries series =
+        series(catalog)
+            .after(upgraded ? After.UPGRADE : after, BackupSchedule.isFullDue(catalog, now), now);
     List<String> expired = retention.allowingFor(series, now).expired(series, now);
-    if (after == TypedOrder.PlanExpiry.After.NO_BACKUP) {
+    if (after == After.NO_BACKUP) {
       return List.of(retention.describe(), "Delete " + names(expired) + ".");
     } else if (!retention.automatic()) {
       return List.of("Delete no backup, because pgBackRest's option expire-auto is off.");

@@ -20,15 +20,16 @@ final class Surroundings {
 
   static void report(OrderContext run) throws IOException {
     DataDirectory data = run.host().data();
-    if (mixesVersions(ServerConfiguration.ofData(data.path()))) {
+    boolean mixes = mixesVersions(ServerConfiguration.ofData(data.path()));
+    if (mixes) {
       run.warn(
           "unless your archiver keeps the versions apart, the new one writes into the old one's WAL"
               + " archive: see \"The WAL archive\" in UPGRADE.md");
-      // The segments' numbers go on rising, but the timelines begin again. The first has no file.
-      long timeline =
-          Math.max(run.cluster().position().timeline(), run.cluster().get(Key.TIMELINE).number());
-      run.found("overwrites", timeline > 1);
     }
+    // The segments' numbers go on rising, but the timelines begin again. The first has no file.
+    long timeline =
+        Math.max(run.cluster().position().timeline(), run.cluster().get(Key.TIMELINE).number());
+    run.found("overwrites", mixes && timeline > 1);
     List<Path> places = new ArrayList<>(List.of(data.path(), Disk.real(data.path())));
     data.layout().links().forEach(link -> places.add(link.target()));
     int version = run.host().version();

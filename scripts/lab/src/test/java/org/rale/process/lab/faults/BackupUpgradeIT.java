@@ -3,6 +3,7 @@ package org.rale.process.lab.faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.rale.process.lab.faults.BackupRestoreIT.REPOSITORY;
 
+import org.rale.postgres.ProblemCode;
 import org.rale.process.Until;
 import org.rale.process.lab.ClusterTest;
 import org.rale.process.lab.Machine;
@@ -46,6 +47,28 @@ class BackupUpgradeIT {
     primary.ralePg(beforeUpgrade.restore()).require();
     cluster.load().requireRestored(primary, beforeUpgrade.before(), beforeUpgrade.after());
     awaitArchiving(primary);
+  }
+
+  @ClusterTest
+  @WithCluster(
+      olderMachines = "all",
+      failover = "lease",
+      agentSettings = {"http_port = 8008", "ttl = " + UpgradeIT.TTL_SECONDS},
+      limitSeconds = 1500)
+  void restoreThatTheEarlierReleaseLeftUnfinishedIsOnlyFinished(PgCluster cluster) {
+    BackupRestoreIT.enableBackups(cluster, "never");
+    Moment target = Moment.now(cluster);
+    Server primary = Interruption.COMMITTED.strike(cluster, target.restore());
+    cluster.load().requireRestored(primary, target.before(), target.after());
+    cluster.machines().forEach(machine -> UpgradeIT.upgrade(cluster, machine));
+
+    assertThat(primary.ralePg("list").output()).contains("rale-pg restore --finish");
+    assertThat(primary.ralePg("restore", "--to", target.time(), "--dry-run").require())
+        .contains("not replaced a second time");
+    primary.ralePg("restore", "--finish").require();
+
+    cluster.store().awaitNoProblem(ProblemCode.CUTOVER_UNFINISHED);
+    assertThat(cluster.load().missingOn(primary)).isEmpty();
   }
 
   /** Restores the last backup by hand, and runs it until it has tried to archive. */

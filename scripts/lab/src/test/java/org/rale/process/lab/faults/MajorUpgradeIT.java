@@ -2,6 +2,7 @@ package org.rale.process.lab.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.util.EnumSet;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.rale.postgres.ProblemCode;
@@ -94,9 +95,42 @@ class MajorUpgradeIT {
     Server primary = cluster.awaitHealthy();
     assertThat(cluster.load().missingOn(primary)).isEmpty();
 
+    primary.sql("create table wanted as select 7");
     BackupRestoreIT.Moment target = BackupRestoreIT.Moment.now(cluster);
+    primary.sql("drop table wanted");
+    // Nothing has ended the target's WAL segment, so the command must have it archived.
+    JsonNode copy =
+        primary
+            .ralePg(
+                "restore",
+                "--to",
+                target.time(),
+                "--into",
+                Server.VOLUME + "/copy",
+                "--output",
+                "json")
+            .json();
+    assertThat(
+            primary.shellAsRoot(
+                copy.get("connect").asText().replace("DATABASE", "postgres")
+                    + " -XAtc 'table wanted'"))
+        .isEqualTo("7");
+    primary.shellAsRoot(copy.get("remove").asText());
+
     assertThat(primary.ralePg(target.restore()).require()).contains("The last commit");
     cluster.load().requireRestored(primary, target.before(), target.after());
+
+    assertThat(primary.ralePg("history").require())
+        .contains("from a backup, to " + target.time().substring(0, 19).replace('T', ' '));
+
+    BackupRestoreIT.Moment again = BackupRestoreIT.Moment.now(cluster);
+    assertThat(
+            cluster
+                .awaitHealthy()
+                .ralePg("restore", "--to", again.time(), "--in-place", "--yes")
+                .require())
+        .contains("HAS JUST BEEN MADE");
+    cluster.load().requireRestored(primary, again.before(), again.after());
 
     cluster.awaitHealthy().ralePg(UPGRADE).require();
     assertThat(cluster.servers()).allMatch(server -> server.majorVersion() > version);
@@ -115,7 +149,8 @@ class MajorUpgradeIT {
     }
     Server primary = Interruption.COMMITTED.strike(cluster, UPGRADE);
     assertThat(cluster.servers()).allMatch(server -> server.majorVersion() > version);
-    primary.ralePg(UPGRADE).require();
+    // The programs are the same, although the words are not.
+    primary.ralePg("upgrade", "--to", NEWER + "/", "--yes").require();
     cluster.store().awaitNoProblem(ProblemCode.CUTOVER_UNFINISHED);
   }
 
