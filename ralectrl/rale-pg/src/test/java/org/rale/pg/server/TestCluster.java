@@ -27,6 +27,7 @@ public final class TestCluster {
   private final List<TestServer> servers = new CopyOnWriteArrayList<>();
   private final List<TestCluster> others = new ArrayList<>();
   private final Map<String, Entry> keys = new HashMap<>();
+  private Initdb initdb = Initdb.USUAL;
 
   /** A guard is made to outlive its agent, and would outlive an interrupted run too. */
   private final Thread atExit = new Thread(() -> servers.forEach(TestServer::kill));
@@ -65,6 +66,11 @@ public final class TestCluster {
     return server;
   }
 
+  /** Chooses how the database of the next primary is created. */
+  public void use(Initdb options) {
+    initdb = options;
+  }
+
   /** Adds a running primary without rows, with these lines in its postgresql.conf. */
   public TestServer primary(Layout layout, String... settings) throws Exception {
     return primary(Installation.CURRENT, layout, settings);
@@ -73,7 +79,11 @@ public final class TestCluster {
   public TestServer primary(Installation installation, Layout layout, String... settings)
       throws Exception {
     TestServer server = add(installation);
-    Disk.copyInto(installation.template(server.host()), server.disk());
+    if (initdb.equals(Initdb.USUAL)) {
+      Disk.copyInto(installation.template(server.host()), server.disk());
+    } else {
+      initdb.create(server.host(), server.data().path());
+    }
     server.configure(settings);
     if (layout != Layout.PLAIN) {
       Path wal = server.data().file("pg_wal");

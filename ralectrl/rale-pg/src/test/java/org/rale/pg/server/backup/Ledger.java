@@ -16,7 +16,8 @@ import org.rale.pg.host.Disk;
  */
 final class Ledger {
   /**
-   * The database after one step of its life. Each step ends with a commit that is archived.
+   * The database after one step of its life. Unless it is {@link #quiet}, each step ends with a
+   * commit that is archived.
    *
    * @param parent the moment that it continues; null for the first
    * @param contents a word for each row, table and database
@@ -37,6 +38,9 @@ final class Ledger {
   /** Segments, and the directories of backups. */
   final Set<Path> damaged = new HashSet<>();
 
+  /** The numbers of the moments whose step has committed nothing. */
+  final Set<Integer> quiet = new HashSet<>();
+
   /** The first moment from which a stray copy has gone its own way. */
   int disputedFrom = Integer.MAX_VALUE;
 
@@ -54,7 +58,14 @@ final class Ledger {
 
   /** Returns the WAL with the next commit, without which nothing shows that a time was reached. */
   Set<Path> walAfter(Moment moment) {
-    return moment.number() == last().number() ? Set.of() : moments.get(moment.number() + 1).wal();
+    Set<Path> wal = new HashSet<>();
+    for (Moment next : moments.subList(moment.number() + 1, moments.size())) {
+      wal.addAll(next.wal());
+      if (!quiet.contains(next.number())) {
+        break;
+      }
+    }
+    return wal;
   }
 
   /** Returns the label of a sound backup from which the WAL leads beyond this moment. */

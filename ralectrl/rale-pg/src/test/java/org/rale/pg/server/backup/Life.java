@@ -15,9 +15,11 @@ import java.util.SplittableRandom;
 import java.util.TreeSet;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Runner;
+import org.rale.pg.host.TimelineHistory;
 import org.rale.pg.host.WalDirectory;
 import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Server;
+import org.rale.pg.server.Initdb;
 import org.rale.pg.server.Layout;
 import org.rale.pg.server.TestCluster;
 import org.rale.pg.server.TestRepository;
@@ -30,11 +32,15 @@ import org.rale.process.Until;
 
 /** What happens to a database and its repository. Every step is entered in a {@link Ledger}. */
 final class Life {
+  /** The last part of a segment's name is zero at each multiple of this. */
+  private static final long FOUR_GB = 1L << 32;
+
   final Ledger ledger = new Ledger();
   final List<String> story = new ArrayList<>();
 
   private final TestCluster cluster;
   private final SplittableRandom random;
+  private final Initdb initdb;
   private final Set<Path> seen = new HashSet<>();
   private TestRepository repository;
   private Set<String> contents = new TreeSet<>();
@@ -43,8 +49,18 @@ final class Life {
   Life(TestCluster cluster, SplittableRandom random) throws Exception {
     this.cluster = cluster;
     this.random = random;
+    int megabytes = any(List.of(1, 1, 2, 2, 4, 16, 32));
+    long size = (long) megabytes << 20;
+    long boundary = random.nextInt(3) * FOUR_GB;
+    initdb = new Initdb(megabytes, random.nextBoolean(), Math.max(0, boundary - (8 << 20) - size));
+    story.add(initdb.toString());
+    cluster.use(initdb);
     repository = TestRepository.create(cluster, Layout.PLAIN);
     createOrDrop("database");
+    long firstBackup = boundary - any(List.of(0, 0, 0, 2)) * size;
+    while (TimelineHistory.parseLsn(primary().value("select pg_current_wal_lsn()")) < firstBackup) {
+      repository.archiveWal();
+    }
     backUp(true);
   }
 
@@ -85,36 +101,57 @@ final class Life {
 
   /** The third full backup makes the first expire. */
   void backUp(boolean full) throws Exception {
+    Catalog.Backup backup = takeBackup(full);
+    enter("backup " + backup.label(), directory(backup));
+  }
+
+  /** Takes a backup that no commit follows. Its moment is the end that a listing prints. */
+  void backUpQuietly(boolean full) throws Exception {
+    Catalog.Backup backup = takeBackup(full);
+    ledger.quiet.add(ledger.moments.size());
+    enter("quiet backup " + backup.label(), ledger.last(), directory(backup), backup.ended());
+  }
+
+  private Path directory(Catalog.Backup backup) {
+    return Path.of(repository.policy().path(), "backup/main", backup.label());
+  }
+
+  private Catalog.Backup takeBackup(boolean full) throws Exception {
     Order.Reply reply =
         primary().complete(Order.Task.TAKE_BACKUP, repository.argument(), "full=" + full);
     Until.holds(
         "the backup's last second is over",
         () -> Instant.now().getEpochSecond() >= reply.number("ended"));
     Catalog.Backup backup = backup(reply.text("backup"));
-    String first = WalDirectory.segmentAt(timeline, backup.begin(), backup.segmentSize());
+    String first = WalDirectory.segmentAt(timeline, backup.begin(), initdb.segmentSize());
     // The WAL before the backup expires without harming it.
     List<Path> before =
         segments().stream()
             .filter(file -> Disk.name(file).compareTo(first) < 0 && seen.add(file))
             .toList();
     ledger.last().wal().addAll(before);
-    enter(
-        "backup " + backup.label(),
-        Path.of(repository.policy().path(), "backup/main", backup.label()));
+    return backup;
   }
 
   /**
-   * @param diverging whether the former primary archives a commit that its successor lacks
+   * @param diverging whether commits are archived that the successor lacks, at times on a timeline
+   *     that it has never seen
    */
   void failOver(boolean diverging) throws Exception {
     TestServer former = primary();
     TestServer successor = cluster.standbyOf(former);
-    repository.archiveWal();
+    enter("clone", null);
+    Moment shared = ledger.last();
     successor.catchUp(former);
     successor.stop();
     if (diverging) {
-      former.insert("unacknowledged");
-      repository.archiveWal();
+      if (random.nextInt(3) == 0) {
+        failOver(false);
+        former = primary();
+      }
+      insert();
+      // Nothing could show the loss of a timeline's last segment, so this one is never harmed.
+      seen.add(repository.archiveWal());
     }
     former.kill();
     cluster.forget(former);
@@ -131,7 +168,8 @@ final class Life {
         "each timeline has a history file",
         () -> successor.poll().notes().archived().timeline() == timeline);
     repository = new TestRepository(repository.policy(), successor);
-    enter(diverging ? "failover that loses a commit" : "failover", null);
+    contents = new TreeSet<>(shared.contents());
+    enter(diverging ? "failover that loses a commit" : "failover", shared, null);
   }
 
   /** Installs the restore that the primary has prepared. */
@@ -197,8 +235,7 @@ final class Life {
 
   void damageLastBackup() throws Exception {
     List<Catalog.Backup> backups = repository.backups();
-    Path backup =
-        Path.of(repository.policy().path(), "backup/main", backups.get(backups.size() - 1).label());
+    Path backup = directory(backups.get(backups.size() - 1));
     for (Path file : Disk.list(backup.resolve("pg_data/global"))) {
       Files.writeString(file, "damaged");
     }
@@ -214,7 +251,7 @@ final class Life {
             .orElseThrow();
   }
 
-  private Catalog.Backup backup(String label) throws Exception {
+  Catalog.Backup backup(String label) throws Exception {
     return repository.backups().stream()
         .filter(each -> each.label().equals(label))
         .findFirst()
@@ -236,9 +273,13 @@ final class Life {
 
   private void enter(String event, Moment parent, Path backup) throws Exception {
     repository.archiveWal();
+    enter(event, parent, backup, Instant.now().truncatedTo(ChronoUnit.MICROS));
+  }
+
+  private void enter(String event, Moment parent, Path backup, Instant now) throws Exception {
     Set<Path> wal = new TreeSet<>(segments());
     wal.removeIf(file -> !seen.add(file));
-    Instant now = Instant.now().truncatedTo(ChronoUnit.MICROS);
+
     story.add("%d: %s, timeline %d, %s".formatted(ledger.moments.size(), event, timeline, now));
     ledger.moments.add(
         new Moment(

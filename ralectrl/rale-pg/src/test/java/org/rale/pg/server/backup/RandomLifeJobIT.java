@@ -74,10 +74,14 @@ final class RandomLifeJobIT {
       for (round = 0; round < RESTORES; round++) {
         step();
         step();
-        if (round % 5 == 4) {
-          restoreToPrintedTime();
-        } else {
-          restoreAnywhere();
+        switch (random.nextInt(6)) {
+          case 0 -> restoreToPrintedTime();
+          case 1 -> restoreAfterQuietNight();
+          case 2 -> {
+            life.failOver(/* diverging= */ true);
+            restore(ledger.moments.get(ledger.last().number() - 1), random.nextBoolean());
+          }
+          default -> restore(recentMoment(), random.nextBoolean());
         }
       }
     } catch (Exception | AssertionError e) {
@@ -109,11 +113,22 @@ final class RandomLifeJobIT {
         ledger.moments.subList(Math.max(1, random.nextBoolean() ? count - 3 : 0), count));
   }
 
-  private void restoreAnywhere() throws Exception {
-    boolean onSpare = random.nextBoolean();
+  /** On the primary, the restore itself would end the quiet with a commit. */
+  private void restoreAfterQuietNight() throws Exception {
+    life.insert();
+    life.backUpQuietly(random.nextBoolean());
+    if (random.nextInt(4) > 0) {
+      life.damageLastBackup();
+    }
+    restore(ledger.last(), /* onSpare= */ true);
+    life.insert();
+  }
+
+  private void restore(Moment target, boolean onSpare) throws Exception {
     TestServer server = onSpare ? spare : life.primary();
-    Moment target = recentMoment();
-    boolean latest = target.number() == ledger.last().number() && (onSpare || random.nextBoolean());
+    boolean isLast = target.number() == ledger.last().number();
+    boolean latest =
+        isLast && !ledger.quiet.contains(target.number()) && (onSpare || random.nextBoolean());
     List<String> order = new ArrayList<>();
     if (!latest) {
       order.add(micros(target.time()));
@@ -126,7 +141,7 @@ final class RandomLifeJobIT {
     if (reply.state() == Order.Reply.State.FAILED
         && onSpare
         && target.number() >= ledger.disputedFrom) {
-      Moment next = ledger.moments.get(target.number() + (latest ? 0 : 1));
+      Moment next = ledger.moments.get(target.number() + (isLast ? 0 : 1));
       order.add(
           "timeline=" + (next.parent().number() == target.number() ? next : target).timeline());
       reply = prepare(server, order);
@@ -142,7 +157,9 @@ final class RandomLifeJobIT {
       assertThat(prepared(server))
           .as("the result of %s", reply)
           .containsExactlyInAnyOrderElementsOf(target.contents());
-      if (round % 5 == 2) {
+      if (round % 5 == 4 && onSpare && !reply.text("last-commit").isEmpty()) {
+        repeatToLastCommit(reply, target);
+      } else if (round % 5 == 2) {
         try (TestCopy copy = TestCopy.in(spare.disk().resolve("copy"), spare)) {
           copy.open(
               life.repository().policy(),
@@ -174,8 +191,21 @@ final class RandomLifeJobIT {
         .containsExactlyInAnyOrderElementsOf(ledger.last().contents());
   }
 
+  /** The time that a restore reports must lead to the same rows, unless it lies in the backup. */
+  private void repeatToLastCommit(Order.Reply first, Moment target) throws Exception {
+    Instant printed = Instant.parse(first.text("last-commit"));
+    if (!printed.isBefore(life.backup(first.text("backup")).ended())) {
+      life.story.add("again to " + printed);
+      Order.Reply reply =
+          prepare(spare, List.of(micros(printed), "timeline=" + first.number("timeline")));
+      assertThat(reply.state()).as(reply.message()).isEqualTo(Order.Reply.State.DONE);
+      assertThat(prepared(spare)).containsExactlyInAnyOrderElementsOf(target.contents());
+    }
+  }
+
   /** A listing can't know of damaged files, and prints times that may fall within a step. */
   private void restoreToPrintedTime() throws Exception {
+    life.insert();
     Tools tools = new Tools(spare.host(), new Runner(spare.host()));
     BackupPolicy policy = life.repository().policy();
     Stanza stanza = new Stanza(tools, policy, life.story::add);
@@ -191,7 +221,7 @@ final class RandomLifeJobIT {
               : Period.ranges(Period.leadingTo(branches.candidates().get(0), branches), branches);
     }
     if (ranges.isEmpty() || ledger.damaged.stream().anyMatch(Files::exists)) {
-      restoreAnywhere();
+      restore(recentMoment(), random.nextBoolean());
       return;
     }
     Period.Range range = life.any(ranges);
@@ -199,7 +229,10 @@ final class RandomLifeJobIT {
     life.story.add("trying " + time + " of " + ranges);
     Order.Reply reply = prepare(spare, List.of(micros(time)));
     assertThat(reply.state()).as(reply.message()).isEqualTo(Order.Reply.State.DONE);
-    Moment before = ledger.at(time);
+    boolean isEnd =
+        time.equals(ranges.get(ranges.size() - 1).to())
+            && ledger.backupFor(ledger.last()).isPresent();
+    Moment before = isEnd ? ledger.last() : ledger.at(time);
     Moment after = ledger.moments.get(Math.min(before.number() + 1, ledger.last().number()));
     assertThat(List.of(before.contents(), after.contents())).contains(Set.copyOf(prepared(spare)));
     restored++;
