@@ -49,7 +49,8 @@ get_a_table_back() {
   machine=$(primary)
   before=$(sql "$machine" "$sessions")
   logged "$machine" mount -t tmpfs -o X-mount.mkdir,mode=755 scratch /scratch
-  client <<<'create table orders as select generate_series(1, 1000) as id'
+  client <<<'create table orders (id int) partition by list (id); create table other_orders partition of orders default;
+    insert into orders select generate_series(1, 1000)'
   value[time]=$(sql "$machine" 'select now()') value[scratch]=/scratch value[database]=app value[table]=orders
   value[bin]=$earlier_postgresql
   client <<<'drop table orders'

@@ -118,6 +118,8 @@ public enum ProblemCode {
   // Backups, restores and upgrades.
   /** This server could not run archive_command or restore_command. */
   ARCHIVE_UNUSABLE,
+  /** A restore in place has failed, and so has its way back. */
+  RESTORE_NOT_UNDONE,
   BACKUP_FAILED,
   BACKUP_OVERDUE,
   /** The last backup has corrupt pages. */

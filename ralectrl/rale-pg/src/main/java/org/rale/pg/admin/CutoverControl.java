@@ -12,6 +12,8 @@ import org.rale.postgres.ClusterState;
 import org.rale.postgres.Cutover;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Progress;
 import org.rale.postgres.Successors;
 import org.rale.postgres.TypedOrder;
@@ -280,6 +282,14 @@ public final class CutoverControl {
       }
       List<String> activities = new ArrayList<>();
       for (Member member : state.members()) {
+        for (Problem warning : member.agent().warnings()) {
+          if (warning.code() == ProblemCode.RESTORE_NOT_UNDONE
+              && !state.has(Key.PRIMARY)
+              && state.lastHolder().equals(member.name())) {
+            throw Failure.failed(otherwise, "See rale-pg list.")
+                .with(List.of(warning.about(member.name()).text()));
+          }
+        }
         Progress progress = member.agent().progress();
         if (progress != null) {
           deadline = Deadline.in(PATIENCE);

@@ -102,13 +102,9 @@ final class CopyDialog {
     OrderContext run =
         new OrderContext(new Tools(host, new Runner(host)), source.state(), progress -> {});
     try (SideCopy copy = new SideCopy(run, server, policy, time, label, timeline)) {
-      if (time.isEmpty() || !source.archivesTo(policy) || copy.hasArchived(time.get())) {
-        make(run, copy, time);
-        return;
+      if (source.archivesTo(policy)) {
+        copy.completeArchive(() -> source.archiveLatestWal(policy));
       }
-    }
-    source.archiveLatestWal(policy);
-    try (SideCopy copy = new SideCopy(run, server, policy, time, label, timeline)) {
       make(run, copy, time);
     }
   }
@@ -225,37 +221,24 @@ final class CopyDialog {
   }
 
   private void printCommands(Host host) {
-    String as = source.wasRoot ? "runuser -u " + Host.user() + " -- env -C / " : "";
-    String login =
-        " -h %s -p %d -U %s -d DATABASE"
-            .formatted(directory, host.settings().address().port(), source.superuser());
-    String connect = as + host.program("psql") + login;
-    String dump =
-        "%s%s%s -t TABLE | %s%s -X -1 -v ON_ERROR_STOP=1 %s -d DATABASE -f -"
-            .formatted(
-                as,
-                host.program("pg_dump"),
-                login,
-                as,
-                host.program("psql"),
-                source.primaryOptions());
-    String remove =
-        "%1$s%2$s -D %3$s stop; %1$srm -r %3$s %3$s.*"
-            .formatted(as, host.program("pg_ctl"), host.data().path());
+    CopyCommands commands = new CopyCommands(host, source.primaryOptions(), source.wasRoot);
     dialog
         .json
         .field("data_directory", host.data().path().toString())
         .field("port", host.settings().address().port())
-        .field("connect", connect)
-        .field("copy_table", dump)
-        .field("remove", remove);
+        .field("connect", commands.connect())
+        .field("copy_table", commands.copyTable())
+        .field("compare_table", commands.compareTable())
+        .field("remove", commands.remove());
     List.of(
             "The copy is running. To connect to it:",
-            "  " + connect,
+            "  " + commands.connect(),
             "To copy a table back into the cluster:",
-            "  " + dump,
+            "  " + commands.copyTable(),
+            "To compare the number of its rows, including those in partitions:",
+            "  " + commands.compareTable(),
             "To remove the copy:",
-            "  " + remove)
+            "  " + commands.remove())
         .forEach(dialog::say);
   }
 }

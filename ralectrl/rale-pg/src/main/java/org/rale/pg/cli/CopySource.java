@@ -20,6 +20,7 @@ import org.rale.postgres.ClusterState;
 import org.rale.postgres.Member;
 import org.rale.postgres.TypedOrder;
 import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.output.Shell;
 
 /**
  * What this machine knows of the cluster whose backup a {@link CopyDialog} opens. A spare machine
@@ -131,13 +132,16 @@ final class CopySource implements AutoCloseable {
   String primaryOptions() {
     if (server != null && server.node().equals(state.holder())) {
       return "-h %s -p %d -U %s"
-          .formatted(server.socketDirectory(), server.address().port(), superuser);
+          .formatted(
+              Shell.word(server.socketDirectory().toString()),
+              server.address().port(),
+              Shell.word(superuser));
     }
     Member leader = state.leader();
     Address address = leader == null ? null : leader.address();
     return address == null
         ? "-h PRIMARY -U OWNER"
-        : "-h %s -p %d -U OWNER".formatted(address.host(), address.port());
+        : "-h %s -p %d -U OWNER".formatted(Shell.word(address.host()), address.port());
   }
 
   @Override

@@ -6,7 +6,7 @@ import java.util.stream.Collectors;
 import org.rale.pg.config.Settings;
 import org.rale.postgres.Address;
 import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.output.Output;
+import org.rale.ralectrl.output.Shell;
 import org.rale.ralectrl.tls.TlsFiles;
 
 /** The configurations of HAProxy and PgBouncer. */
@@ -171,7 +171,7 @@ public final class Proxies {
         local.pgbouncerUser(),
         passfile,
         poolers,
-        shellWord(local.file().toAbsolutePath().toString()),
+        Shell.word(local.file().toAbsolutePath().toString()),
         "-h %s -p %d -U %s -d postgres"
             .formatted(local.socketDirectory(), local.address().port(), local.superuser()),
         haproxy.host(),
@@ -212,11 +212,5 @@ public final class Proxies {
                     own.certificate(),
                     own.key(),
                     authority != null ? authority : own.certificate());
-  }
-
-  private static String shellWord(String text) {
-    return text.matches("[A-Za-z0-9_./-]+")
-        ? text
-        : "'" + Output.printable(text).replace("'", "'\\''") + "'";
   }
 }

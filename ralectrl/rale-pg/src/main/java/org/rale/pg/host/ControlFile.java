@@ -40,6 +40,8 @@ public record ControlFile(
   /** The number of bytes that PostgreSQL writes atomically. They hold all fields. */
   static final int SIZE = 512;
 
+  private static final double FLOAT_FORMAT = 1234567.0;
+
   private static final Map<String, String> REQUIRED_LABELS =
       Map.of(
           "max_connections", "max_connections setting",
@@ -64,8 +66,9 @@ public record ControlFile(
   }
 
   /**
-   * Parses the first fields of the file, which are at the same offsets since PostgreSQL 11. The
-   * others get their defaults. Returns null if the bytes are not a control file.
+   * Parses the first fields of the file, which are at the same offsets since PostgreSQL 11, and the
+   * sizes of the WAL. The others get their defaults. Returns null if the bytes are not a control
+   * file.
    */
   static @Nullable ControlFile parseHeader(byte[] bytes) {
     ByteBuffer header = ByteBuffer.wrap(bytes).order(ByteOrder.nativeOrder());
@@ -76,6 +79,7 @@ public record ControlFile(
     if (state < 0 || state >= State.values().length) {
       return null;
     }
+    int sizeAt = segmentSizeOffset(header);
     return new ControlFile(
         Long.toUnsignedString(header.getLong(0)),
         State.values()[state],
@@ -84,8 +88,29 @@ public record ControlFile(
         Integer.toUnsignedLong(header.getInt(48)),
         false,
         Map.of(),
-        16 << 20,
-        8 << 10);
+        sizeAt < 0 ? 16 << 20 : header.getInt(sizeAt),
+        sizeAt < 0 ? 8 << 10 : header.getInt(sizeAt - Integer.BYTES));
+  }
+
+  /**
+   * Finds xlog_seg_size, which follows xlog_blcksz; -1 in a damaged file. In every version it is
+   * the first large number after the constant floatFormat, blcksz and relseg_size.
+   */
+  private static int segmentSizeOffset(ByteBuffer fields) {
+    int offset = 0;
+    while (offset < SIZE && fields.getDouble(offset) != FLOAT_FORMAT) {
+      offset += Double.BYTES;
+    }
+    for (offset += Double.BYTES + 2 * Integer.BYTES; offset < SIZE; offset += Integer.BYTES) {
+      int size = fields.getInt(offset);
+      if (size >= 1 << 20) {
+        return Integer.bitCount(size) == 1
+                && Integer.bitCount(fields.getInt(offset - Integer.BYTES)) == 1
+            ? offset
+            : -1;
+      }
+    }
+    return -1;
   }
 
   /** Parses the output of pg_controldata; returns null if that reports a damaged file. */

@@ -237,7 +237,18 @@ public final class DataDirectory {
   }
 
   public boolean isOverwritten() {
-    return has(Sibling.INCOMPLETE) && Disk.read(beside(Sibling.INCOMPLETE)).equals(OVERWRITTEN);
+    return has(Sibling.INCOMPLETE) && Disk.read(beside(Sibling.INCOMPLETE)).startsWith(OVERWRITTEN);
+  }
+
+  /** Records why an overwritten database has not returned, until the next attempt to replace it. */
+  public void markNotRecovered(String reason) throws IOException {
+    Disk.replace(beside(Sibling.INCOMPLETE), OVERWRITTEN + reason);
+  }
+
+  /** Returns the reason given to {@link #markNotRecovered}; otherwise empty. */
+  public String whyNotRecovered() {
+    String mark = Disk.read(beside(Sibling.INCOMPLETE));
+    return mark.startsWith(OVERWRITTEN) ? mark.substring(OVERWRITTEN.length()) : "";
   }
 
   /** Returns whether there is a database that no clone, rewind or restore has begun to change. */

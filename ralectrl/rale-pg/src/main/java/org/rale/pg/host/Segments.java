@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
+import java.util.OptionalLong;
 import org.rale.pg.rules.Wal;
 import org.rale.postgres.LsnRanges;
 
@@ -55,6 +56,18 @@ public record Segments(Wal wal, long size) {
         .filter(name -> complete.contains(startOf(name)) && name.equals(nameAt(startOf(name))))
         .sorted()
         .toList();
+  }
+
+  /** Returns the length of a segment file, if its header confirms that. */
+  public static OptionalLong sizeOf(Path file) throws IOException {
+    try (InputStream in = Files.newInputStream(file)) {
+      // XLogLongPageHeaderData has xlp_seg_size at offset 32.
+      ByteBuffer header = ByteBuffer.wrap(in.readNBytes(36)).order(ByteOrder.nativeOrder());
+      long length = Files.size(file);
+      return header.limit() == 36 && header.getInt(32) == length
+          ? OptionalLong.of(length)
+          : OptionalLong.empty();
+    }
   }
 
   /** Returns whether a file has the size and the header of this segment of this database system. */

@@ -133,6 +133,17 @@ final class ServerPoller {
           0,
           reinitRequest.warning(last.server() instanceof Server.Primary, host.data().isIntact()));
     }
+    String notRecovered =
+        last.data().role() == Data.Role.HALF_REWOUND ? host.data().whyNotRecovered() : "";
+    if (!notRecovered.isEmpty()) {
+      warnings.add(
+          0,
+          Problem.of(
+              ProblemCode.RESTORE_NOT_UNDONE,
+              "could not recover the former database: " + notRecovered,
+              "correct the cause before you run rale-pg restore --to latest --in-place, which gives"
+                  + " up any commits that the archive lacks"));
+    }
     if (!observer.failure().isEmpty()) {
       warnings.add(0, Problem.of(ProblemCode.TASK_FAILED, observer.failure()));
     }

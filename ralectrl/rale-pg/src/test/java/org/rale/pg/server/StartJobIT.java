@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.rale.pg.host.ControlFile;
 import org.rale.pg.host.DataDirectory;
 import org.rale.pg.host.Runner;
 import org.rale.pg.rules.Command;
@@ -94,6 +95,19 @@ final class StartJobIT {
 
     server.restartAgent();
     assertThat(server.poll().data().role()).isEqualTo(Data.Role.UNMANAGED);
+  }
+
+  @Test
+  void sizeOfSegmentsIsTheServersInATrialAndForOtherPrograms(TestCluster cluster) throws Exception {
+    cluster.use(new Initdb(32, /* checksums= */ true, 0));
+    TestServer server = cluster.primary(Layout.PLAIN);
+    assertThat(server.host().withPrograms(Installation.OLDER.programs()).data().control())
+        .extracting(ControlFile::segmentSize, ControlFile::pageSize)
+        .containsExactly(32L << 20, 8192);
+
+    server.complete(new Job.TrialStart());
+    server.configure("min_wal_size = 48MB");
+    assertThat(server.run(new Job.TrialStart()).problem()).contains("must be at least 64MB");
   }
 
   @Test

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -83,6 +84,9 @@ public final class TestServer {
     this.installation = installation;
     Files.createDirectory(disk());
     Files.createDirectory(home.resolve("run"));
+    Files.createFile(
+        home.resolve("passfile"),
+        PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
     Files.writeString(home.resolve("hba"), Installation.ACCESS_RULES);
     Files.writeString(
         home.resolve("rale-pg.conf"),
@@ -91,6 +95,7 @@ public final class TestServer {
         state_directory = %1$s/run
         socket_directory = %1$s/run
         hba_file = %1$s/hba
+        passfile = %1$s/passfile
         node = %2$s
         port = %3$d
         bin_directory = %4$s

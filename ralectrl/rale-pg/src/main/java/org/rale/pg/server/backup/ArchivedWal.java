@@ -1,6 +1,7 @@
 package org.rale.pg.server.backup;
 
 import java.io.IOException;
+import java.time.Instant;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -8,6 +9,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -29,9 +31,15 @@ public final class ArchivedWal {
   /** A directory has up to 4 GB of WAL. */
   private static final int MAX_DIRECTORIES = 100_000;
 
+  /** How many segments to try for their size, since some may be damaged. */
+  private static final int SAMPLES = 8;
+
+  private static final long SMALLEST_SEGMENT = 1 << 20;
+
   private final Reader repository;
   private final Catalog.Database database;
   private final List<Catalog.Backup> backups;
+  private final long segmentSize;
 
   /** The last part of each name, by the rest, which is its directory. */
   private final Map<String, BitSet> segments = new TreeMap<>();
@@ -47,13 +55,25 @@ public final class ArchivedWal {
 
     String readArchived(Catalog.Database database, String path)
         throws IOException, OperationException;
+
+    /** Reads a database's wal_segment_size, in bytes, if necessary from one of these segments. */
+    long segmentSize(Catalog.Database database, List<String> segments)
+        throws IOException, OperationException;
   }
 
   public ArchivedWal(Reader repository, Catalog catalog, Catalog.Database database)
       throws IOException, OperationException {
+    this(repository, catalog, database, Instant.MAX);
+  }
+
+  /**
+   * @param time of the backup that matters, in case pg_resetwal has changed the size of segments
+   */
+  ArchivedWal(Reader repository, Catalog catalog, Catalog.Database database, Instant time)
+      throws IOException, OperationException {
     this.repository = repository;
     this.database = database;
-    backups = catalog.backups().stream().filter(each -> each.database().equals(database)).toList();
+
     repository.listArchive(
         database,
         path -> {
@@ -72,6 +92,29 @@ public final class ArchivedWal {
       throw new OperationException(
           "the archive has more than 100,000 directories: lower --keep, and run rale-pg backup"
               + " expire");
+    }
+    List<Catalog.Backup> all =
+        catalog.backups().stream().filter(each -> each.database().equals(database)).toList();
+    long size = segmentSize(all.stream().filter(each -> !each.ended().isAfter(time)).toList());
+    segmentSize = size;
+    backups = all.stream().filter(each -> each.segmentSize().orElse(size) == size).toList();
+  }
+
+  private long segmentSize(List<Catalog.Backup> known) throws IOException, OperationException {
+    OptionalLong recorded =
+        known.stream()
+            .flatMapToLong(each -> each.segmentSize().stream())
+            .reduce((earlier, later) -> later);
+    try {
+      return recorded.isPresent()
+          ? recorded.getAsLong()
+          : repository.segmentSize(database, names().limit(SAMPLES).toList());
+    } catch (OperationException e) {
+      if (known.isEmpty()) {
+        // Without a backup nothing is restored, and every name is valid for this size.
+        return SMALLEST_SEGMENT;
+      }
+      throw e;
     }
   }
 
@@ -116,18 +159,15 @@ public final class ArchivedWal {
   }
 
   Lineage lineage(long timeline, String history) {
+    return new Lineage(timeline, history, segmentSize, backups, () -> names().iterator());
+  }
+
+  private Stream<String> names() {
     HexFormat hex = HexFormat.of().withUpperCase();
-    return new Lineage(
-        timeline,
-        history,
-        backups,
-        () ->
-            segments.entrySet().stream()
-                .flatMap(
-                    each ->
-                        each.getValue().stream()
-                            .mapToObj(last -> each.getKey() + hex.toHexDigits(last)))
-                .iterator());
+    return segments.entrySet().stream()
+        .flatMap(
+            each ->
+                each.getValue().stream().mapToObj(last -> each.getKey() + hex.toHexDigits(last)));
   }
 
   String system() {

@@ -136,8 +136,7 @@ final class BackupSchedule {
         lineage.gapAfter(backup).filter(name -> !known || name.compareTo(archived) <= 0);
     if (gap.isPresent()) {
       faults.add(Problem.of(ProblemCode.ARCHIVE_GAP, lacks + gap.get(), hint));
-    } else if (known
-        && WalDirectory.startOf(archived, backup.segmentSize()) > lineage.lastSegment()) {
+    } else if (known && lineage.segments().startOf(archived) > lineage.lastSegment()) {
       faults.add(
           Problem.of(
               ProblemCode.ARCHIVE_GAP,
@@ -165,7 +164,7 @@ final class BackupSchedule {
             .findFirst()
             .orElse(backup)
             .begin();
-    String wal = Text.size(Math.max(0, lineage.lastSegment() + backup.segmentSize() - begin));
+    String wal = Text.size(Math.max(0, lineage.lastSegment() + lineage.segments().size() - begin));
     return Problem.of(
         ProblemCode.BACKUP_DAMAGED,
         "%s; the last sound one, %s, is kept with all later WAL, which has grown to %s"

@@ -1,9 +1,14 @@
 package org.rale.pg.server.backup;
 
 import java.io.IOException;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
@@ -123,7 +128,7 @@ public final class Branches {
     }
     long fork = former.wal().forkFrom(next.wal()).lsn();
     Optional<WalEvents.Event> promotion = promotion(next);
-    WalEvents.Found beyond = events.lastCommit(former, fork, former.end());
+    WalEvents.Found beyond = beyond(former, next);
     if (promotion.isEmpty()) {
       // Without the timeline's first segment, the WAL can't tell how it began.
       return beyond.equals(WalEvents.Found.NOTHING)
@@ -135,6 +140,73 @@ public final class Branches {
       overtaken.add(former);
     }
     return superseded;
+  }
+
+  /**
+   * Returns the timeline that was in use until a failover to this one, if the archive has commits
+   * of it that the failover has left behind, or unreadable WAL that may have some.
+   */
+  Optional<TimelineHistory.Restore> leftBehindBy(Lineage next)
+      throws IOException, OperationException {
+    Lineage former = archive.lineage(next.fork().timeline());
+    // A server that is promoted by force may have missed whole timelines.
+    for (long number : archive.timelines().tailSet(former.timeline(), false)) {
+      if (number >= next.timeline()) {
+        break;
+      }
+      Lineage other = archive.lineage(number);
+      Optional<Instant> began = began(other);
+      if (began.isPresent()
+          && !beyond(former, other).time().isAfter(began.get())
+          && began.get().isBefore(began(next).orElse(Instant.MAX))) {
+        former = other;
+      }
+    }
+    WalEvents.Found left = beyond(former, next);
+    if (left.equals(WalEvents.Found.NOTHING)) {
+      return Optional.empty();
+    }
+    Optional<Instant> at = began(next);
+    if (at.isEmpty() && left.last().isPresent()) {
+      at =
+          Optional.of(
+              Collections.min(
+                  List.of(left.time().plus(1, ChronoUnit.MICROS), inUseBy(next, next))));
+    }
+    return at.isEmpty()
+        ? Optional.empty()
+        : Optional.of(new TimelineHistory.Restore(former.timeline(), at.get(), former.end()));
+  }
+
+  /** Returns the last commit of one history that another lacks. */
+  private WalEvents.Found beyond(Lineage one, Lineage other)
+      throws IOException, OperationException {
+    return events.lastCommit(one, one.wal().forkFrom(other.wal()).lsn(), one.end());
+  }
+
+  /**
+   * Returns when a promotion or a restore by rale-pg began a timeline, if the archive shows that.
+   */
+  private Optional<Instant> began(Lineage lineage) throws IOException, OperationException {
+    Optional<Instant> restored = restore(lineage).map(TimelineHistory.Restore::at);
+    return restored.isPresent() ? restored : promotion(lineage).map(WalEvents.Event::time);
+  }
+
+  /**
+   * Returns the earliest time at which a timeline of a branch is known to have existed; {@link
+   * Instant#MAX} if there is none.
+   */
+  Instant inUseBy(Lineage lineage, Lineage branch) throws IOException, OperationException {
+    return Stream.concat(
+            events
+                .firstOnTimeline(lineage, WalEvents.Kind.COMMIT, Long.MAX_VALUE)
+                .map(WalEvents.Event::time)
+                .stream(),
+            branch.backups().stream()
+                .filter(backup -> backup.end().timeline() >= lineage.timeline())
+                .map(Catalog.Backup::began))
+        .min(Comparator.naturalOrder())
+        .orElse(Instant.MAX);
   }
 
   /** Returns one branch if the archive is unambiguous, and otherwise all that compete. */

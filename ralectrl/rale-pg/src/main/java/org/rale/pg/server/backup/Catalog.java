@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -48,6 +49,8 @@ public record Catalog(
    * @param ended the earliest time to which it can be restored
    * @param begin where the WAL that it needs begins
    * @param end where it becomes consistent
+   * @param segmentSize in bytes; empty if its positions and the names of their segments allow
+   *     several
    * @param bytes the size of the database
    * @param tablespaces their locations by OID, if this backup was asked for by its label
    * @param damaged whether pgBackRest found corrupt pages in one of its files, including those that
@@ -61,7 +64,7 @@ public record Catalog(
       Instant ended,
       long begin,
       Position end,
-      long segmentSize,
+      OptionalLong segmentSize,
       long bytes,
       Map<String, Path> tablespaces,
       boolean damaged) {
@@ -179,12 +182,16 @@ public record Catalog(
       throw new MalformedException("an invalid name of a WAL segment");
     }
     long begin = TimelineHistory.parseLsn(member(json, "lsn").text("start"));
-    long segmentSize =
-        IntStream.concat(IntStream.of(24), IntStream.rangeClosed(20, 30))
+    // Every size gives the same name to the first segment after a multiple of 4 GB.
+    long[] sizes =
+        IntStream.rangeClosed(20, 30)
             .mapToLong(bits -> 1L << bits)
             .filter(size -> WalDirectory.startOf(first, size) == begin - begin % size)
-            .findFirst()
-            .orElseThrow(() -> new MalformedException("a position outside its WAL segment"));
+            .toArray();
+    if (sizes.length == 0) {
+      throw new MalformedException("a position outside its WAL segment");
+    }
+    OptionalLong segmentSize = sizes.length == 1 ? OptionalLong.of(sizes[0]) : OptionalLong.empty();
     Map<String, Path> tablespaces = new TreeMap<>();
     if (json.members().get("tablespace") instanceof List<?> list) {
       for (Object each : list) {

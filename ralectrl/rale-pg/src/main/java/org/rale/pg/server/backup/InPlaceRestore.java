@@ -1,19 +1,26 @@
 package org.rale.pg.server.backup;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import org.rale.bytes.MalformedException;
+import org.rale.pg.config.Sibling;
 import org.rale.pg.host.ControlFile;
+import org.rale.pg.host.DataLayout;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
+import org.rale.pg.server.configuration.ConfigurationCheck;
 import org.rale.pg.server.data.ConfigurationFiles;
 import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.Order;
+import org.rale.postgres.Position;
+import org.rale.postgres.Text;
 import org.rale.postgres.TypedOrder;
 
 /**
@@ -25,6 +32,12 @@ public final class InPlaceRestore {
 
   /** The backups of the plan. A later one would have whatever damage the restore is to undo. */
   private static final String BACKUPS = "backups";
+
+  /** The LSN that the way back must reach to have every commit. Release 0.6 did not record it. */
+  private static final String PROMISED = "promised";
+
+  /** Names the place for a way back that has not reached that LSN. */
+  private static final String KEPT = "kept";
 
   private final OrderContext run;
   private final Host host;
@@ -65,15 +78,15 @@ public final class InPlaceRestore {
     try {
       new BackupOrders(run).archiveWal(terms.archive().get());
       // A server that is alone gets a new backup, which no earlier gap affects.
-      return terms.alone() || archivedUpTo(run, terms.archive().get()) > 0;
+      return terms.alone() || wayBack(run, terms.archive().get()).lineage().end() > 0;
     } catch (OperationException | SQLException e) {
       run.warn("the present database could not be restored from the repository: " + e.getMessage());
       return false;
     }
   }
 
-  /** Returns the LSN that a restore of the present database would reach. */
-  private static long archivedUpTo(OrderContext run, BackupPolicy policy)
+  /** Plans a restore of the present database. */
+  private static RestorePlan wayBack(OrderContext run, BackupPolicy policy)
       throws IOException, OperationException {
     try (Restore restore = toLatest(run, policy)) {
       RestorePlan plan = RestorePlan.choose(latest(run), restore.branches());
@@ -83,7 +96,7 @@ public final class InPlaceRestore {
         throw new OperationException(
             "a tablespace is newer than the last backup: run rale-pg backup take");
       }
-      return plan.lineage().end();
+      return plan;
     }
   }
 
@@ -96,9 +109,13 @@ public final class InPlaceRestore {
     return new RestorePlan.Target(Instant.MAX, "", run.cluster().position().timeline());
   }
 
-  static void prepare(OrderContext run, TypedOrder.PrepareRestore order, RestorePlan plan)
+  static void prepare(
+      OrderContext run, TypedOrder.PrepareRestore order, RestorePlan plan, boolean ownSettings)
       throws IOException, OperationException {
     TypedOrder.InPlace terms = order.checked().inPlace().orElseThrow();
+    if (ownSettings || (terms.alone() && terms.archive().isPresent())) {
+      trySettings(run);
+    }
     if (terms.alone() && terms.archive().isPresent()) {
       try {
         // Whatever damage makes the restore fail must not also block the way back.
@@ -120,18 +137,38 @@ public final class InPlaceRestore {
     Disk.replace(run.staging().file(ORDER), order.toOrder(run.id(), List.of()).encode());
   }
 
+  /** A fault in the settings would fail the restore, and then its way back. */
+  private static void trySettings(OrderContext run) throws IOException, OperationException {
+    run.progress("testing the configuration");
+    Optional<String> fault = Optional.empty();
+    try {
+      fault =
+          ConfigurationCheck.beforeRestore(
+              run.host(), run.tools().runner(), run.staging().file("trial"));
+    } catch (OperationException e) {
+      // The disk may be too full even for that.
+      run.warn("could not test the configuration: " + e.text());
+    }
+    if (fault.isPresent()) {
+      throw new OperationException(
+          "the restored database would not start with this server's configuration (%s), so nothing was overwritten: correct that, and try again"
+              .formatted(fault.get()));
+    }
+  }
+
   /** Recovers to the target, unless a promise of the plan no longer holds. */
   public void recover(boolean ownSettings) throws IOException, OperationException {
     if (terms.archive().isPresent()) {
       // A clean shutdown begins a new segment for its checkpoint.
       ControlFile control = host.data().control();
+      RestorePlan back = wayBack(run, terms.archive().get());
       if (control.state() != ControlFile.State.SHUT_DOWN
           || control.timeline() != run.cluster().position().timeline()
-          || archivedUpTo(run, terms.archive().get()) + control.segmentSize()
-              <= control.checkpoint()) {
+          || back.lineage().end() + control.segmentSize() <= control.checkpoint()) {
         throw new OperationException(
             "the repository may lack the last commits, so nothing was overwritten");
       }
+      Disk.replace(run.staging().file(PROMISED), Long.toString(back.required()));
     }
     // If this fails, the server may be cloned.
     new ConfigurationFiles(host).save(run.cluster().system());
@@ -142,22 +179,22 @@ public final class InPlaceRestore {
             checked.time().orElse(Instant.MAX), labels.get(0), checked.timeline());
     try (Restore restore = new Restore(run, host, checked.policy(), target)) {
       Branches branches = restore.branches();
-      recover(
-          restore,
-          branches,
-          restore.choose(branches).withBackups(labels),
-          ownSettings,
-          checked.force());
+      Recovery recovery =
+          restore.recovery(
+              branches,
+              restore.choose(branches).withBackups(labels),
+              copy(ownSettings, checked.force()));
+      recovery.run();
+      recovery.tryStart();
+      logResult();
     }
   }
 
-  private void recover(
-      Restore restore, Branches branches, RestorePlan plan, boolean ownSettings, boolean force)
-      throws IOException, OperationException {
-    restore.recoverAny(
-        branches,
-        plan,
-        new Restore.Copy(Restore.Place.IN_PLACE, order.reserved(), ownSettings, force));
+  private Recovery.Copy copy(boolean ownSettings, boolean force) {
+    return new Recovery.Copy(Recovery.Place.IN_PLACE, order.reserved(), ownSettings, force);
+  }
+
+  private void logResult() {
     run.succeed();
     Order.Reply result = run.reply();
     result.warnings().forEach(host.log()::warn);
@@ -173,23 +210,64 @@ public final class InPlaceRestore {
   /**
    * Recovers the database that was overwritten, and returns false if that is left to a standby or
    * to the administrator. It takes the reserved timeline, of which nothing has left this server.
+   * There is no trial start, because a database that needs a correction is better than none.
    */
   public boolean recoverFormer() throws IOException, OperationException {
     if (!terms.alone() || terms.archive().isEmpty() || !run.isLocal(run.cluster().lastHolder())) {
       return false;
     }
-    try (Restore restore = toLatest(run, terms.archive().get())) {
+    // A crash may have interrupted what follows a failure.
+    if (host.data().whyNotRecovered().isEmpty() && tryFormer(terms.archive().get())) {
+      return true;
+    }
+    keepIncomplete();
+    return false;
+  }
+
+  private boolean tryFormer(BackupPolicy archive) throws IOException, OperationException {
+
+    Disk.unmark(run.staging().file(KEPT));
+    Recovery recovery = null;
+    try (Restore restore = toLatest(run, archive)) {
       Branches branches = restore.branches();
-      recover(
-          restore, branches, restore.choose(branches), /* ownSettings= */ true, /* force= */ true);
+      recovery =
+          restore.recovery(
+              branches, restore.choose(branches), copy(/* ownSettings= */ true, /* force= */ true));
+      recovery.run();
+      long promised = Text.number(Disk.read(run.staging().file(PROMISED)));
+      if (recovery.reached() < promised) {
+        throw new OperationException(
+            "the archive has lost the WAL from %s to %s"
+                .formatted(Position.format(recovery.reached()), Position.format(promised)));
+      }
+      logResult();
       return true;
     } catch (OperationException e) {
       if (run.tools().runner().cancelled()) {
         throw e;
       }
+      String reason = e.text();
+      if (recovery != null && recovery.reached() > 0) {
+        Path place = Sibling.KEPT.of(host.data().path(), Sibling.timestamp());
+        Disk.replace(run.staging().file(KEPT), place.toString());
+        reason =
+            "the result lacks commits, so it accepts no writes, and is kept in %s (%s)"
+                .formatted(place, reason);
+      }
       // While the agent kept trying, it could take no order to restore anything else.
-      host.log().error("could not recover the former database: " + e.text());
+      host.data().markNotRecovered(reason);
+      host.log().error("could not recover the former database: " + reason);
       return false;
+    }
+  }
+
+  private void keepIncomplete() throws IOException {
+    String place = Disk.read(run.staging().file(KEPT));
+    if (!place.isEmpty()) {
+      if (Files.exists(run.staging().database())) {
+        host.directory(run.staging().database()).moveTo(Path.of(place));
+      }
+      new DataLayout(Path.of(place)).makeLinksAbsolute();
     }
   }
 }

@@ -30,11 +30,16 @@ public final class Lineage {
    * @param all the backups of the database, the oldest first
    * @param names the archived segments of all its timelines
    */
-  Lineage(long timeline, String history, List<Catalog.Backup> all, Iterable<String> names) {
+  Lineage(
+      long timeline,
+      String history,
+      long segmentSize,
+      List<Catalog.Backup> all,
+      Iterable<String> names) {
     Wal wal = new Wal(new Position(timeline, Long.MAX_VALUE), TimelineHistory.parse(history));
     backups =
         all.stream().filter(each -> wal.endOn(each.end().timeline()) >= each.end().lsn()).toList();
-    segments = new Segments(wal, all.isEmpty() ? 16 << 20 : all.get(0).segmentSize());
+    segments = new Segments(wal, segmentSize);
     for (String name : names) {
       long start = segments.startOf(name);
       long ancestor = WalDirectory.timelineOf(name);
@@ -133,7 +138,8 @@ public final class Lineage {
     return endFrom(backup.begin());
   }
 
-  private long endFrom(long lsn) {
+  /** Returns where the unbroken WAL ends that begins with the segment of this LSN. */
+  long endFrom(long lsn) {
     long start = firstMissing(lsn);
     Position fork = substitutes.get(start);
     return fork == null ? start : fork.lsn();

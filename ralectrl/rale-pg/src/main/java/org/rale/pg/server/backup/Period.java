@@ -10,25 +10,28 @@ import org.rale.pg.host.OperationException;
 import org.rale.pg.host.TimelineHistory;
 
 /**
- * The time between two restores, in which the database followed one history.
+ * A time in which the database followed one history. It ends with a restore, or with a failover
+ * that leaves archived commits behind.
  *
  * @param until its last microsecond; {@link Instant#MAX} if it goes on
  * @param limit the LSN beyond which it is unknown whether the WAL was the database's
  * @param end see {@link TimelineHistory.Restore#formerEnd}
+ * @param successor the timeline of the failover that has ended it; otherwise 0
  */
-public record Period(Lineage lineage, Instant from, Instant until, long limit, long end) {
+public record Period(
+    Lineage lineage, Instant from, Instant until, long limit, long end, long successor) {
   /** The size of the header before a segment's first record. */
   private static final int SEGMENT_HEADER = 40;
 
   /** How far a listing searches for a commit. A bulk load can write much WAL without one. */
   private static final int LISTED_SEGMENTS = 64;
 
-  /** Times in whole seconds, to all of which the database can be restored. */
+  /** Times to all of which the database can be restored. */
   public record Range(Instant from, Instant to) {}
 
   /** Returns a timeline at all times, as with --timeline. */
   public static Period whole(Lineage lineage) {
-    return new Period(lineage, Instant.MIN, Instant.MAX, Long.MAX_VALUE, 0);
+    return new Period(lineage, Instant.MIN, Instant.MAX, Long.MAX_VALUE, 0, 0);
   }
 
   /** Returns those that lead to a branch, the earliest first. Together they cover all times. */
@@ -38,39 +41,34 @@ public record Period(Lineage lineage, Instant from, Instant until, long limit, l
     Period open = whole(branch);
     long oldest = branches.archive.timelines().first();
     for (Lineage each = branch; each.timeline() > oldest && each.fork().timeline() > 0; ) {
-      Optional<TimelineHistory.Restore> restore = branches.restore(each);
-      if (restore.isEmpty() && branches.beganAtTarget(each)) {
+      Optional<TimelineHistory.Restore> start = branches.restore(each);
+      long successor = 0;
+      if (start.isEmpty() && branches.beganAtTarget(each)) {
         // It was restored by hand, some time before its first commit.
-        Instant at =
-            branches
-                .events
-                .firstOnTimeline(each, WalEvents.Kind.COMMIT, Long.MAX_VALUE)
-                .map(WalEvents.Event::time)
-                .orElse(Instant.MAX);
-        for (Catalog.Backup backup : branch.backups()) {
-          if (backup.end().timeline() >= each.timeline()) {
-            at = min(at, backup.began());
-          }
-        }
-        restore = Optional.of(new TimelineHistory.Restore(0, at, 0));
+        start = Optional.of(new TimelineHistory.Restore(0, branches.inUseBy(each, branch), 0));
+      } else if (start.isEmpty()) {
+        start = branches.leftBehindBy(each);
+        successor = each.timeline();
       }
-      long former = restore.map(TimelineHistory.Restore::formerTimeline).orElse(0L);
+      long former = start.map(TimelineHistory.Restore::formerTimeline).orElse(0L);
       long limit = former == 0 ? Math.min(open.limit, each.fork().lsn()) : Long.MAX_VALUE;
       long next = former == 0 ? each.fork().timeline() : former;
       if (next >= each.timeline()) {
         break;
       }
       each = branches.archive.lineage(next);
-      if (restore.isPresent()) {
-        Instant at = min(restore.get().at(), open.until);
-        periods.add(0, new Period(open.lineage, at, open.until, open.limit, open.end));
+      if (start.isPresent()) {
+        Instant at = min(start.get().at(), open.until);
+        periods.add(
+            0, new Period(open.lineage, at, open.until, open.limit, open.end, open.successor));
         open =
             new Period(
                 each,
                 Instant.MIN,
                 at.minus(1, ChronoUnit.MICROS),
                 limit,
-                restore.get().formerEnd());
+                start.get().formerEnd(),
+                successor);
       }
     }
     periods.add(0, open);
@@ -119,7 +117,8 @@ public record Period(Lineage lineage, Instant from, Instant until, long limit, l
           continue;
         }
         done = reach;
-        long searched = Math.max(backup.begin(), reach - LISTED_SEGMENTS * backup.segmentSize());
+        long searched =
+            Math.max(backup.begin(), reach - LISTED_SEGMENTS * period.lineage.segments().size());
         Instant from = max(period.from, backup.ended());
         Instant to =
             min(
@@ -134,14 +133,7 @@ public record Period(Lineage lineage, Instant from, Instant until, long limit, l
         }
       }
     }
-    return ranges.stream()
-        .map(
-            each ->
-                new Range(
-                    each.from().plusNanos(999_999_999).truncatedTo(ChronoUnit.SECONDS),
-                    each.to().truncatedTo(ChronoUnit.SECONDS)))
-        .filter(each -> !each.from().isAfter(each.to()))
-        .toList();
+    return ranges;
   }
 
   /** Returns a time as {@code restore --to} accepts it. */

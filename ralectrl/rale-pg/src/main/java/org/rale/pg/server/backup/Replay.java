@@ -47,17 +47,20 @@ record Replay(
       select 'commit ' || (extract(epoch from pg_last_xact_replay_timestamp()) * 1000000)::bigint
       union all select case when datconnlimit = -2 then 'invalid ' else 'database ' end
         || encode(namesend(datname), 'hex') from pg_database where datallowconn or datconnlimit = -2
+      union all select 'timeline ' || prev_timeline_id from pg_control_checkpoint()
       union all select 'tablespace ' || oid from pg_tablespace where spcname !~ '^pg_'
       """;
 
   /**
-   * @param begin the new timeline, and the LSN at which it begins
+   * @param timeline the new one
+   * @param ended the timeline and the end of the last record that was replayed
    * @param lastCommit empty if none was replayed
    * @param halfDropped the databases and tablespaces whose removal had begun
    * @param unopened why each other database that allows connections refused one
    */
   record Result(
-      Position begin,
+      long timeline,
+      Position ended,
       Optional<Instant> lastCommit,
       List<String> halfDropped,
       List<String> unopened) {}
@@ -125,11 +128,14 @@ record Replay(
         values(contents, "commit").stream()
             .findFirst()
             .map(micros -> Instant.EPOCH.plus(Text.number(micros), ChronoUnit.MICROS));
-    Position begin = begin(directory, stop);
+    Position begin = begin(directory);
+    // The history file names the target timeline instead, even if the recovery never got there.
+    long replayed = values(contents, "timeline").stream().findFirst().map(Text::number).orElse(0L);
     removeAbandonedWal(new WalDirectory(directory.resolve("pg_wal")), begin);
     // PostgreSQL does not note the time of a record that is its target.
     return new Result(
-        begin,
+        begin.timeline(),
+        new Position(replayed, begin.lsn()),
         lastRecord(stop).map(WalEvents.Event::time).or(() -> lastCommit),
         halfDropped,
         unopened);
@@ -164,18 +170,11 @@ record Replay(
         + "\"";
   }
 
-  private Position begin(Path directory, Stop stop) throws IOException, OperationException {
+  private Position begin(Path directory) throws IOException, OperationException {
     long timeline = run.host().directory(directory).control().timeline();
     List<Position> forks =
         new WalDirectory(directory.resolve("pg_wal")).endingAt(timeline, 0).forks();
-    long reached = forks.isEmpty() ? 0 : forks.get(forks.size() - 1).lsn();
-    // PostgreSQL takes a segment that it can't fetch for the end of the archive.
-    if (stop instanceof Stop.AtEnd && reached <= lineage.lastSegment()) {
-      throw new OperationException(
-          "the recovery stopped at %s, before the end of the archive: run pgbackrest verify"
-              .formatted(Position.format(reached)));
-    }
-    return new Position(timeline, reached);
+    return new Position(timeline, forks.isEmpty() ? 0 : forks.get(forks.size() - 1).lsn());
   }
 
   /**
@@ -196,7 +195,7 @@ record Replay(
 
   private Optional<WalEvents.Event> lastRecord(Stop stop) {
     return stop instanceof Stop.After after
-        ? after.commit().filter(commit -> commit.lsn() >= backup.end().lsn())
+        ? Optional.of(after.commit()).filter(commit -> commit.lsn() >= backup.end().lsn())
         : Optional.empty();
   }
 
@@ -207,7 +206,9 @@ record Replay(
     }
     if (stop instanceof Stop.AtTime at) {
       settings.add("recovery_target_time=" + TIMESTAMP.format(at.time()));
-    } else if (stop instanceof Stop.After) {
+    } else if (stop instanceof Stop.AtBackup later && later.end() > backup.end().lsn()) {
+      settings.add("recovery_target_lsn=" + Position.format(later.end()));
+    } else if (!(stop instanceof Stop.AtEnd)) {
       settings.add(
           lastRecord(stop)
               .map(commit -> "recovery_target_lsn=" + Position.format(commit.lsn()))
@@ -217,7 +218,9 @@ record Replay(
         List.of(
             "recovery_target_timeline="
                 + (lineage.fork().timeline() == 0 ? "current" : lineage.timeline()),
-            "recovery_target_inclusive=on",
+            "recovery_target_inclusive=" + !(stop instanceof Stop.AtBackup),
+            // Only the checkpoint that ends the recovery has the timeline that was replayed.
+            "checkpoint_timeout=1d",
             "recovery_target_action=promote",
             "recovery_min_apply_delay=0",
             "hot_standby=off",
@@ -235,7 +238,7 @@ record Replay(
   private String withoutFallback() {
     List<String> withheld = new ArrayList<>(List.of("none"));
     for (Position fork : lineage.wal().forks()) {
-      String name = WalDirectory.segmentAt(fork.timeline(), fork.lsn(), backup.segmentSize());
+      String name = WalDirectory.segmentAt(fork.timeline(), fork.lsn(), lineage.segments().size());
       if (fork.lsn() >= backup.begin() && !lineage.fileAt(fork.lsn()).equals(Optional.of(name))) {
         withheld.add(name);
       }

@@ -130,6 +130,15 @@ public final class Repository implements ArchivedWal.Reader {
         + "\n";
   }
 
+  @Override
+  public long segmentSize(Catalog.Database database, List<String> segments)
+      throws IOException, OperationException {
+    try (FetchedSegments fetched =
+        new FetchedSegments(tools, this, List.of("--no-archive-async"), database)) {
+      return fetched.size(segments);
+    }
+  }
+
   /** Copies a WAL segment of the database whose control file is in this directory. */
   void fetch(Path directory, String segment, Path file, List<String> options)
       throws IOException, OperationException {

@@ -10,16 +10,24 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import org.rale.pg.host.OperationException;
+import org.rale.postgres.Position;
 
 /**
  * The history and the backups that a restore uses, and where it stops. The choice depends only on
  * its arguments.
  *
  * @param backups those that lead to the target, in the order in which to try them
- * @param lastCommit the time of the last commit within their reach, if there is known to be one
+ * @param floor the end of the latest of them. An earlier one is replayed at least that far, even if
+ *     no commit follows
+ * @param lastCommit the last commit within their reach, if there is known to be one
  */
 record RestorePlan(
-    Lineage lineage, List<Catalog.Backup> backups, Stop stop, Optional<Instant> lastCommit) {
+    Period period,
+    Instant target,
+    List<Catalog.Backup> backups,
+    long floor,
+    Stop stop,
+    Optional<WalEvents.Event> lastCommit) {
   /**
    * What an administrator has asked for.
    *
@@ -45,17 +53,108 @@ record RestorePlan(
     /** Before the first later commit. Without one, the recovery fails. */
     record AtTime(Instant time) implements Stop {}
 
-    /** After this commit, but not before the backup is consistent. */
-    record After(Optional<WalEvents.Event> commit) implements Stop {}
+    /** After this commit. */
+    record After(WalEvents.Event commit) implements Stop {}
+
+    /** Where a backup has ended, which need not be the one that is recovered. */
+    record AtBackup(long end) implements Stop {}
+
+    /** Returns whether its position is known beforehand. */
+    default boolean isExact() {
+      return this instanceof After || this instanceof AtBackup;
+    }
+
+    /** Returns the later of a commit and the end of a backup. */
+    static Stop including(Optional<WalEvents.Event> commit, long backupEnd) {
+      return commit
+          .filter(each -> each.lsn() >= backupEnd)
+          .<Stop>map(After::new)
+          .orElse(new AtBackup(backupEnd));
+    }
+  }
+
+  Lineage lineage() {
+    return period.lineage();
+  }
+
+  /** Returns an LSN that every recovery by this plan must reach. */
+  long required() {
+    return stop instanceof Stop.AtTime
+        ? floor
+        : Math.max(floor, lastCommit.map(commit -> commit.lsn() + 1).orElse(0L));
+  }
+
+  /**
+   * Fails unless a recovery has followed this history, and has all its archived commits up to the
+   * target.
+   *
+   * @param ended the timeline and the end of the last record that PostgreSQL has replayed
+   * @param asked differs from {@link #stop} if a recovery is repeated to avoid a DROP DATABASE
+   */
+  void requireReached(Position ended, Stop asked, WalEvents events)
+      throws IOException, OperationException {
+    Lineage lineage = lineage();
+    String fault;
+    if (lineage.wal().endOn(ended.timeline()) < ended.lsn()) {
+      fault = "outside the history of timeline " + lineage.timeline();
+    } else if (asked instanceof Stop.AtEnd && ended.lsn() <= lineage.lastSegment()) {
+      // PostgreSQL takes a segment that it can't fetch for the end of the archive.
+      fault = "before the end of the archive";
+    } else if (ended.lsn() < required()) {
+      fault = "before the target";
+    } else {
+      // Only the next commit counts. A later one with an earlier time was still under way at the
+      // target.
+      Optional<WalEvents.Event> next =
+          events.firstCommit(lineage, ended.lsn(), Math.min(period.limit(), lineage.end()));
+      if (next.isEmpty() || next.get().time().isAfter(target)) {
+        return;
+      }
+      fault = "without the archived commit of " + Period.format(next.get().time());
+    }
+    throw new OperationException(
+        "the recovery stopped at %s on timeline %d, %s: run pgbackrest verify"
+            .formatted(Position.format(ended.lsn()), ended.timeline(), fault));
+  }
+
+  /** Returns a warning for each failover whose lost commits make a difference at the target. */
+  List<String> otherHistories(Branches branches) throws IOException, OperationException {
+    List<String> warnings = new ArrayList<>();
+    if (period.successor() > 0
+        && hasMore(lineage(), branches.archive.lineage(period.successor()), branches.events)) {
+      warnings.add(
+          "at the target the database was on timeline %d, where a later failover has left commits behind; the result has them, and --timeline %d would omit them"
+              .formatted(lineage().timeline(), period.successor()));
+    }
+    for (Lineage each : branches.overtaken()) {
+      if (hasMore(each, lineage(), branches.events)) {
+        warnings.add(
+            "a promotion has left commits behind on %s, which only --timeline or a time before that promotion restores"
+                .formatted(branches.describe(each)));
+      }
+    }
+    return warnings;
+  }
+
+  /** Returns whether one history has a commit up to the target that another lacks. */
+  private boolean hasMore(Lineage one, Lineage other, WalEvents events)
+      throws IOException, OperationException {
+    return events
+        .firstCommit(one, one.wal().forkFrom(other.wal()).lsn(), one.end())
+        .filter(commit -> !commit.time().isAfter(target))
+        .isPresent();
   }
 
   /** Returns this plan with those of the named backups that still exist. */
   RestorePlan withBackups(List<String> labels) {
     return new RestorePlan(
-        lineage,
+        period,
+        target,
         labels.stream()
-            .flatMap(label -> lineage.backups().stream().filter(each -> each.label().equals(label)))
+            .flatMap(
+                label -> lineage().backups().stream().filter(each -> each.label().equals(label)))
             .toList(),
+        floor,
         stop,
         lastCommit);
   }
@@ -195,7 +294,7 @@ record RestorePlan(
     WalEvents.Found last = branches.events.lastCommit(lineage, latest.begin(), reach);
     Instant covered = reach < latest.end().lsn() ? Instant.MIN : period.covered(latest, last);
     Optional<String> gap = lineage.gapAfter(latest);
-    Stop atLastCommit = new Stop.After(last.last());
+    Stop atLastCommit = Stop.including(last.last(), latest.end().lsn());
     Stop stop;
     if (target.isLatest() && gap.isEmpty() && last.fault().isEmpty()) {
       // Without a segment of this timeline, PostgreSQL would follow its parent beyond the fork.
@@ -227,6 +326,9 @@ record RestorePlan(
         new ArrayList<>(period.equivalents(latest).stream().filter(target::admits).toList());
     Collections.reverse(backups);
     backups.sort(Comparator.comparing(Catalog.Backup::damaged));
-    return new RestorePlan(lineage, backups, stop, last.last().map(WalEvents.Event::time));
+    if (last.last().isEmpty()) {
+      last = branches.events.lastCommit(lineage, backups.get(0).begin(), latest.begin());
+    }
+    return new RestorePlan(period, target.time(), backups, latest.end().lsn(), stop, last.last());
   }
 }

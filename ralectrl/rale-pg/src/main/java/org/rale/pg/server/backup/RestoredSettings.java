@@ -11,6 +11,7 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.rale.pg.host.AutoConf;
+import org.rale.pg.host.ControlFile;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
@@ -94,15 +95,15 @@ final class RestoredSettings {
     settings.keySet().removeIf(name -> !NEEDED_BY_COPY.matcher(name).matches());
     settings.put(
         "shared_preload_libraries", installed(run, original.value("shared_preload_libraries")));
+    ControlFile control = host.directory(directory).control();
+    // The backup may lack the files with these, and their defaults are too low for large segments.
+    long segmentMegabytes = control.segmentSize() >> 20;
+    settings.putIfAbsent("min_wal_size", 2 * segmentMegabytes + "MB");
+    settings.putIfAbsent("max_wal_size", Math.max(1024, 2 * segmentMegabytes) + "MB");
     // Replay needs the highest value since the backup, which is not known yet.
     settings.put(
         "max_prepared_transactions",
-        Long.toString(
-            100
-                + host.directory(directory)
-                    .control()
-                    .required()
-                    .getOrDefault("max_prepared_transactions", 0L)));
+        Long.toString(100 + control.required().getOrDefault("max_prepared_transactions", 0L)));
     settings.put("unix_socket_directories", host.settings().socketDirectory().toString());
     Isolation.ofCopy(host.version()).stream()
         .map(option -> option.split("=", 2))

@@ -35,7 +35,8 @@ public final class SideCopy implements AutoCloseable {
   private final OrderContext run;
   private final Host host;
   private final Restore restore;
-  private final Branches branches;
+  private final Optional<Instant> time;
+  private Branches branches;
 
   /**
    * Reads the repository.
@@ -53,6 +54,7 @@ public final class SideCopy implements AutoCloseable {
       long timeline)
       throws IOException, OperationException {
     this.run = run;
+    this.time = time;
     host = run.host();
     restore =
         new Restore(
@@ -153,17 +155,24 @@ public final class SideCopy implements AutoCloseable {
             .reduce(0, (earlier, later) -> later);
   }
 
+  /** Asks the primary to archive its current WAL segment. */
+  public interface Archiver {
+    void archiveLatestWal() throws InterruptedException;
+  }
+
   /**
-   * Returns whether the archive has a commit at or after this time, on any timeline that may be the
-   * present one.
+   * Has the latest WAL archived, unless the target is the end of the archive, or that has a commit
+   * at or after it, on any timeline that may be the present one.
    */
-  public boolean hasArchived(Instant time) throws IOException, OperationException {
+  public void completeArchive(Archiver primary)
+      throws IOException, OperationException, InterruptedException {
     for (Lineage each : branches.candidates()) {
-      if (!branches.lastCommit(each).time().isBefore(time)) {
-        return true;
+      if (time.isEmpty() || !branches.lastCommit(each).time().isBefore(time.get())) {
+        return;
       }
     }
-    return false;
+    primary.archiveLatestWal();
+    branches = restore.branches();
   }
 
   /** What the copy is for. */
@@ -203,10 +212,12 @@ public final class SideCopy implements AutoCloseable {
     Path state = Files.createDirectory(host.settings().stateDirectory());
     boolean open = false;
     try {
-      restore.recoverAny(
-          branches,
-          plan,
-          new Restore.Copy(Restore.Place.ELSEWHERE, 0, /* ownSettings= */ false, force));
+      restore
+          .recovery(
+              branches,
+              plan,
+              new Recovery.Copy(Recovery.Place.ELSEWHERE, 0, /* ownSettings= */ false, force))
+          .run();
       if (purpose == Purpose.OPEN) {
         Disk.rename(run.staging().database(), data);
         start(directory.resolve("data.log"));

@@ -123,6 +123,12 @@ public final class Stanza implements ArchivedWal.Reader {
   }
 
   @Override
+  public long segmentSize(Catalog.Database database, List<String> segments)
+      throws IOException, OperationException {
+    return first().segmentSize(database, segments);
+  }
+
+  @Override
   public String readArchived(Catalog.Database database, String path)
       throws IOException, OperationException {
     List<String> faults = new ArrayList<>();

@@ -1,7 +1,6 @@
 package org.rale.pg.server.backup;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
@@ -13,14 +12,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.rale.pg.host.ControlFile;
-import org.rale.pg.host.DataDirectory;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Runner;
 import org.rale.pg.host.TimelineHistory;
 import org.rale.pg.server.session.Tools;
 import org.rale.postgres.Position;
+import org.rale.settings.Kind;
 
 /**
  * Reads {@link WalEvents} with pg_waldump. It keeps two segments in a temporary directory
@@ -35,14 +33,14 @@ public final class WalDump implements WalEvents, AutoCloseable {
               + " (\\d\\d:\\d\\d:\\d\\d\\.\\d{6})");
 
   private final Tools tools;
-  private final Stanza stanza;
+  private final FetchedSegments fetched;
   private final Catalog.Database database;
-  private final Path scratch = Files.createTempDirectory("rale-pg-wal");
+
   private final Map<List<Object>, Found> known = new HashMap<>();
 
   public WalDump(Tools tools, Stanza stanza, Catalog.Database database) throws IOException {
     this.tools = tools;
-    this.stanza = stanza;
+    fetched = new FetchedSegments(tools, stanza.first(), stanza.fetchOptions(), database);
     this.database = database;
   }
 
@@ -68,15 +66,13 @@ public final class WalDump implements WalEvents, AutoCloseable {
 
   private Found fetchAndDump(List<String> names, Kind kind, long from, long to)
       throws IOException, OperationException {
-    Path data = dataDirectory();
+    fetched.prepare();
     List<String> files = new ArrayList<>();
     String fault = "";
     try {
       for (String name : names) {
         // pg_waldump reads the files of only one timeline.
-        Path file = scratch.resolve(names.get(0).substring(0, 8) + name.substring(8));
-        stanza.first().fetch(data, name, file, stanza.fetchOptions());
-        files.add(file.toString());
+        files.add(fetched.fetch(name, names.get(0).substring(0, 8) + name.substring(8)).toString());
       }
     } catch (OperationException e) {
       if (tools.runner().cancelled()) {
@@ -148,29 +144,8 @@ public final class WalDump implements WalEvents, AutoCloseable {
     return new Found(Optional.empty(), Optional.empty(), fault);
   }
 
-  /** pgBackRest hands out WAL only for the system in a control file, which a new machine lacks. */
-  private Path dataDirectory() throws IOException, OperationException {
-    Path data = scratch.resolve("data");
-    Path control = data.resolve("global/pg_control");
-    if (!Files.exists(control)) {
-      DataDirectory local = tools.host().data();
-      Optional<byte[]> bytes =
-          local.version().equals(database.version())
-              ? ControlFile.copyFor(local.file("global/pg_control"), database.system())
-              : Optional.empty();
-      if (bytes.isEmpty()) {
-        tools.require(
-            List.of(tools.host().program("initdb"), "--no-sync", "--no-locale", data.toString()));
-        bytes = ControlFile.copyFor(control, database.system());
-      }
-      Files.createDirectories(Disk.parent(control));
-      Files.write(control, bytes.orElseThrow(() -> new IOException("could not read " + control)));
-    }
-    return data;
-  }
-
   @Override
   public void close() throws IOException {
-    Disk.delete(scratch);
+    fetched.close();
   }
 }

@@ -54,6 +54,22 @@ interface WalEvents {
     return new Found(found.first(), found.last(), fault);
   }
 
+  /** Searches forwards for the first commit that can be read, from one LSN to before another. */
+  default Optional<Event> firstCommit(Lineage lineage, long from, long to)
+      throws IOException, OperationException {
+    Optional<Event> first = Optional.empty();
+    for (long start = from; start < to && first.isEmpty(); ) {
+      long end = lineage.segments().floor(start) + lineage.segments().size();
+      if (lineage.fileAt(start).isPresent()) {
+        first =
+            read(lineage, Kind.COMMIT, start, Math.min(to, Math.min(end, lineage.endFrom(start))))
+                .first();
+      }
+      start = end;
+    }
+    return first;
+  }
+
   /** Searches forwards, from the fork to before an LSN or to a gap. */
   default Optional<Event> firstOnTimeline(Lineage lineage, Kind kind, long to)
       throws IOException, OperationException {

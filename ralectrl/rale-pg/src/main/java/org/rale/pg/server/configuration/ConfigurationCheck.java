@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
@@ -22,7 +23,7 @@ import org.rale.pg.server.session.Passfile;
  *
  * <p>The scratch cluster gets little memory and runs no background workers.
  */
-final class ConfigurationCheck {
+public final class ConfigurationCheck {
   private static final int LIMIT_SECONDS = 60;
 
   /** Only the owner can reach it, and it fits into a socket's address however long DATA is. */
@@ -41,6 +42,10 @@ final class ConfigurationCheck {
   private static final String SERVES_STANDBYS =
       "select current_setting('wal_level') <> 'minimal'"
           + " and current_setting('max_wal_senders') <> '0'";
+
+  private static final String TOO_LITTLE_WAL =
+      "select name from pg_settings where name in ('min_wal_size', 'max_wal_size') and setting::int"
+          + " < ";
 
   /** A cluster is read-only by default only if somebody wants that. */
   private static final String WRITE =
@@ -96,6 +101,23 @@ final class ConfigurationCheck {
   }
 
   /**
+   * Returns why a restored database would not start with the server's files, or not admit the
+   * agent.
+   *
+   * @param directory for the scratch cluster; it is deleted
+   * @throws OperationException if the trial could not be made
+   */
+  public static Optional<String> beforeRestore(Host host, Runner runner, Path directory)
+      throws IOException, OperationException {
+    try (ScratchCluster scratch = new ScratchCluster(host, runner, directory)) {
+      scratch.initdb();
+      return new ConfigurationCheck(scratch, ServerConfiguration.ofData(host.data().path()))
+          .run(Goal.START)
+          .map(Failure::reason);
+    }
+  }
+
+  /**
    * @throws OperationException if the trial could not be made
    */
   Optional<Failure> run(Goal goal) throws IOException, OperationException {
@@ -148,11 +170,16 @@ final class ConfigurationCheck {
   }
 
   private Optional<String> logIn(Goal goal) throws IOException, OperationException {
-    Runner.Output login = psql(SERVES_STANDBYS);
+    long leastWal = 2 * scratch.segmentMegabytes();
+    Runner.Output login = psql(SERVES_STANDBYS, TOO_LITTLE_WAL + leastWal);
     if (!login.succeeded()) {
       return Optional.of("the agent could not log in: " + login.error());
     } else if (!login.lines().contains("t")) {
       return Optional.of("wal_level or max_wal_senders admits no standby");
+    } else if (login.lines().contains("min_wal_size") || login.lines().contains("max_wal_size")) {
+      return Optional.of(
+          "\"%s\" must be at least %dMB, which is twice wal_segment_size"
+              .formatted(login.last(), leastWal));
     } else if (goal != Goal.WRITES) {
       return Optional.empty();
     }
@@ -160,9 +187,9 @@ final class ConfigurationCheck {
     return write.succeeded() ? Optional.empty() : Optional.of(write.error());
   }
 
-  private Runner.Output psql(String sql) throws IOException, OperationException {
-    ProcessBuilder psql =
-        host.process(
+  private Runner.Output psql(String... statements) throws IOException, OperationException {
+    List<String> command =
+        new ArrayList<>(
             List.of(
                 host.program("psql"),
                 "-XwqAt",
@@ -170,7 +197,9 @@ final class ConfigurationCheck {
                 "--port=5432",
                 "--username=" + host.settings().superuser(),
                 "--dbname=postgres",
-                "--command=" + sql));
+                "--set=ON_ERROR_STOP=1"));
+    Stream.of(statements).forEach(sql -> command.add("--command=" + sql));
+    ProcessBuilder psql = host.process(command);
     // It gets the agent's password, if there is one, and no other.
     Map<String, String> environment = psql.directory(directory.toFile()).environment();
     environment.put("PGPASSWORD", Passfile.password(host.settings()));

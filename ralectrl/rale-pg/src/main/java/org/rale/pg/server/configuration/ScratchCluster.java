@@ -24,6 +24,7 @@ import org.rale.pg.server.session.SqlSession;
  */
 final class ScratchCluster implements AutoCloseable {
   private static final int LIMIT_SECONDS = 60;
+  private static final long DEFAULT_SEGMENT_MB = 16;
 
   final Host host;
   final Runner runner;
@@ -31,9 +32,13 @@ final class ScratchCluster implements AutoCloseable {
   private boolean created;
 
   ScratchCluster(Host host, Runner runner) {
+    this(host, runner, host.data().beside(Sibling.TRIAL));
+  }
+
+  ScratchCluster(Host host, Runner runner, Path directory) {
     this.host = host;
     this.runner = runner;
-    this.directory = host.data().beside(Sibling.TRIAL);
+    this.directory = directory;
   }
 
   /** Creates it if necessary, and gives it the administrator's lines of postgresql.auto.conf. */
@@ -43,7 +48,6 @@ final class ScratchCluster implements AutoCloseable {
     } else {
       initdb();
       copySlots();
-      created = true;
     }
     Files.writeString(
         directory.resolve("postgresql.auto.conf"),
@@ -51,7 +55,17 @@ final class ScratchCluster implements AutoCloseable {
         StandardCharsets.ISO_8859_1);
   }
 
-  private void initdb() throws IOException, OperationException {
+  /** Returns the server's wal_segment_size, or the smallest if its control file can't be read. */
+  long segmentMegabytes() {
+    try {
+      return host.data().control().segmentSize() >> 20;
+    } catch (IOException | OperationException e) {
+      return 1;
+    }
+  }
+
+  /** Creates it without the server's slots. */
+  void initdb() throws IOException, OperationException {
     Disk.delete(directory);
     ProcessBuilder initdb =
         host.process(
@@ -64,6 +78,8 @@ final class ScratchCluster implements AutoCloseable {
                 "--username=" + host.settings().superuser(),
                 "--auth=trust",
                 "--no-locale",
+                // Larger segments would take too much room.
+                "--wal-segsize=" + Math.min(DEFAULT_SEGMENT_MB, segmentMegabytes()),
                 "--no-sync"));
     String password = superusersPassword();
     initdb
@@ -73,6 +89,7 @@ final class ScratchCluster implements AutoCloseable {
     if (!output.succeeded()) {
       throw new OperationException("could not create " + directory + ": " + output.error());
     }
+    created = true;
   }
 
   /** The agent's password may be wrong if no rule has asked for it so far. */

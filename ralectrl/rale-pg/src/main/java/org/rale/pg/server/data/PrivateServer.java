@@ -65,15 +65,8 @@ public final class PrivateServer implements AutoCloseable {
    */
   public static void tryStart(Tools tools, Path directory, Path configured, String... more)
       throws IOException, OperationException {
-    ServerConfiguration files = ServerConfiguration.ofData(configured);
-    List<String> settings =
-        new ArrayList<>(
-            List.of(
-                "archive_mode=off",
-                "hba_file=" + files.path("hba_file", configured, "pg_hba.conf"),
-                "ident_file=" + files.path("ident_file", configured, "pg_ident.conf"),
-                "ssl=" + files.settings().getOrDefault("ssl", "off")));
-    settings.addAll(Isolation.tls(tools.host(), files, configured));
+    List<String> settings = ownAccess(tools.host(), configured);
+    settings.add("archive_mode=off");
     settings.addAll(List.of(more));
     List<String> arguments = arguments(tools.host(), directory, configured, settings);
     arguments.add("-b");
@@ -82,6 +75,19 @@ public final class PrivateServer implements AutoCloseable {
       server.query("select 1");
       server.stop();
     }
+  }
+
+  /** Returns the settings that apply the access rules and certificates of a configuration. */
+  public static List<String> ownAccess(Host host, Path configured) throws IOException {
+    ServerConfiguration files = ServerConfiguration.ofData(configured);
+    List<String> settings =
+        new ArrayList<>(
+            List.of(
+                "hba_file=" + files.path("hba_file", configured, "pg_hba.conf"),
+                "ident_file=" + files.path("ident_file", configured, "pg_ident.conf"),
+                "ssl=" + files.settings().getOrDefault("ssl", "off")));
+    settings.addAll(Isolation.tls(host, files, configured));
+    return settings;
   }
 
   /**

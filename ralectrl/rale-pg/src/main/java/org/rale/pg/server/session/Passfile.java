@@ -7,12 +7,29 @@ import java.util.Map;
 import org.rale.pg.config.Settings;
 import org.rale.pg.host.Disk;
 
-/** Finds the superuser's password for the local socket, as libpq does. */
+/** Finds passwords as libpq does. */
 public final class Passfile {
   private Passfile() {}
 
-  /** Returns the password; empty if there is none. */
+  /** Returns the superuser's password for the local socket; empty if there is none. */
   public static String password(Settings settings) {
+    return password(
+        settings,
+        List.of("localhost", settings.socketDirectory().toString()),
+        SqlSession.DATABASE,
+        settings.superuser());
+  }
+
+  /**
+   * Returns the password with which a standby that has the same file would connect to this server.
+   */
+  public static String forReplication(Settings settings) {
+    return password(
+        settings, List.of(settings.address().host()), "replication", settings.replicationUser());
+  }
+
+  private static String password(
+      Settings settings, List<String> hosts, String database, String user) {
     Map<String, String> environment = System.getenv();
     String password = environment.getOrDefault("PGPASSWORD", "");
     if (!password.isEmpty()) {
@@ -26,10 +43,10 @@ public final class Passfile {
     return find(
         Disk.read(file),
         List.of(
-            List.of("localhost", settings.socketDirectory().toString()),
+            hosts,
             List.of(Integer.toString(settings.address().port())),
-            List.of(SqlSession.DATABASE),
-            List.of(settings.superuser())));
+            List.of(database),
+            List.of(user)));
   }
 
   /**

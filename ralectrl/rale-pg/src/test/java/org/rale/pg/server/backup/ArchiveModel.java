@@ -9,13 +9,16 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.TimelineHistory;
 import org.rale.pg.host.WalDirectory;
 import org.rale.postgres.Position;
+import org.rale.settings.Kind;
 
 /**
  * A database that fills one WAL segment an hour, with its repository, and with what it consisted of
@@ -83,7 +86,7 @@ final class ArchiveModel implements ArchivedWal.Reader, WalEvents {
               time(hour, 20),
               end() + 40,
               new Position(timeline, end() + 300),
-              SEGMENT,
+              OptionalLong.empty(),
               0,
               Map.of(),
               false));
@@ -129,6 +132,18 @@ final class ArchiveModel implements ArchivedWal.Reader, WalEvents {
     }
   }
 
+  /** Returns an hour of the present timeline, at whose end a standby may have stopped. */
+  int sharedHour(SplittableRandom random) {
+    int hour = hours.size() - 1;
+    while (hour > 0
+        && hours.get(hour - 1).timeline() == timeline
+        && archived.containsKey(wal.get(hours.get(hour).wal().size() - 1))
+        && random.nextBoolean()) {
+      hour--;
+    }
+    return hour;
+  }
+
   private long end() {
     return (wal.size() + 1) * SEGMENT;
   }
@@ -138,7 +153,8 @@ final class ArchiveModel implements ArchivedWal.Reader, WalEvents {
   }
 
   Lineage lineage() {
-    return new Lineage(timeline, histories.getOrDefault(timeline, ""), backups, archived.keySet());
+    return new Lineage(
+        timeline, histories.getOrDefault(timeline, ""), SEGMENT, backups, archived.keySet());
   }
 
   @Override
@@ -149,6 +165,11 @@ final class ArchiveModel implements ArchivedWal.Reader, WalEvents {
         .forEach(
             name ->
                 paths.accept(name.substring(0, 16) + "/" + name + "-" + "0".repeat(40) + ".gz"));
+  }
+
+  @Override
+  public long segmentSize(Catalog.Database database, List<String> segments) {
+    return SEGMENT;
   }
 
   @Override

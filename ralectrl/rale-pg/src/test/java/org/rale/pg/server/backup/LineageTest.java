@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 import org.rale.pg.host.WalDirectory;
 import org.rale.postgres.Position;
@@ -55,12 +56,13 @@ final class LineageTest {
   @Test
   void restoreToBeforeAFailoverAbandonsTheLaterBackupsOfBothTimelines() {
     Lineage lineage =
-        new Lineage(4, "2\t0/9000000\n3\t0/5000100\n", List.of(beforeFork, afterFork), List.of());
+        new Lineage(
+            4, "2\t0/9000000\n3\t0/5000100\n", SEGMENT, List.of(beforeFork, afterFork), List.of());
     assertThat(lineage.backups()).containsExactly(beforeFork);
   }
 
   private Lineage lineage(String... archived) {
-    return new Lineage(3, HISTORY, List.of(beforeFork, afterFork), List.of(archived));
+    return new Lineage(3, HISTORY, SEGMENT, List.of(beforeFork, afterFork), List.of(archived));
   }
 
   private static String name(long timeline, long segment) {
@@ -77,7 +79,7 @@ final class LineageTest {
         time,
         segment * SEGMENT + 40,
         new Position(2, segment * SEGMENT + 300),
-        SEGMENT,
+        OptionalLong.of(SEGMENT),
         0,
         Map.of(),
         false);

@@ -11,6 +11,7 @@ import org.rale.pg.host.Disk;
 import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Job;
 import org.rale.pg.rules.Server;
+import org.rale.pg.server.Initdb;
 import org.rale.pg.server.Installation;
 import org.rale.pg.server.JobTests;
 import org.rale.pg.server.Layout;
@@ -20,6 +21,7 @@ import org.rale.pg.server.TestServer;
 import org.rale.pg.server.data.Staging;
 import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.Order;
+import org.rale.postgres.Position;
 
 @JobTests
 final class RestoreJobIT {
@@ -216,6 +218,62 @@ final class RestoreJobIT {
                     Order.Task.PREPARE_RESTORE, repository.argument(), "reserved=3", "force=true")
                 .warnings())
         .anyMatch(warning -> warning.startsWith("could not open"));
+  }
+
+  @Test
+  void earlierBackupReachesTheSamePointAfterAQuietNight(TestCluster cluster) throws Exception {
+    cluster.use(new Initdb(2, /* checksums= */ false, (1L << 32) - (2 << 20)));
+    backUp(cluster, Layout.PLAIN);
+    assertThat(repository.backups().get(0).segmentSize()).as("what the names tell").isEmpty();
+    primary.insert("evening");
+    repository.archiveWal();
+    TestServer spare = cluster.another().add(Installation.CURRENT);
+    spare.complete(new Job.Initdb());
+    assertThat(
+            spare.complete(Order.Task.CHECK_RESTORE, repository.argument(), "leader=pg1").facts())
+        .containsKey("last-archived");
+    Disk.delete(
+        Path.of(repository.policy().path(), "backup/main", repository.backUp(), "pg_data/global"));
+    Catalog.Backup damaged = repository.backups().get(1);
+    String target = "micros=" + ChronoUnit.MICROS.between(Instant.EPOCH, damaged.ended());
+
+    Order.Reply reply =
+        spare.complete(
+            Order.Task.PREPARE_RESTORE, repository.argument(), target, "leader=pg1", "reserved=2");
+
+    assertThat(spare.rowsIn(new Staging(spare.host()).database()))
+        .containsExactly("saved", "evening");
+    assertThat(reply.facts())
+        .containsEntry("backup", repository.backups().get(0).label())
+        .containsEntry("lsn", Position.format(damaged.end().lsn()));
+  }
+
+  @Test
+  void passwordsThatWereChangedAfterTheTargetAreNamed(TestCluster cluster) throws Exception {
+    backUp(cluster, Layout.PLAIN);
+    setPasswords("former", "former");
+    String[] order = {repository.argument(), TestRepository.now(), "reserved=2", "force=true"};
+    Files.writeString(primary.data().file("pg_hba.conf"), "local all all scram-sha-256\n");
+
+    setPasswords("present", "present");
+    assertThat(primary.refusal(Order.Task.PREPARE_RESTORE, order))
+        .contains("postgres has the password that it had at the target", "passfile");
+    setPasswords("former", "present");
+    assertThat(primary.complete(Order.Task.PREPARE_RESTORE, order).warnings())
+        .singleElement()
+        .asString()
+        .contains("\\password replicator");
+    setPasswords("former", "former");
+    assertThat(primary.complete(Order.Task.PREPARE_RESTORE, order).warnings()).isEmpty();
+  }
+
+  private void setPasswords(String superuser, String replicator) throws Exception {
+    primary.sql(
+        "alter role postgres password '%s'; alter role replicator password '%s'"
+            .formatted(superuser, replicator));
+    Files.writeString(
+        primary.host().settings().passfile(),
+        "*:*:*:postgres:%s\n*:*:*:replicator:%s\n".formatted(superuser, replicator));
   }
 
   @Test

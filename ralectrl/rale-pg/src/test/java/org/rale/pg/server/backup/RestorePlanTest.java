@@ -12,6 +12,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.rale.pg.host.OperationException;
+import org.rale.pg.host.TimelineHistory;
+import org.rale.postgres.Position;
 
 final class RestorePlanTest {
   private static final RestorePlan.Target LATEST = new RestorePlan.Target(Instant.MAX, "", 0);
@@ -69,6 +71,13 @@ final class RestorePlanTest {
           full work failover:0,                        , timeline 2,   timeline 2
           full work restore:0 failover:1,              , timeline 3,   timeline 3
           full failover failover:0,                    , timeline 3,   timeline 3
+          full work failover:0,                       1, timeline 1,   timeline 1
+          full work failover:0,                       2, timeline 2,   timeline 2
+          full work failover:0 failover,              1, timeline 1,   timeline 1
+          full work failover,                         1, timeline 2,   timeline 2
+          full failover failover:0,                   1, timeline 2,   timeline 2
+          full work restore:0 failover:1,             2, timeline 2,   timeline 2
+          full work promoted:1 work failover,         2, timeline 3,   timeline 3
           full work restore05:0 failover,              , timeline 3,   timeline 3
           full work restore05:0 failover,             1, timeline 1,   timeline 1
           full work byhand:0 work,                    3, timeline 2,   2 branches
@@ -83,6 +92,58 @@ final class RestorePlanTest {
     assertThat(choice(model, target, true)).contains(own.replaceFirst("^t", "backup 0 on t"));
     assertThat(choice(model, target, false))
         .contains(elsewhere.replaceFirst("^t", "backup 0 on t"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "full work failover:0, 0, 30, false",
+    "full work failover:0, 1, 30, true",
+    "full work failover:0, 1, 50, true",
+    "full work failover:0, 2, 30, false",
+    "full work failover, 1, 30, false"
+  })
+  void otherTimelineIsNamedOnlyIfItsRowsDiffer(String events, int hour, int minute, boolean named)
+      throws Exception {
+    Branches branches = ArchiveModel.of(events).branches(true);
+    RestorePlan plan =
+        RestorePlan.choose(
+            new RestorePlan.Target(ArchiveModel.time(hour, minute), "", 0), branches);
+    assertThat(plan.otherHistories(branches))
+        .hasSize(named ? 1 : 0)
+        .allMatch(warning -> warning.contains("--timeline 2"));
+  }
+
+  /** The segment of hour 2 begins at 0/3000000, and has commits at the offsets 64 and 320 (hex). */
+  @ParameterizedTest
+  @CsvSource(
+      textBlock =
+          """
+          # the hours,            minute of hour 2, the end, the fault
+          full work work,         30, 1, 0/3000320,
+          full work work,         30, 1, 0/3000064, without the archived commit
+          full work work,          5, 1, 0/2000400, without the archived commit
+          full work work,         40, 1, 0/3000321,
+          full work work,         40, 1, 0/3000320, before the target
+          full work diff,         30, 1, 0/3000100, before the target
+          full work work,           , 1, 0/4000000,
+          full work work,           , 1, 0/3000100, before the target
+          full work work,           , 1, 0/3000000, before the end of the archive
+          full work failover,     30, 2, 0/3000320,
+          full work failover,     30, 1, 0/3000320, outside the history
+          """)
+  void recoveryMustEndInItsHistoryWithEveryCommitUpToTheTarget(
+      String events, Integer minute, long timeline, String lsn, String fault) throws Exception {
+    ArchiveModel model = ArchiveModel.of(events);
+    Instant time = minute == null ? Instant.MAX : ArchiveModel.time(2, minute);
+    RestorePlan plan =
+        RestorePlan.choose(new RestorePlan.Target(time, "", 0), model.branches(true));
+    Position ended = new Position(timeline, TimelineHistory.parseLsn(lsn));
+    if (fault == null) {
+      plan.requireReached(ended, plan.stop(), model);
+    } else {
+      assertThatThrownBy(() -> plan.requireReached(ended, plan.stop(), model))
+          .hasMessageContaining(fault);
+    }
   }
 
   @Test
@@ -162,8 +223,9 @@ final class RestorePlanTest {
                     "diff",
                     "lose",
                     "failover",
+                    "failover:" + model.sharedHour(random),
                     "restore:" + random.nextInt(model.hours.size()))
-                .get(random.nextInt(5)));
+                .get(random.nextInt(6)));
         // Only a later segment shows that one is lost.
         model.live("work");
       }

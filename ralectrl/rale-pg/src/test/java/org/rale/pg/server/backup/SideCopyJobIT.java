@@ -16,6 +16,7 @@ import org.rale.pg.server.Layout;
 import org.rale.pg.server.TestCluster;
 import org.rale.pg.server.TestRepository;
 import org.rale.pg.server.TestServer;
+import org.rale.postgres.Order;
 
 @JobTests
 final class SideCopyJobIT {
@@ -30,6 +31,7 @@ final class SideCopyJobIT {
         "shared_preload_libraries = 'absent'",
         "data_directory = '" + primary.data().path() + "'",
         "include = '/absent'");
+    primary.sql("alter system set max_worker_processes = 3");
     primary.insert("kept");
     Path backup = Path.of(repository.policy().path(), "backup/main", repository.backUp());
     assertThat(backup.resolve("pg_data/PG_VERSION.lz4"))
@@ -37,12 +39,17 @@ final class SideCopyJobIT {
         .exists();
     Instant target = Instant.now();
     primary.sql("truncate twin");
-    repository.archiveWal();
-    List<Path> archived = repository.archived("0");
+    List<Path> archived = new ArrayList<>();
 
     try (TestCopy copy = TestCopy.in(cluster.shared("copy"), primary)) {
       Files.createDirectory(copy.directory().resolve("lost+found"));
-      copy.open(repository.policy(), Optional.of(target), 0);
+      copy.open(
+          repository.policy(),
+          Optional.of(target),
+          0,
+          () -> primary.complete(Order.Task.ARCHIVE_WAL, repository.argument()));
+      repository.archiveWal();
+      archived.addAll(repository.archived("00000001"));
       assertThat(copy.sql("insert into twin values ('new'); select word from twin"))
           .containsExactly("kept", "new");
       assertThat(

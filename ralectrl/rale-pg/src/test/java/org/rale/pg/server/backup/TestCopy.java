@@ -18,8 +18,8 @@ import org.rale.postgres.ClusterState;
 import org.slf4j.helpers.NOPLogger;
 
 /** Makes a {@link SideCopy} as the command does, and queries it. */
-record TestCopy(Tools tools, Path directory) implements AutoCloseable {
-  static TestCopy in(Path directory, TestServer server) throws Exception {
+public record TestCopy(Tools tools, Path directory) implements AutoCloseable {
+  public static TestCopy in(Path directory, TestServer server) throws Exception {
     Map<String, String> settings =
         SideCopy.settings(
             directory, server.host().programs(), server.host().settings().superuser());
@@ -28,7 +28,12 @@ record TestCopy(Tools tools, Path directory) implements AutoCloseable {
   }
 
   /** Works as on a spare machine. */
-  void open(BackupPolicy policy, Optional<Instant> time, long timeline) throws Exception {
+  public void open(BackupPolicy policy, Optional<Instant> time, long timeline) throws Exception {
+    open(policy, time, timeline, () -> {});
+  }
+
+  void open(BackupPolicy policy, Optional<Instant> time, long timeline, SideCopy.Archiver primary)
+      throws Exception {
     try (SideCopy copy =
         new SideCopy(
             new OrderContext(tools, ClusterState.EMPTY, progress -> {}),
@@ -37,6 +42,7 @@ record TestCopy(Tools tools, Path directory) implements AutoCloseable {
             time,
             "",
             timeline)) {
+      copy.completeArchive(primary);
       copy.make(SideCopy.Purpose.OPEN, /* force= */ false);
     }
   }
