@@ -26,4 +26,10 @@ public record Result(String command, int exitCode, String output) {
   public JsonNode json() {
     return unchecked(() -> Store.JSON.readTree(output));
   }
+
+  /** For a command that shows its plan or progress first. */
+  public JsonNode lastLineAsJson() {
+    String text = require();
+    return unchecked(() -> Store.JSON.readTree(text.substring(text.lastIndexOf('\n') + 1)));
+  }
 }

@@ -109,7 +109,7 @@ class MajorUpgradeIT {
                 Server.VOLUME + "/copy",
                 "--output",
                 "json")
-            .json();
+            .lastLineAsJson();
     assertThat(
             primary.shellAsRoot(
                 copy.get("connect").asText().replace("DATABASE", "postgres")
