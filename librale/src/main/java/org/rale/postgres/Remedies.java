@@ -106,7 +106,15 @@ record Remedies(ClusterState state, StoreNodes store) {
               NEW_SESSIONS_FAIL,
               CLONE_NOT_STREAMING ->
               Step.of((hint + " To read PostgreSQL's log:").strip(), SERVER_LOG);
-          case TASK_FAILED, COMMAND_FAILED, CLONE_FAILED, REWIND_FAILED ->
+          // The cause may be on the primary, so only the agent can say where to correct it.
+          case CLONE_FAILED, REWIND_FAILED ->
+              Step.of(
+                  (hint.isEmpty() ? "Correct that." : Phrases.sentence(problem.hint()))
+                      + " The agent"
+                      + there
+                      + " keeps trying, as its log shows:",
+                  AGENT_LOG);
+          case TASK_FAILED, COMMAND_FAILED ->
               hint.isEmpty()
                   ? Step.of(
                       "Correct that" + there + ". The agent keeps trying, as its log shows:",

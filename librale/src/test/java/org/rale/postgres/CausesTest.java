@@ -59,6 +59,15 @@ class CausesTest {
   }
 
   @Test
+  void failedCloneIsNotBlamedOnTheServerThatReportsIt() {
+    Problem failed =
+        Problem.of(ProblemCode.CLONE_FAILED, "bad pages", "repair them on pg1").about("pg2");
+
+    assertThat(Causes.of(States.healthy(), List.of(failed), StoreNodes.UNKNOWN).get(0).remedyText())
+        .startsWith("Repair them on pg1. The agent on pg2 keeps trying");
+  }
+
+  @Test
   void unknownObstacleOfAnAgentExplainsWhyItsServerIsOutOfService() {
     assertThat(causes(States.healthy("node/pg2=state=dead says=something~new")))
         .map(Cause::message)

@@ -2,6 +2,7 @@ package org.rale.pg.admin;
 
 import java.io.IOException;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.rale.owner.Owner;
 import org.rale.owner.Root;
 import org.rale.pg.config.Settings;
@@ -11,7 +12,9 @@ import org.rale.pg.host.ReinitRequest;
 import org.rale.pg.host.Runner;
 import org.rale.pg.rules.Consent;
 import org.rale.pg.rules.Job;
+import org.rale.pg.server.backup.StandbyBackup;
 import org.rale.pg.server.rejoin.CloneCheck;
+import org.rale.pg.server.session.BadPages;
 import org.rale.postgres.Address;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
@@ -21,15 +24,18 @@ import org.slf4j.helpers.NOPLogger;
 
 /** Asks the local agent to clone its server. The agent repeats each check before it acts. */
 public final class Reinit {
-  private final ClusterAdmin admin;
   private final Settings local;
   private final ClusterState state;
+  private final Consumer<String> warn;
+
+  /** What an administrator must agree to before a clone in place. */
+  public record Plan(Consent.ToReinit consent, ReinitRequest.Terms terms) {}
 
   /** The process becomes the owner of the state directory. */
-  public Reinit(ClusterAdmin admin) throws Failure {
-    this.admin = admin;
-    local = Settings.read(admin.settings.file());
-    state = admin.state();
+  public Reinit(Settings local, ClusterState state, Consumer<String> warn) throws Failure {
+    this.local = local;
+    this.state = state;
+    this.warn = warn;
     if (state.holder().equals(local.node())) {
       throw Failure.failed(local.node() + " is the primary", "Run rale-pg switchover first.");
     }
@@ -47,11 +53,6 @@ public final class Reinit {
     }
   }
 
-  /** Returns the state on which the checks are based. */
-  public ClusterState state() {
-    return state;
-  }
-
   /** Fails unless every running agent knows the option --in-place. */
   public static void requireOverwriting(ClusterState state) throws Failure {
     for (Member member : state.members()) {
@@ -63,14 +64,20 @@ public final class Reinit {
     }
   }
 
-  /** Asks for a clone beside the data, unless that is known not to fit. */
-  public void request() throws Failure {
+  /**
+   * Asks for a clone beside the data, unless that is known to fail.
+   *
+   * @param force whether to do without a trial copy of a primary that has counted bad pages
+   */
+  public void request(boolean force) throws Failure {
     try {
       if (state.hasPrimary()) {
-        requireRoom(check(Job.Clone.Method.BESIDE));
+        CloneCheck check = check(Job.Clone.Method.BESIDE);
+        requireRoom(check);
+        requireCopyable(check, force);
       }
     } catch (IOException | OperationException e) {
-      admin.listener.note("warning: could not tell whether a clone fits: " + e.getMessage());
+      warn.accept("could not tell whether a clone fits: " + e.getMessage());
     }
     try {
       new ReinitRequest(local).submit();
@@ -79,8 +86,34 @@ public final class Reinit {
     }
   }
 
-  /** Checks a clone in place, and returns what the administrator must consent to. */
-  public Consent.ToReinit planInPlace() throws Failure {
+  /** The count of bad pages outlasts a repair, so only a trial is a reason to refuse. */
+  private void requireCopyable(CloneCheck check, boolean force) throws Failure, IOException {
+    Optional<BadPages> found = check.badPages();
+    if (found.isEmpty()) {
+      return;
+    }
+    warn.accept(found.get().beforeClone(state.holder()));
+    if (!check.hasOldData()) {
+      return;
+    }
+    if (!force && local.cloneCommand().isEmpty() && check.trialMeetsBadPage()) {
+      throw Failure.failed(
+          "a trial copy of %s has met a page with a wrong checksum, so a clone can't succeed"
+              .formatted(state.holder()),
+          "%s was not stopped or changed. Repair the pages on %s, which its PostgreSQL log names, or switch over to a sound server."
+              .formatted(local.node(), state.holder()));
+    }
+    warn.accept(
+        "%s stays stopped while the clone fails: %s"
+            .formatted(local.node(), new ReinitRequest(local).withdrawal()));
+  }
+
+  /**
+   * Checks a clone in place, and chooses its source.
+   *
+   * @param force see {@link ReinitRequest.Terms#force}
+   */
+  public Plan planInPlace(boolean force) throws Failure {
     requireOverwriting(state);
     if (state.member(local.node()) == null) {
       throw Failure.failed("the agent of " + local.node() + " is not running", "Start it first.");
@@ -88,7 +121,18 @@ public final class Reinit {
     try {
       CloneCheck check = check(Job.Clone.Method.IN_PLACE);
       requireRoom(check);
-      return new Consent.ToReinit(state.get(Key.LAST).revision(), check.mayLoseCommits(state));
+      if (!force) {
+        check.requireSoundSource();
+      }
+      check.badPages().ifPresent(found -> warn.accept(found.beforeClone(state.holder())));
+      String source =
+          check
+              .findBackup(label -> true, warn)
+              .map(StandbyBackup::label)
+              .orElse(ReinitRequest.Terms.PRIMARY);
+      return new Plan(
+          new Consent.ToReinit(state.get(Key.LAST).revision(), check.mayLoseCommits()),
+          new ReinitRequest.Terms(source, force));
     } catch (IOException e) {
       throw Failure.failed(OperationException.of(e).text(), null);
     } catch (OperationException e) {
@@ -96,15 +140,15 @@ public final class Reinit {
     }
   }
 
-  public void request(Consent.ToReinit consent) throws Failure {
-    ClusterState now = admin.state();
+  /** Asks for a clone in place, unless the cluster has changed while the plan was read. */
+  public void request(Plan plan, ClusterState now) throws Failure {
     requireOverwriting(now);
-    if (consent.allows(now) == Job.Clone.Method.BESIDE) {
+    if (plan.consent().allows(now) == Job.Clone.Method.BESIDE) {
       throw Failure.failed(
           "the primary has changed since the plan, so nothing was done", "Try again.");
     }
     try {
-      new ReinitRequest(local).submit(consent);
+      new ReinitRequest(local).submit(plan.consent(), plan.terms());
     } catch (IOException e) {
       throw unrecorded(e);
     }
@@ -121,7 +165,7 @@ public final class Reinit {
     }
     Host host = new Host(local, NOPLogger.NOP_LOGGER);
     return new CloneCheck(
-        host, new Runner(host), new Job.Clone(source, null, /* keep= */ false, method));
+        host, new Runner(host), new Job.Clone(source, null, /* keep= */ false, method), state);
   }
 
   private static void requireRoom(CloneCheck check)

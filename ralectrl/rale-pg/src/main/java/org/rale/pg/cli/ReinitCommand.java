@@ -3,14 +3,18 @@ package org.rale.pg.cli;
 import java.util.List;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.admin.Reinit;
-import org.rale.pg.rules.Consent;
+import org.rale.pg.config.Settings;
+import org.rale.pg.host.ReinitRequest;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
 import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.syntax.Option;
 import org.rale.ralectrl.syntax.Syntax;
 
 /** Asks for a new clone of the local standby. */
 final class ReinitCommand extends ChangeCommand {
+  private static final Option FORCE =
+      Option.flag("Go on although the primary has counted bad pages.", "--force");
 
   @Override
   public Syntax syntax() {
@@ -18,20 +22,22 @@ final class ReinitCommand extends ChangeCommand {
         "reinit",
         "replace this standby's data with a new clone",
         "Its agent must be running. The standby stays in service unless the clone has room.",
-        CommonOptions.IN_PLACE);
+        CommonOptions.IN_PLACE,
+        FORCE);
   }
 
   @Override
   void change(Dialog dialog, CommandContext context, ClusterAdmin admin)
       throws Failure, InterruptedException {
-    Reinit reinit = new Reinit(admin);
-    ClusterState state = reinit.state();
+    Settings local = Settings.read(context.settings().file());
+    ClusterState state = admin.state();
+    Reinit reinit = new Reinit(local, state, dialog::warn);
     if (dialog.arguments.has(CommonOptions.IN_PLACE)) {
-      Consent.ToReinit consent = reinit.planInPlace();
-      dialog.agree("Overwrite the data?", plan(context.settings().node(), state, consent));
-      reinit.request(consent);
+      Reinit.Plan plan = reinit.planInPlace(dialog.arguments.has(FORCE));
+      dialog.agree("Overwrite the data?", steps(local, state, plan));
+      reinit.request(plan, admin.state());
     } else {
-      reinit.request();
+      reinit.request(dialog.arguments.has(FORCE));
     }
     dialog.json.field("changed", true).field("server", context.settings().node());
     String when =
@@ -42,13 +48,22 @@ final class ReinitCommand extends ChangeCommand {
         context.settings().node() + " will be cloned" + when + "; rale-pg list shows the progress");
   }
 
-  private static List<String> plan(String node, ClusterState state, Consent.ToReinit consent) {
+  static List<String> steps(Settings local, ClusterState state, Reinit.Plan plan) {
+    String node = local.node();
+    String source =
+        local.cloneCommand().isEmpty()
+            ? "a clone of " + state.holder()
+            : "the copy that clone_command makes";
+    if (!plan.terms().source().equals(ReinitRequest.Terms.PRIMARY)) {
+      source =
+          "the backup %s and the later WAL or, if that backup can't be restored, with %s"
+              .formatted(plan.terms().source(), source);
+    }
     boolean hasOther =
         state.members().stream().anyMatch(each -> each.streaming() && !each.name().equals(node));
     return List.of(
-        "Stop %s, and overwrite its data with a clone of %s. NO COPY OF THEM IS KEPT."
-            .formatted(node, state.holder()),
-        consent.discards()
+        "Stop %s, and overwrite its data with %s. NO COPY OF THEM IS KEPT.".formatted(node, source),
+        plan.consent().discards()
             ? "%s MAY HAVE COMMITS THAT EXIST NOWHERE ELSE, AND THOSE ARE LOST.".formatted(node)
             : "%s has every commit of %s, which is checked again just before."
                 .formatted(state.holder(), node),

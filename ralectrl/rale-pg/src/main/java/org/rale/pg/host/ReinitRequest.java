@@ -5,6 +5,7 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Optional;
 import org.rale.pg.config.Settings;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.rules.Consent;
@@ -19,11 +20,28 @@ import org.rale.postgres.Text;
  * converts it.
  */
 public final class ReinitRequest {
+  private final String node;
   private final Path data;
   private final Path durable;
   private final Path temporary;
 
+  /**
+   * What the plan of a clone in place has said, besides its {@link Consent}.
+   *
+   * @param source the label of a backup, or {@link #PRIMARY}. Release 0.6 left it empty, for the
+   *     agent to choose
+   * @param force whether to go on although the primary has counted bad pages
+   */
+  public record Terms(String source, boolean force) {
+    public static final String PRIMARY = "primary";
+
+    public boolean allowsBackup(String label) {
+      return source.isEmpty() || source.equals(label);
+    }
+  }
+
   public ReinitRequest(Settings settings) {
+    node = settings.node();
     data = settings.dataDirectory();
     durable = Sibling.REINIT.of(data);
     temporary = settings.stateDirectory().resolve("reinit");
@@ -47,9 +65,26 @@ public final class ReinitRequest {
   }
 
   /** Asks for a clone in place. The caller must not be root. */
-  public void submit(Consent.ToReinit consent) throws IOException {
+  public void submit(Consent.ToReinit consent, Terms terms) throws IOException {
     Disk.replace(
-        durable, "version=1 lock=%s discards=%s\n".formatted(consent.lock(), consent.discards()));
+        durable,
+        "version=1 lock=%s discards=%s source=%s force=%s\n"
+            .formatted(consent.lock(), consent.discards(), terms.source(), terms.force()));
+  }
+
+  /** Returns nothing unless a clone in place is requested. */
+  public Optional<Terms> terms() {
+    Map<String, String> fields = Text.fields(Disk.read(durable).strip());
+    return "1".equals(fields.get("version"))
+        ? Optional.of(
+            new Terms(fields.getOrDefault("source", ""), "true".equals(fields.get("force"))))
+        : Optional.empty();
+  }
+
+  /** Says how to take the request back, which is possible until the data are overwritten. */
+  public String withdrawal() {
+    return "to withdraw the request and use the old data again, remove %s on %s"
+        .formatted(durable, node);
   }
 
   public Consent consent() {

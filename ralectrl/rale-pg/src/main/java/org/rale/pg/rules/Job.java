@@ -117,8 +117,16 @@ public sealed interface Job {
     /** Like {@link Refused}, because a clone would not fit on the disk. */
     record NoRoom(String problem) implements Result {}
 
-    /** The work itself failed. */
-    record Failed(String problem) implements Result {}
+    /**
+     * The work itself failed.
+     *
+     * @param hint what to do, and on which server; may be empty
+     */
+    record Failed(String problem, String hint) implements Result {
+      public Failed(String problem) {
+        this(problem, "");
+      }
+    }
 
     /**
      * @param primary the primary's WAL

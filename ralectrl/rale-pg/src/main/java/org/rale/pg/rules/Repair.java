@@ -479,7 +479,8 @@ final class Repair {
       comparison.settle();
       health.resetFailures();
       retryNow();
-    } else if (result instanceof Job.Result.Failed) {
+    } else if (result instanceof Job.Result.Failed failed) {
+      findings.problem = Problem.of(code, failed.problem(), failed.hint());
       // Each attempt loads the primary, too.
       findings.failures++;
       long pause =

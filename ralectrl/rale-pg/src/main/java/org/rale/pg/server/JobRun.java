@@ -116,7 +116,7 @@ public final class JobRun {
       return new Rewind(host, runner, rewind, progress)
           .run(local, divergence, new UnarchivedWal(host, local, cluster));
     } else if (job instanceof Job.CheckClone check) {
-      return new CloneCheck(host, runner, check.job()).run(divergence);
+      return new CloneCheck(host, runner, check.job(), cluster).run(divergence);
     } else if (job instanceof Job.Clone clone) {
       Staging.Plan plan = new Staging(host).awaitingClone(cluster);
       boolean upgrades = plan != null && plan.kind() == Cutover.Kind.UPGRADE;
@@ -124,7 +124,7 @@ public final class JobRun {
         if (plan != null && upgrades) {
           CutoverJob.adoptPrograms(host, plan.programs());
         }
-        return new Clone(host, runner, replacement, clone, progress).run(local, cluster);
+        return new Clone(host, runner, replacement, clone, local, cluster, progress).run();
       } finally {
         if (upgrades) {
           host.usePrograms(host.settings().programs());

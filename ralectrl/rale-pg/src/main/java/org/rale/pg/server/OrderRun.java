@@ -8,6 +8,7 @@ import org.rale.pg.host.OperationException;
 import org.rale.pg.server.backup.BackupOrders;
 import org.rale.pg.server.backup.OrderContext;
 import org.rale.pg.server.backup.Restore;
+import org.rale.pg.server.session.BadPages;
 import org.rale.pg.server.session.SqlSession;
 import org.rale.pg.server.upgrade.Upgrade;
 import org.rale.postgres.ClusterState;
@@ -93,15 +94,35 @@ public final class OrderRun implements Runnable {
     } else if (typed instanceof TypedOrder.VerifyBackup verify) {
       Restore.verify(context, verify);
     } else if (typed instanceof TypedOrder.CheckRestore check) {
+      warnOfBadPages("a backup of it may have them too, and the standbys' copies are replaced");
       Restore.check(context, check);
     } else if (typed instanceof TypedOrder.PrepareRestore prepare) {
       Restore.prepare(context, prepare);
     } else if (typed instanceof TypedOrder.CheckUpgrade check) {
+      warnOfBadPages("the upgraded database keeps them, and no standby can clone it");
       new Upgrade(context, check).rehearse();
     } else if (typed instanceof TypedOrder.PrepareUpgrade prepare) {
       new Upgrade(context, prepare.checked()).prepare();
     } else {
       Upgrade.finish(context, ((TypedOrder.FinishUpgrade) typed).policy());
+    }
+  }
+
+  /** After a cutover the standbys are cloned, although they may have the only sound copy. */
+  private void warnOfBadPages(String consequence) {
+    if (!context.isLocal(context.cluster().holder())) {
+      return;
+    }
+    try (SqlSession session = SqlSession.openRegular(context.host(), SqlSession.DATABASE)) {
+      BadPages.parse(session.row("select " + BadPages.EXPRESSION).text())
+          .ifPresent(
+              found ->
+                  context.warn(
+                      found.describe("the primary")
+                          + ": unless they have been repaired since, "
+                          + consequence));
+    } catch (SQLException e) {
+      // A primary that does not answer is a reason for a restore, and an upgrade fails by itself.
     }
   }
 

@@ -6,6 +6,7 @@ import java.util.List;
 import org.postgresql.util.PasswordUtil;
 import org.rale.pg.config.Settings;
 import org.rale.pg.rules.Policy;
+import org.rale.pg.server.session.BadPages;
 import org.rale.pg.server.session.Passfile;
 import org.rale.pg.store.ClusterStore;
 import org.rale.postgres.Address;
@@ -81,6 +82,8 @@ record ClusterWaiter(
                   draft.settings().replicationLogin("dbname=postgres"));
       Subprocess.Result answer = programs.psql(postgres, login, "show server_version_num");
       if (answer.succeeded()) {
+        BadPages.parse(programs.psql(postgres, login, "select " + BadPages.EXPRESSION).out())
+            .ifPresent(found -> listener.warn(found.beforeClone(leader.name())));
         return (int) (Text.number(answer.out().strip()) / 10_000);
       }
       // The role or its password may be a moment late, and the primary may just have failed.

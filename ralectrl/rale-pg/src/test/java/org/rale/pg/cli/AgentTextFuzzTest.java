@@ -101,7 +101,10 @@ final class AgentTextFuzzTest {
       }
       Files.write(reinitFile, input);
       if (reinit.consent() instanceof Consent.ToReinit consent) {
-        reinit.submit(consent);
+        reinit.submit(
+            consent,
+            new ReinitRequest.Terms(
+                ReinitRequest.Terms.PRIMARY, reinit.terms().orElseThrow().force()));
         assertThat(reinit.consent()).isEqualTo(consent);
       }
     }

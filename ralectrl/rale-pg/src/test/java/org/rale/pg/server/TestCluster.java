@@ -120,6 +120,16 @@ public final class TestCluster {
     return successor;
   }
 
+  /** Like {@link #divergeFrom}, but no row is lost. */
+  public TestServer failOverFrom(TestServer primary) throws Exception {
+    primary.insert("shared");
+    TestServer successor = standbyOf(primary);
+    primary.stop();
+    successor.promote(2);
+    successor.insert("new");
+    return successor;
+  }
+
   TestServer leader() {
     return servers.stream()
         .filter(each -> each.name().equals(state().holder()))
@@ -169,7 +179,7 @@ public final class TestCluster {
     }
     put(
         ClusterState.NODE + server.name(),
-        "%s conn=%s tl=%d lsn=%d slots=%s"
+        "%s conn=%s tl=%d lsn=%d slots=%s overwrites=1"
             .formatted(
                 state,
                 server.address(),

@@ -320,6 +320,11 @@ public final class TestServer {
     return new Job.Clone(primary.address(), null, keep);
   }
 
+  public Job.Clone cloneOf(TestServer primary, Job.Clone.Method method) throws IOException {
+    return new Job.Clone(
+        cloneOf(primary, /* keep= */ false).source(), null, /* keep= */ false, method);
+  }
+
   /** Undoes what {@link #cloneOf} has done to the primary. */
   void removeAliases(TestServer primary) throws IOException {
     for (DataLayout.Link link : primary.data().layout().links()) {

@@ -147,14 +147,26 @@ public final class Repository implements ArchivedWal.Reader {
     run(5 * QUERY_SECONDS, "archive-get", words, line -> {});
   }
 
+  /** Returns the lines of backup.info, which has more about each backup than {@link #catalog}. */
+  List<String> backupInfo() throws IOException, OperationException {
+    return run(
+            QUERY_SECONDS,
+            "repo-get",
+            List.of(repo(), "backup/" + stanza() + "/backup.info"),
+            line -> {})
+        .lines();
+  }
+
   private String archive(Catalog.Database database) {
-    String stanza =
-        base.stream()
-            .filter(option -> option.startsWith("--stanza="))
-            .findFirst()
-            .orElseThrow()
-            .substring("--stanza=".length());
-    return "archive/" + stanza + "/" + database.version() + "-" + database.id();
+    return "archive/" + stanza() + "/" + database.version() + "-" + database.id();
+  }
+
+  private String stanza() {
+    return base.stream()
+        .filter(option -> option.startsWith("--stanza="))
+        .findFirst()
+        .orElseThrow()
+        .substring("--stanza=".length());
   }
 
   /**

@@ -3,15 +3,20 @@ package org.rale.pg.server.backup;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
+import org.rale.pg.host.TimelineHistory;
+import org.rale.pg.host.WalDirectory;
 import org.rale.pg.managers.ServerConfiguration;
 import org.rale.pg.server.session.Source;
 import org.rale.pg.server.session.Tools;
@@ -20,7 +25,11 @@ import org.rale.postgres.Position;
 import org.rale.postgres.Progress;
 import org.rale.ralectrl.client.Deadline;
 
-/** A backup from which a standby can catch up with the primary. */
+/**
+ * A backup from which a standby can catch up with the primary, and then has the primary's files.
+ * Another server's backup would not do: it may have damage that no checksum shows, such as zeroed
+ * pages, and that may be the very reason for the clone.
+ */
 public final class StandbyBackup {
   /** A new timeline reaches the archive within the usual archive_timeout. */
   private static final Duration PATIENCE = Duration.ofSeconds(70);
@@ -28,6 +37,12 @@ public final class StandbyBackup {
   private static final Duration POLL = Duration.ofSeconds(1);
 
   private static final int ATTEMPTS = 3;
+
+  /** The beginning of a backup_label, on one line. */
+  private static final Pattern START =
+      Pattern.compile(
+          "START WAL LOCATION: (\\p{XDigit}{1,8}/\\p{XDigit}{1,8}) \\(file ([0-9A-F]{24})\\)"
+              + ".* LABEL: pgBackRest ");
 
   private final Repository repository;
   private final Catalog.Backup backup;
@@ -38,14 +53,13 @@ public final class StandbyBackup {
   }
 
   /**
-   * Returns the latest sound backup in the primary's history, if backups are enabled, and the
-   * archive and the primary together have all later WAL.
+   * Returns the latest sound one, if backups are enabled, and the archive and the primary together
+   * have all later WAL.
    *
-   * @param tablespaces the OIDs on the primary. Replay would create a missing one at the primary's
-   *     path
+   * @param allowed tests the label
    */
   public static Optional<StandbyBackup> find(
-      Tools tools, Source.Facts primary, Set<String> tablespaces)
+      Tools tools, Source source, Source.Facts primary, Predicate<String> allowed)
       throws IOException, OperationException {
     Host host = tools.host();
     BackupPolicy policy = new KnownSchedule(host).recorded();
@@ -58,6 +72,7 @@ public final class StandbyBackup {
     if (!catalog.belongsTo(primary.system())) {
       return Optional.empty();
     }
+    String origin = source.originLabel();
     String history =
         primary.wal().forks().stream()
             .map(fork -> fork.timeline() + "\t" + Position.format(fork.lsn()) + "\t\n")
@@ -67,22 +82,53 @@ public final class StandbyBackup {
         LockSupport.parkNanos(POLL.toNanos())) {
       ArchivedWal archive = new ArchivedWal(stanza, catalog, catalog.current().orElseThrow());
       Lineage lineage = archive.lineage(primary.wal().end().timeline(), history);
-      Catalog.Backup backup =
-          lineage.backups().stream()
-              .filter(each -> !each.damaged())
-              .reduce((earlier, later) -> later)
-              .orElse(null);
+      Catalog.Backup backup = null;
+      for (int index = lineage.backups().size() - 1; index >= 0 && backup == null; index--) {
+        Catalog.Backup each = lineage.backups().get(index);
+        if (!each.damaged()
+            && allowed.test(each.label())
+            && (isOrigin(each, origin) || isOfPrimary(each, stanza, primary))) {
+          backup = each;
+        }
+      }
       if (backup == null || lineage.gapAfter(backup).isPresent()) {
         break;
       } else if (leadsPastForks(archive, lineage, backup)) {
         Repository repository = stanza.holding(backup);
+        // Replay would create a missing tablespace at the primary's path.
         boolean usable =
             lineage.reach(backup) >= primary.oldest()
-                && repository.tablespaces(backup).keySet().equals(tablespaces);
+                && repository.tablespaces(backup).keySet().equals(source.tablespaces().keySet());
         return usable ? Optional.of(new StandbyBackup(repository, backup)) : Optional.empty();
       }
     }
     return Optional.empty();
+  }
+
+  /** Returns whether the primary's files were restored from this backup. */
+  private static boolean isOrigin(Catalog.Backup backup, String label) {
+    Matcher start = START.matcher(label);
+    return start.lookingAt()
+        && TimelineHistory.parseLsn(start.group(1)) == backup.begin()
+        && WalDirectory.timelineOf(start.group(2)) == backup.end().timeline();
+  }
+
+  /**
+   * A timeline has only one primary. A backup takes a file from one of an earlier timeline only if
+   * the checksum is the same. But with backup-standby, pgBackRest reads the tables elsewhere.
+   */
+  private static boolean isOfPrimary(Catalog.Backup backup, Stanza stanza, Source.Facts primary)
+      throws IOException, OperationException {
+    return backup.end().timeline() == primary.wal().end().timeline()
+        && !mayBeOfStandby(backup.label(), stanza.holding(backup).backupInfo());
+  }
+
+  /** Each label begins with that of its full backup, and any of that set may have lent it files. */
+  static boolean mayBeOfStandby(String label, List<String> backupInfo) {
+    String full = label.split("_", 2)[0];
+    return backupInfo.stream()
+        .anyMatch(
+            line -> line.startsWith(full) && !line.contains("\"option-backup-standby\":false"));
   }
 
   /**

@@ -8,7 +8,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Consumer;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.host.AutoConf;
@@ -32,7 +31,6 @@ import org.rale.pg.server.data.Replacement;
 import org.rale.pg.server.data.Staging;
 import org.rale.pg.server.data.UnmanagedFiles;
 import org.rale.pg.server.session.Source;
-import org.rale.pg.server.session.Tools;
 import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Position;
@@ -50,32 +48,40 @@ public final class Clone {
   private final Job.Clone job;
   private final Source source;
   private final Overwrite overwrite;
-  private Locations locations;
+  private final ClusterState cluster;
+  private final CloneCheck check;
+  private final Divergence divergence;
+  private final UnarchivedWal unarchived;
+  private final ConfigurationFiles own;
   private final Consumer<Progress> progress;
+  private Locations locations;
 
   public Clone(
       Host host,
       Runner runner,
       Replacement replacement,
       Job.Clone job,
+      Data local,
+      ClusterState cluster,
       Consumer<Progress> progress) {
-    this.progress = progress;
     this.host = host;
     this.runner = runner;
     this.replacement = replacement;
     this.job = job;
-    this.locations = new Locations(host);
-    this.overwrite = new Overwrite(host);
-    this.source = new Source(host, runner, job.source());
+    this.cluster = cluster;
+    this.progress = progress;
+    locations = new Locations(host);
+    overwrite = new Overwrite(host);
+    source = new Source(host, runner, job.source());
+    check = new CloneCheck(host, runner, job, cluster);
+    divergence = new Divergence(host, runner, local);
+    unarchived = new UnarchivedWal(host, local, cluster);
+    own = new ConfigurationFiles(host);
   }
 
-  public Job.Result run(Data local, ClusterState cluster) throws IOException, OperationException {
-    Divergence divergence = new Divergence(host, runner, local);
-    UnarchivedWal unarchived = new UnarchivedWal(host, local, cluster);
+  public Job.Result run() throws IOException, OperationException {
     Path target = replacement.begin(job.keep());
     Source.Facts primary = source.inspectForCopy();
-    String system = primary.system();
-    CloneCheck check = new CloneCheck(host, runner, job);
     if (check.run(divergence) instanceof Job.Result.NoRoom refusal) {
       return refusal;
     }
@@ -83,39 +89,59 @@ public final class Clone {
     if (fork != null && !job.keep()) {
       divergence.keepCommits(fork);
     }
-    UnmanagedFiles unmanagedFiles = new UnmanagedFiles(host.data().path());
+    own.save(primary.system());
+    return job.overwrites() && host.data().hasDatabase()
+        ? cloneInPlace(primary, target)
+        : cloneBeside(primary, target);
+  }
 
-    ConfigurationFiles own = new ConfigurationFiles(host);
-    own.save(system);
-    boolean overwrites = job.overwrites() && host.data().hasDatabase();
-    String failure;
-    if (overwrites) {
-      unarchived.save(primary, host.data().path());
-      Map<String, Path> tablespaces = source.tablespaces();
-      Optional<StandbyBackup> backup = findBackup(primary, tablespaces.keySet());
-      check.confirm(divergence, primary);
-      if (backup.isPresent() && tryRestore(backup.get(), target, tablespaces)) {
-        failure = "";
-      } else {
-        overwrite.delete();
-        failure = copy(target, system);
+  /** The old data stay whole until the copy is complete. */
+  private Job.Result cloneBeside(Source.Facts primary, Path target)
+      throws IOException, OperationException {
+    try {
+      copy(target, primary.system());
+      verify(new DataLayout(target));
+    } catch (OperationException e) {
+      if (!runner.cancelled()) {
+        // If the request is withdrawn, no further attempt would give the room back.
+        var unused = replacement.begin(job.keep());
       }
-    } else {
-      failure = copy(target, system);
+      return failed(e.text());
     }
-    if (failure.isEmpty()) {
-      failure = verify(new DataLayout(target));
+    saveUnarchivedWal(primary, target);
+    return install(target);
+  }
+
+  /** The old data make room for the copy (P-15). */
+  private Job.Result cloneInPlace(Source.Facts primary, Path target)
+      throws IOException, OperationException {
+    saveUnarchivedWal(primary, target);
+    Map<String, Path> tablespaces = source.tablespaces();
+    Optional<StandbyBackup> backup = check.plannedBackup();
+    check.confirm(divergence, primary);
+    try {
+      if (backup.isEmpty() || !tryRestore(backup.get(), target, tablespaces)) {
+        overwrite.delete();
+        copy(target, primary.system());
+      }
+      verify(new DataLayout(target));
+    } catch (OperationException e) {
+      return failed(e.text());
     }
-    if (!failure.isEmpty()) {
-      return new Job.Result.Failed(failure);
-    }
+    return install(target);
+  }
+
+  /** It goes into the copy with the user's files, unless those stay in a kept directory. */
+  private void saveUnarchivedWal(Source.Facts primary, Path target) {
+    unarchived.save(primary, job.keep() ? target : host.data().path());
+  }
+
+  /** Makes the complete copy the data directory. */
+  private Job.Result install(Path target) throws IOException, OperationException {
     own.restore(target);
     // A clone follows the primary, whatever recovery target its tool has set.
     Disk.unmark(target.resolve("recovery.signal"));
-    if (!overwrites) {
-      unarchived.save(primary, job.keep() ? target : host.data().path());
-    }
-
+    UnmanagedFiles unmanagedFiles = new UnmanagedFiles(host.data().path());
     try {
       unmanagedFiles.putBack();
       if (!job.keep()) {
@@ -139,20 +165,28 @@ public final class Clone {
     return new Job.Result.Done();
   }
 
-  /** Returns why the copy failed; empty if it did not. */
-  private String copy(Path target, String system) throws IOException, OperationException {
-    return host.settings().cloneCommand().isEmpty()
-        ? baseBackup(target)
-        : byCommand(target, system);
+  /** Says on which server to look for the cause, and how to give up. */
+  private Job.Result failed(String reason) throws IOException {
+    String primary = check.primaryName();
+    String problem = "could not clone " + primary + ": " + reason;
+    String hint = "look for the cause on %s and on %s".formatted(primary, host.settings().node());
+    if (CopyProgress.isBadPage(reason)) {
+      hint =
+          "repair the bad pages on %s, which its PostgreSQL log names, or switch over to a sound server"
+              .formatted(primary);
+    }
+    if (host.data().has(Sibling.REINIT) && host.data().isIntact()) {
+      hint += "; " + new ReinitRequest(host.settings()).withdrawal();
+    }
+    return new Job.Result.Failed(
+        problem + check.badPages().map(found -> "; " + found.describe(primary)).orElse(""), hint);
   }
 
-  private Optional<StandbyBackup> findBackup(Source.Facts primary, Set<String> tablespaces)
-      throws IOException {
-    try {
-      return StandbyBackup.find(new Tools(host, runner), primary, tablespaces);
-    } catch (OperationException e) {
-      host.log().warn("could not look for a backup, so the primary is copied: " + e.text());
-      return Optional.empty();
+  private void copy(Path target, String system) throws IOException, OperationException {
+    if (host.settings().cloneCommand().isEmpty()) {
+      baseBackup(target);
+    } else {
+      byCommand(target, system);
     }
   }
 
@@ -209,17 +243,18 @@ public final class Clone {
         Disk.list(location).isEmpty() ? location : locations.choose(link, wanted));
   }
 
-  /** Makes the copy independent of its path, and returns why it can't be used; empty if it can. */
-  private String verify(DataLayout copy) throws IOException, OperationException {
+  /** Makes the copy independent of its path, and fails if it can't be used. */
+  private void verify(DataLayout copy) throws IOException, OperationException {
     String missing = copy.missingPart();
     if (!missing.isEmpty()) {
-      return incomplete(missing);
+      throw new OperationException(incomplete(missing));
     }
     for (Path doomed : List.of(host.data().path(), host.data().beside(Sibling.REPLACED))) {
       List<DataLayout.Link> links = copy.linksInto(new DataLayout(doomed));
       if (!links.isEmpty()) {
-        return "the copy has a tablespace or WAL in %s, which would be removed: let clone_command put it outside %s"
-            .formatted(links.get(0).target(), doomed);
+        throw new OperationException(
+            "the copy has a tablespace or WAL in %s, which would be removed: let clone_command put it outside %s"
+                .formatted(links.get(0).target(), doomed));
       }
     }
     Map<DataLayout.Link, Path> outside = locations.outsideOf(copy);
@@ -227,7 +262,6 @@ public final class Clone {
       replacement.claim(location);
     }
     locations.move(outside);
-    return "";
   }
 
   private static String incomplete(String missing) {
@@ -236,13 +270,9 @@ public final class Clone {
         + ": check that location here and on the primary, and any clone_command";
   }
 
-  /** Returns why the copy failed; empty if it did not. */
-  private String baseBackup(Path target) throws IOException, OperationException {
-    List<String> command = new ArrayList<>();
-    command.addAll(List.of(host.program("pg_basebackup"), "-D", target.toString()));
-    command.addAll(
-        List.of("-w", "-X", "stream", "-c", "fast", "-P", "-d", source.backupConninfo()));
-    command.add("--label=" + Source.CLONE_LABEL);
+  private void baseBackup(Path target) throws IOException, OperationException {
+    List<String> command =
+        new ArrayList<>(source.baseBackup(List.of("-D", target.toString(), "-X", "stream", "-P")));
     claimWal().ifPresent(wal -> command.add("--waldir=" + wal));
     Map<String, Path> vacated = job.overwrites() ? overwrite.locations() : Map.of();
     for (Map.Entry<String, Path> each : source.tablespaces().entrySet()) {
@@ -263,11 +293,12 @@ public final class Clone {
             Processes::activity,
             host.process(command),
             CopyProgress.reader(Progress.Task.CLONE, progress, host.log()::info));
-    return output.succeeded() ? "" : "pg_basebackup failed: " + CopyProgress.error(output);
+    if (!output.succeeded()) {
+      throw new OperationException("pg_basebackup failed: " + CopyProgress.error(output));
+    }
   }
 
-  /** Returns why clone_command failed; empty if it did not. */
-  private String byCommand(Path target, String system) throws IOException {
+  private void byCommand(Path target, String system) throws IOException, OperationException {
     Disk.createPrivate(target);
     ProcessBuilder shell = host.userProcess(List.of("sh", "-c", host.settings().cloneCommand()));
     shell.environment().put("RALE_PG_TARGET", target.toString());
@@ -280,19 +311,24 @@ public final class Clone {
     int code =
         runner.runWhileAdvancing(PATIENCE, pid -> measure(target), shell, line -> true).code();
     if (code != 0) {
-      return "clone_command exited with status " + code + ": see its output in the log of rale-pg";
+      throw new OperationException(
+          "clone_command exited with status " + code + ": see its output in the log of rale-pg");
     }
     String found = DataDirectory.system(target);
     if (!found.equals(system)) {
-      return "clone_command has put %s into %s, but the primary has system %s: correct the command"
-          .formatted(found.isEmpty() ? "no database" : "database system " + found, target, system);
+      throw new OperationException(
+          "clone_command has put %s into %s, but the primary has system %s: correct the command"
+              .formatted(
+                  found.isEmpty() ? "no database" : "database system " + found, target, system));
     }
     // The command may have recorded its target, as pgBackRest does in restore_command.
     new AutoConf(target).replaceAll(target.toString(), host.data().path().toString());
     Disk.createPrivate(target);
     Disk.deleteEntry(target.resolve("postmaster.pid"));
     Runner.Output sync = runner.run(PATIENCE.toSeconds(), "sync", "-f", target.toString());
-    return sync.succeeded() ? "" : "the copy could not be flushed: " + sync.error();
+    if (!sync.succeeded()) {
+      throw new OperationException("the copy could not be flushed: " + sync.error());
+    }
   }
 
   /** Reports and returns how much clone_command has copied. */

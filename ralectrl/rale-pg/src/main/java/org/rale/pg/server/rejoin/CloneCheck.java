@@ -10,6 +10,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.host.ControlFile;
 import org.rale.pg.host.DataDirectory;
@@ -18,19 +20,24 @@ import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Processes;
+import org.rale.pg.host.ReinitRequest;
 import org.rale.pg.host.Runner;
 import org.rale.pg.host.WalDirectory;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Job;
 import org.rale.pg.rules.Wal;
+import org.rale.pg.server.backup.StandbyBackup;
 import org.rale.pg.server.data.FreeSpace;
 import org.rale.pg.server.data.Locations;
 import org.rale.pg.server.data.Overwrite;
 import org.rale.pg.server.data.Replacement;
 import org.rale.pg.server.data.Staging;
 import org.rale.pg.server.data.UnmanagedFiles;
+import org.rale.pg.server.session.BadPages;
 import org.rale.pg.server.session.Source;
+import org.rale.pg.server.session.Tools;
 import org.rale.postgres.ClusterState;
+import org.rale.postgres.Member;
 import org.rale.postgres.Text;
 
 /**
@@ -42,6 +49,9 @@ public final class CloneCheck {
   private static final Set<String> SHARING_BLOCKS = Set.of("btrfs", "zfs", "xfs", "bcachefs");
 
   private static final long RELEASE_MS = 30_000;
+
+  /** For how long an administrator waits for a trial copy. */
+  private static final long TRIAL_SECONDS = 30;
 
   /**
    * pg_database_size() and pg_tablespace_size() would need rights that the replication role may
@@ -66,8 +76,14 @@ public final class CloneCheck {
   private final Runner runner;
   private final Job.Clone job;
   private final Source source;
+  private final ClusterState cluster;
 
-  public CloneCheck(Host host, Runner runner, Job.Clone job) {
+  /** Empty unless the clone is that of {@code rale-pg reinit --in-place}. */
+  private final Optional<ReinitRequest.Terms> terms;
+
+  public CloneCheck(Host host, Runner runner, Job.Clone job, ClusterState cluster) {
+    this.cluster = cluster;
+    terms = job.overwrites() ? new ReinitRequest(host.settings()).terms() : Optional.empty();
     this.host = host;
     this.runner = runner;
     this.job = job;
@@ -94,7 +110,80 @@ public final class CloneCheck {
     } else if (!host.data().isOverwritten()) {
       new Overwrite(host).requireLocations(source.tablespaces());
     }
+    badPages().ifPresent(found -> host.log().warn(found.beforeClone(primaryName())));
     return new Job.Result.Done();
+  }
+
+  /** Returns the source as messages name it. */
+  String primaryName() {
+    Member leader = cluster.leader();
+    return leader != null && job.source().equals(leader.address())
+        ? leader.name()
+        : job.source().display();
+  }
+
+  /** Returns what the primary has counted, for a message; nothing if it does not answer. */
+  public Optional<BadPages> badPages() throws IOException {
+    try {
+      return source.badPages();
+    } catch (OperationException e) {
+      return Optional.empty();
+    }
+  }
+
+  /** Fails if the local data may be the only sound copy of some pages (P-15). */
+  public void requireSoundSource() throws IOException, OperationException {
+    if (!hasOldData()) {
+      return;
+    }
+    Optional<BadPages> found = source.badPages();
+    if (found.isPresent()) {
+      throw new OperationException(
+          ("%s, so %s may have the only sound copy, and is not overwritten: switch over to a sound"
+               + " server or, if the pages have been repaired since, run rale-pg reinit --in-place"
+               + " --force")
+              .formatted(found.get().describe(primaryName()), host.settings().node()));
+    }
+  }
+
+  public boolean hasOldData() {
+    return host.data().hasDatabase() && !host.data().isOverwritten();
+  }
+
+  /**
+   * Returns whether pg_basebackup meets a bad page in a short trial, whose copy is thrown away.
+   * False proves nothing.
+   */
+  public boolean trialMeetsBadPage() throws IOException {
+    List<String> command = new ArrayList<>(List.of("sh", "-c", "exec \"$@\" >/dev/null", "sh"));
+    // Version 14 must send the copy, and can't send tablespaces to standard output.
+    command.addAll(
+        source.baseBackup(
+            host.version() >= 15 ? List.of("--target=blackhole") : List.of("-Ft", "-D", "-")));
+    command.addAll(List.of("-X", "fetch", "--no-manifest"));
+    return CopyProgress.isBadPage(
+        runner
+            .run(TRIAL_SECONDS, host.process(command), line -> !CopyProgress.isBadPage(line))
+            .last());
+  }
+
+  /** Returns the backup from which a clone in place would fetch the files that differ. */
+  public Optional<StandbyBackup> findBackup(Predicate<String> allowed, Consumer<String> warn)
+      throws IOException {
+    try {
+      return StandbyBackup.find(new Tools(host, runner), source, source.inspect(), allowed);
+    } catch (OperationException e) {
+      warn.accept("could not look for a backup, so the primary is copied: " + e.text());
+      return Optional.empty();
+    }
+  }
+
+  /** Like {@link #findBackup}, but never another source than the plan has named. */
+  Optional<StandbyBackup> plannedBackup() throws IOException {
+    return terms.filter(given -> given.source().equals(ReinitRequest.Terms.PRIMARY)).isPresent()
+        ? Optional.empty()
+        : findBackup(
+            label -> terms.map(given -> given.allowsBackup(label)).orElse(true), host.log()::warn);
   }
 
   /** What an earlier attempt has claimed will be released first. */
@@ -167,6 +256,10 @@ public final class CloneCheck {
       throw new OperationException("the primary has changed, so this server is not overwritten");
     }
     requireNothingLost(divergence, primary);
+    if (!terms.equals(new ReinitRequest(host.settings()).terms())) {
+      throw new OperationException(
+          "the request was withdrawn or changed, so this server is not overwritten");
+    }
   }
 
   private boolean mayBeSynchronous() {
@@ -188,13 +281,16 @@ public final class CloneCheck {
           "this server may have commits that the primary lacks, so it is not overwritten: run"
               + " rale-pg reinit --in-place again for a plan that gives them up");
     }
+    if (terms.isPresent() && !terms.get().force()) {
+      requireSoundSource();
+    }
   }
 
   /**
    * Returns whether a plan must say that commits may be lost. Otherwise neither the rules nor
    * {@link #run} would keep the data.
    */
-  public boolean mayLoseCommits(ClusterState cluster) throws IOException, OperationException {
+  public boolean mayLoseCommits() throws IOException, OperationException {
     DataDirectory data = host.data();
     if (!data.hasDatabase() || data.has(Sibling.INCOMPLETE)) {
       return false;

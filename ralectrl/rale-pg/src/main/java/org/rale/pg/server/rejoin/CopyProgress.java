@@ -33,4 +33,13 @@ final class CopyProgress {
   static String error(Runner.Output output) {
     return LINE.matcher(output.error()).lookingAt() ? "exit code " + output.code() : output.error();
   }
+
+  /**
+   * pg_basebackup has no exit code for this. The server's warning comes first, but may be
+   * translated.
+   */
+  static boolean isBadPage(String line) {
+    return line.contains("checksum verification failed")
+        || line.contains("checksum error occurred");
+  }
 }

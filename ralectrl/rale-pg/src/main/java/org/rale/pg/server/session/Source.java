@@ -6,9 +6,11 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -87,6 +89,14 @@ public final class Source {
   public String backupConninfo() {
     long timeoutMs = Math.max(BACKUP_SILENCE_MS, host.settings().policy().ttlMs());
     return conninfo("'%s -cwal_sender_timeout=%s'".formatted(LOCAL_COMMIT, timeoutMs));
+  }
+
+  /** Returns the command that copies the server, with these further options. */
+  public List<String> baseBackup(List<String> options) {
+    List<String> command = new ArrayList<>(List.of(host.program("pg_basebackup")));
+    command.addAll(options);
+    command.addAll(List.of("-w", "-c", "fast", "-d", backupConninfo(), "--label=" + CLONE_LABEL));
+    return command;
   }
 
   /**
@@ -195,6 +205,27 @@ public final class Source {
     return Text.number(value("current_setting('server_version_num')"));
   }
 
+  public Optional<BadPages> badPages() throws IOException, OperationException {
+    return BadPages.parse(value(BadPages.EXPRESSION));
+  }
+
+  /**
+   * Returns the backup_label with which the server's files were last restored, cloned or rewound;
+   * empty if they never were, or the role may not read it.
+   */
+  public String originLabel() throws IOException, OperationException {
+    return mayReadFiles()
+        ? value(
+            "translate(encode(pg_read_binary_file('backup_label.old', 0, 4096, true), 'escape'),"
+                + " chr(10), ' ')")
+        : "";
+  }
+
+  private boolean mayReadFiles() throws IOException, OperationException {
+    String function = "pg_read_binary_file(text, bigint, bigint, boolean)";
+    return value("has_function_privilege('" + function + "', 'execute')::int").equals("1");
+  }
+
   /** Returns the location of each tablespace by its OID. */
   public Map<String, Path> tablespaces() throws IOException, OperationException {
     Map<String, Path> locations = new TreeMap<>();
@@ -258,8 +289,7 @@ public final class Source {
    */
   public boolean hasOtherWal(String segment, WalExcerpt excerpt)
       throws IOException, OperationException {
-    String function = "pg_read_binary_file(text, bigint, bigint, boolean)";
-    if (!value("has_function_privilege('" + function + "', 'execute')::int").equals("1")) {
+    if (!mayReadFiles()) {
       return false;
     }
     // A recycled file has an older page address.

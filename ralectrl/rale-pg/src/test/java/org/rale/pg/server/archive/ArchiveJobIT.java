@@ -9,6 +9,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.rale.pg.rules.Job;
 import org.rale.pg.server.JobTests;
 import org.rale.pg.server.Layout;
 import org.rale.pg.server.TestCluster;
@@ -50,10 +51,10 @@ final class ArchiveJobIT {
         .hasSameBinaryContentAs(former.data().file("pg_wal/" + segment));
   }
 
-  @ParameterizedTest(name = "rewind={0}")
-  @ValueSource(booleans = {true, false})
+  @ParameterizedTest
+  @ValueSource(strings = {"rewind", "keep", "BESIDE", "IN_PLACE", "DISCARDING"})
   void walThatOnlyTheFormerPrimaryHasSurvivesItsRepairAndClosesTheGap(
-      boolean rewinds, TestCluster cluster) throws Exception {
+      String repair, TestCluster cluster) throws Exception {
     String segment = former.switchWal();
     byte[] content = Files.readAllBytes(former.data().file("pg_wal/" + segment));
     TestServer successor = cluster.standbyOf(former);
@@ -62,7 +63,11 @@ final class ArchiveJobIT {
         "it reports the gap", () -> successor.warnings().contains(ProblemCode.ARCHIVE_GAP));
 
     former.complete(
-        rewinds ? former.rewindTo(successor) : former.cloneOf(successor, /* keep= */ false));
+        switch (repair) {
+          case "rewind" -> former.rewindTo(successor);
+          case "keep" -> former.cloneOf(successor, /* keep= */ true);
+          default -> former.cloneOf(successor, Job.Clone.Method.valueOf(repair));
+        });
     new UnarchivedWal(former.host(), former.poll().data(), cluster.state()).removeArchived();
     assertThat(former.data().file(UnarchivedWal.DIRECTORY).resolve(segment)).exists();
     former.follow(successor);

@@ -23,6 +23,7 @@ import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.PlainFiles;
 import org.rale.pg.host.ReinitRequest;
+import org.rale.pg.rules.Consent;
 
 /** What a clone and a rewind may delete, tried on directories that only look like databases. */
 class DataFilesTest {
@@ -73,6 +74,19 @@ class DataFilesTest {
     Disk.delete(host.settings().stateDirectory());
 
     assertThat(request.poll()).isTrue();
+  }
+
+  @Test
+  void consentOfRelease06AllowsAnyBackupButNoBadPagesAndEndsWithAPlainRequest() throws Exception {
+    Files.createDirectories(host.settings().stateDirectory());
+    write(home.resolve("data.reinit"), "version=1 lock=7 discards=true\n");
+    ReinitRequest request = new ReinitRequest(host.settings());
+
+    assertThat(request.consent()).isEqualTo(new Consent.ToReinit(7, true));
+    assertThat(request.terms().orElseThrow().allowsBackup("20260101-020000F")).isTrue();
+    assertThat(request.terms().orElseThrow().force()).isFalse();
+    request.submit();
+    assertThat(request.consent()).isEqualTo(Consent.NONE);
   }
 
   @Test

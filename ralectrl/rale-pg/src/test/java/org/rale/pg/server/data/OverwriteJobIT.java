@@ -30,8 +30,8 @@ final class OverwriteJobIT {
     var careful = new Job.Clone(source, null, false, Job.Clone.Method.IN_PLACE);
 
     assertThat(
-            new CloneCheck(server.host(), new Runner(server.host()), careful)
-                .mayLoseCommits(cluster.state()))
+            new CloneCheck(server.host(), new Runner(server.host()), careful, cluster.state())
+                .mayLoseCommits())
         .isTrue();
     assertThat(server.run(careful).problem()).contains("commits that the primary lacks");
     assertThat(server.data().file("global/pg_control")).exists();
@@ -46,13 +46,15 @@ final class OverwriteJobIT {
     server.follow(primary);
     assertThat(server.rows()).containsExactly("shared", "new");
     assertThat(
-            new CloneCheck(server.host(), new Runner(server.host()), careful)
-                .mayLoseCommits(cluster.state()))
+            new CloneCheck(server.host(), new Runner(server.host()), careful, cluster.state())
+                .mayLoseCommits())
         .isFalse();
 
-    new ReinitRequest(server.host().settings()).submit(new Consent.ToReinit(1, false));
+    new ReinitRequest(server.host().settings())
+        .submit(new Consent.ToReinit(1, false), new ReinitRequest.Terms("", false));
     assertThat(server.poll().consent()).isEqualTo(new Consent.ToReinit(1, false));
-    new ReinitRequest(server.host().settings()).submit(new Consent.ToReinit(0, false));
+    new ReinitRequest(server.host().settings())
+        .submit(new Consent.ToReinit(0, false), new ReinitRequest.Terms("", false));
     server.await("the consent for an earlier primary is withdrawn", () -> !server.poll().reinit());
 
     // A sparse file makes the tablespace larger than any disk.

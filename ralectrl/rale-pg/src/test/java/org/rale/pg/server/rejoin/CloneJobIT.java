@@ -4,10 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.ReinitRequest;
@@ -25,17 +26,26 @@ import org.rale.postgres.ProblemCode;
 @JobTests
 final class CloneJobIT {
   @ParameterizedTest
-  @EnumSource
-  void cloneReplacesTheDatabaseButKeepsTheServersOwnFiles(Layout layout, TestCluster cluster)
-      throws Exception {
+  @CsvSource({
+    "PLAIN, BESIDE",
+    "LINKED, BESIDE",
+    "LINKED_INSIDE, BESIDE",
+    "PLAIN, IN_PLACE",
+    "LINKED, DISCARDING"
+  })
+  void cloneReplacesTheDatabaseButKeepsTheServersOwnFiles(
+      Layout layout, Job.Clone.Method method, TestCluster cluster) throws Exception {
     TestServer server = cluster.primary(layout);
-    TestServer primary = cluster.divergeFrom(server);
+    TestServer primary =
+        method == Job.Clone.Method.IN_PLACE
+            ? cluster.failOverFrom(server)
+            : cluster.divergeFrom(server);
     server.configure("work_mem = 5MB");
     Path notes = Files.writeString(server.data().file("notes"), "mine");
     Files.writeString(primary.data().file("notes"), "the primary's");
     new ReinitRequest(server.host().settings()).submit();
 
-    server.complete(server.cloneOf(primary, /* keep= */ false));
+    server.complete(server.cloneOf(primary, method));
 
     assertThat(server.poll().reinit()).isFalse();
     assertThat(server.poll().data().role()).isEqualTo(Data.Role.STANDBY);
@@ -67,8 +77,9 @@ final class CloneJobIT {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"LINKED", "LINKED_INSIDE"})
-  void p07KeptDatabaseSurvivesTheNextClone(Layout layout, TestCluster cluster) throws Exception {
+  @CsvSource({"LINKED, BESIDE", "LINKED_INSIDE, BESIDE", "LINKED, DISCARDING"})
+  void p07KeptDatabaseSurvivesTheNextClone(
+      Layout layout, Job.Clone.Method method, TestCluster cluster) throws Exception {
     TestServer server = cluster.primary(layout);
     TestServer primary = cluster.divergeFrom(server);
     server.complete(server.cloneOf(primary, /* keep= */ true));
@@ -76,7 +87,7 @@ final class CloneJobIT {
     Path wal = server.data().file("pg_wal");
     Disk.relink(wal, Files.move(Disk.real(wal), server.disk().resolve("other-wal")));
 
-    server.complete(server.cloneOf(primary, /* keep= */ false));
+    server.complete(server.cloneOf(primary, method));
     new Replacement(server.host()).removeReplaced();
 
     assertThat(server.rowsIn(server.data().kept().get(0))).containsExactly("shared", "lost");
@@ -91,7 +102,11 @@ final class CloneJobIT {
     TestServer primary = cluster.divergeFrom(server);
     Disk.delete(Disk.list(primary.data().layout().links().get(0).target()).get(0));
 
-    for (Job job : List.of(server.cloneOf(primary, /* keep= */ false), server.rewindTo(primary))) {
+    List<Job> jobs = new ArrayList<>(List.of(server.rewindTo(primary)));
+    for (Job.Clone.Method method : Job.Clone.Method.values()) {
+      jobs.add(server.cloneOf(primary, method));
+    }
+    for (Job job : jobs) {
       assertThat(server.run(job).problem()).contains("lacks the files of tablespace space");
     }
     assertThat(server.rowsIn(server.data().path())).containsExactly("shared", "lost");
@@ -103,13 +118,16 @@ final class CloneJobIT {
     TestServer primary = cluster.primary(Layout.PLAIN);
     TestServer standby = cluster.standbyOf(primary);
     TestServer server = cluster.add(Installation.CURRENT);
-    assertThat(server.run(server.cloneOf(standby, /* keep= */ false)).problem())
-        .contains("is in recovery");
+    for (Job.Clone.Method method : Job.Clone.Method.values()) {
+      assertThat(server.run(server.cloneOf(standby, method)).problem()).contains("is in recovery");
+    }
 
     Path file =
         Files.writeString(Files.createDirectory(server.data().path()).resolve("dump"), "mine");
-    assertThat(server.run(server.cloneOf(primary, /* keep= */ false)).problem())
-        .contains("contains no database");
+    for (Job.Clone.Method method : Job.Clone.Method.values()) {
+      assertThat(server.run(server.cloneOf(primary, method)).problem())
+          .contains("contains no database");
+    }
     assertThat(file).hasContent("mine");
   }
 
@@ -148,6 +166,30 @@ final class CloneJobIT {
     server.complete(clone);
     assertThat(Disk.real(server.data().file("pg_wal")))
         .isEqualTo(server.data().beside(Sibling.WAL));
+    server.follow(primary);
+    assertThat(server.rows()).containsExactly("one");
+  }
+
+  @Test
+  void cloneCommandInPlaceMustDeliverAWholeDatabaseToo(TestCluster cluster) throws Exception {
+    TestServer primary = cluster.primary(Layout.PLAIN);
+    primary.insert("one");
+    String copy = "cd $RALE_PG_TARGET && pg_basebackup -c fast -D . -d \"$RALE_PG_CONNINFO\"";
+    Path script = Files.writeString(cluster.shared("scripts").resolve("clone"), copy);
+    TestServer server = cluster.add(Installation.CURRENT, "clone_command = sh " + script);
+    Job clone = server.cloneOf(primary, Job.Clone.Method.DISCARDING);
+    server.complete(clone);
+
+    Files.writeString(
+        script,
+        copy
+            + " && mv pg_wal %1$s && ln -s %1$s pg_wal"
+                .formatted(server.data().file("global/wal")));
+    assertThat(server.run(clone).problem()).contains("which would be removed");
+    assertThat(server.data().isOverwritten()).isTrue();
+
+    Files.writeString(script, copy);
+    server.complete(clone);
     server.follow(primary);
     assertThat(server.rows()).containsExactly("one");
   }
