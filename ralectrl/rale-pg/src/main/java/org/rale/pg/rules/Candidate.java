@@ -81,7 +81,9 @@ final class Candidate implements Role {
           "pg_rewind was interrupted, so this server must be cloned",
           "start another server");
     } else if (seen.server() instanceof Server.Stopped) {
-      startOrResume(seen);
+      if (!CloneRequest.keepsStopped(seen)) {
+        startOrResume(seen);
+      }
     } else if (seen.server() instanceof Server.Standby standby) {
       compete(seen, standby);
     } else {

@@ -4,11 +4,14 @@ import static org.rale.pg.rules.Observation.LONG_AGO;
 
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Key;
 import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
 
 /**
- * What has become of an administrator's request for a clone. While that is refused, the standby
- * stays in service.
+ * What has become of an administrator's request for a clone. While that is refused, a running
+ * standby stays in service.
  */
 final class CloneRequest {
   private static final long AGAIN_MS = 10_000;
@@ -20,10 +23,8 @@ final class CloneRequest {
 
   /** Returns whether the request or its terms have changed, which voids any plan. */
   boolean update(Observation seen) {
-    Consent consent = seen.report().consent();
-    Job.Clone.Method allowed = consent.allows(seen.cluster());
-    boolean lapsed = !consent.equals(Consent.NONE) && allowed == Job.Clone.Method.BESIDE;
-    boolean requested = seen.report().reinit() && !lapsed;
+    Job.Clone.Method allowed = seen.report().consent().allows(seen.cluster());
+    boolean requested = seen.report().reinit() && !hasLapsed(seen);
     if (requested == pending && allowed == method) {
       return false;
     }
@@ -31,6 +32,26 @@ final class CloneRequest {
     method = allowed;
     retryNow();
     return true;
+  }
+
+  /**
+   * Returns whether a stopped server must not start, because an administrator has condemned its
+   * data. That does not apply while it may have acknowledged commits that no other server has.
+   */
+  static boolean keepsStopped(Observation seen) {
+    ClusterState cluster = seen.cluster();
+    // Unlike Report.reinit, the warning excludes the clones after a cutover.
+    return seen.report().notes().warnings().stream()
+            .anyMatch(warning -> warning.code() == ProblemCode.REINIT_PENDING)
+        && !(seen.fresh() && hasLapsed(seen))
+        && !cluster.lastHolder().equals(seen.node())
+        && !(cluster.has(Key.SYNC) && cluster.syncAllows(seen.node()));
+  }
+
+  private static boolean hasLapsed(Observation seen) {
+    Consent consent = seen.report().consent();
+    return !consent.equals(Consent.NONE)
+        && consent.allows(seen.cluster()) == Job.Clone.Method.BESIDE;
   }
 
   boolean isPending() {

@@ -151,6 +151,8 @@ final class Follower implements Role {
     boolean failing = health.failures() >= MAX_FAILURES;
     if (repair.request.isDue(seen)) {
       repair.inspect(seen, Repair.Suspicion.REINIT);
+    } else if (CloneRequest.keepsStopped(seen)) {
+      out.pollSoon();
     } else if (stopped.ending() != Server.Ending.IN_RECOVERY && !repair.cleared(seen)) {
       repair.inspect(seen, Repair.Suspicion.FORMER_PRIMARY);
     } else if (repair.comparison.holdsBack(seen)) {

@@ -97,7 +97,8 @@ final class Recovery {
         && seen.data().role() == Data.Role.STANDBY
         && seen.server() instanceof Server.Stopped stopped
         && stopped.ending() == Server.Ending.IN_RECOVERY
-        && !seen.isOtherSystem()) {
+        && !seen.isOtherSystem()
+        && !CloneRequest.keepsStopped(seen)) {
       start(seen, null);
     }
   }

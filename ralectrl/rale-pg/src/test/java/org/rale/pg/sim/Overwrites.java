@@ -1,7 +1,11 @@
 package org.rale.pg.sim;
 
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.rale.pg.rules.Consent;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Job;
@@ -16,6 +20,8 @@ import org.rale.sim.SimFailure;
 final class Overwrites {
   private final World world;
   private final Map<Machine, Consent> given = new HashMap<>();
+
+  private final Set<Machine> condemned = new HashSet<>();
 
   /** The primary that the plan of each consent named. */
   private final Map<Machine, String> primaries = new HashMap<>();
@@ -33,6 +39,7 @@ final class Overwrites {
       // As in the real poll, the consent to a cutover takes precedence.
       boolean superseded = consent(machine) instanceof Consent.ToCutover;
       machine.reinit = true;
+      condemned.add(machine);
       if (chosen && state.hasPrimary() && !superseded) {
         give(
             machine,
@@ -58,8 +65,34 @@ final class Overwrites {
         : given.getOrDefault(machine, Consent.NONE);
   }
 
-  /** Withdraws the requests that have lapsed, or that would lose commits. */
+  /** Adds the poll's warning of a request that an administrator has made. */
+  List<Problem> warnings(Machine machine) {
+    List<Problem> warnings = new ArrayList<>(machine.findings);
+    if (isCondemned(machine)) {
+      warnings.add(Problem.of(ProblemCode.REINIT_PENDING, "rale-pg reinit was run"));
+    }
+    return warnings;
+  }
+
+  private boolean isCondemned(Machine machine) {
+    if (!machine.reinit) {
+      condemned.remove(machine);
+    }
+    return condemned.contains(machine);
+  }
+
+  /** Withdraws the requests that have lapsed, would lose commits, or have no primary to clone. */
   void withdrawUnusable() {
+    for (Machine machine : world.machines) {
+      Member member = world.store.state().member(machine.name);
+      if (isCondemned(machine)
+          && !world.store.state().has(Key.PRIMARY)
+          && member != null
+          && member.state() == Member.State.DEAD) {
+        machine.reinit = false;
+        machine.suspect = true;
+      }
+    }
     given.forEach(
         (machine, consent) -> {
           Job.Clone.Method method = consent.allows(world.store.state());

@@ -268,7 +268,7 @@ final class Polls {
             List.of(),
             "",
             archived(server),
-            machine.findings,
+            world.overwrites.warnings(machine),
             "",
             new KeptSlots(List.of(), false, true, machine.retention),
             machine.crowding,

@@ -182,6 +182,7 @@ final class Scenario {
       case "retain" -> machine.retention = constant(ArchiveRetention.class, words.get(0));
       case "copy-time" -> machine.copyMs = millis(words.get(0));
       case "lose-fork" -> machine.disk.missingFork = machine.disk.log.stint().start();
+      case "withdraw-reinit" -> machine.reinit = false;
       case "half-full" -> machine.halfFull = true;
       case "bar-witness" -> machine.barsWitness = true;
       case "failover-slots" ->
