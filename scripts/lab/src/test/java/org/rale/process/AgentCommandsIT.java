@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -34,10 +35,14 @@ import org.rale.pg.store.StoreChannel;
 import org.rale.postgres.Answer;
 import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.ClusterState;
+import org.rale.postgres.ConfigurationReport;
 import org.rale.postgres.Key;
+import org.rale.postgres.Order;
 import org.rale.postgres.Position;
 import org.rale.postgres.RestoreGoal;
 import org.rale.postgres.ServerRequest;
+import org.rale.postgres.SharedConfiguration;
+import org.rale.postgres.Text;
 
 /** The commands of rale-pg against a real raled. The test plays the part of the agents. */
 @Timeout(value = 400, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -408,6 +413,64 @@ class AgentCommandsIT {
         .contains("not replaced a second time");
     assertThat(get("cutover")).contains("id=7f", "phase=finished");
     assertThat(run("restore", "--finish").out()).contains("complete already");
+  }
+
+  @Test
+  void onlyConsentLeadsFromThePlanToACutover() throws Exception {
+    put("system", "71");
+    put("last", "pg1");
+    for (String server : List.of("pg1", "pg2")) {
+      var none = ConfigurationReport.Result.NONE;
+      put(
+          ConfigurationReport.path(server),
+          new ConfigurationReport(
+                  none,
+                  none,
+                  List.of(),
+                  List.of(),
+                  List.of(),
+                  0,
+                  List.of(),
+                  SharedConfiguration.VERSION)
+              .encode());
+    }
+    String restore = "restore --to latest --repository " + home;
+
+    assertThat(obey(restore + " --in-place --dry-run").err()).contains("older than release 0.6");
+    assertThat(obey(restore + " --dry-run --yes").out()).contains("Nothing was changed");
+    assertThat(obey("upgrade --to 18 --dry-run --yes").out()).contains("Nothing was changed");
+    assertThat(obey(restore).err()).contains("no answer");
+    assertThat(get("cutover")).isEmpty();
+
+    assertThat(obey(restore + " --yes").err()).contains("rale-pg restore --cancel");
+    assertThat(get("cutover"))
+        .contains("phase=stopping", "to=latest timeline=2")
+        .doesNotContain("in_place");
+  }
+
+  /** Lets every order of a command succeed, and interrupts it if it begins a cutover. */
+  private Cli.Ended obey(String line) throws Exception {
+    Map<String, String> facts =
+        Text.fields("backup=1F bytes=9 system=71 timeline=2 highest=2 from=15 to=18 seconds=1");
+    RalePg command = start("", line.split(" "));
+    try (ClusterAdmin admin = admin()) {
+      Until.holds(
+          "the command ends or begins a cutover",
+          () -> {
+            var reply =
+                new Order.Reply(
+                    admin.configuration().instructions().revision(),
+                    Order.Reply.State.DONE,
+                    "",
+                    facts,
+                    List.of());
+            put(Order.Reply.path("pg1"), reply.encode());
+            put(Order.Reply.path("pg2"), reply.encode());
+            return !command.process().isAlive() || !get("cutover").isEmpty();
+          });
+    }
+    command.process().destroy();
+    return command.end();
   }
 
   @Test

@@ -118,7 +118,7 @@ record Repetition(Arguments arguments, ClusterState state) {
                     .reduce((earlier, later) -> later)
                     .map(
                         last ->
-                            "the %s, at %s"
+                            "the %s, which ended at %s"
                                 .formatted(
                                     last.cause().message(),
                                     RestoreTarget.format(

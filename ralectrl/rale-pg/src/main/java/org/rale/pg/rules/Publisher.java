@@ -13,10 +13,17 @@ import org.rale.postgres.KnownServer;
 import org.rale.postgres.Member;
 import org.rale.postgres.Position;
 import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Update;
 
 /** Tells the store what the other agents and {@code rale-pg status} need to know of this server. */
 final class Publisher {
+  private static final Problem OVERWRITING =
+      Problem.of(
+          ProblemCode.REINIT_PENDING,
+          "rale-pg reinit was run on this server, and its data are being overwritten",
+          "wait for the clone");
+
   /** A report that has only new positions waits this long, unless another agent needs it. */
   private static final long POSITIONS_MS = 500;
 
@@ -226,6 +233,10 @@ final class Publisher {
         };
     List<Problem> warnings = new ArrayList<>(receivers.warnings(seen));
     warnings.addAll(seen.report().notes().warnings());
+    if (jobs.current() instanceof Job.Clone clone && clone.method() != Job.Clone.Method.BESIDE) {
+      // The report is from before this job, and still offers to keep the data.
+      warnings.replaceAll(each -> each.code() == ProblemCode.REINIT_PENDING ? OVERWRITING : each);
+    }
     warnings.addAll(roleWarnings);
     return new Member(
         seen.node(),

@@ -2,15 +2,32 @@ package org.rale.pg.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.Order;
+import org.rale.ralectrl.output.Failure;
 
 final class BackupActionsTest {
+  @Test
+  void ownConfigurationGetsNoRetentionThatNobodyChose() throws Failure {
+    var stored = new BackupPolicy(BackupPolicy.Location.DIRECTORY, "/backup", "main", null, 9);
+
+    assertThat(dialog("--pgbackrest-config", "/own.conf").policy(stored, "main").keep()).isZero();
+    assertThat(dialog("--repository", "/backup").policy(stored, "main").keep()).isEqualTo(9);
+  }
+
+  private static Dialog dialog(String option, String value) {
+    return new Dialog(
+        new Arguments("backup", Path.of(""), Map.of(option, value), List.of()),
+        new Terminal(System.in, System.out, System.err));
+  }
+
   /** An agent of release 0.5 reports no number. */
   @ParameterizedTest
   @CsvSource({"0, 0, 2", "0, '', 2", "1, 1, 0", "0, 12, 0", "'', '', 0"})

@@ -28,7 +28,7 @@ record BackupRun(
     Retention retention = repository.retention(policy.keep());
     Instant now = Instant.now();
     // After an interrupted upgrade, the stanza may not know the new version yet.
-    String version = host.data().version();
+    String version = Integer.toString(host.version());
     boolean upgraded =
         after != After.NO_BACKUP
             && catalog.current().filter(each -> !each.version().equals(version)).isPresent();

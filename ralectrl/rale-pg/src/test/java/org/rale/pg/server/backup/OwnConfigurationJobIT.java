@@ -31,6 +31,9 @@ final class OwnConfigurationJobIT {
             "repo1-path=" + cluster.shared("first"),
             "repo3-path=" + other,
             "repo1-retention-full=1",
+            "repo3-retention-full=1",
+            "[global:expire]",
+            "repo1-retention-diff=1",
             "[global:backup]",
             "repo1-retention-full=30",
             "repo1-retention-full-type=time");
@@ -54,6 +57,12 @@ final class OwnConfigurationJobIT {
     String command = none.hint().substring(none.hint().indexOf("pgbackrest")) + " --start-fast";
     tools(primary).require(List.of("sh", "-c", command));
     assertThat(look(cluster, repository)).isEmpty();
+
+    // The other repository is the administrator's, although it has more than its retention.
+    tools(primary).require(List.of("sh", "-c", command + " --type=full"));
+    primary.complete(Order.Task.EXPIRE_BACKUPS, repository.argument());
+    assertThat(Repository.of(tools(primary), repository.policy()).numbered(3).catalog().backups())
+        .hasSize(2);
 
     Disk.delete(other);
     assertThat(look(cluster, repository))

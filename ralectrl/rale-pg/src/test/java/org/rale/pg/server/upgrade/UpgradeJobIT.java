@@ -154,6 +154,22 @@ final class UpgradeJobIT {
         .contains("lies inside the data directory");
   }
 
+  @Test
+  void filesThatARevertWouldDeleteAreRefused(TestCluster cluster) throws Exception {
+    TestServer primary = cluster.primary(Installation.OLDER, Layout.LINKED);
+    int version = primary.host().withPrograms(Installation.CURRENT.programs()).version();
+    Path foreign = Files.createDirectory(primary.disk().resolve("space/PG_" + version + "_1"));
+
+    assertThat(primary.refusal(Order.Task.PREPARE_UPGRADE, to))
+        .contains(foreign + " is in the way");
+    assertThat(primary.refusal(Order.Task.PREPARE_UPGRADE, "to=" + Installation.OLDER.programs()))
+        .contains("is not later");
+    new Staging(primary.host()).discard();
+
+    assertThat(foreign).exists();
+    assertThat(primary.rows()).isEmpty();
+  }
+
   private static void commit(TestCluster cluster, TestServer primary, String formerSystem) {
     cluster.put(
         new Cutover(
