@@ -141,8 +141,8 @@ final class ServerPoller {
           Problem.of(
               ProblemCode.RESTORE_NOT_UNDONE,
               "could not recover the former database: " + notRecovered,
-              "correct the cause before you run rale-pg restore --to latest --in-place, which gives"
-                  + " up any commits that the archive lacks"));
+              "correct the cause, and run rale-pg restore --to latest --in-place; while the archive"
+                  + " lacks commits, any restore gives them up"));
     }
     if (!observer.failure().isEmpty()) {
       warnings.add(0, Problem.of(ProblemCode.TASK_FAILED, observer.failure()));

@@ -158,7 +158,12 @@ public final class Branches {
       Optional<Instant> began = began(other);
       if (began.isPresent()
           && !beyond(former, other).time().isAfter(began.get())
-          && began.get().isBefore(began(next).orElse(Instant.MAX))) {
+          && began.get().isBefore(began(next).orElse(Instant.MAX))
+          // The parent's last segment may be archived only as the beginning of the next timeline.
+          && !events
+              .lastCommit(next, next.wal().forkFrom(other.wal()).lsn(), next.fork().lsn())
+              .time()
+              .isAfter(began.get())) {
         former = other;
       }
     }

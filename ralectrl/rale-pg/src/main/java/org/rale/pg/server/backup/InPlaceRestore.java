@@ -17,6 +17,7 @@ import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.server.configuration.ConfigurationCheck;
 import org.rale.pg.server.data.ConfigurationFiles;
+import org.rale.pg.server.session.Passfile;
 import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.Order;
 import org.rale.postgres.Position;
@@ -71,7 +72,7 @@ public final class InPlaceRestore {
    * Returns whether the present database will be restorable from its repository once it has
    * stopped.
    */
-  static boolean isArchived(OrderContext run, TypedOrder.InPlace terms) throws IOException {
+  private static boolean isArchived(OrderContext run, TypedOrder.InPlace terms) throws IOException {
     if (terms.archive().isEmpty() || !run.cluster().hasPrimary()) {
       return false;
     }
@@ -82,6 +83,16 @@ public final class InPlaceRestore {
     } catch (OperationException | SQLException e) {
       run.warn("the present database could not be restored from the repository: " + e.getMessage());
       return false;
+    }
+  }
+
+  /** Reports what the plan of a restore in place must say about this server. */
+  static void check(OrderContext run, TypedOrder.InPlace terms) throws IOException {
+    run.found("archived", isArchived(run, terms));
+    if (!Passfile.password(run.host().settings()).isEmpty()) {
+      run.warn(
+          "if the agent needs its password, and that was changed after the target, the restore"
+              + " fails after it has overwritten the data");
     }
   }
 
@@ -114,7 +125,7 @@ public final class InPlaceRestore {
       throws IOException, OperationException {
     TypedOrder.InPlace terms = order.checked().inPlace().orElseThrow();
     if (ownSettings || (terms.alone() && terms.archive().isPresent())) {
-      trySettings(run);
+      trySettings(run, order.checked().force());
     }
     if (terms.alone() && terms.archive().isPresent()) {
       try {
@@ -138,15 +149,20 @@ public final class InPlaceRestore {
   }
 
   /** A fault in the settings would fail the restore, and then its way back. */
-  private static void trySettings(OrderContext run) throws IOException, OperationException {
+  private static void trySettings(OrderContext run, boolean force)
+      throws IOException, OperationException {
+    if (run.staging().isShortOfRoom()) {
+      run.warn("the disk is too full to test the configuration before the data are overwritten");
+      return;
+    }
     run.progress("testing the configuration");
     Optional<String> fault = Optional.empty();
     try {
       fault =
           ConfigurationCheck.beforeRestore(
-              run.host(), run.tools().runner(), run.staging().file("trial"));
+              run.host(), run.tools().runner(), run.staging().file("trial"), force);
     } catch (OperationException e) {
-      // The disk may be too full even for that.
+
       run.warn("could not test the configuration: " + e.text());
     }
     if (fault.isPresent()) {
@@ -227,18 +243,20 @@ public final class InPlaceRestore {
   private boolean tryFormer(BackupPolicy archive) throws IOException, OperationException {
 
     Disk.unmark(run.staging().file(KEPT));
+    // Without this room, a recovery that has filled the disk could not be given up.
+    Path ballast = run.staging().file("ballast");
+    Disk.replace(ballast, new byte[256 << 10]);
     Recovery recovery = null;
     try (Restore restore = toLatest(run, archive)) {
       Branches branches = restore.branches();
-      recovery =
-          restore.recovery(
-              branches, restore.choose(branches), copy(/* ownSettings= */ true, /* force= */ true));
+      RestorePlan plan = RestorePlan.asFarAsPossible(latest(run), branches);
+      recovery = restore.recovery(branches, plan, copy(/* ownSettings= */ true, /* force= */ true));
       recovery.run();
-      long promised = Text.number(Disk.read(run.staging().file(PROMISED)));
-      if (recovery.reached() < promised) {
+      Disk.deleteEntry(ballast);
+      if (!keepsPromise(plan, recovery.reached())) {
         throw new OperationException(
-            "the archive has lost the WAL from %s to %s"
-                .formatted(Position.format(recovery.reached()), Position.format(promised)));
+            "it lacks commits, because the archive's WAL after %s is missing or damaged"
+                .formatted(Position.format(recovery.reached())));
       }
       logResult();
       return true;
@@ -246,19 +264,30 @@ public final class InPlaceRestore {
       if (run.tools().runner().cancelled()) {
         throw e;
       }
+      Disk.deleteEntry(ballast);
       String reason = e.text();
       if (recovery != null && recovery.reached() > 0) {
         Path place = Sibling.KEPT.of(host.data().path(), Sibling.timestamp());
         Disk.replace(run.staging().file(KEPT), place.toString());
-        reason =
-            "the result lacks commits, so it accepts no writes, and is kept in %s (%s)"
-                .formatted(place, reason);
+        reason = "the result accepts no writes, and is kept in %s (%s)".formatted(place, reason);
       }
       // While the agent kept trying, it could take no order to restore anything else.
       host.data().markNotRecovered(reason);
       host.log().error("could not recover the former database: " + reason);
       return false;
     }
+  }
+
+  private boolean keepsPromise(RestorePlan plan, long reached) {
+    long promised = Text.number(Disk.read(run.staging().file(PROMISED)));
+    if (promised == Text.UNKNOWN) {
+      // The last position in the store is at most that of the shutdown, whose segment has no
+      // commit.
+      return plan.stop() instanceof RestorePlan.Stop.AtEnd
+          && plan.lineage().end()
+              >= plan.lineage().segments().floor(run.cluster().position().lsn());
+    }
+    return reached >= promised;
   }
 
   private void keepIncomplete() throws IOException {

@@ -75,6 +75,28 @@ public record Period(
     return periods;
   }
 
+  /** Returns the period of a branch through which to reach a time. */
+  static Period at(Instant time, Lineage branch, Branches branches)
+      throws IOException, OperationException {
+    List<Period> periods =
+        leadingTo(branch, branches).stream().filter(each -> !time.isAfter(each.until)).toList();
+    Period period = periods.get(0);
+    // A failover makes no difference up to the last commit before its fork.
+    for (Period next : periods.subList(1, periods.size())) {
+      Lineage later = next.lineage;
+      long shared =
+          Math.min(
+              next.limit, Math.min(later.end(), later.wal().forkFrom(period.lineage.wal()).lsn()));
+      if (period.successor == 0
+          || !time.isBefore(
+              branches.events.lastCommit(later, later.firstSegment(), shared).time())) {
+        break;
+      }
+      period = next;
+    }
+    return period;
+  }
+
   /** Returns the LSN up to which a backup can be recovered. */
   long reach(Catalog.Backup backup) {
     return Math.min(limit, lineage.reach(backup));

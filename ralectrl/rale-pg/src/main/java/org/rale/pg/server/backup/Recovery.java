@@ -196,7 +196,16 @@ final class Recovery {
                         + " restore to an earlier time"));
     result.unopened().forEach(database -> run.warn("could not open " + database));
     run.found("lsn", Position.format(result.ended().lsn()));
-    run.found("last-commit", result.lastCommit().map(Instant::toString).orElse(""));
+    // Concurrent commits can be out of order, and a restore to the reported time must have them
+    // all.
+    Instant latest =
+        branches.events.lastCommit(plan.lineage(), backup.begin(), result.ended().lsn()).time();
+    run.found(
+        "last-commit",
+        result
+            .lastCommit()
+            .map(time -> (time.isAfter(latest) ? time : latest).toString())
+            .orElse(""));
     run.found("began", backup.began());
   }
 

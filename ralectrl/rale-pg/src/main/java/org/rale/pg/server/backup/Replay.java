@@ -221,6 +221,7 @@ record Replay(
             "recovery_target_inclusive=" + !(stop instanceof Stop.AtBackup),
             // Only the checkpoint that ends the recovery has the timeline that was replayed.
             "checkpoint_timeout=1d",
+            "archive_timeout=0",
             "recovery_target_action=promote",
             "recovery_min_apply_delay=0",
             "hot_standby=off",

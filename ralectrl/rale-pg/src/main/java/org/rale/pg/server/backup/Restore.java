@@ -82,7 +82,7 @@ public final class Restore implements AutoCloseable {
           order);
     }
     if (order.inPlace().isPresent() && run.isLocal(order.leader())) {
-      run.found("archived", InPlaceRestore.isArchived(run, order.inPlace().get()));
+      InPlaceRestore.check(run, order.inPlace().get());
     }
     run.found("slots", String.join(",", ClientSlots.onDisk(run.host(), run.cluster())));
   }
@@ -269,6 +269,12 @@ public final class Restore implements AutoCloseable {
         Map<String, Path> locations = new TreeMap<>(tablespaces);
         locations.replaceAll(overwrite.locations()::getOrDefault);
         FreeSpace.inPlace(host.data()).require(backup.bytes(), locations);
+      } else if (!host.data().whyNotRecovered().isEmpty() && !host.data().kept().isEmpty()) {
+        FreeSpace.inPlace(
+                host.data(),
+                "move the kept data to another disk, with the tablespaces and the WAL that they"
+                    + " link to")
+            .require(backup.bytes(), tablespaces);
       }
       report(backup);
       return;

@@ -207,6 +207,34 @@ record RestorePlan(
   }
 
   /**
+   * Plans for the end of a timeline or, if its WAL has a gap or ends in damage, for the last commit
+   * before that.
+   */
+  static RestorePlan asFarAsPossible(Target end, Branches branches)
+      throws IOException, OperationException {
+    try {
+      return choose(end, branches);
+    } catch (OperationException refusal) {
+      Lineage lineage = branches.archive.lineage(end.timeline());
+      Catalog.Backup backup =
+          lineage.backups().stream()
+              .filter(each -> each.end().lsn() <= lineage.reach(each))
+              .reduce((earlier, later) -> later)
+              .orElseThrow(() -> refusal);
+      WalEvents.Found last =
+          branches.events.lastCommit(lineage, backup.begin(), lineage.reach(backup));
+      long floor = backup.end().lsn();
+      return new RestorePlan(
+          Period.whole(lineage),
+          last.time(),
+          List.of(backup),
+          floor,
+          Stop.including(last.last(), floor),
+          last.last());
+    }
+  }
+
+  /**
    * Chooses the one backup to verify. A named one may be on a timeline that a restore has
    * abandoned.
    */
@@ -233,11 +261,7 @@ record RestorePlan(
       throws IOException, OperationException {
     List<Period> periods = new ArrayList<>();
     for (Lineage branch : branches.candidates()) {
-      periods.add(
-          Period.leadingTo(branch, branches).stream()
-              .filter(each -> !time.isAfter(each.until()))
-              .findFirst()
-              .orElseThrow());
+      periods.add(Period.at(time, branch, branches));
     }
     return periods;
   }

@@ -105,15 +105,24 @@ public final class ConfigurationCheck {
    * agent.
    *
    * @param directory for the scratch cluster; it is deleted
+   * @param trustsRules whether to ignore a refused login, as rules may name roles that the trial
+   *     lacks
    * @throws OperationException if the trial could not be made
    */
-  public static Optional<String> beforeRestore(Host host, Runner runner, Path directory)
+  public static Optional<String> beforeRestore(
+      Host host, Runner runner, Path directory, boolean trustsRules)
       throws IOException, OperationException {
     try (ScratchCluster scratch = new ScratchCluster(host, runner, directory)) {
       scratch.initdb();
       return new ConfigurationCheck(scratch, ServerConfiguration.ofData(host.data().path()))
           .run(Goal.START)
-          .map(Failure::reason);
+          .filter(failure -> !trustsRules || failure.part() != Part.ACCESS_RULES)
+          .map(
+              failure ->
+                  failure.reason()
+                      + (failure.part() == Part.ACCESS_RULES
+                          ? "; --force skips this test of the access rules"
+                          : ""));
     }
   }
 

@@ -67,11 +67,11 @@ public final class FreeSpace {
   }
 
   public static FreeSpace inPlace(DataDirectory data) throws IOException {
-    return new FreeSpace(
-        data,
-        MARGIN,
-        "that counts the present data, so enlarge that file system",
-        List.of(data.path(), data.beside(Sibling.NEW)));
+    return inPlace(data, "that counts the present data, so enlarge that file system");
+  }
+
+  public static FreeSpace inPlace(DataDirectory data, String remedy) throws IOException {
+    return new FreeSpace(data, MARGIN, remedy, List.of(data.path(), data.beside(Sibling.NEW)));
   }
 
   /** Returns what is lacking for a database of so many bytes, and what to do. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.rale.pg.config.Sibling;
 import org.rale.pg.host.Disk;
 import org.rale.pg.rules.Job;
 import org.rale.pg.server.JobTests;
@@ -13,6 +14,7 @@ import org.rale.pg.server.TestCluster;
 import org.rale.pg.server.TestRepository;
 import org.rale.pg.server.TestServer;
 import org.rale.pg.server.data.Staging;
+import org.rale.postgres.Key;
 import org.rale.postgres.Order;
 import org.rale.postgres.ProblemCode;
 
@@ -84,6 +86,28 @@ final class InPlaceRestoreJobIT {
     assertThat(server.data().isOverwritten()).isTrue();
     server.complete(new Job.Revert());
 
+    assertThat(server.rowsIn(server.data().path())).containsExactly("saved", "last");
+  }
+
+  @Test
+  void wayBackOfRelease06IsJudgedByThePositionInTheStore(TestCluster cluster) throws Exception {
+    backUp(cluster, Layout.PLAIN);
+    server.complete(Order.Task.PREPARE_RESTORE, order(TestRepository.now()));
+    server.insert("last");
+    String segment = server.value("select pg_walfile_name(pg_current_wal_lsn())");
+    server.stop();
+    cluster.put(Key.POSITION.path(), server.poll().data().wal().end().encode());
+    server.complete(new Job.Convert(TestServer.ORDER));
+    Files.delete(new Staging(server.host()).file("promised"));
+    Path last = repository.archived(segment + "-").get(0);
+    Path hidden = Files.move(last, cluster.shared("hidden").resolve(segment));
+
+    server.complete(new Job.Revert());
+    assertThat(server.data().whyNotRecovered()).contains("lacks commits");
+
+    Files.move(hidden, last);
+    Files.writeString(server.data().beside(Sibling.INCOMPLETE), "version=1 in-place=true\n");
+    server.complete(new Job.Revert());
     assertThat(server.rowsIn(server.data().path())).containsExactly("saved", "last");
   }
 

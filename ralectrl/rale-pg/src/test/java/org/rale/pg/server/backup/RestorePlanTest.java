@@ -72,6 +72,7 @@ final class RestorePlanTest {
           full work restore:0 failover:1,              , timeline 3,   timeline 3
           full failover failover:0,                    , timeline 3,   timeline 3
           full work failover:0,                       1, timeline 1,   timeline 1
+          full damage failover:0,                     0, timeline 2,   timeline 1
           full work failover:0,                       2, timeline 2,   timeline 2
           full work failover:0 failover,              1, timeline 1,   timeline 1
           full work failover,                         1, timeline 2,   timeline 2
@@ -144,6 +145,16 @@ final class RestorePlanTest {
       assertThatThrownBy(() -> plan.requireReached(ended, plan.stop(), model))
           .hasMessageContaining(fault);
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"full work lose work, 1, 40", "full work damage, 2, 5"})
+  void wayBackGoesAsFarAsTheWal(String events, int hour, int minute) throws Exception {
+    var end = new RestorePlan.Target(Instant.MAX, "", 1);
+    assertThat(RestorePlan.asFarAsPossible(end, ArchiveModel.of(events).branches(true)).stop())
+        .isInstanceOfSatisfying(
+            RestorePlan.Stop.After.class,
+            stop -> assertThat(stop.commit().time()).isEqualTo(ArchiveModel.time(hour, minute)));
   }
 
   @Test
