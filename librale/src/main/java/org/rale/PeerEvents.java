@@ -22,7 +22,7 @@ public interface PeerEvents {
   /**
    * Reports a new link that has passed its handshake, whichever side dialled. Must be called before
    * {@link #received} passes on anything from this link, except {@link PeerMessage.Members}, {@link
-   * PeerMessage.Moves} and {@link PeerMessage.Duplicate}.
+   * PeerMessage.Moves}, {@link PeerMessage.History} and {@link PeerMessage.Duplicate}.
    *
    * @param priority the peer's node_priority, 1 to 100
    * @param version the protocol version that both sides use, see {@link Handshake.Hello}

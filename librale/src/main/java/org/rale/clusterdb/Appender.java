@@ -184,6 +184,7 @@ final class Appender {
     boolean changed =
         next.term() == hardState.term()
             && hardState.votedFor() != 0
+            && next.votedFor() != HardState.RETIRED
             && next.votedFor() != hardState.votedFor();
     if (back || changed) {
       throw new IllegalStateException(next + " after " + hardState);

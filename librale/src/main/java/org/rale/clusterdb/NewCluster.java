@@ -87,7 +87,7 @@ public final class NewCluster {
     }
     if (source.membership().voters().equals(List.of(nodeId))
         && !Founding.isContested(storage, source.identity())
-        && !MovesFile.read(storage, source.identity()).supersedes(source.index())) {
+        && MovesFile.read(storage, source.identity()).verdict() == null) {
       throw ClusterDbException.refused(
           name,
           "node " + nodeId + " is the only voting member of its cluster",

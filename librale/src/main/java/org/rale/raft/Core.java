@@ -227,6 +227,12 @@ final class Core {
     votedFor = candidate;
   }
 
+  void retire() {
+    if (!membership().contains(HardState.RETIRED)) {
+      votedFor = HardState.RETIRED;
+    }
+  }
+
   void append(Entry entry) {
     log.append(entry);
     unappliedBytes += entry.memoryBytes();

@@ -21,6 +21,9 @@ public sealed interface Input {
   /** The node gives up any leadership, and stands for no further election (S-22, S-24). */
   record Resign() implements Input {}
 
+  /** The node resigns, and marks its disk with the vote {@link HardState#RETIRED} (S-24). */
+  record Retire() implements Input {}
+
   /** A message arrived from another node. */
   record Received(int from, Message message) implements Input {}
 

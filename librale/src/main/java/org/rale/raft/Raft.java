@@ -76,6 +76,9 @@ public final class Raft {
       woke(woke.missedTicks());
     } else if (input instanceof Input.Resign) {
       roles.resign();
+    } else if (input instanceof Input.Retire) {
+      roles.resign();
+      core.retire();
     } else if (input instanceof Input.LinkBroken broken) {
       if (leading != null) {
         leading.replication().linkBroken(broken.peer());
@@ -239,6 +242,10 @@ public final class Raft {
 
   public long term() {
     return core.term();
+  }
+
+  public HardState hardState() {
+    return core.hardState();
   }
 
   /** Returns the highest term that this node is known to have on disk. */

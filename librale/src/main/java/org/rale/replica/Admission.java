@@ -49,6 +49,14 @@ public final class Admission {
    */
   public static Optional<Refused> judge(ClusterView view, Identity peer) {
     Identity self = view.self();
+    if (view.standing().mayHaveWrites() || view.standing().avoided().contains(peer)) {
+      return refuse(
+          view,
+          Refusal.WRONG_NODE,
+          "this copy of node %d may have another history of the cluster: erase nothing and see its"
+              + " STATUS",
+          self.nodeId());
+    }
     if (view.superseded()) {
       return refuse(
           view,

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 import org.rale.raft.Location;
 import org.rale.raft.Member;
 import org.rale.raft.Membership;
@@ -12,6 +13,7 @@ import org.rale.wire.CompletedMove;
 import org.rale.wire.Identity;
 import org.rale.wire.PeerMessage;
 import org.rale.wire.PeerMessage.Call.Purpose;
+import org.rale.wire.PeerMessage.History;
 
 /**
  * What the network code has to know about the cluster: who this node is, which nodes it should be
@@ -34,11 +36,49 @@ public record ClusterView(
     boolean outdated,
     Map<Integer, List<Location>> locations,
     List<CompletedMove> moves,
-    boolean superseded) {
+    boolean superseded,
+    Standing standing) {
+  /**
+   * How this node stands to other histories of its cluster (S-24).
+   *
+   * @param report null if it knows of no move
+   * @param avoided the members that deny its move
+   * @param mayHaveWrites whether it is superseded, but may have writes that the member lacks
+   */
+  public record Standing(@Nullable History report, List<Identity> avoided, boolean mayHaveWrites) {
+    public Standing {
+      avoided = List.copyOf(avoided);
+    }
+  }
+
   public ClusterView {
     candidates = List.copyOf(candidates);
     locations = Collections.unmodifiableMap(new TreeMap<>(locations));
     moves = List.copyOf(moves);
+  }
+
+  /** Creates a view that says nothing about this node's history. */
+  public ClusterView(
+      Identity self,
+      Membership membership,
+      List<Member> candidates,
+      int leaderId,
+      long term,
+      boolean outdated,
+      Map<Integer, List<Location>> locations,
+      List<CompletedMove> moves,
+      boolean superseded) {
+    this(
+        self,
+        membership,
+        candidates,
+        leaderId,
+        term,
+        outdated,
+        locations,
+        moves,
+        superseded,
+        new Standing(null, List.of(), false));
   }
 
   /** Creates a view in which no move has been completed. */
@@ -97,6 +137,17 @@ public record ClusterView(
         .filter(move -> move.concerns(caller) && caller.clusterId() == self.clusterId())
         .findFirst()
         .map(move -> new PeerMessage.Moves(0, false, List.of(move)));
+  }
+
+  /** What to tell a node of this cluster in a handshake, if this node knows of any move. */
+  public Optional<History> historyFor(Identity other, History.Path path) {
+    return Optional.ofNullable(standing.report())
+        .filter(
+            report ->
+                !superseded
+                    && other.clusterId() == self.clusterId()
+                    && other.nodeId() != self.nodeId())
+        .map(report -> report.by(path));
   }
 
   /** The nodes to hold links to: all members and candidates except this node itself. */

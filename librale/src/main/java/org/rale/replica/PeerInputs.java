@@ -140,13 +140,15 @@ final class PeerInputs {
     } else if (message instanceof PeerMessage.Capacities report) {
       context.capacities.hear(sender, report);
     } else if (message instanceof PeerMessage.Locations report) {
-      memberLocations.hear(sender, report);
+      if (!context.succession.ignores(from)) {
+        memberLocations.hear(sender, report);
+      }
     } else if (message instanceof PeerMessage.Moves report) {
       context.succession.hear(sender, report);
-      if (report.wantsReply()) {
-        // The sender has ignored what this node told it so far.
-        gossip.tell(from);
-      }
+      repeatIfAsked(from, report);
+    } else if (message instanceof PeerMessage.History history) {
+      context.succession.hear(sender, history);
+      repeatIfAsked(from, history.report());
     } else if (message instanceof PeerMessage.Duplicate duplicate) {
       context.succession.hear(sender, duplicate);
     } else if (message instanceof PeerMessage.StateDigest digest) {
@@ -156,6 +158,14 @@ final class PeerInputs {
         || message instanceof PeerMessage.KeepAlive)) {
       // The transport handles those itself.
       throw new IllegalStateException("unexpected message: " + message);
+    }
+  }
+
+  /** A node that wants a reply has ignored what this one told it so far. */
+  private void repeatIfAsked(int from, PeerMessage.Moves report) {
+    if (report.wantsReply()) {
+      gossip.tell(from);
+      memberLocations.tell(from);
     }
   }
 

@@ -1,5 +1,6 @@
 package org.rale.replica;
 
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.rale.clusterdb.Lack;
 import org.rale.raft.LogFault;
@@ -8,7 +9,6 @@ import org.rale.replica.node.CutOff;
 import org.rale.replica.node.Failures;
 import org.rale.replica.node.NodeContext;
 import org.rale.replica.node.Quorum;
-import org.rale.request.ErrorCode;
 import org.rale.request.Response.Failed;
 
 /**
@@ -42,15 +42,16 @@ final class Problem {
     int leader = context.raft().leaderId();
     return switch (state) {
       case "diverged" ->
-          "the table of node "
-              + self
-              + " differs from the leader's: compare state_hash in the STATUS of all nodes; then"
-              + " REMOVE the odd one; empty its data directory; ADD it again";
+          context.raft().logFault() == LogFault.FORKED
+              ? Failures.faultyLog(self, LogFault.FORKED).text()
+              : "the table of node "
+                  + self
+                  + " differs from the leader's: compare state_hash in the STATUS of all nodes;"
+                  + " then REMOVE the odd one; empty its data directory; ADD it again";
       case "disk_full" -> context.disk.lack().map(lack -> cantWrite(self, lack)).orElse(null);
       case "heap_full" -> context.heap.problem();
       case "no_cluster" -> bootstrap.notFounded().text();
-      case "contested" -> context.rival.refusal().text();
-      case "superseded" -> context.succession.refusal(ErrorCode.NOT_MEMBER).text();
+      case "contested", "superseded" -> Objects.requireNonNull(context.outOfService()).text();
       case "two_clusters" -> context.rival.warning();
       case "reverted" -> Failures.faultyLog(self, LogFault.REVERTED).text();
       case "removed" -> Failures.removed(self).text();

@@ -8,6 +8,7 @@ import org.rale.raft.Message;
 import org.rale.replica.membership.GracefulShutdown;
 import org.rale.replica.membership.MembershipCoordinator;
 import org.rale.replica.membership.MembershipGossip;
+import org.rale.replica.node.Disputes;
 import org.rale.replica.node.NodeContext;
 import org.rale.replica.snapshot.Snapshots;
 import org.rale.wire.PeerMessage;
@@ -55,7 +56,9 @@ final class RaftEffects {
         requests.proposals.accepted(accepted.token(), accepted.index(), accepted.term());
       }
     } else if (effect instanceof Effect.Refused refused) {
-      if (refused.token() == NodeContext.LEAVE_TOKEN) {
+      if (refused.token() == Disputes.READ_TOKEN) {
+        context.disputes.readRefused();
+      } else if (refused.token() == NodeContext.LEAVE_TOKEN) {
         shutdown.refused(refused.refusal());
       } else if (refused.token() < NodeContext.LEAVE_TOKEN) {
         coordinator.refused(refused.token(), refused.refusal());
@@ -63,7 +66,11 @@ final class RaftEffects {
         requests.refused(refused.token(), refused.refusal());
       }
     } else if (effect instanceof Effect.ReadReady ready) {
-      requests.reads.confirmed(ready);
+      if (ready.token() == Disputes.READ_TOKEN) {
+        context.disputes.readConfirmed(ready.index());
+      } else {
+        requests.reads.confirmed(ready);
+      }
     } else if (effect instanceof Effect.Note note) {
       context.out.note(note.event());
     } else if (effect instanceof Effect.MembershipChanged) {
@@ -79,7 +86,9 @@ final class RaftEffects {
       // A full disk is not worth waiting for.
       return;
     }
-    context.send(send.to(), new PeerMessage.Raft(send.message()));
+    if (!context.succession.ignores(send.to())) {
+      context.send(send.to(), new PeerMessage.Raft(send.message()));
+    }
   }
 
   private void persist(Effect.Persist persist) {

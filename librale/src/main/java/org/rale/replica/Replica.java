@@ -157,6 +157,9 @@ public final class Replica {
       bootstrap.advance();
       coordinator.advance();
       requests.advance();
+      if (context.succession.needsReview()) {
+        context.succession.review(gossip.newest());
+      }
       List<Effect> effects = context.raft().drain(applier.bytesLeft(), context.store().liveBytes());
       for (Effect effect : effects) {
         raftEffects.carryOut(effect);
@@ -178,7 +181,7 @@ public final class Replica {
     }
     context.succession.advance(memberLocations.own());
     if (context.isViewOld()) {
-      context.succession.learn(gossip.newest());
+
       memberLocations.update();
       context.out.publish(view());
     }
@@ -231,6 +234,7 @@ public final class Replica {
             || snapshots.isUnderWay()
             || coordinator.isWorking()
             || moves.isWorking()
+            || context.disputes.isWorking()
             || cutOff.isSuspected()
             || gossip.hasStrangers();
     long idle =
@@ -312,6 +316,7 @@ public final class Replica {
     context.ask(new Input.Tick());
     bootstrap.tick();
     context.rival.tick();
+    context.disputes.tick();
     gossip.tick();
     snapshots.tick();
     cutOff.tick();

@@ -83,7 +83,7 @@ final class Reports {
     if (warning != null) {
       fields.add(Field.of("memory_warning", warning));
     }
-    String rival = context.rival.warning();
+    String rival = context.clusterWarning();
     if (rival != null) {
       fields.add(Field.of("cluster_warning", rival));
     }
@@ -113,7 +113,7 @@ final class Reports {
         watches,
         limit == null ? store.heapBytes() : context.capacities.usedBytes(limit),
         limit == null ? 0 : limit.tableBytes(),
-        context.rival.warning() != null);
+        context.clusterWarning() != null);
   }
 
   /** The measurements of a node, each as a STATUS field of its own. */
@@ -136,7 +136,7 @@ final class Reports {
     if (context.isLeaving()) {
       return "stopping";
     }
-    if (context.rival.isContested()) {
+    if (context.rival.isContested() || context.disputes.isContested()) {
       return "contested";
     }
     if (context.rival.isWorking()) {

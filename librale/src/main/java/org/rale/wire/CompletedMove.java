@@ -2,10 +2,12 @@ package org.rale.wire;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.rale.bytes.ByteReader;
 import org.rale.bytes.ByteWriter;
 import org.rale.bytes.MalformedException;
 import org.rale.raft.Location;
+import org.rale.raft.Member;
 import org.rale.raft.Membership;
 
 /**
@@ -22,6 +24,11 @@ public record CompletedMove(int nodeId, long incarnation, long index, Location t
   /** Whether this is a move of the node's disk, or of a copy of it. */
   public boolean concerns(Identity node) {
     return nodeId == node.nodeId() && incarnation == node.incarnation();
+  }
+
+  /** The member that has the moved disk, or a copy of it. */
+  public Optional<Member> memberIn(Membership members) {
+    return members.member(nodeId).filter(member -> member.incarnation() == incarnation);
   }
 
   /** Encodes at most {@link #MAX_LISTED} moves, for a link or a file. */

@@ -26,7 +26,7 @@ import org.rale.wire.Handshake.Welcome;
  */
 public final class HandshakeCodec {
   /** The newest protocol version that this program speaks. */
-  public static final int VERSION = 10;
+  public static final int VERSION = 11;
 
   /**
    * From this version on, a node understands commands of format 3 ({@link
@@ -54,6 +54,9 @@ public final class HandshakeCodec {
    * PeerMessage.Duplicate} and {@link PeerMessage.Call}.
    */
   public static final int MOVES_SINCE = 10;
+
+  /** From this version on, a node sends and understands {@link PeerMessage.History}. */
+  public static final int HISTORY_SINCE = 11;
 
   /** The oldest protocol version that this program speaks, and the first that was released. */
   public static final int OLDEST_VERSION = 4;

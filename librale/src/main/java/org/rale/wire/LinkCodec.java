@@ -2,6 +2,7 @@ package org.rale.wire;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.rale.bytes.ByteReader;
 import org.rale.bytes.ByteWriter;
 import org.rale.bytes.MalformedException;
@@ -13,6 +14,7 @@ import org.rale.wire.PeerMessage.Duplicate;
 import org.rale.wire.PeerMessage.Forward;
 import org.rale.wire.PeerMessage.ForwardLost;
 import org.rale.wire.PeerMessage.ForwardReply;
+import org.rale.wire.PeerMessage.History;
 import org.rale.wire.PeerMessage.KeepAlive;
 import org.rale.wire.PeerMessage.Leases;
 import org.rale.wire.PeerMessage.Locations;
@@ -54,11 +56,18 @@ public final class LinkCodec {
   private static final int MOVES = 17;
   private static final int DUPLICATE = 18;
   private static final int CALL = 19;
+  private static final int HISTORY = 20;
+
+  private static final List<History.Path> PATHS =
+      List.of(History.Path.LINK, History.Path.ANSWER, History.Path.CALL);
 
   private LinkCodec() {}
 
   /** Returns the protocol version that added the message; 0 if every release knows it. */
   public static int firstVersionOf(PeerMessage message) {
+    if (message instanceof History) {
+      return HandshakeCodec.HISTORY_SINCE;
+    }
     if (message instanceof Moves || message instanceof Duplicate || message instanceof Call) {
       return HandshakeCodec.MOVES_SINCE;
     }
@@ -105,7 +114,13 @@ public final class LinkCodec {
     } else if (message instanceof Locations locations) {
       LocationsCodec.write(out, locations);
     } else if (message instanceof Moves moves) {
-      CompletedMove.writeAll(out.i64(moves.ownIndex()).bool(moves.wantsReply()), moves.moves());
+      writeMoves(out, moves);
+    } else if (message instanceof History history) {
+      writeMoves(out.i32(PATHS.indexOf(history.path())), history.report());
+      LocationsCodec.write(out, Objects.requireNonNull(history.runsAt()));
+      history.log().write(out);
+      CompletedMove.writeAll(out, history.denied());
+      out.bool(history.hasLeader());
     } else if (message instanceof Duplicate duplicate) {
       LocationsCodec.write(out.i64(duplicate.incarnation()), duplicate.original());
     } else if (message instanceof Call call) {
@@ -147,6 +162,9 @@ public final class LinkCodec {
     if (message instanceof Moves) {
       return MOVES;
     }
+    if (message instanceof History) {
+      return HISTORY;
+    }
     if (message instanceof Duplicate) {
       return DUPLICATE;
     }
@@ -182,7 +200,15 @@ public final class LinkCodec {
           case MEMBERS -> new Members(in.position(), in.position(), EntryCodec.readMembership(in));
           case CAPACITIES -> readCapacities(in);
           case LOCATIONS -> LocationsCodec.read(in);
-          case MOVES -> new Moves(in.position(), in.bool(), CompletedMove.readAll(in));
+          case MOVES -> readMoves(in);
+          case HISTORY ->
+              new History(
+                  PATHS.get(in.count(PATHS.size() - 1)),
+                  readMoves(in),
+                  LocationsCodec.location(in),
+                  LogSummary.read(in),
+                  CompletedMove.readAll(in),
+                  in.bool());
           case DUPLICATE -> new Duplicate(in.i64(), LocationsCodec.location(in));
           case CALL ->
               new Call(in.bool() ? Call.Purpose.MEMBER_OF_WORKING_CLUSTER : Call.Purpose.ADD);
@@ -191,6 +217,14 @@ public final class LinkCodec {
         };
     in.finish();
     return message;
+  }
+
+  private static void writeMoves(ByteWriter out, Moves moves) {
+    CompletedMove.writeAll(out.i64(moves.ownIndex()).bool(moves.wantsReply()), moves.moves());
+  }
+
+  private static Moves readMoves(ByteReader in) throws MalformedException {
+    return new Moves(in.position(), in.bool(), CompletedMove.readAll(in));
   }
 
   private static Capacities readCapacities(ByteReader in) throws MalformedException {

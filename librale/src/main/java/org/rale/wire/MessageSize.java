@@ -49,6 +49,11 @@ public final class MessageSize {
     if (message instanceof PeerMessage.Moves moves) {
       return FIXED + (long) PER_NODE * moves.moves().size();
     }
+    if (message instanceof PeerMessage.History history) {
+      return FIXED
+          + PER_NODE * (1L + history.moves().size() + history.denied().size())
+          + 2L * Long.BYTES * history.log().terms().size();
+    }
     if (message instanceof PeerMessage.Duplicate) {
       return FIXED + PER_NODE;
     }

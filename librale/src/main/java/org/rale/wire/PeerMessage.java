@@ -3,7 +3,9 @@ package org.rale.wire;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 import org.rale.raft.Location;
 import org.rale.raft.Membership;
 import org.rale.raft.Message;
@@ -114,6 +116,58 @@ public sealed interface PeerMessage {
       implements PeerMessage {
     public Moves {
       moves = List.copyOf(moves);
+    }
+  }
+
+  /**
+   * Replaces {@link Moves} from version 11 on, and adds what shows whether two nodes share one
+   * history. A transport passes it on only if the sender is authenticated (S-24).
+   *
+   * @param runsAt the sender's address; null only in a report that was made from {@link Moves}
+   * @param denied moves that the sender's history contradicts
+   * @param hasLeader whether the sender denies moves, and follows a leader that lacks them
+   */
+  record History(
+      Path path,
+      Moves report,
+      @Nullable Location runsAt,
+      LogSummary log,
+      List<CompletedMove> denied,
+      boolean hasLeader)
+      implements PeerMessage {
+    /** How the message travels. Outside a link, its sender may be the twin of a linked node. */
+    public enum Path {
+      LINK,
+      /** Ahead of the answer to a Hello. */
+      ANSWER,
+      /** In reply to a refusal. */
+      CALL
+    }
+
+    public History {
+      denied = List.copyOf(denied);
+    }
+
+    public History by(Path other) {
+      return new History(other, report, runsAt, log, denied, hasLeader);
+    }
+
+    public List<CompletedMove> moves() {
+      return report.moves();
+    }
+
+    public Optional<CompletedMove> moveOf(int nodeId) {
+      return moves().stream().filter(move -> move.nodeId() == nodeId).findFirst();
+    }
+
+    /** Whether one of the {@link #moves} is in the sender's log, and not only passed on. */
+    public boolean hasApplied(CompletedMove move) {
+      return move.index() <= log.index();
+    }
+
+    /** Whether the sender is known to have made this report before the other one. */
+    public boolean precedes(History other) {
+      return report.ownIndex() < other.report.ownIndex();
     }
   }
 

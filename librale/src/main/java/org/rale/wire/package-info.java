@@ -56,7 +56,8 @@
  *
  * <p>From version 10 on, {@code moves} and {@code duplicate} may also precede the answer to {@code
  * hello}, so that a superseded disk learns of its state without a link (S-24). A frame begins with
- * 0, unlike a preamble.
+ * 0, unlike a preamble. From version 11 on, {@code history} takes the place of {@code moves}, and
+ * is also the reply of a node that has moved to the refusal SAME_ID.
  *
  * <h2>Versions</h2>
  *
@@ -65,8 +66,9 @@
  * request 13, responses 17 to 19, and the error codes REVISION_TOO_OLD and REVISION_IN_FUTURE.
  * Version 6 added table format 4, {@code leases}, {@code syncing} and {@code paused}. Version 7
  * added {@code capacities}, version 8 table format 5 and negative ages, version 9 {@code
- * locations}, and version 10 {@code moves}, {@code duplicate} and {@code call}. Any change to a
- * payload is a new version. The preamble, the frame and {@code refused} never change.
+ * locations}, version 10 {@code moves}, {@code duplicate} and {@code call}, and version 11 {@code
+ * history}. Any change to a payload is a new version. The preamble, the frame and {@code refused}
+ * never change.
  *
  * <h2>Messages</h2>
  *
@@ -90,6 +92,9 @@
  *                     incarnation, index, location
  * duplicate      18   incarnation, the location of the original
  * call           19   purpose u8 (0: an ADD; 1: the receiver is a member of a cluster that has a leader)
+ * history        20   path u32 (0: on a link; 1: before the answer to hello; 2: after a refusal), the payload of
+ *                     moves, the sender's location, applied index, keys, count u32 (at most 32), then for each
+ *                     term: first index, term; the denied moves, listed as in moves; has_leader u8
  *
  * location            host text (at most 765 bytes), rale_port u16, dstore_port u16
  * list                count u32 (at most 64), then by rising id: node_id u32, location

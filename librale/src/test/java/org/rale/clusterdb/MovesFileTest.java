@@ -23,12 +23,22 @@ import org.rale.wire.Identity;
 final class MovesFileTest {
   private static final Identity OWNER = new Identity(0xc1, 1, 8);
   private static final MovesFile MOVES =
-      new MovesFile(List.of(new CompletedMove(2, 9, 5, new Location("b", 1, 2))), 12);
+      new MovesFile(
+          List.of(new CompletedMove(2, 9, 5, new Location("b", 1, 2))),
+          new MovesFile.Verdict(12, null, "release 0.6 has kept nothing about the other side"));
+  private static final HardState RETIRED = new HardState(3, HardState.RETIRED);
+  private static final MovesFile MARKED =
+      new MovesFile(List.of(), new MovesFile.Verdict(20, RETIRED, "r"));
 
   /** Version 1, as release 0.6 writes it. Never change this. */
   private static final String VERSION_1 =
       "01 00000000000000c1 0000000000000008 000000000000000c 00000001 00000002 0000000000000009"
           + " 0000000000000005 00000001 62 0001 0002 487423d1";
+
+  /** Version 2, as release 0.7 writes it. Never change this. */
+  private static final String VERSION_2 =
+      "02 00000000000000c1 0000000000000008 0000000000000014 00000000 0000000000000003 00002710"
+          + " 00000001 72 5c13f4c2";
 
   private final SplittableRandom random = new SplittableRandom(1);
 
@@ -54,10 +64,30 @@ final class MovesFileTest {
   }
 
   @Test
-  void longerLogCopiedOverSupersededOneIsNotSuperseded() {
-    assertThat(MOVES.supersedes(12)).isTrue();
-    assertThat(MOVES.supersedes(13)).isFalse();
-    assertThat(MovesFile.NONE.supersedes(0)).isFalse();
+  void S_24_verdictAppliesOnlyToTheFileThatItWasPassedOn() {
+    HardState voted = new HardState(3, 1);
+    assertThat(MOVES.supersedes(12, voted)).isTrue();
+    assertThat(MOVES.supersedes(11, voted)).isFalse();
+    assertThat(MOVES.supersedes(13, voted)).isFalse();
+    assertThat(MARKED.supersedes(20, RETIRED)).isTrue();
+    assertThat(MARKED.supersedes(20, voted)).isFalse();
+    assertThat(MovesFile.NONE.supersedes(0, voted)).isFalse();
+  }
+
+  @Test
+  void version2IsRead() throws Exception {
+    assertThat(MovesFile.read(holding(VERSION_2), OWNER)).isEqualTo(MARKED);
+  }
+
+  @Test
+  void memberKeepsVersion1() throws Exception {
+    VirtualStorage storage = new VirtualStorage(random);
+    new MovesFile(MOVES.moves(), null).write(storage, OWNER);
+    ByteBuffer version = ByteBuffer.allocate(1);
+    try (Storage.StorageFile file = storage.open(MovesFile.NAME, false)) {
+      file.read(0, version);
+    }
+    assertThat(version.array()).containsExactly(1);
   }
 
   @Test
@@ -71,7 +101,7 @@ final class MovesFileTest {
 
   @Test
   void S_04_powerLossLeavesTheOldOrTheNewMoves() throws Exception {
-    MovesFile next = new MovesFile(List.of(), 20);
+    MovesFile next = MARKED;
     assertThat(outcomes(new DiskTask.StoreMoves(3, next)).stream().map(Recovered::moves))
         .containsOnly(MOVES, next)
         .endsWith(next);

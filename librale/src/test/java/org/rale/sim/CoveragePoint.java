@@ -94,6 +94,7 @@ enum CoveragePoint implements Coverage.Situation {
   SUCCESSOR("clusters founded again or restored that had to grant other lease ids", 20),
   REBUILT("rebuilt nodes that were told to found a cluster", 10),
   SPLIT_ATTEMPTED("clusters beset by old disks, clones and repeated founding", 10),
+  REHEARSAL("clones of a majority that lived apart and then met their originals", 20),
   LEASE_DENIED("holders told that their lease had ended", 600),
   WATCHED("changes told to those who follow keys", 1_500),
   WATCHED_SEVERAL("answers to those who follow keys with several revisions", 1),

@@ -16,13 +16,13 @@ import org.rale.sim.Site.Host;
 
 /**
  * An operator does what can split a cluster in two: founds it on every node, boots the disks that
- * moves have left behind, starts clones, and repeats the founding on a rebuilt machine. Machines
- * that can reach each other must not go on acknowledging writes as two groups, and the true members
- * must keep serving all that they have acknowledged (S-22, S-24).
+ * moves have left behind, starts clones, holds a {@link Rehearsal}, and repeats the founding on a
+ * rebuilt machine. Machines that can reach each other must not go on acknowledging writes as two
+ * groups, and the true members must keep serving all that they have acknowledged (S-22, S-24).
  */
 final class OneCluster {
   private static final long SALT = 0x6f6e_6563_6c75L;
-  private static final int SETTLE_MS = 1_500;
+  static final int SETTLE_MS = 1_500;
 
   /** Long enough for a founding, and for a claim to be confirmed. */
   static final int NOTICE_MS = 3_000;
@@ -51,19 +51,46 @@ final class OneCluster {
     for (int left = 3; left > 0; left--) {
       // Node 1 stays, because a disk that knows no member's address can't be told anything.
       List<Integer> others = members.keySet().stream().skip(1).toList();
-      switch (dice.below(4)) {
-        case 0 -> startClone(1 + dice.below(members.size()), dice.chance(0.5));
+      switch (dice.below(6)) {
+        case 0 -> {
+          Host clone = startClone(1 + dice.below(members.size()), dice.chance(0.5));
+          if (clone.id != 1 && dice.chance(0.5)) {
+            migrateOnto(clone);
+            bootOldMachines(false, dice.chance(0.5));
+          }
+        }
         case 1 -> rebuild(dice.pick(others), dice.chance(0.5));
+        case 2, 3 -> {
+          world.saw(CoveragePoint.REHEARSAL);
+          Rehearsal.play(this, dice, majority());
+        }
         default -> {
           if (dice.chance(0.5)) {
             migrate(others);
           } else {
             others.stream().filter(id -> dice.chance(0.8)).forEach(id -> migrate(List.of(id)));
           }
+          List<Host> old = List.copyOf(leftBehind);
           bootOldMachines(dice.chance(0.5), dice.chance(0.5));
+          if (!old.isEmpty() && dice.chance(0.4)) {
+            migrateOnto(dice.pick(old));
+            bootOldMachines(false, dice.chance(0.5));
+          }
         }
       }
     }
+  }
+
+  private List<Integer> majority() {
+    List<Integer> ids = new ArrayList<>(members.keySet());
+    while (ids.size() > members.size() / 2 + 1) {
+      ids.remove(dice.below(ids.size()));
+    }
+    return ids;
+  }
+
+  List<Host> members() {
+    return List.copyOf(members.values());
   }
 
   Host member(int id) {
@@ -113,6 +140,20 @@ final class OneCluster {
     requireOneCluster();
   }
 
+  /** Moves a member's cluster.db to a machine that is off, and has held a copy of it before. */
+  void migrateOnto(Host target) {
+    Host source = members.put(target.id, target);
+    source.stop();
+    leftBehind.add(source);
+    target.takeFileOf(source);
+    target.configured = target.address;
+    target.listed = List.of();
+    target.isolated = false;
+    target.start();
+    site.run(NOTICE_MS);
+    requireOneCluster();
+  }
+
   /**
    * @param isolated whether they have time for a cluster of their own before they reach a member
    * @param unopposed whether they meet only node 1, which has just restarted
@@ -147,6 +188,8 @@ final class OneCluster {
     }
     site.run(SETTLE_MS);
     requireOneCluster();
+    leftBehind.forEach(
+        old -> require(old.state().equals("superseded"), old + " was left behind, and is back"));
     leftBehind.forEach(Host::stop);
     leftBehind.clear();
   }
@@ -154,7 +197,7 @@ final class OneCluster {
   /**
    * @param reconfigured whether the clone knows its own address
    */
-  void startClone(int id, boolean reconfigured) {
+  Host startClone(int id, boolean reconfigured) {
     Host original = member(id);
     Host clone = original.copy();
     clone.configured = reconfigured ? clone.address : original.configured;
@@ -168,6 +211,7 @@ final class OneCluster {
     site.run(SETTLE_MS);
     requireOneCluster();
     clone.stop();
+    return clone;
   }
 
   /**
@@ -197,8 +241,12 @@ final class OneCluster {
    * writes.
    */
   void requireOneCluster() {
+    requireOneCluster(site.running());
+  }
+
+  private void requireOneCluster(List<Host> hosts) {
     List<Host> serving = new ArrayList<>();
-    for (Host host : site.running()) {
+    for (Host host : hosts) {
       write(host)
           .ifPresent(
               key -> {
@@ -219,6 +267,11 @@ final class OneCluster {
     }
   }
 
+  /** Like {@link #requireOneCluster()}, but leaves other machines alone. */
+  void requireMembersServe() {
+    requireOneCluster(members());
+  }
+
   /** Returns the key, if the write is acknowledged. */
   Optional<Bytes> write(Host host) {
     return Optional.of(newKey()).filter(key -> site.ask(host, put(key)) instanceof Response.Stored);
@@ -232,7 +285,7 @@ final class OneCluster {
     return new Request.Change(new StoreCommand.Put(Origin.NONE, key, key));
   }
 
-  private static void require(boolean condition, String otherwise) {
+  static void require(boolean condition, String otherwise) {
     if (!condition) {
       throw new SimFailure(otherwise);
     }

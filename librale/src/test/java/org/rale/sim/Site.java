@@ -1,11 +1,14 @@
 package org.rale.sim;
 
+import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.rale.clusterdb.Storage;
 import org.rale.clusterdb.VirtualStorage;
 import org.rale.raft.Location;
 import org.rale.raft.Member;
@@ -35,6 +38,9 @@ final class Site {
     /** The setting {@code bootstrap_cluster}. */
     boolean founds;
 
+    /** The setting {@code cluster_members}. */
+    List<Member> listed = List.of();
+
     /** Isolated machines reach each other, but not the rest. */
     boolean isolated;
 
@@ -62,12 +68,7 @@ final class Site {
       Member self = Machine.member(id).at(configured);
       node =
           new StandaloneNode(
-              world,
-              world.machine(1).config(),
-              self,
-              founds ? List.of(self) : List.of(),
-              disk,
-              dice);
+              world, world.machine(1).config(), self, founds ? List.of(self) : listed, disk, dice);
       node.connect(
           (to, message) ->
               connections(this, to)
@@ -85,6 +86,20 @@ final class Site {
     void restart() {
       stop();
       start();
+    }
+
+    /** Overwrites this machine's cluster.db with another one's, and leaves its other files. */
+    void takeFileOf(Host other) {
+      try (Storage.StorageFile from = other.disk.open("cluster.db", false);
+          Storage.StorageFile to = disk.open("cluster.db", false)) {
+        ByteBuffer bytes = ByteBuffer.allocate((int) from.size());
+        from.read(0, bytes);
+        to.truncate(0);
+        to.write(0, bytes.rewind());
+        to.sync();
+      } catch (IOException e) {
+        throw new SimFailure("cluster.db can't be copied", e);
+      }
     }
 
     /** Returns a new machine, which is off, with a copy of this one's disk. */
@@ -213,12 +228,17 @@ final class Site {
   private void shakeHands(Host from, Host to) {
     Identity caller = from.view().self();
     Identity callee = to.view().self();
+    tellHistory(to, from, PeerMessage.History.Path.ANSWER);
     Optional<Handshake.Refused> refused =
         Admission.judge(to.view(), caller)
             .or(() -> twin(to, from))
             .or(() -> Admission.judge(from.view(), callee))
             .or(() -> twin(from, to));
     if (refused.isPresent()) {
+      if (refused.get().refusal() == Handshake.Refusal.SAME_ID
+          && refused.get().sender().equals(callee)) {
+        tellHistory(from, to, PeerMessage.History.Path.CALL);
+      }
       if (callee.isForeign(caller)) {
         if (from.view().claims(to.id)) {
           to.node().deliver(new ReplicaInput.Claimed(caller, true));
@@ -240,6 +260,13 @@ final class Site {
     from.node().deliver(new ReplicaInput.Reached(to.id, to.address));
   }
 
+  private static void tellHistory(Host from, Host to, PeerMessage.History.Path path) {
+    from.view()
+        .historyFor(to.view().self(), path)
+        .ifPresent(
+            history -> to.node().deliver(new ReplicaInput.FromPeer(from.view().self(), history)));
+  }
+
   /** Refuses the newcomer if the judge is linked to another machine with its id. */
   private Optional<Handshake.Refused> twin(Host judge, Host newcomer) {
     Host linked =
@@ -249,8 +276,7 @@ final class Site {
     }
     ClusterView view = judge.view();
     Identity member = newcomer.view().self();
-    view.moveOf(member)
-        .ifPresent(move -> newcomer.node().deliver(new ReplicaInput.FromPeer(view.self(), move)));
+
     view.peer(newcomer.id)
         .map(Member::location)
         .filter(at -> at.equals(linked.address) || at.equals(newcomer.address))

@@ -7,6 +7,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.rale.bytes.Bytes;
@@ -99,6 +100,17 @@ final class WireSamples {
                     random.nextBoolean(),
                     List.of(
                         new CompletedMove(nodeId(), random.nextLong(), position(), location())))),
+        entry(
+            PeerMessage.History.class,
+            () ->
+                new PeerMessage.History(
+                    any(PeerMessage.History.Path.values()),
+                    new PeerMessage.Moves(position(), random.nextBoolean(), List.of()),
+                    location(),
+                    new LogSummary(
+                        position(), position(), new TreeMap<>(Map.of(position(), position()))),
+                    List.of(new CompletedMove(nodeId(), random.nextLong(), position(), location())),
+                    random.nextBoolean())),
         entry(
             PeerMessage.Duplicate.class,
             () -> new PeerMessage.Duplicate(random.nextLong(), location())),

@@ -7,6 +7,7 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -45,15 +46,15 @@ class WireVersionTest {
     return Stream.of(
         arguments(
             new Handshake.Hello(IDENTITY, PROCESS, 7, 9),
-            "8e52414c45 0a 04 00000021 01 1122334455667788 00000003 0102030405060708 "
+            "8e52414c45 0b 04 00000021 01 1122334455667788 00000003 0102030405060708 "
                 + "5152535455565758 00000007 09 a9afb824"),
         arguments(
             new Handshake.Welcome(IDENTITY, PROCESS, 9),
-            "8e52414c45 0a 04 0000001d 02 1122334455667788 00000003 0102030405060708 "
+            "8e52414c45 0b 04 0000001d 02 1122334455667788 00000003 0102030405060708 "
                 + "5152535455565758 09 b54f5f98"),
         arguments(
             new Handshake.Refused(IDENTITY, Handshake.Refusal.VERSION, "no"),
-            "8e52414c45 0a 04 0000001b 03 1122334455667788 00000003 0102030405060708 "
+            "8e52414c45 0b 04 0000001b 03 1122334455667788 00000003 0102030405060708 "
                 + "04 00000002 6e6f c546c83a"));
   }
 
@@ -113,6 +114,18 @@ class WireVersionTest {
             new PeerMessage.Duplicate(9, new Location("b", 1, 2)),
             "00000011 12 0000000000000009 00000001 62 0001 0002 abf7e755"),
         arguments(new PeerMessage.Call(PeerMessage.Call.Purpose.ADD), "00000001 13 00 f949b7ec"),
+        arguments(
+            new PeerMessage.History(
+                PeerMessage.History.Path.CALL,
+                new PeerMessage.Moves(7, false, List.of()),
+                new Location("a", 1, 2),
+                new LogSummary(8, 3, new TreeMap<>(Map.of(4L, 2L))),
+                List.of(new CompletedMove(2, 9, 5, new Location("b", 1, 2))),
+                true),
+            "00000060 14 00000002 0000000000000007 00 00000000 00000001 61 0001 0002"
+                + " 0000000000000008 0000000000000003 00000001 0000000000000004 0000000000000002"
+                + " 00000001 00000002 0000000000000009 0000000000000005 00000001 62 0001 0002 01"
+                + " 5def7f7b"),
         arguments(new PeerMessage.KeepAlive(true), "00000001 08 01 9d14ae4f"),
         arguments(
             new PeerMessage.Parting(Handshake.Refusal.OTHER_INCARNATION, "no"),
@@ -250,6 +263,17 @@ class WireVersionTest {
   }
 
   @Test
+  void handshakeOfRelease06IsAcceptedAtVersion10() throws Exception {
+    byte[] bytes =
+        HexFormat.of()
+            .parseHex(
+                "8e52414c450a04000000210111223344556677880000000301020304050607085152535455565758"
+                    + "0000000709a9afb824");
+    assertThat(HandshakeCodec.decode(bytes, 0, bytes.length))
+        .isEqualTo(new Handshake.Hello(IDENTITY, PROCESS, 7, 9, 10));
+  }
+
+  @Test
   void heapCapacityMessageRequiresProtocolVersion7() {
     assertThat(LinkCodec.firstVersionOf(new PeerMessage.Capacities(List.of()))).isEqualTo(7);
   }
@@ -261,18 +285,18 @@ class WireVersionTest {
     bytes[OLDEST_AT] = 1;
     assertThatThrownBy(() -> HandshakeCodec.decode(bytes, 0, bytes.length))
         .isInstanceOf(VersionException.class)
-        .hasMessageContaining("in versions 1 to 3, the other in 4 to 10");
+        .hasMessageContaining("in versions 1 to 3, the other in 4 to 11");
   }
 
   @Test
   void handshakeWithOnlyNewerVersionsFailsWithUpgradeHint() {
     byte[] bytes = handshake(new Handshake.Hello(IDENTITY, PROCESS, 7, 9));
-    bytes[VERSION_AT] = 12;
-    bytes[OLDEST_AT] = 11;
+    bytes[VERSION_AT] = 13;
+    bytes[OLDEST_AT] = 12;
     assertThatThrownBy(() -> HandshakeCodec.decode(bytes, 0, bytes.length))
         .isInstanceOf(VersionException.class)
         .hasMessage(
-            "one node speaks the protocol in versions 11 to 12, the other in 4 to 10: upgrade the"
+            "one node speaks the protocol in versions 12 to 13, the other in 4 to 11: upgrade the"
                 + " older node");
     // Whatever length its Hello may have.
     bytes[7] = 0x7f;

@@ -43,6 +43,7 @@ public final class NodeContext {
   public final Capacities capacities;
   public final HeapGuard heap;
   public final RivalCluster rival;
+  public final Disputes disputes;
   public final Succession succession;
 
   /** Nodes that are asked to join, by an ADD or as founders. */
@@ -80,7 +81,8 @@ public final class NodeContext {
     this.capacities = new Capacities(this);
     this.heap = new HeapGuard(this);
     this.rival = new RivalCluster(this, recovered.contested());
-    this.succession = new Succession(this, recovered);
+    this.disputes = new Disputes(this);
+    this.succession = new Succession(this, recovered, disputes);
   }
 
   public long now() {
@@ -176,7 +178,16 @@ public final class NodeContext {
     if (succession.isSuperseded()) {
       return succession.refusal(ErrorCode.NOT_MEMBER);
     }
+    if (disputes.isContested()) {
+      return disputes.refusal();
+    }
     return rival.isContested() ? rival.refusal() : null;
+  }
+
+  /** The STATUS field {@code cluster_warning}; null if no other cluster or history is known. */
+  public @Nullable String clusterWarning() {
+    String warning = disputes.warning();
+    return warning != null ? warning : rival.warning();
   }
 
   public boolean isLeaving() {
@@ -257,7 +268,8 @@ public final class NodeContext {
         outdated,
         locations,
         succession.moves(),
-        succession.isSuperseded());
+        succession.isSuperseded(),
+        succession.standing());
   }
 
   /**

@@ -1,26 +1,28 @@
 package org.rale.replica.node;
 
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
-import org.rale.clusterdb.DiskTask;
-import org.rale.clusterdb.MovesFile;
 import org.rale.clusterdb.Recovered;
-import org.rale.raft.Entry;
-import org.rale.raft.Event;
-import org.rale.raft.Input;
 import org.rale.raft.Location;
 import org.rale.raft.Member;
 import org.rale.raft.Membership;
-import org.rale.raft.Payload;
+import org.rale.replica.ClusterView;
+import org.rale.replica.node.OwnHistory.Fit;
 import org.rale.request.ErrorCode;
 import org.rale.request.Response.Failed;
 import org.rale.wire.CompletedMove;
 import org.rale.wire.HandshakeCodec;
 import org.rale.wire.Identity;
+import org.rale.wire.LogSummary;
 import org.rale.wire.PeerMessage;
+import org.rale.wire.PeerMessage.History;
+import org.rale.wire.PeerMessage.History.Path;
 import org.rale.wire.PeerMessage.Moves;
 
 /**
@@ -28,183 +30,294 @@ import org.rale.wire.PeerMessage.Moves;
  *
  * <p>A node that has applied the change to its new address stores that move, and only then reports
  * it. So the disk that moved never lacks a move that another node knows, and a disk that does lack
- * one was left behind. Terms and log indexes can't decide this, since disks that were left behind
- * may have elected a leader of their own.
+ * one was left behind, unless clones have recorded the move among themselves. Terms and log indexes
+ * can't tell these cases apart, since either side may have elected a leader of its own. A member
+ * that both sides have at the same address decides: if it has applied the move, the move stands.
+ * Otherwise a node denies a move that its history contradicts; see {@link Disputes}.
  */
 public final class Succession {
   private final NodeContext context;
-
-  /** The latest move of each member, by node id. This node's own is added once it is durable. */
-  private final Map<Integer, CompletedMove> moves = new TreeMap<>();
+  private final OwnHistory history;
+  private final StoredMoves moves;
+  private final Disputes disputes;
+  private final long lastIndexAtStart;
 
   /** The latest report of each linked node. */
-  private final Map<Integer, Moves> reports = new TreeMap<>();
+  private final Map<Integer, History> reports = new TreeMap<>();
 
   /** The tick from which each linked node may be asked for its report again. */
   private final Map<Integer, Long> askAt = new HashMap<>();
 
-  /** This node's latest move, which may not be durable yet. */
-  private @Nullable CompletedMove own;
+  /** The linked nodes that have another history, or whose moves are being tested. */
+  private final Set<Integer> ignored = new TreeSet<>();
 
-  /** This node's address in the last applied membership that names its disk. */
-  private @Nullable Location recorded;
+  /** The moves that linked members {@linkplain #confirms confirm}, accepted here or not. */
+  private List<CompletedMove> confirmed = List.of();
 
-  /** Whether that address has changed, as far as the log in memory goes back. */
-  private boolean addressChanged;
+  private Location actual;
+  private Membership members;
 
-  private long supersededAt = MovesFile.CURRENT;
+  /** The applied index at the last {@link #review}, and the one that calls for the next. */
+  private long reviewedAt;
 
-  Succession(NodeContext context, Recovered recovered) {
+  private long reviewAt = Long.MAX_VALUE;
+
+  /** The parts of a report whose change the linked nodes must learn. */
+  private record News(
+      List<CompletedMove> moves, long applied, List<CompletedMove> denied, boolean hasLeader) {}
+
+  private static final News NO_NEWS = new News(List.of(), 0, List.of(), false);
+  private News told = NO_NEWS;
+
+  Succession(NodeContext context, Recovered recovered, Disputes disputes) {
     this.context = context;
-    recovered.moves().moves().forEach(move -> moves.put(move.nodeId(), move));
-    own = moves.get(context.nodeId());
-    applied(recovered.base().membership());
-    for (Entry entry : recovered.entries()) {
-      if (entry.index() <= context.raft().appliedIndex()
-          && entry.payload() instanceof Payload.Members members) {
-        applied(members.membership());
-      }
-    }
-    if (recovered.moves().supersedes(context.raft().lastIndex())) {
-      stopServing();
-    }
+    this.disputes = disputes;
+    history = new OwnHistory(context);
+    moves = new StoredMoves(context, recovered);
+    lastIndexAtStart = context.raft().lastIndex();
+    reviewedAt = context.raft().appliedIndex();
+    actual = context.config.self().location();
+    members = context.membership();
   }
 
-  private void applied(Membership members) {
-    Location now = ownLocation(members);
-    if (now != null) {
-      addressChanged |= recorded != null && !recorded.equals(now);
-      recorded = now;
-    }
+  /**
+   * Stores what has changed. Raft must have no effects pending.
+   *
+   * @param runsAt this node's address
+   */
+  public void advance(Location runsAt) {
+    actual = runsAt;
+    moves.advance(runsAt);
+    moves.store();
   }
 
-  private @Nullable Location ownLocation(Membership members) {
-    Member self = members.member(context.nodeId()).orElse(null);
-    return self != null && self.incarnation() == context.identity().incarnation()
-        ? self.location()
-        : null;
-  }
-
-  /** Completes this node's move once the applied membership has the address at which it runs. */
-  public void advance(Location actual) {
-    if (isSuperseded() && context.raft().lastIndex() > supersededAt) {
-      // A snapshot was being installed.
-      supersededAt = context.raft().lastIndex();
-      store(() -> {});
-    }
-    long index = context.raft().appliedIndex();
-    applied(context.raft().membershipAt(index));
-    boolean isNew =
-        own == null ? addressChanged : index > own.index() && !own.to().equals(recorded);
-    if (isNew && actual.equals(recorded) && !isSuperseded()) {
-      storeOwn(
-          new CompletedMove(context.nodeId(), context.identity().incarnation(), index, actual));
-    }
-  }
-
-  private void storeOwn(CompletedMove move) {
-    own = move;
-    store(
-        () -> {
-          moves.put(move.nodeId(), move);
-          tellAll();
-        });
-  }
-
-  private void store(Runnable whenDurable) {
-    Map<Integer, CompletedMove> all = new TreeMap<>(moves);
-    if (own != null) {
-      all.put(own.nodeId(), own);
-    }
-    MovesFile file = new MovesFile(List.copyOf(all.values()), supersededAt);
-    context.disk.order(sequence -> new DiskTask.StoreMoves(sequence, file), whenDurable);
-  }
-
-  /** Takes a report, which may come from a node that refuses this one a link. */
+  /** Takes the report of a node that runs release 0.6, or is not authenticated. */
   public void hear(Identity sender, Moves report) {
-    report.moves().stream()
-        .filter(move -> move.concerns(context.identity()))
-        .findFirst()
-        .ifPresent(move -> hearOfOwn(sender, move));
-    int from = sender.nodeId();
-    if (context
-        .links
-        .peer(from)
-        .filter(peer -> peer.incarnation() == sender.incarnation())
-        .isPresent()) {
-      // Reports on the two links to a node can overtake each other.
-      reports.merge(
-          from, report, (before, now) -> now.ownIndex() < before.ownIndex() ? before : now);
-      context.viewChanged();
-      if (report.wantsReply()) {
-        context.send(from, report(false));
-      }
-    }
+    Path path = isLinked(sender) ? Path.LINK : Path.ANSWER;
+    hear(sender, new History(path, report, null, LogSummary.UNKNOWN, List.of(), false));
   }
 
-  private void hearOfOwn(Identity sender, CompletedMove move) {
-    if (own != null && own.index() >= move.index()) {
+  public void hear(Identity sender, History report) {
+    int from = sender.nodeId();
+    CompletedMove own = moves.of(context.nodeId());
+    if (own != null && isInPlace(from, report)) {
+      if (report.denied().contains(own)) {
+        disputes.deniedBy(sender, report.hasLeader());
+      } else if (report.moves().contains(own)) {
+        disputes.acceptedBy(sender);
+      }
+    }
+    context.viewChanged();
+    if (report.path() != Path.LINK || !isLinked(sender)) {
+      weigh(from, report);
       return;
     }
-    if (context.raft().lastIndex() >= move.index()
-        && move.to().equals(ownLocation(context.raft().membershipAt(move.index())))) {
-      // The member's cluster.db was copied without the file of moves.
-      storeOwn(move);
-    } else {
-      supersede("node " + sender.nodeId() + " reports that this member has moved to " + move.to());
+    // Reports on the two links to a node can overtake each other.
+    reports.merge(from, report, (before, now) -> now.precedes(before) ? before : now);
+    if (weigh(from, report)) {
+      ignored.add(from);
+    }
+    if (report.report().wantsReply()) {
+      send(from, false);
     }
   }
 
   /** The sender may have missed a move, and take the disk that was left behind for the original. */
   public void hear(Identity sender, PeerMessage.Duplicate duplicate) {
     if (duplicate.incarnation() == context.identity().incarnation()
-        && duplicate.original().equals(ownLocation(context.membership()))) {
-      supersede(
+        && duplicate.original().equals(moves.ownLocation(context.membership()))) {
+      moves.supersede(
           "node "
               + sender.nodeId()
               + " reports that the original of this disk runs at "
-              + duplicate.original());
+              + duplicate.original(),
+          hasLogGrown());
     }
   }
 
-  private void supersede(String evidence) {
-    context.note(Event.Level.ERROR, evidence);
-    stopServing();
-    store(() -> {});
+  private boolean hasLogGrown() {
+    return context.raft().lastIndex() > lastIndexAtStart;
   }
 
-  private void stopServing() {
-    supersededAt = context.raft().lastIndex();
-    context.ask(new Input.Resign());
-    context.viewChanged();
-    context.note(Event.Level.ERROR, refusal(ErrorCode.NOT_MEMBER).text());
+  private boolean isLinked(Identity node) {
+    return context
+        .links
+        .peer(node.nodeId())
+        .filter(peer -> peer.incarnation() == node.incarnation())
+        .isPresent();
   }
 
-  /** Stores and passes on the moves of these members that the linked nodes have reported. */
-  public void learn(Membership members) {
-    boolean news = false;
-    for (Moves report : reports.values()) {
-      for (CompletedMove move : report.moves()) {
-        if (move.nodeId() != context.nodeId() && isNews(move, members)) {
-          moves.put(move.nodeId(), move);
-          news = true;
-        }
+  /** Whether the sender is where this node's log has it, and so is neither clone nor old disk. */
+  private boolean isInPlace(int from, History report) {
+    Location recorded = context.membership().member(from).map(Member::location).orElse(null);
+    if (recorded == null || report.path() == Path.CALL) {
+      return false;
+    }
+    return recorded.equals(report.runsAt())
+        || report
+            .moveOf(from)
+            .map(move -> move.to().equals(recorded))
+            .orElseGet(() -> moves.of(from) == null || report.runsAt() == null);
+  }
+
+  private boolean confirms(int from, History report, CompletedMove move) {
+    return report.hasApplied(move) && isInPlace(from, report);
+  }
+
+  /** Accepts, tests or denies each move of a report. Returns whether to ignore its sender. */
+  private boolean weigh(int from, History report) {
+    boolean differs = history.differsFrom(report.log()) || runsElsewhere(from, report);
+    List<CompletedMove> doubtful = new ArrayList<>();
+    CompletedMove disputed = null;
+    for (CompletedMove move : report.moves()) {
+      Fit fit = history.fit(move);
+      boolean stands = confirms(from, report, move) || confirmed.contains(move);
+      if (fit == Fit.CONTRADICTED
+          || (fit != Fit.RECORDED && differs && report.hasApplied(move) && moves.isNews(move))) {
+        disputes.deny(move);
+      } else if (fit == Fit.RECORDED || stands) {
+        disputes.concede(move);
+      }
+      boolean denied = disputes.denies(move);
+      if (denied && report.hasApplied(move)) {
+        disputed = move;
+      }
+      if (!moves.isNews(move) || (denied && !stands)) {
+        continue;
+      }
+      if (fit == Fit.AHEAD && !stands && hasOtherLeader(from, report)) {
+        doubtful.add(move);
+        reviewAt = Math.min(reviewAt, move.index());
+      } else if (report.path() != Path.CALL && (fit != Fit.ELSEWHERE || stands)) {
+        accept(from, report, move, fit);
       }
     }
-    if (news) {
-      moves.keySet().removeIf(id -> id != context.nodeId() && !members.contains(id));
-      store(() -> {});
-      tellAll();
+    for (CompletedMove move : report.denied()) {
+      if (!move.equals(moves.of(move.nodeId()))) {
+        continue;
+      }
+      if (history.fit(move) != Fit.AHEAD || confirmed.contains(move)) {
+        disputed = move;
+      } else {
+        // This node had only been told of it.
+        disputes.deny(move);
+      }
+    }
+    if (disputed != null) {
+      disputes.met(from, report.log(), disputed);
+    }
+    disputes.test(doubtful);
+    return disputed != null || doubtful.stream().anyMatch(report::hasApplied);
+  }
+
+  /** Whether the sender still runs at an address that this node's later entries don't have. */
+  private boolean runsElsewhere(int from, History report) {
+    return report
+        .moveOf(from)
+        .filter(move -> moves.isNews(move) && history.fit(move) == Fit.ELSEWHERE)
+        .filter(move -> move.memberIn(context.membership()).isPresent())
+        .filter(move -> report.runsAt() == null || move.to().equals(report.runsAt()))
+        .isPresent();
+  }
+
+  private boolean hasOtherLeader(int from, History report) {
+    return context.reachesLeader()
+        && (report.path() != Path.LINK || from != context.raft().leaderId());
+  }
+
+  private void accept(int from, History report, CompletedMove move, Fit fit) {
+    if (!move.concerns(context.identity())) {
+      if (move.nodeId() != context.nodeId()
+          && move.memberIn(members).isPresent()
+          && fit != Fit.ELSEWHERE
+          && !disputes.denies(move)) {
+        moves.add(move);
+        moves.removeOthersIf(other -> !members.contains(other.nodeId()));
+      }
+    } else if (fit == Fit.RECORDED) {
+      // The member's cluster.db was copied without the file of moves.
+      moves.add(move);
+    } else if (!isSuperseded()) {
+      moves.supersede(
+          "node %s (%s) reports that this member has moved to %s"
+              .formatted(from, report.log().describe(), move.to()),
+          fit != Fit.AHEAD || disputes.denies(move) || hasLogGrown());
     }
   }
 
-  private boolean isNews(CompletedMove move, Membership members) {
-    CompletedMove known = moves.get(move.nodeId());
-    return (known == null || move.index() > known.index())
-        && members
-            .member(move.nodeId())
-            .filter(member -> member.incarnation() == move.incarnation())
-            .isPresent();
+  /** Whether something may have changed that {@link #review} depends on. */
+  public boolean needsReview() {
+    return context.isViewOld() || context.raft().appliedIndex() >= reviewAt;
+  }
+
+  /**
+   * Weighs the linked nodes' reports again, and passes on any news.
+   *
+   * @param newest the newest known membership
+   */
+  public void review(Membership newest) {
+    members = newest;
+    reviewAt = Long.MAX_VALUE;
+    context.viewChanged();
+    confirmed =
+        reports.entrySet().stream()
+            .flatMap(
+                each ->
+                    each.getValue().moves().stream()
+                        .filter(move -> confirms(each.getKey(), each.getValue(), move)))
+            .distinct()
+            .toList();
+    reports.forEach(
+        (from, report) -> {
+          if (weigh(from, report)) {
+            ignored.add(from);
+          } else if (ignored.remove(from)) {
+            send(from, true);
+          }
+        });
+    long applied = context.raft().appliedIndex();
+    moves.removeOthersIf(
+        move ->
+            disputes.denies(move)
+                || (move.index() > reviewedAt
+                    && move.index() <= applied
+                    && history.fit(move) != Fit.RECORDED));
+    reviewedAt = applied;
+    for (CompletedMove move : moves.all()) {
+      if (move.index() > applied) {
+        reviewAt = Math.min(reviewAt, move.index());
+      }
+    }
+    if (!news().equals(told)) {
+      told = news();
+      context.links.all().forEach(peer -> send(peer.nodeId(), false));
+    }
+  }
+
+  private News news() {
+    long applied = context.raft().appliedIndex();
+    return new News(
+        moves.all(),
+        moves.all().stream().filter(move -> move.index() <= applied).count(),
+        disputes.denied(),
+        prevails());
+  }
+
+  /** Whether the nodes whose moves this one denies should stop serving. */
+  private boolean prevails() {
+    return !disputes.denied().isEmpty()
+        && context.reachesLeader()
+        && !ignored.contains(context.raft().leaderId())
+        && confirmed.stream().noneMatch(disputes::denies);
+  }
+
+  /** Whether this node exchanges only reports with the other, because their histories differ. */
+  public boolean ignores(int id) {
+    return ignored.contains(id) || disputes.avoids(id) || disputes.isContested();
+  }
+
+  boolean ignoresLinkedNode() {
+    return !ignored.isEmpty();
   }
 
   /**
@@ -214,64 +327,79 @@ public final class Succession {
    */
   public boolean admits(Identity sender) {
     int id = sender.nodeId();
-    CompletedMove move = moves.get(id);
+    boolean admitted = !ignores(id) && hasShown(sender, moves.of(id));
+    for (CompletedMove move : confirmed) {
+      admitted &= hasShown(sender, move);
+    }
+    if (!admitted && context.links.isUp(id) && context.now() >= askAt.getOrDefault(id, 0L)) {
+      askAt.put(id, context.afterRest());
+      send(id, true);
+    }
+    return admitted;
+  }
+
+  private boolean hasShown(Identity sender, @Nullable CompletedMove move) {
     if (move == null || !move.concerns(sender)) {
       return true;
     }
-    Moves report = reports.get(id);
-    int version = context.links.lastVersion(id);
-    if ((report != null && report.ownIndex() >= move.index())
-        || (version > 0 && version < HandshakeCodec.MOVES_SINCE)) {
-      return true;
-    }
-    if (context.links.isUp(id) && context.now() >= askAt.getOrDefault(id, 0L)) {
-      askAt.put(id, context.afterRest());
-      context.send(id, report(true));
-    }
-    return false;
+    History report = reports.get(sender.nodeId());
+    int version = context.links.lastVersion(sender.nodeId());
+    return (report != null && report.report().ownIndex() >= move.index())
+        || (version > 0 && version < HandshakeCodec.MOVES_SINCE);
   }
 
   /** No link to the node is left. The next one may lead to another disk. */
   public void forget(int id) {
-    reports.remove(id);
+    if (reports.remove(id) != null) {
+      context.viewChanged();
+    }
     askAt.remove(id);
+    ignored.remove(id);
   }
 
-  /** Sends the known moves, if there are any, over a link that is new or may have lost them. */
+  /** Sends the report, unless it is empty, over a link that is new or may have lost it. */
   public void tell(int peer) {
-    if (!moves.isEmpty()) {
-      context.send(peer, report(false));
+    if (!news().equals(NO_NEWS)) {
+      send(peer, false);
     }
   }
 
-  private void tellAll() {
-    context.links.all().forEach(peer -> tell(peer.nodeId()));
+  private void send(int peer, boolean wantsReply) {
+    History report = report(wantsReply);
+    context.send(
+        peer,
+        context.links.lastVersion(peer) >= HandshakeCodec.HISTORY_SINCE ? report : report.report());
   }
 
-  private Moves report(boolean wantsReply) {
-    CompletedMove durable = moves.get(context.nodeId());
-    return new Moves(durable == null ? 0 : durable.index(), wantsReply, moves());
+  private History report(boolean wantsReply) {
+    CompletedMove own = moves.of(context.nodeId());
+    return new History(
+        Path.LINK,
+        new Moves(own == null ? 0 : own.index(), wantsReply, moves.all()),
+        actual,
+        history.summary(),
+        disputes.denied(),
+        prevails());
   }
 
   List<CompletedMove> moves() {
-    return List.copyOf(moves.values());
+    return moves.all();
+  }
+
+  ClusterView.Standing standing() {
+    return new ClusterView.Standing(
+        news().equals(NO_NEWS) ? null : report(false),
+        disputes.avoided(),
+        !moves.rival().isEmpty());
   }
 
   /** Whether another disk is the member, so that this node neither serves nor keeps links. */
   public boolean isSuperseded() {
-    return supersededAt != MovesFile.CURRENT;
+    return moves.isSuperseded();
   }
 
   /** The reply of a node that {@link #isSuperseded}. */
   public Failed refusal(ErrorCode code) {
-    return new Failed(
-        code,
-        "this copy of node " + context.nodeId() + " is superseded and has stopped serving",
-        "another process runs as node "
-            + context.nodeId()
-            + " or has done so since this data directory was copied or moved",
-        "stop raled here and keep it from starting; to use this machine instead stop the other one"
-            + " and run raled --rejoin --server HOST:PORT here",
-        0);
+    return moves.refusal(code);
   }
 }

@@ -63,14 +63,12 @@ final class RaleDiagnosis {
     } else if (state.equals("contested")) {
       diagnosis.findings.add(
           new Finding(
-              BROKEN,
-              name + " has founded a second cluster",
-              Phrases.sentence(own.text("problem"))));
+              BROKEN, name + " is in a second cluster", Phrases.sentence(own.text("problem"))));
     } else if (state.equals("superseded")) {
       diagnosis.findings.add(
           new Finding(
               BROKEN,
-              "This machine has an outdated copy of " + name,
+              "This machine has a superseded copy of " + name,
               Phrases.sentence(own.text("problem"))));
     } else {
       diagnosis.checkForSecondCluster();

@@ -67,7 +67,9 @@ final class Claims {
             peers.loop.execute(
                 () -> {
                   report(hello.sender(), credible, reply);
-                  call.filter(
+                  call.filter(PeerMessage.Call.class::isInstance)
+                      .map(PeerMessage.Call.class::cast)
+                      .filter(
                           it -> it.purpose() == PeerMessage.Call.Purpose.ADD ? mayAdd : credible)
                       .ifPresent(it -> peers.events().called(hello.sender(), it));
                 }));

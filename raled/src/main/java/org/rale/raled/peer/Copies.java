@@ -41,13 +41,19 @@ final class Copies {
 
   /** Whether the message may precede the answer to a Hello. */
   static boolean isNotice(PeerMessage message) {
-    return message instanceof PeerMessage.Moves || message instanceof PeerMessage.Duplicate;
+    return message instanceof PeerMessage.Moves
+        || message instanceof PeerMessage.History
+        || message instanceof PeerMessage.Duplicate;
   }
 
   /** The part of a message that counts, or null. Only an authenticated node can stop a member. */
   @Nullable PeerMessage credible(Channel channel, PeerMessage message) {
     if (!isNotice(message) || peers.claims.isAuthenticated(channel)) {
       return message;
+    }
+    if (message instanceof PeerMessage.History history
+        && history.path() == PeerMessage.History.Path.LINK) {
+      return credible(channel, history.report());
     }
     return message instanceof PeerMessage.Moves report
         ? new PeerMessage.Moves(report.ownIndex(), report.wantsReply(), List.of())

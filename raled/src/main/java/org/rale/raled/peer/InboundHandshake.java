@@ -5,7 +5,9 @@ import java.util.Optional;
 import org.rale.raled.peer.udp.TransportCounters.Drop;
 import org.rale.wire.Handshake;
 import org.rale.wire.Handshake.Refused;
+import org.rale.wire.HandshakeCodec;
 import org.rale.wire.Identity;
+import org.rale.wire.PeerMessage.History;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,8 +34,11 @@ final class InboundHandshake extends LinkHandshake {
     Optional<Refused> refused = links.admission.judge(channel, hello);
     boolean hasTwin = links.admission.waitsForTwin(sender, hello.process());
     boolean isProtected = peers.layers.missingLinkProtection(channel).isEmpty();
-    if (isProtected && (hasTwin || refused.isPresent())) {
-      // At once, because two disks that were left behind need less than a second to elect a leader.
+    // At once, because two disks that were left behind need less than a second to elect a leader.
+    Optional<History> history = peers.view().historyFor(sender, History.Path.ANSWER);
+    if (isProtected && history.isPresent() && hello.version() >= HandshakeCodec.HISTORY_SINCE) {
+      handler.tell(history.get());
+    } else if (isProtected && (hasTwin || refused.isPresent())) {
       peers.view().moveOf(sender).ifPresent(handler::tell);
     }
     if (refused.isEmpty() && hasTwin) {
@@ -54,13 +59,24 @@ final class InboundHandshake extends LinkHandshake {
       handler.open(link, new Handshake.Welcome(peers.view().self(), peers.process, peers.priority));
     } else {
       logRefusal(channel, sender, refused.get());
-      Runnable refuse = () -> peers.claims.refuse(handler, hello, refused.get());
       if (isProtected && hasTwin) {
-        links.copies.called(handler, hello, refuse);
+        links.copies.called(handler, hello, () -> refuseTwin(handler, sender, refused.get()));
       } else {
-        refuse.run();
+        peers.claims.refuse(handler, hello, refused.get());
       }
     }
+  }
+
+  /** The reply shows whether the caller has moved in another history of this cluster (S-24). */
+  private void refuseTwin(LinkHandler handler, Identity caller, Refused refused) {
+    handler.refuse(
+        refused,
+        (parting, reply) -> {
+          if (reply.orElse(null) instanceof History history
+              && caller.clusterId() == refused.sender().clusterId()) {
+            passOn(handler.channel(), caller, history.by(History.Path.CALL));
+          }
+        });
   }
 
   @Override

@@ -78,7 +78,7 @@ final class LinkHandler extends ChannelDuplexHandler {
   private @Nullable ChannelHandlerContext context;
   private @Nullable Link link;
   private @Nullable Parting replyToRefusal;
-  private PeerMessage.@Nullable Call call;
+  private @Nullable PeerMessage call;
   private boolean started;
   private long lastHeardNanos;
 
@@ -164,10 +164,11 @@ final class LinkHandler extends ChannelDuplexHandler {
    * Answers the handshake with a refusal, and waits for a reply until the handshake times out. Any
    * thread may call this.
    *
-   * @param closed gets the reply and the purpose of the call, if any, on the link's event loop
+   * @param closed gets the reply and the call's purpose or history, if any, on the link's event
+   *     loop
    */
   void refuse(
-      Handshake.Refused refused, BiConsumer<Optional<Parting>, Optional<PeerMessage.Call>> closed) {
+      Handshake.Refused refused, BiConsumer<Optional<Parting>, Optional<PeerMessage>> closed) {
     runInLoop(
         () -> {
           if (state != State.CLOSED) {
@@ -344,8 +345,9 @@ final class LinkHandler extends ChannelDuplexHandler {
       } else if (state == State.REFUSED && message instanceof Parting parting) {
         replyToRefusal = parting;
         close(parting.reason());
-      } else if (state == State.REFUSED && message instanceof PeerMessage.Call purpose) {
-        call = purpose;
+      } else if (state == State.REFUSED
+          && (message instanceof PeerMessage.Call || message instanceof PeerMessage.History)) {
+        call = peerMessage;
       } else if (state == State.HANDSHAKE && hello != null && Copies.isNotice(peerMessage)) {
         owner.notified(this, peerMessage);
       } else if (state != State.CLOSED) {

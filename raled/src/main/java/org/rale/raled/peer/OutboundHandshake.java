@@ -57,6 +57,12 @@ final class OutboundHandshake extends LinkHandshake {
       }
       handler.part(isRecorded() ? peers.claims.reply(nodeId) : peers.claims.denial());
     } else {
+      if (answer instanceof Refused refused && refused.refusal() == Handshake.Refusal.SAME_ID) {
+        peers
+            .view()
+            .historyFor(refused.sender(), PeerMessage.History.Path.CALL)
+            .ifPresent(handler::tell);
+      }
       handler.channel().close();
     }
   }

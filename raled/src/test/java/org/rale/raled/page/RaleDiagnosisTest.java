@@ -122,7 +122,7 @@ class RaleDiagnosisTest {
   void secondClusterIsReportedByItsFounderAndByTheOriginalCluster() {
     assertThat(findings(-1, 300, "contested"))
         .extracting(Finding::what)
-        .containsExactly("node1 has founded a second cluster");
+        .containsExactly("node1 is in a second cluster");
     RaleCluster cluster = new RaleCluster(1, 9_000, 0, 0, 0, List.of(member(1, "ok")));
     NodeReport own = new NodeReport(Map.of("state", "ok", "cluster_warning", "choose"), List.of());
     assertThat(RaleDiagnosis.of(cluster, own, true, ADD, /* founding= */ "", Set.of()).get(0))

@@ -57,7 +57,8 @@ record LocalData(
       if (storage.exists(LostFile.MARKER)) {
         fault = "cluster.db was replaced or changed while the node ran";
       } else if (held != null
-          && MovesFile.read(storage, file.identity()).supersedes(held.lastIndex())) {
+          && MovesFile.read(storage, file.identity())
+              .supersedes(held.lastIndex(), held.hardState())) {
         fault = "cluster.db is superseded by another copy of this node";
       }
       return new LocalData(
