@@ -378,14 +378,16 @@ public final class Raft {
    * Handles a pause of this process. A leader that was paused for the longest election timeout, as
    * recent pauses have raised it, has most likely been replaced, so it steps down (S-13). A shorter
    * pause is harmless: reads don't rely on a lease, and acknowledgements still decide who is
-   * active. The only member of a cluster has no successor, and would just refuse its clients.
+   * active. The only voter of a cluster has no successor, and would just refuse its clients.
    */
   private void woke(int missedTicks) {
     Leading leading = roles.leading();
     int tolerated = core.settings.electionTicksMax() + core.delays.pause(core.now);
     core.now += missedTicks;
     announcePause(missedTicks);
-    if (leading != null && missedTicks >= tolerated && hasOtherMembers()) {
+    if (leadsAlone()) {
+      core.out.slept(missedTicks);
+    } else if (leading != null && missedTicks >= tolerated) {
       core.out.note(
           Event.Level.WARNING,
           "this process was paused for "
@@ -397,8 +399,9 @@ public final class Raft {
     }
   }
 
-  private boolean hasOtherMembers() {
-    return core.membership().members().stream().anyMatch(member -> member.id() != core.self());
+  /** Whether this node leads, and no other has a vote. */
+  public boolean leadsAlone() {
+    return roles.leading() != null && core.membership().voters().equals(List.of(core.self()));
   }
 
   private void announcePause(int missedTicks) {

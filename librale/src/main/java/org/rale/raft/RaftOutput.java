@@ -87,6 +87,20 @@ final class RaftOutput {
     return oldest == null ? tick : oldest.since();
   }
 
+  /** Leaves a pause of this process out of the time that the disk has taken. */
+  void slept(int ticks) {
+    for (int left = inFlight.size(); left > 0; left--) {
+      InFlight write = inFlight.remove();
+      inFlight.add(
+          new InFlight(
+              write.batch(),
+              write.lastIndex(),
+              write.cuts(),
+              write.hardState(),
+              write.since() + ticks));
+    }
+  }
+
   /** Notes that the batch with this number, and all before it, are durable. */
   void persisted(long batch) {
     while (!inFlight.isEmpty() && inFlight.peek().batch() <= batch) {

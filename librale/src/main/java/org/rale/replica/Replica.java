@@ -138,6 +138,10 @@ public final class Replica {
       tick();
     } else if (input instanceof ReplicaInput.Woke woke) {
       context.slept(woke.missedTicks());
+      if (context.raft().leadsAlone()) {
+        // No other node could answer instead, and this one is about to.
+        operations.extend(woke.missedTicks());
+      }
       requests.timePassed();
       leases.woke(woke.missedTicks());
       context.ask(new Input.Woke(woke.missedTicks()));

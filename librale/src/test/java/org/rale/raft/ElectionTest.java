@@ -9,6 +9,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.rale.bytes.Bytes;
 
 /** Votes (section 5.2, 5.4.1). */
 class ElectionTest {
@@ -209,6 +210,16 @@ class ElectionTest {
     leader.step(new Input.Woke(10 * Node.TIMEOUT_MAX));
     leader.ticks(1);
     assertThat(leader.step(new Input.Read(9))).containsExactly(new Effect.ReadReady(9, 1, 1));
+  }
+
+  @Test
+  void S_13_onlyMemberDoesNotTakeALongPauseForAHangingDisk() {
+    Raft leader = node(1, 1).leading().raft();
+    leader.step(new Input.Propose(9, Bytes.utf8("c")));
+    assertThat(leader.drain()).hasAtLeastOneElementOfType(Effect.Persist.class);
+    leader.step(new Input.Woke(100_000));
+    leader.step(new Input.Tick());
+    assertThat(leader.role()).isEqualTo(Role.LEADER);
   }
 
   @Test

@@ -160,6 +160,20 @@ final class RebuiltNodeTest {
   }
 
   @Test
+  void S_13_onlyMemberAnswersRequestsThatWaitedThroughItsPause() {
+    StandaloneNode node = founded();
+    Bytes key = Bytes.utf8("k");
+    node.replica()
+        .step(
+            new ReplicaInput.Submit(
+                98, new Request.Change(new StoreCommand.Put(Origin.NONE, key, key)), 5_000));
+    node.replica().step(new ReplicaInput.Submit(99, new Request.Keys(key, 1), 5_000));
+    node.replica().step(new ReplicaInput.Woke(7_000 / Plan.TICK_MS));
+    assertThat(node.await(98)).isInstanceOf(Response.Stored.class);
+    assertThat(node.await(99)).isInstanceOf(Response.KeyList.class);
+  }
+
+  @Test
   void briefMembershipClaimsByAnotherClusterDoNotAddUpToAHalt() {
     StandaloneNode node = founded();
     claim(node, 2, true);

@@ -216,7 +216,7 @@ public final class MemberMoves {
   /** Answers the MOVE if its result is known or its time is up. Returns whether it is over. */
   private boolean answer(Operation operation) {
     Request.Move move = (Request.Move) operation.request();
-    Response result = result(move, operation.deadline <= context.now());
+    Response result = result(move, operation.deadline() <= context.now());
     if (result == null) {
       // Another MOVE of this member may have ended.
       memberLocations.ask(move.id(), location(move));

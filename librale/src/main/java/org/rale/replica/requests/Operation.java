@@ -39,7 +39,7 @@ public final class Operation {
 
   public final long id;
   public final Requester requester;
-  public final long deadline;
+  long deadline;
 
   /** About how much memory it takes, in bytes. */
   final long bytes;
@@ -292,5 +292,9 @@ public final class Operation {
 
   void done() {
     enterPhase(Phase.DONE);
+  }
+
+  public long deadline() {
+    return deadline;
   }
 }

@@ -193,6 +193,17 @@ public final class Operations {
     return byDeadline.through(tick);
   }
 
+  /** Gives the requests more time, except those that only wait for news. */
+  public void extend(int ticks) {
+    for (Operation operation : byDeadline.through(Long.MAX_VALUE)) {
+      if (!operation.request().awaitsNews()) {
+        byDeadline.remove(operation);
+        operation.deadline += ticks;
+        byDeadline.add(operation);
+      }
+    }
+  }
+
   /** How many of the next ticks neither end a request nor try a parked one again. */
   public long idleTicks() {
     if (!waiting.isEmpty()) {
