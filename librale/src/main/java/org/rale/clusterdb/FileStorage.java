@@ -279,10 +279,6 @@ public final class FileStorage implements Storage {
     }
   }
 
-  /**
-   * Syncs the parent of each new directory, because a directory that is lost in a crash takes its
-   * files along.
-   */
   private static void createDirectories(Path directory) throws IOException {
     Deque<Path> missing = new ArrayDeque<>();
     for (Path path = directory; path != null && !Files.isDirectory(path); path = path.getParent()) {
@@ -297,9 +293,25 @@ public final class FileStorage implements Storage {
           throw e;
         }
       }
-      Path parent = path.getParent();
-      if (parent != null) {
-        syncDirectory(parent);
+    }
+    if (!Files.exists(directory.resolve(Layout.FILE))) {
+      syncParents(directory.toRealPath());
+    }
+  }
+
+  /**
+   * A directory that is lost in a crash takes its files along. Another process may just have
+   * created any of those above this one, so all on its file system are synced.
+   */
+  private static void syncParents(Path directory) throws IOException {
+    Object device = Files.getAttribute(directory, "unix:dev");
+    for (Path parent = directory.getParent();
+        parent != null && device.equals(Files.getAttribute(parent, "unix:dev"));
+        parent = parent.getParent()) {
+      try (FileChannel channel = FileChannel.open(parent, StandardOpenOption.READ)) {
+        syncDirectory(parent, channel);
+      } catch (AccessDeniedException e) {
+        // A home directory, for example, may let this user only pass through.
       }
     }
   }

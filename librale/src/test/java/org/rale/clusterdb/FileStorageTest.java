@@ -17,6 +17,8 @@ import java.util.Random;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import jdk.jfr.Recording;
+import jdk.jfr.consumer.RecordingFile;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -59,6 +61,22 @@ final class FileStorageTest {
     start.await();
     FileStorage.open(directory).close();
     return directory;
+  }
+
+  @Test
+  void S_04_newNodeSyncsTheParentsOfDirectoriesThatOthersHaveCreated(@TempDir Path base)
+      throws Exception {
+    Path top = base.toRealPath();
+    Path shared = Files.createDirectory(top.resolve("shared"));
+    Path events = top.resolve("events.jfr");
+    try (Recording recording = new Recording()) {
+      recording.enable("jdk.FileForce").withoutThreshold();
+      recording.start();
+      FileStorage.open(shared.resolve("node")).close();
+      recording.dump(events);
+    }
+    assertThat(RecordingFile.readAllEvents(events).stream().map(event -> event.getString("path")))
+        .contains(top.toString(), shared.toString());
   }
 
   @Test
