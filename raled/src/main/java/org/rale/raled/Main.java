@@ -217,7 +217,7 @@ public record Main(
     FreshStart fresh = new FreshStart(config, !options.exitWhenDone, terminal, err);
     try {
       if (options.restore != null) {
-        fresh.restore(options.restore, backup, options.replace);
+        fresh.restore(options.restore, backup, options.replace, options.daemon);
       } else if (options.forceNewCluster) {
         fresh.force(options.confirm);
       } else if (!options.rejoin) {

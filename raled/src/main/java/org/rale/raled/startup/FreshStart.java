@@ -45,8 +45,9 @@ public record FreshStart(
    *
    * @param opened the backup, if it is open already
    * @param replace whether an existing {@code cluster.db} is set aside
+   * @param daemon whether the caller gets only an exit code, which must not suggest a restore
    */
-  public void restore(Path backup, @Nullable FileChannel opened, boolean replace)
+  public void restore(Path backup, @Nullable FileChannel opened, boolean replace, boolean daemon)
       throws StartException {
     Preflight.requireFreePorts(config);
     if (!replace
@@ -76,9 +77,19 @@ public record FreshStart(
       }
       try (file) {
         OneTimeOption start = new OneTimeOption(option, NewCluster.hex(file.salt()));
-        // A daily BACKUP may have overwritten the file that was restored.
-        if (last.filter(it -> it.backup().equals(start.backup())).isPresent()
-            || (sameName && mayBeOfThisCluster(file))) {
+        if (last.filter(it -> it.backup().equals(start.backup())).isPresent()) {
+          print(start.warning());
+        } else if (sameName && isOfThisCluster(file).orElse(true)) {
+          // A daily BACKUP may have overwritten the file that was restored.
+          if (daemon && isOfThisCluster(file).isPresent()) {
+            throw refusal(
+                option
+                    + " was carried out at an earlier start, and the file is now a later backup of"
+                    + " the restored cluster. To restore it, run this command with --exit-when-done"
+                    + " instead of --daemon, and then start raled without --restore. To start with"
+                    + " the present data, leave out --restore and --replace, and remove them from"
+                    + " any init script. Nothing was changed.");
+          }
           print(start.warning());
         } else {
           restoreFrom(backup, file, replace, start);
@@ -89,11 +100,12 @@ public record FreshStart(
     }
   }
 
-  private boolean mayBeOfThisCluster(ClusterDbFile backup) {
+  /** Empty if this node's file can't be read. */
+  private Optional<Boolean> isOfThisCluster(ClusterDbFile backup) {
     try (ClusterDbFile own = ClusterDbFile.open(config.dataDirectory().resolve("cluster.db"))) {
-      return own.identity().clusterId() == backup.identity().clusterId();
+      return Optional.of(own.identity().clusterId() == backup.identity().clusterId());
     } catch (ClusterDbException | IOException e) {
-      return true;
+      return Optional.empty();
     }
   }
 

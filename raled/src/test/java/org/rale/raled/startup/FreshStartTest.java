@@ -434,6 +434,32 @@ class FreshStartTest {
   }
 
   @Test
+  void daemonRefusesOnlyALaterBackupOfTheRestoredCluster() throws Exception {
+    aNodeOfThree();
+    Path backup = backup();
+    assertThat(replaces(backup)).isTrue();
+    byte[] restored = bytes();
+    String[] command = {"--daemon", "--restore", backup.toString(), "--replace"};
+    System.setProperty("rale.detached", "true");
+    try {
+      assertThat(run(null, command)).isZero();
+      try (ClusterDbFile own = ClusterDbFile.open(data.resolve("cluster.db"))) {
+        backupOf(own.identity().clusterId(), 6);
+      }
+      for (int attempt = 0; attempt < 2; attempt++) {
+        assertThat(run(null, command)).isEqualTo(ExitCode.USAGE);
+        assertThat(err())
+            .contains("--exit-when-done", "leave out --restore", "Nothing was changed");
+      }
+      Files.delete(backup);
+      assertThat(run(null, command)).isZero();
+    } finally {
+      System.clearProperty("rale.detached");
+    }
+    assertThat(bytes()).isEqualTo(restored);
+  }
+
+  @Test
   void restoreIsRepeatedWithExitWhenDoneAfterAPlainStartOrForAnotherBackup() throws Exception {
     aNodeOfThree();
     Path backup = backup();
