@@ -78,7 +78,7 @@ final class AddCommand implements Subcommand {
     } catch (Failure e) {
       throw e.code() == ErrorCode.MEMBERSHIP_REFUSED
           ? AddedNodeCheck.explained(
-              withMove(e, request, servers, context), request, servers, context)
+              withRemedy(e, request, servers, context), request, servers, context)
           : Members.redirected(e, command, context);
     }
     AddedNodeCheck.run(request, context);
@@ -86,13 +86,27 @@ final class AddCommand implements Subcommand {
 
   /**
    * Offers MOVE for a member that is added again at another address. The server advises a REMOVE,
-   * which suits a replacement, but which the only member refuses.
+   * which suits a replacement, but which the only member refuses. Offers REMOVE for an offline
+   * member at the address of a new ID, where the server advises other ports.
    */
-  private static Failure withMove(
+  private static Failure withRemedy(
       Failure refusal, Request.Add add, List<ServerAddress> servers, CommandContext context) {
     try {
       List<NodeInfo> members =
           Members.list(context, servers, context.timeout(CommandContext.REQUEST_TIMEOUT));
+      if (members.stream().noneMatch(node -> node.id() == add.id())) {
+        return refusal.with(
+            members.stream()
+                .filter(node -> !node.online() && node.host().equalsIgnoreCase(add.host()))
+                .filter(
+                    node ->
+                        node.ralePort() == add.ralePort() || node.dstorePort() == add.dstorePort())
+                .map(
+                    node ->
+                        "Member %d is offline. If node %d replaces it, keep the ports, and first run: ralectrl REMOVE %d"
+                            .formatted(node.id(), add.id(), node.id()))
+                .toList());
+      }
       return members.stream()
               .anyMatch(node -> node.id() == add.id() && !node.host().equals(add.host()))
           ? refusal.with(

@@ -220,4 +220,16 @@ class AddRemoveHintsIT {
       leader.ask("DELETE " + key);
     }
   }
+
+  @Test
+  void newIdAtTheAddressOfADeadMemberIsToldToRemoveIt() throws Exception {
+    Daemon leader = cluster.leader();
+    done(leader, "ADD " + guest.words());
+    String add = "ADD 5" + guest.words().substring(1);
+    assertThat(refused(leader, add)).doesNotContain("REMOVE");
+    guest.kill9();
+    Until.holds("it is offline", () -> leader.ask("LIST").contains("offline"));
+    assertThat(leader.ask(add)).endsWith("give the new node ports of its own");
+    done(leader, advice(refused(leader, add), "ralectrl (REMOVE 4)"));
+  }
 }
