@@ -14,6 +14,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.rale.InstalledFiles;
 import org.rale.pg.config.Settings;
@@ -167,6 +168,7 @@ final class AgentLoop {
             + " s, synchronous_mode "
             + policy.mode().name().toLowerCase(Locale.ROOT));
     startup.skipped().forEach(problem -> log.warn(problem.text()));
+    startup.settings().ofCluster().warnings().forEach(log::warn);
     AgentLoop loop;
     try {
       loop = new AgentLoop(startup, inbox, output);
@@ -395,6 +397,7 @@ final class AgentLoop {
     settings = read;
     output.setLevel(read.logLevel());
     skippedEndpoints = List.of();
+    read.ofCluster().warnings().forEach(log::warn);
     store.configure(read);
     shared.configure(read);
     return new SettingsReload(
@@ -402,7 +405,10 @@ final class AgentLoop {
         Answer.Outcome.DONE,
         old.file()
             + " and PostgreSQL's configuration were reloaded, the latter from "
-            + read.dataDirectory());
+            + read.dataDirectory()
+            + read.ofCluster().warnings().stream()
+                .map(text -> "; warning: " + text)
+                .collect(Collectors.joining()));
   }
 
   /** Returns whether the next agent will be able to take over the running PostgreSQL. */

@@ -1,5 +1,6 @@
 package org.rale.pg.config;
 
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
@@ -9,23 +10,36 @@ import org.rale.postgres.ProblemCode;
 import org.rale.settings.BadValueException;
 import org.rale.settings.Kind;
 
-/** The syntax of accepted_warnings, whose entries are {@code CODE} or {@code CODE:NAME}. */
-final class AcceptedWarnings {
-  static final Kind<Set<String>> KIND =
+/**
+ * The setting accepted_warnings, whose entries are {@code CODE} or {@code CODE:NAME}.
+ *
+ * @param unknown the codes that are ignored. A later release may accept them, so they must not keep
+ *     an agent from starting after a downgrade
+ */
+record AcceptedWarnings(Set<String> entries, List<String> unknown) {
+  static final Kind<AcceptedWarnings> KIND =
       SettingKinds.kind("a list of the codes of warnings", AcceptedWarnings::parse);
 
   /** The codes that can be followed by the name of one slot or setting. */
   private static final List<String> WITH_NAME =
       List.of(ProblemCode.SLOT_LOST_AT_FAILOVER.word(), ProblemCode.AGENT_SETTING_DIFFERS.word());
 
-  private AcceptedWarnings() {}
+  private static final List<String> CODES =
+      Stream.of(ProblemCode.values())
+          .filter(ProblemCode::canBeIntended)
+          .map(ProblemCode::word)
+          .toList();
 
-  private static Set<String> parse(String text) throws BadValueException {
-    List<String> codes =
-        Stream.of(ProblemCode.values())
-            .filter(ProblemCode::canBeIntended)
-            .map(ProblemCode::word)
-            .toList();
+  List<String> warnings() {
+    return unknown.isEmpty()
+        ? List.of()
+        : List.of(
+            "accepted_warnings has codes that this release cannot accept, and ignores: %s; use only %s"
+                .formatted(String.join(", ", unknown), String.join(", ", CODES)));
+  }
+
+  private static AcceptedWarnings parse(String text) throws BadValueException {
+    List<String> unknown = new ArrayList<>();
     Set<String> entries = new HashSet<>();
     for (String entry :
         text.toLowerCase(Locale.ROOT).replaceAll("\\s*:\\s*", ":").split("[\\s,]+")) {
@@ -33,8 +47,9 @@ final class AcceptedWarnings {
         continue;
       }
       String[] parts = entry.split(":", 2);
-      if (!codes.contains(parts[0])) {
-        throw new BadValueException("Use only these codes: " + String.join(", ", codes) + ".");
+      if (!CODES.contains(parts[0])) {
+        unknown.add(parts[0]);
+        continue;
       }
       if (parts.length == 2 && !(WITH_NAME.contains(parts[0]) && parts[1].matches("\\w{1,63}"))) {
         throw new BadValueException(
@@ -43,6 +58,6 @@ final class AcceptedWarnings {
       }
       entries.add(entry);
     }
-    return Set.copyOf(entries);
+    return new AcceptedWarnings(Set.copyOf(entries), List.copyOf(unknown));
   }
 }

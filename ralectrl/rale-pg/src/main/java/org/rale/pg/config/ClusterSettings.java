@@ -17,8 +17,9 @@ import org.rale.ralectrl.output.Failure;
  *
  * @param values by name, each in one spelling that rale-pg.conf accepts, except for {@link
  *     #COMMANDS}
+ * @param warnings what the file has that is ignored
  */
-public record ClusterSettings(Map<String, String> values) {
+public record ClusterSettings(Map<String, String> values, List<String> warnings) {
   /** The settings whose text is run. Only their presence is reported. */
   public static final List<Setting<String>> COMMANDS =
       List.of(Setting.ON_PROMOTE, Setting.ON_DEMOTE, Setting.CLONE_COMMAND);
@@ -62,11 +63,13 @@ public record ClusterSettings(Map<String, String> values) {
         Setting.DURABILITY_EXCEPTIONS.name(),
         list(file.get(Setting.DURABILITY_EXCEPTIONS).entries().stream()));
     values.put(
-        Setting.ACCEPTED_WARNINGS.name(), list(file.get(Setting.ACCEPTED_WARNINGS).stream()));
+        Setting.ACCEPTED_WARNINGS.name(),
+        list(file.get(Setting.ACCEPTED_WARNINGS).entries().stream()));
     for (Setting<String> setting : COMMANDS) {
       values.put(setting.name(), file.get(setting).isEmpty() ? "" : Inventory.COMMAND);
     }
-    return new ClusterSettings(Collections.unmodifiableMap(values));
+    return new ClusterSettings(
+        Collections.unmodifiableMap(values), file.get(Setting.ACCEPTED_WARNINGS).warnings());
   }
 
   private static String list(Stream<String> items) {

@@ -16,7 +16,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import org.rale.pg.rules.Policy;
 import org.rale.postgres.Address;
 import org.rale.postgres.Inventory;
@@ -77,7 +76,7 @@ public record Setting<T>(String name, Kind<T> kind) {
       define("maximum_lag", Kinds.size(0, 99_999_999_999L), "1MB");
   static final Setting<DurabilityExceptions> DURABILITY_EXCEPTIONS =
       define("durability_exceptions", DurabilityExceptions.KIND, "");
-  static final Setting<Set<String>> ACCEPTED_WARNINGS =
+  static final Setting<AcceptedWarnings> ACCEPTED_WARNINGS =
       define(Inventory.ACCEPTED_WARNINGS, AcceptedWarnings.KIND, "");
   static final Setting<Long> SLOT_SIZE =
       define(

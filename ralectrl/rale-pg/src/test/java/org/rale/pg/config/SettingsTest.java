@@ -69,9 +69,18 @@ class SettingsTest {
   }
 
   @Test
-  void acceptedWarningsSettingRejectsNoPrimaryAndStandbyLagging() {
-    assertThatThrownBy(() -> Settings.read(file("accepted_warnings = no_primary")))
-        .hasMessageContaining("accepted_warnings");
+  void codeThatCannotBeAcceptedIsIgnoredWithAWarning() throws Exception {
+    ClusterSettings read =
+        Settings.read(file("accepted_warnings = no_primary, replay_paused, of_tomorrow:x"))
+            .ofCluster();
+    assertThat(read.values()).containsEntry("accepted_warnings", "replay_paused");
+    assertThat(read.warnings()).singleElement().asString().contains("no_primary, of_tomorrow");
+    assertThat(Settings.read(file("accepted_warnings = replay_paused")).ofCluster().warnings())
+        .isEmpty();
+  }
+
+  @Test
+  void acceptedWarningTakesANameOnlyForSlotsAndSettings() {
     assertThatThrownBy(() -> Settings.read(file("accepted_warnings = standby_lagging:pg2")))
         .hasMessageContaining("accepted_warnings");
   }
