@@ -82,6 +82,37 @@ final class TwoHistoriesTest {
     assertThat(field(cluster.member(3), "cluster_warning")).isNull();
   }
 
+  @Test
+  void S_24_clonesOfAllMembersStopWhenOneOfThemReachesAnOriginal() {
+    Rehearsal rehearsal = new Rehearsal(cluster, List.of(1, 2, 3));
+    Host clone = rehearsal.clones().get(1);
+    clone.listed = cluster.member(1).view().membership().members();
+    rehearsal.clones().get(0).stop();
+    clone.restart();
+    settle();
+    rehearsal.connect();
+    cluster.requireOneCluster();
+  }
+
+  /** Node 3 has seen the move of node 2, and node 1 has gone on with the old disk instead. */
+  @Test
+  void S_24_memberInPlaceEndsTheClusterOfAnOldDiskAndAMemberThatMissedItsMove() {
+    List<Host> behind = List.of(cluster.member(1), cluster.member(2));
+    behind.forEach(Host::stop);
+    Host moved = cluster.member(2).copy();
+    moved.start();
+    behind.forEach(host -> host.isolated = true);
+    behind.forEach(Host::start);
+    settle();
+    assertThat(cluster.write(behind.get(0))).isPresent();
+    Bytes key = cluster.write(moved).orElseThrow();
+    behind.forEach(host -> host.isolated = false);
+    settle();
+    assertThat(behind).extracting(Host::state).containsExactly("no_leader", "superseded");
+    assertThat(field(behind.get(0), "cluster_warning")).contains("two histories");
+    assertThat(site.ask(moved, new Request.Get(key, false))).isInstanceOf(Response.Value.class);
+  }
+
   /** To the nodes, this is a real move that node 3 has missed, with the old machines running. */
   @Test
   void S_24_movedNodesServeAgainOnceTheOldMachinesAreOff() {

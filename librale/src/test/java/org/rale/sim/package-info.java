@@ -23,7 +23,9 @@
  * rebuilt member that is told to found a cluster ({@code RebuiltNode}); or a new cluster that must
  * grant other lease IDs ({@code ReplacementCluster}). In a fifth of the runs, an operator then
  * tries to split a second, smaller cluster with old disks, clones and repeated founding ({@code
- * OneCluster}). {@code CoveragePoint} says how often each rare path must occur in a long run.
+ * OneCluster}). Originals must outlive clones that have recorded new addresses apart from them
+ * ({@code Rehearsal}). {@code CoveragePoint} says how often each rare path must occur in a long
+ * run.
  *
  * <p>When you change the simulator, draw all randomness from {@code Dice}, and use no clock or
  * thread.

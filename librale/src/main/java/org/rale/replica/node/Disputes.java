@@ -38,7 +38,7 @@ public final class Disputes {
   private static final long REMIND_MS = 60_000;
 
   /** A member's latest denial of this node's move. */
-  private record Denial(Identity member, boolean hasLeader, long tick) {}
+  private record Denial(Identity member, boolean avoided, boolean hasLeader, long tick) {}
 
   private final NodeContext context;
   private final OwnHistory history;
@@ -78,6 +78,11 @@ public final class Disputes {
     denied.remove(move);
   }
 
+  /** The member may really have moved there since. */
+  void concedeRecorded() {
+    denied.removeIf(move -> history.fit(move) == OwnHistory.Fit.RECORDED);
+  }
+
   /**
    * Asks the leader about moves that lie beyond this node's log. They were committed before they
    * were reported, so in a single history a later read index can't be lower (S-12).
@@ -101,8 +106,8 @@ public final class Disputes {
     tested.clear();
   }
 
-  void deniedBy(Identity member, boolean hasLeader) {
-    denials.put(member.nodeId(), new Denial(member, hasLeader, context.now()));
+  void deniedBy(Identity member, boolean avoided, boolean hasLeader) {
+    denials.put(member.nodeId(), new Denial(member, avoided, hasLeader, context.now()));
   }
 
   void acceptedBy(Identity member) {
@@ -111,11 +116,14 @@ public final class Disputes {
 
   /** The members to hold no link to. It would take the place of the link to this disk's twin. */
   List<Identity> avoided() {
-    return denials.values().stream().map(Denial::member).toList();
+    return denials.values().stream().filter(Denial::avoided).map(Denial::member).toList();
   }
 
   boolean avoids(int id) {
-    return denials.containsKey(id) && context.links.peer(id).map(avoided()::contains).orElse(true);
+    Denial denial = denials.get(id);
+    return denial != null
+        && denial.avoided
+        && context.links.peer(id).map(denial.member::equals).orElse(true);
   }
 
   /** Takes note of a contact with the other history. */

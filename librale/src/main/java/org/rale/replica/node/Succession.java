@@ -100,9 +100,10 @@ public final class Succession {
   public void hear(Identity sender, History report) {
     int from = sender.nodeId();
     CompletedMove own = moves.of(context.nodeId());
-    if (own != null && isInPlace(from, report)) {
+    boolean inPlace = isInPlace(from, report);
+    if (own != null && (inPlace || deniesAllVoters(report))) {
       if (report.denied().contains(own)) {
-        disputes.deniedBy(sender, report.hasLeader());
+        disputes.deniedBy(sender, inPlace, report.hasLeader());
       } else if (report.moves().contains(own)) {
         disputes.acceptedBy(sender);
       }
@@ -133,6 +134,13 @@ public final class Succession {
               + duplicate.original(),
           hasLogGrown());
     }
+  }
+
+  /** No member is then left that could decide between the two sides. */
+  private boolean deniesAllVoters(History report) {
+    return context.membership().voters().stream()
+        .map(moves::of)
+        .allMatch(move -> move != null && report.denied().contains(move));
   }
 
   private boolean hasLogGrown() {
@@ -267,6 +275,7 @@ public final class Succession {
                         .filter(move -> confirms(each.getKey(), each.getValue(), move)))
             .distinct()
             .toList();
+    disputes.concedeRecorded();
     reports.forEach(
         (from, report) -> {
           if (weigh(from, report)) {

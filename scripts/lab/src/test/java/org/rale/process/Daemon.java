@@ -45,6 +45,7 @@ public final class Daemon implements AutoCloseable, Writer.Server {
   private String options = "";
   private int files;
   private boolean asShipped;
+  private Path launcher = RALED;
   private boolean archived = true;
   private boolean overSocket;
   private boolean provesSecret;
@@ -243,18 +244,24 @@ public final class Daemon implements AutoCloseable, Writer.Server {
     if (files > 0) {
       command.addAll(List.of("sh", "-c", "ulimit -n " + files + " && exec \"$0\" \"$@\""));
     }
-    command.addAll(List.of(RALED.toString(), "--config"));
+    command.addAll(List.of(launcher.toString(), "--config"));
     command.addAll(List.of(config().toString(), "--pid-file", pidFile().toString()));
     command.addAll(List.of(more));
     ProcessBuilder builder = new ProcessBuilder(host.command(command)).directory(home.toFile());
     if (!asShipped) {
       SmallJvm.environment(builder);
-      String archive = archived ? " " + ClassArchive.option() : "";
+      String archive = archived && launcher.equals(RALED) ? " " + ClassArchive.option() : "";
       builder.environment().merge("RALE_JAVA_OPTS", archive + options, String::concat);
     }
     builder.environment().putAll(environment);
     process = builder.redirectError(Redirect.appendTo(errors().toFile())).start();
     STARTED.add(process);
+    return this;
+  }
+
+  /** Runs another built checkout from the next start on. */
+  Daemon release(Path checkout) {
+    launcher = checkout.resolve("scripts/raled");
     return this;
   }
 
