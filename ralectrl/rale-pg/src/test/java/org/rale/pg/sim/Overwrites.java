@@ -18,6 +18,8 @@ import org.rale.sim.SimFailure;
 
 /** Does what the option --in-place does, and judges every overwriting against P-15. */
 final class Overwrites {
+  static final String WITHDRAWAL = "withdraw it to keep the data";
+
   private final World world;
   private final Map<Machine, Consent> given = new HashMap<>();
 
@@ -69,7 +71,7 @@ final class Overwrites {
   List<Problem> warnings(Machine machine) {
     List<Problem> warnings = new ArrayList<>(machine.findings);
     if (isCondemned(machine)) {
-      warnings.add(Problem.of(ProblemCode.REINIT_PENDING, "rale-pg reinit was run"));
+      warnings.add(Problem.of(ProblemCode.REINIT_PENDING, "rale-pg reinit was run", WITHDRAWAL));
     }
     return warnings;
   }

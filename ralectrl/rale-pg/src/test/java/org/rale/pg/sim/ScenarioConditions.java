@@ -105,6 +105,10 @@ final class ScenarioConditions {
             return seconds >= Long.parseLong(words.get(0))
                 && seconds <= Long.parseLong(words.get(1));
           };
+      case "offers-data" ->
+          () ->
+              state().member(machine.name).agent().warnings().stream()
+                  .anyMatch(each -> each.text().contains(Overwrites.WITHDRAWAL));
       case "reports" -> {
         ProblemCode code = Scenario.constant(ProblemCode.class, words.get(0));
         yield () -> reports(state().member(machine.name), code);

@@ -42,6 +42,7 @@ final class UpgradeJobIT {
 
     primary.complete(Order.Task.PREPARE_UPGRADE, to, repository.argument());
     standby.complete(Order.Task.PREPARE_UPGRADE, to, repository.argument());
+    assertThat(new Staging(standby.host()).plan().inPlace()).isFalse();
     standby.stop();
     primary.cutOver();
     commit(cluster, primary, formerSystem);
@@ -155,7 +156,7 @@ final class UpgradeJobIT {
   }
 
   @Test
-  void filesThatARevertWouldDeleteAreRefused(TestCluster cluster) throws Exception {
+  void upgradeThatWouldDeleteOtherFilesIsRefused(TestCluster cluster) throws Exception {
     TestServer primary = cluster.primary(Installation.OLDER, Layout.LINKED);
     int version = primary.host().withPrograms(Installation.CURRENT.programs()).version();
     Path foreign = Files.createDirectory(primary.disk().resolve("space/PG_" + version + "_1"));
@@ -168,6 +169,11 @@ final class UpgradeJobIT {
 
     assertThat(foreign).exists();
     assertThat(primary.rows()).isEmpty();
+
+    primary.stop();
+    Path data = primary.data().path();
+    Files.createSymbolicLink(data, Files.move(data, primary.disk().resolve("real")));
+    assertThat(primary.refusal(Order.Task.PREPARE_UPGRADE, to)).contains("is a link");
   }
 
   private static void commit(TestCluster cluster, TestServer primary, String formerSystem) {
