@@ -158,10 +158,15 @@ public final class CutoverControl {
   }
 
   private static String goesOn(Cutover cutover) {
-    return "the %1$s goes on without this command, and %2$s the database. To prevent that, run rale-pg %1$s --cancel at once. Otherwise run %3$s"
+    boolean overwrites =
+        cutover.kind() == Cutover.Kind.RESTORE && cutover.method() != Cutover.Method.BESIDE;
+    return "the %1$s goes on without this command, and %2$s, run rale-pg %1$s --cancel at once. Otherwise run %3$s"
         .formatted(
             cutover.kind().word(),
-            cutover.method() == Cutover.Method.BESIDE ? "replaces" : "overwrites",
+            overwrites
+                ? "overwrites the database, which may have begun. To stop it, and take any way back"
+                      + " that the plan has promised"
+                : "replaces the database. To prevent that",
             cutover.kind().finishCommand());
   }
 
@@ -260,7 +265,8 @@ public final class CutoverControl {
     }
   }
 
-  private static boolean isWhole(ClusterState state) {
+  /** Returns whether {@link #finish} would have nothing to wait for. */
+  public static boolean isWhole(ClusterState state) {
     Member leader = state.leader();
     List<Member> standbys = state.members().stream().filter(each -> !each.equals(leader)).toList();
     return leader != null

@@ -168,7 +168,7 @@ record BackupActions(
     List<String> plan =
         new ArrayList<>(expiry(dialog, admin, new PlanExpiry(policy, After.NO_BACKUP), primary));
     plan.add("MAKE NO EXCEPTION for the last sound backup and its WAL.");
-    plan.add("Make none for the way back from a restore or an upgrade either.");
+    plan.add("Keep the way back from a restore or an upgrade only if an earlier backup stays.");
     if (dialog.agree("Delete what has expired?", plan)) {
       try (Orders orders = new Orders(admin, dialog::warn)) {
         orders.run(new TypedOrder.ExpireBackups(policy), primary);

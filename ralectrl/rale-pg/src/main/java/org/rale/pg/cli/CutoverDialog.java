@@ -49,15 +49,7 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
     if (dialog.arguments.has(CommonOptions.CANCEL)) {
       cancel(CutoverControl.cancelable(state));
     } else if (dialog.arguments.has(CommonOptions.FINISH)) {
-      finish(
-          state,
-          repetition
-              .last()
-              .orElseThrow(
-                  () ->
-                      Failure.failed(
-                          "there is no " + dialog.arguments.verb() + " to finish",
-                          "See rale-pg history and rale-pg list.")));
+      finish(state, repetition.toFinish());
     } else if (repeated.isPresent()) {
       finish(state, repeated.get());
     } else {
@@ -79,6 +71,10 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
       steps.add("Its target is " + goal.describe() + ".");
     }
     steps.addAll(expiry(Cutover.underWay(state) == null ? state.holder() : "", After.NEXT_BACKUP));
+    if (dialog.arguments.has(RestoreCommand.BACKUP)) {
+      dialog.warn(
+          "--backup is ignored, because the unfinished restore has chosen its backup already");
+    }
     boolean asked = dialog.arguments.has(CommonOptions.FINISH);
     if (asked ? dialog.show(steps) : dialog.agree("Continue?", steps)) {
       try (Orders orders = new Orders(admin, dialog::warn)) {
@@ -187,6 +183,12 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
   }
 
   void upgrade(ClusterState state) throws Failure, InterruptedException {
+    Repetition repetition = new Repetition(dialog.arguments, state);
+    Optional<Cutover> repeated = repetition.upgradeAwaitingStandbys();
+    if (repeated.isPresent()) {
+      finish(state, repeated.get());
+      return;
+    }
     String given = dialog.value(CommonOptions.TO, "");
     List<String> servers = Orders.allServers(state);
     CutoverControl.leader(state);
@@ -204,7 +206,6 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
             + " superuser");
     UpgradeFindings found = UpgradeFindings.of(check(upgrade, servers), upgrade);
     dialog.json.field("from", found.from()).field("to", found.to());
-    Repetition repetition = new Repetition(dialog.arguments, state);
     if (found.from() == found.to()) {
       Optional<Cutover> unfinished = repetition.unfinished();
       if (unfinished.isPresent()) {

@@ -8,11 +8,14 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.rale.pg.admin.CutoverControl;
 import org.rale.postgres.ChangeCause;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Cutover;
+import org.rale.postgres.Member;
 import org.rale.postgres.PrimaryChange;
 import org.rale.postgres.RestoreGoal;
+import org.rale.postgres.Text;
 import org.rale.ralectrl.output.Failure;
 
 /**
@@ -41,12 +44,42 @@ record Repetition(Arguments arguments, ClusterState state) {
   }
 
   /** Returns the latest cutover, if it is of this command's kind and was not canceled. */
-  Optional<Cutover> last() {
+  private Optional<Cutover> last() {
     return Optional.ofNullable(Cutover.of(state))
         .filter(
             last ->
                 last.kind().word().equals(arguments.verb())
                     && last.phase() != Cutover.Phase.CANCELED);
+  }
+
+  /** Returns the cutover that --finish means, which may be finished already. */
+  Cutover toFinish() throws Failure {
+    Cutover stored = Cutover.of(state);
+    String canceled =
+        stored != null && stored.phase() == Cutover.Phase.CANCELED
+            ? "; the last %s was canceled: %s".formatted(stored.kind().word(), stored.reason())
+            : "";
+    return last()
+        .orElseThrow(
+            () ->
+                Failure.failed(
+                    "there is no " + arguments.verb() + " to finish" + canceled,
+                    "See rale-pg history and rale-pg list."));
+  }
+
+  /**
+   * Returns the upgrade whose standbys are still being cloned, unless --to is another version's
+   * number. No new one could begin now, and the agents can't be asked what a directory contains.
+   */
+  Optional<Cutover> upgradeAwaitingStandbys() {
+    Member primary = state.leader();
+    long version = Text.number(arguments.to().strip());
+    if (primary == null
+        || CutoverControl.isWhole(state)
+        || (version > 0 && !primary.agent().inventory().versionText().startsWith(version + "."))) {
+      return Optional.empty();
+    }
+    return unfinished().filter(last -> last.phase() == Cutover.Phase.COMMITTED);
   }
 
   Optional<Cutover> unfinished() {
@@ -78,13 +111,16 @@ record Repetition(Arguments arguments, ClusterState state) {
         : goal.repository().equals(wanted.repository())) {
       return Optional.of(last);
     }
-    // Without a primary it can't be finished, and another restore may be the only way on.
-    if (state.hasPrimary()) {
+    // While it can't be finished, another restore may be the only way on. Otherwise --force could
+    // be no more than a part of the repeated command.
+    boolean whole = CutoverControl.isWhole(state);
+    if (state.hasPrimary() && (whole || !arguments.force())) {
       throw Failure.failed(
           "an earlier %s has not finished, and may have the same target, so nothing was done"
               .formatted(last.describe()),
           "Run %s. After that, any --to is a new restore, which discards the commits since."
-              .formatted(last.kind().finishCommand()));
+                  .formatted(last.kind().finishCommand())
+              + (whole ? "" : " If it can't finish, and you do want a new restore, add --force."));
     }
     return Optional.empty();
   }

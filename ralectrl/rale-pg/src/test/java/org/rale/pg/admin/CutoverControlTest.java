@@ -89,6 +89,9 @@ final class CutoverControlTest {
     for (String change : List.of("node/pg2", "sync=pg1 -", "primary")) {
       assertThat(CutoverControl.termsInPlace(state(change), null).alone()).as(change).isTrue();
     }
+    ClusterState oneMayLead =
+        state("sync=pg1 any1(pg2,pg3) term=1", STANDBY.replace("pg2", "pg3") + " lead=off");
+    assertThat(CutoverControl.termsInPlace(oneMayLead, null).alone()).isTrue();
     assertThatThrownBy(() -> CutoverControl.termsInPlace(state("node/pg2=state=replica"), null))
         .hasMessageContaining("no standby streams");
   }

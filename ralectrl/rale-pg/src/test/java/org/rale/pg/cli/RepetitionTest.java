@@ -1,6 +1,7 @@
 package org.rale.pg.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,6 +22,7 @@ import org.rale.postgres.States;
 import org.rale.ralectrl.output.Failure;
 
 final class RepetitionTest {
+  private static final String CLONING = "node/pg2=state=clone";
   private static final String TIME = "2026-03-01 14:30:00 UTC";
 
   /** As release 0.6 stores a restore to that time. */
@@ -91,6 +93,39 @@ final class RepetitionTest {
     String stored = OF_06.replace("committed", phase);
     assertThat(repetition(Map.of("--to", TIME), stored).byWords().isPresent()).isEqualTo(finishes);
     assertThat(repetition(Map.of("--to", "latest"), stored).byWords()).isEmpty();
+  }
+
+  @Test
+  void forceRestoresAgainOnlyWhileAnUnknownRestoreCannotFinish() {
+    var wanted = new RestoreGoal(Optional.empty(), 0, "main", "ab");
+    Map<String, String> forced = Map.of("--to", "latest", "--force", "true");
+
+    assertThat(outcome(repetition(forced, OF_06), wanted)).isEqualTo("refuse");
+    assertThat(outcome(repetition(Map.of(), OF_06, CLONING), wanted)).isEqualTo("refuse");
+    assertThat(outcome(repetition(forced, OF_06, CLONING), wanted)).isEqualTo("new");
+  }
+
+  @Test
+  void finishSaysWhyTheRestoreWasCanceled() {
+    assertThatThrownBy(
+            repetition(Map.of(), OF_06.replace("committed", "canceled") + "no~room")::toFinish)
+        .hasMessageEndingWith("canceled: no room");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "/opt/18/bin, " + CLONING + ", true",
+    "99, " + CLONING + ", false",
+    "/opt/18/bin, " + States.STANDBY + ", false"
+  })
+  void upgradeIsFinishedWithoutACheckWhileStandbysAreCloned(
+      String to, String standby, boolean finishes) {
+    var repetition =
+        new Repetition(
+            new Arguments("upgrade", Path.of(""), Map.of("--to", to), List.of()),
+            States.healthy(OF_06.replace("restore", "upgrade"), standby));
+
+    assertThat(repetition.upgradeAwaitingStandbys().isPresent()).isEqualTo(finishes);
   }
 
   @Test

@@ -39,6 +39,7 @@ final class StagingJobIT {
             link-all=y
             link-map=pg_wal=%s
             db-exclude=postgres
+            db-include=absent
             """
                 .formatted(repository.policy().path(), Disk.real(primary.data().file("pg_wal"))));
     BackupPolicy policy =
