@@ -301,6 +301,48 @@ class DataFilesTest {
         .containsExactly("mine");
   }
 
+  @Test
+  void locationThatIsReachedThroughTheDataDirectoryGetsItsRealPath() throws Exception {
+    Path outside = Files.createDirectory(home.resolve("outside"));
+    assertThat(
+            new Locations(host).choose("1", Files.createSymbolicLink(data.resolve("way"), outside)))
+        .isEqualTo(outside);
+  }
+
+  @Test
+  void userFileBesideAnInnerTablespaceKeepsItsPath() throws Exception {
+    tablespace(data, data.resolve("space"));
+    Path note = write(data.resolve("space/README"), "mine");
+    new UnmanagedFiles(data).setAside(0);
+    Path foreign = write(home.resolve("data.aside/dump"), "mine");
+    new UnmanagedFiles(data).putBack();
+    Locations locations = new Locations(host);
+    locations.move(locations.outsideOf(new DataLayout(data)));
+    assertThat(List.of(note, foreign)).allMatch(Files::exists);
+  }
+
+  @Test
+  void savedConfigurationOutlastsAnAttemptThatHasChangedTheData() throws Exception {
+    Path file = write(data.resolve("postgresql.conf"), "local");
+    new ConfigurationFiles(host).save(PlainFiles.SYSTEM);
+    Files.delete(file);
+    assertThat(configurationAfterClone(PlainFiles.SYSTEM)).hasContent("local");
+
+    write(file, "as pg_rewind has left it");
+    new Overwrite(host).delete();
+    assertThat(configurationAfterClone(PlainFiles.SYSTEM)).hasContent("local");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"recovery_target_xid = 7", "recovery_target_timeline = 2"})
+  void recoveryThatAnAdministratorHasPreparedIsLeftAlone(String setting) throws Exception {
+    write(data.resolve("postgresql.conf"), setting);
+    RecoveryTarget.requireNone(host.data());
+    write(data.resolve("recovery.signal"), "");
+    assertThatThrownBy(() -> RecoveryTarget.requireNone(host.data()))
+        .hasMessageContaining("leaves the data untouched");
+  }
+
   private void swap(boolean keep) throws Exception {
     database(replacement.begin(keep));
     replacement.finish(keep);

@@ -164,6 +164,41 @@ final class ReplacementTest {
     assertThat(List.of(link.resolve(TABLE), older)).allMatch(Files::exists);
   }
 
+  @Test
+  void replacedDataDoNotReturnWhileThereAreOthers() throws Exception {
+    swap(false);
+    database(replacement.begin(false));
+    replacement.recover();
+    assertThat(replacement.isRemovable()).isTrue();
+  }
+
+  @Test
+  void administratorsLinkNamedDataReplacedIsNotTakenForALeftover() throws Exception {
+    Files.createSymbolicLink(
+        home.resolve("data.replaced"), Files.createDirectory(home.resolve("empty")));
+    assertThatThrownBy(() -> replacement.begin(false)).hasMessageContaining("is in the way");
+  }
+
+  @Test
+  void onlyAnAbsolutePathIsAClaim() throws Exception {
+    Path table = write(home.resolve("space/" + TABLE), "rows");
+    replacement.begin(false);
+    replacement.claim(Path.of("").toRealPath().relativize(home.resolve("space")));
+    replacement.begin(false);
+    assertThat(table).exists();
+  }
+
+  @Test
+  void locationStaysIfItIsALinkOrADatabaseLinksToIt() throws Exception {
+    Path empty = Files.createDirectory(home.resolve("space"));
+    Files.createSymbolicLink(data.resolve("pg_tblspc/1"), empty);
+    Path alias = Files.createSymbolicLink(home.resolve("alias"), home.resolve("bin"));
+    for (Path location : List.of(empty, alias)) {
+      new LinkedFiles(host, home.resolve("data.new")).removeIfEmpty(location);
+      assertThat(location).exists();
+    }
+  }
+
   private void swap(boolean keep) throws Exception {
     database(replacement.begin(keep));
     replacement.finish(keep);

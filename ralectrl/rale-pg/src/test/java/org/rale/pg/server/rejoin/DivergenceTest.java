@@ -101,6 +101,16 @@ final class DivergenceTest {
     assertThat(divergence.hasCommits(new Source.Facts("7", 15, LOCAL.wal(), 0, SIZE))).isTrue();
   }
 
+  @Test
+  void p07HistoriesWithoutACommonTimelineAreTakenToDifferInCommits() throws Exception {
+    write(host.data().file("PG_VERSION"), "15");
+    Wal unrelated = new Wal(new Position(9, SIZE), List.of());
+    assertThat(
+            new Divergence(host, runner, LOCAL)
+                .hasCommits(new Source.Facts(LOCAL.system(), 15, unrelated, 0, SIZE)))
+        .isTrue();
+  }
+
   private void keepCommits(Position fork) throws Exception {
     new Divergence(host, runner, LOCAL).keepCommits(fork);
   }

@@ -30,6 +30,7 @@ import org.rale.pg.server.TestRepository;
 import org.rale.pg.server.TestServer;
 import org.rale.pg.server.session.Source;
 import org.rale.postgres.ClusterState;
+import org.rale.postgres.Key;
 import org.rale.postgres.Order;
 import org.rale.postgres.Position;
 import org.rale.process.Until;
@@ -160,6 +161,8 @@ final class ReinitJobIT {
     Reinit reinit = reinit(standby);
     Reinit.Plan plan = plan(standby);
     assertThat(plan.consent().discards()).isFalse();
+    cluster.put(Key.ABANDONED.path(), "1");
+    assertThat(plan(standby).consent().discards()).as("after a forced failover").isTrue();
 
     assertThatThrownBy(() -> reinit(primary)).hasMessageContaining("is the primary");
     var outdated = new Reinit.Plan(new Consent.ToReinit(0, false), plan.terms());
