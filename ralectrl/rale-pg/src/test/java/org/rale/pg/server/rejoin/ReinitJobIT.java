@@ -29,6 +29,7 @@ import org.rale.pg.server.TestCluster;
 import org.rale.pg.server.TestRepository;
 import org.rale.pg.server.TestServer;
 import org.rale.pg.server.session.Source;
+import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
 import org.rale.postgres.Order;
@@ -122,6 +123,15 @@ final class ReinitJobIT {
         .singleElement()
         .asString()
         .contains("checksum_failures");
+    var policy =
+        new BackupPolicy(
+            BackupPolicy.Location.DIRECTORY,
+            cluster.shared("repository").toString(),
+            "main",
+            null,
+            2);
+    assertThat(primary.run(Order.Task.CHECK_RESTORE, "policy=" + policy.encode()).warnings())
+        .anyMatch(warning -> warning.contains("checksum_failures"));
     // The clones of the agent and of a cutover are not refused.
     for (Job.Clone.Method method : Job.Clone.Method.values()) {
       standby.complete(new Job.CheckClone(standby.cloneOf(primary, method)));

@@ -293,6 +293,7 @@ final class RewindJobIT {
     TestServer server = cluster.primary(Layout.PLAIN);
     TestServer primary = cluster.standbyOf(server);
     String needed = server.switchWal();
+    String present = server.switchWal();
     server.insert("shared");
     primary.catchUp(server);
     primary.promote(2);
@@ -305,6 +306,7 @@ final class RewindJobIT {
     Files.write(original, new byte[content.length]);
     assertThat(server.run(server.rewindTo(primary)).problem()).contains("pg_rewind failed");
     assertThat(server.poll().data().role()).as("nothing was changed").isEqualTo(Data.Role.PRIMARY);
+    assertThat(server.data().file("pg_wal/" + present)).exists();
     Files.write(original, content);
 
     server.complete(server.rewindTo(primary));
