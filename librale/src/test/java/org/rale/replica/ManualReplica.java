@@ -81,6 +81,18 @@ final class ManualReplica implements Outbox {
       SnapshotMeta snapshot,
       long logBytes,
       HeapLimits heap) {
+    this(identity, meta, founders, maxSizeBytes, snapshot, logBytes, heap, MovesFile.NONE);
+  }
+
+  private ManualReplica(
+      Identity identity,
+      SnapshotMeta meta,
+      List<Member> founders,
+      long maxSizeBytes,
+      SnapshotMeta snapshot,
+      long logBytes,
+      HeapLimits heap,
+      MovesFile moves) {
     DStore store = new DStore();
     if (meta.index() > 0) {
       store.skip(meta.index());
@@ -115,9 +127,15 @@ final class ManualReplica implements Outbox {
                 false,
                 0,
                 false,
-                MovesFile.NONE),
+                moves),
             new SplittableRandom(1),
             this);
+  }
+
+  static ManualReplica withMoves(Membership members, MovesFile moves) {
+    SnapshotMeta meta = new SnapshotMeta(10, 1, members);
+    return new ManualReplica(
+        new Identity(CLUSTER, 1, 101), meta, List.of(), 0, meta, 0, HeapLimits.NONE, moves);
   }
 
   /** A member whose log begins behind a snapshot at index 10 of term 1. */

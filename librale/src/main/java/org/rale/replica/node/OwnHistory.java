@@ -18,7 +18,10 @@ record OwnHistory(NodeContext context) {
     RECORDED,
     /** The log is not applied that far. */
     AHEAD,
-    /** The member has another address by now, and its address at that index is forgotten. */
+    /**
+     * The member has another address by now or is removed, and its address at that index is
+     * forgotten.
+     */
     ELSEWHERE,
     CONTRADICTED
   }
@@ -48,6 +51,13 @@ record OwnHistory(NodeContext context) {
       return Fit.AHEAD;
     }
     return move.index() >= knownFrom ? Fit.CONTRADICTED : Fit.ELSEWHERE;
+  }
+
+  /** Whether the disk is a member now, but not where this move has led. */
+  boolean hasOtherAddress(CompletedMove move) {
+    return move.memberIn(context.membership())
+        .filter(member -> !member.location().equals(move.to()))
+        .isPresent();
   }
 
   /**

@@ -74,10 +74,15 @@ final class StoredMoves {
     removeOthersIf(move -> !kept.contains(history.fit(move, recovered)));
   }
 
-  /** A node may have stopped after it had applied its next move, and before it stored that. */
+  /**
+   * A node may have stopped after it had applied its next move, and before it stored that. Or it
+   * may have been removed.
+   */
   private boolean wasMadeByThisDisk(CompletedMove move, Fit fit) {
     return fit == Fit.RECORDED
-        || (fit == Fit.ELSEWHERE && !move.to().equals(context.config.self().location()));
+        || (fit == Fit.ELSEWHERE
+            && !(history.hasOtherAddress(move)
+                && move.to().equals(context.config.self().location())));
   }
 
   private void applied(Membership members) {

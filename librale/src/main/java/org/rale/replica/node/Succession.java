@@ -223,7 +223,7 @@ public final class Succession {
     return report
         .moveOf(from)
         .filter(move -> moves.isNews(move) && history.fit(move) == Fit.ELSEWHERE)
-        .filter(move -> move.memberIn(context.membership()).isPresent())
+        .filter(history::hasOtherAddress)
         .filter(move -> report.runsAt() == null || move.to().equals(report.runsAt()))
         .isPresent();
   }
@@ -242,7 +242,7 @@ public final class Succession {
         moves.add(move);
         moves.removeOthersIf(other -> !members.contains(other.nodeId()));
       }
-    } else if (fit == Fit.RECORDED) {
+    } else if (fit == Fit.RECORDED || (fit == Fit.ELSEWHERE && move.to().equals(actual))) {
       // The member's cluster.db was copied without the file of moves.
       moves.add(move);
     } else if (!isSuperseded()) {
