@@ -61,7 +61,8 @@ public final class Admission {
       return refuse(
           view,
           Refusal.WRONG_NODE,
-          "this is a superseded copy of node %d: stop it, or start it with raled --rejoin",
+          "this is a superseded copy of node %d: stop it, or start it with raled --rejoin"
+              + " unless clients have written to it",
           self.nodeId());
     }
     if (peer.nodeId() == self.nodeId()) {
@@ -109,7 +110,8 @@ public final class Admission {
             Locale.ROOT,
             "another process runs as node %d with the same cluster.db: its data directory was"
                 + " copied, or is used twice. Stop one of the two, and REMOVE %d and ADD it again"
-                + " if both have run",
+                + " if both have run"
+                + "; first save any writes that only one of them has",
             peer.nodeId(),
             peer.nodeId()));
   }

@@ -109,7 +109,8 @@ final class PeerInputs {
       return;
     }
     if (context.succession.isSuperseded()
-        || (isConsensus(from, message) && !context.succession.admits(sender))) {
+        || (isConsensus(from, message) && !context.succession.admits(sender))
+        || (context.succession.ignores(from) && needsSameHistory(message))) {
       return;
     }
     if (message instanceof PeerMessage.Raft raft) {
@@ -140,9 +141,7 @@ final class PeerInputs {
     } else if (message instanceof PeerMessage.Capacities report) {
       context.capacities.hear(sender, report);
     } else if (message instanceof PeerMessage.Locations report) {
-      if (!context.succession.ignores(from)) {
-        memberLocations.hear(sender, report);
-      }
+      memberLocations.hear(sender, report);
     } else if (message instanceof PeerMessage.Moves report) {
       context.succession.hear(sender, report);
       repeatIfAsked(from, report);
@@ -159,6 +158,13 @@ final class PeerInputs {
       // The transport handles those itself.
       throw new IllegalStateException("unexpected message: " + message);
     }
+  }
+
+  private static boolean needsSameHistory(PeerMessage message) {
+    return message instanceof PeerMessage.Forward
+        || message instanceof PeerMessage.ForwardReply
+        || message instanceof PeerMessage.StateDigest
+        || message instanceof PeerMessage.Locations;
   }
 
   /** A node that wants a reply has ignored what this one told it so far. */

@@ -206,7 +206,8 @@ public final class RequestRouter {
       // The forwarding node mistook this one for the leader, and will choose the next target
       // itself.
       operations.answer(operation, Failures.notLeader(context.nodeId()));
-    } else if (context.links.isUp(context.raft().leaderId())) {
+    } else if (context.links.isUp(context.raft().leaderId())
+        && !context.succession.ignores(context.raft().leaderId())) {
       Response tooOld = formats.refusalToForward(operation.request(), context.raft().leaderId());
       if (tooOld == null) {
         forwarder.send(operation);

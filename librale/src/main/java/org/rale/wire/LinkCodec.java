@@ -120,7 +120,7 @@ public final class LinkCodec {
       LocationsCodec.write(out, Objects.requireNonNull(history.runsAt()));
       history.log().write(out);
       CompletedMove.writeAll(out, history.denied());
-      out.bool(history.hasLeader());
+      out.bool(history.hasLeader()).bool(history.stopped());
     } else if (message instanceof Duplicate duplicate) {
       LocationsCodec.write(out.i64(duplicate.incarnation()), duplicate.original());
     } else if (message instanceof Call call) {
@@ -208,6 +208,7 @@ public final class LinkCodec {
                   LocationsCodec.location(in),
                   LogSummary.read(in),
                   CompletedMove.readAll(in),
+                  in.bool(),
                   in.bool());
           case DUPLICATE -> new Duplicate(in.i64(), LocationsCodec.location(in));
           case CALL ->

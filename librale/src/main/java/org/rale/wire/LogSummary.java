@@ -10,7 +10,7 @@ import org.rale.bytes.MalformedException;
 /**
  * What tells one node's committed history from another's.
  *
- * @param index the last applied index
+ * @param index the last index that is known to be committed
  * @param keys the number of keys in the table
  * @param terms the latest terms up to that index, each under the first index known to have it
  */

@@ -126,6 +126,7 @@ public sealed interface PeerMessage {
    * @param runsAt the sender's address; null only in a report that was made from {@link Moves}
    * @param denied moves that the sender's history contradicts
    * @param hasLeader whether the sender denies moves, and follows a leader that lacks them
+   * @param stopped whether such a denial has stopped the sender until its restart
    */
   record History(
       Path path,
@@ -133,7 +134,8 @@ public sealed interface PeerMessage {
       @Nullable Location runsAt,
       LogSummary log,
       List<CompletedMove> denied,
-      boolean hasLeader)
+      boolean hasLeader,
+      boolean stopped)
       implements PeerMessage {
     /** How the message travels. Outside a link, its sender may be the twin of a linked node. */
     public enum Path {
@@ -149,7 +151,7 @@ public sealed interface PeerMessage {
     }
 
     public History by(Path other) {
-      return new History(other, report, runsAt, log, denied, hasLeader);
+      return new History(other, report, runsAt, log, denied, hasLeader, stopped);
     }
 
     public List<CompletedMove> moves() {

@@ -93,8 +93,8 @@
  * duplicate      18   incarnation, the location of the original
  * call           19   purpose u8 (0: an ADD; 1: the receiver is a member of a cluster that has a leader)
  * history        20   path u32 (0: on a link; 1: before the answer to hello; 2: after a refusal), the payload of
- *                     moves, the sender's location, applied index, keys, count u32 (at most 32), then for each
- *                     term: first index, term; the denied moves, listed as in moves; has_leader u8
+ *                     moves, the sender's location, committed index, keys, count u32 (at most 32), then for each
+ *                     term: first index, term; the denied moves, listed as in moves; has_leader u8, stopped u8
  *
  * location            host text (at most 765 bytes), rale_port u16, dstore_port u16
  * list                count u32 (at most 64), then by rising id: node_id u32, location

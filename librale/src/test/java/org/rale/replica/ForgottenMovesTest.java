@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.rale.clusterdb.MovesFile;
+import org.rale.dstore.Origin;
 import org.rale.raft.Location;
 import org.rale.raft.Membership;
 import org.rale.wire.CompletedMove;
@@ -44,5 +45,21 @@ final class ForgottenMovesTest {
     hearFrom2(node, 5, OF_CLONE);
     assertThat(node.replica().view().moves()).isEmpty();
     assertThat(node.replica().status().text("cluster_warning")).contains("two histories");
+  }
+
+  @Test
+  void S_24_nodeWithAnotherHistoryGetsNoRequestsAndNoneOfItsMovesIsAccepted() {
+    ManualReplica node = ManualReplica.inCluster().following();
+    List<CompletedMove> moves =
+        List.of(
+            new CompletedMove(2, 102, 10, OF_CLONE.to()),
+            new CompletedMove(3, 103, 50, new Location("other", 1, 2)));
+    node.turn(
+        new ReplicaInput.FromPeer(
+            new Identity(ManualReplica.CLUSTER, 2, 102), new PeerMessage.Moves(10, false, moves)));
+    node.put("k", "v", Origin.NONE);
+    assertThat(node.replica().view().leaderId()).isEqualTo(2);
+    assertThat(node.replica().view().moves()).isEmpty();
+    assertThat(node.forwards(2)).isEmpty();
   }
 }

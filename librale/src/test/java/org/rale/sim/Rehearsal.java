@@ -17,6 +17,7 @@ final class Rehearsal {
   private final OneCluster cluster;
   private final Site site;
   private List<Host> clones = List.of();
+  private boolean connected;
 
   /** Clones these members while they run. */
   Rehearsal(OneCluster cluster, List<Integer> ids) {
@@ -86,6 +87,7 @@ final class Rehearsal {
   }
 
   void connect() {
+    connected = true;
     clones.forEach(clone -> clone.isolated = false);
     site.run(SETTLE_MS);
   }
@@ -94,6 +96,12 @@ final class Rehearsal {
   void restart(List<Host> hosts) {
     hosts.forEach(Host::stop);
     site.run(SETTLE_MS);
+    if (connected && !hosts.equals(clones)) {
+      clones.forEach(
+          clone ->
+              require(
+                  cluster.write(clone).isEmpty(), clone + " serves while an original restarts"));
+    }
     hosts.forEach(Host::start);
     site.run(SETTLE_MS);
   }

@@ -91,6 +91,7 @@ final class TwoHistoriesTest {
     clone.restart();
     settle();
     rehearsal.connect();
+    assertThat(rehearsal.clones().get(2).state()).isEqualTo("contested");
     cluster.requireOneCluster();
   }
 
@@ -115,7 +116,7 @@ final class TwoHistoriesTest {
 
   /** To the nodes, this is a real move that node 3 has missed, with the old machines running. */
   @Test
-  void S_24_movedNodesServeAgainOnceTheOldMachinesAreOff() {
+  void S_24_movedNodesServeAfterARestartOnceTheOldMachinesAreOff() {
     Rehearsal rehearsal = new Rehearsal(cluster, List.of(1, 2));
     Host moved = rehearsal.clones().get(0);
     Bytes key = cluster.write(moved).orElseThrow();
@@ -123,6 +124,9 @@ final class TwoHistoriesTest {
     assertThat(cluster.write(moved)).isEmpty();
     cluster.member(1).stop();
     cluster.member(2).stop();
+    site.run(11_000);
+    assertThat(cluster.write(moved)).isEmpty();
+    rehearsal.clones().forEach(Host::restart);
     settle();
     assertThat(site.ask(moved, new Request.Get(key, false))).isInstanceOf(Response.Value.class);
   }
@@ -142,6 +146,22 @@ final class TwoHistoriesTest {
     cluster.member(1).start();
     settle();
     assertThat(cluster.member(1).state()).isEqualTo("superseded");
+  }
+
+  @Test
+  void S_24_restartedMemberStillConfirmsAMoveAtTheEndOfItsLog() {
+    List<Host> behind = List.of(cluster.member(1), cluster.member(2));
+    behind.forEach(Host::stop);
+    Host moved = cluster.member(2).copy();
+    moved.start();
+    behind.forEach(host -> host.isolated = true);
+    behind.forEach(Host::start);
+    settle();
+    moved.stop();
+    cluster.member(3).restart();
+    behind.forEach(host -> host.isolated = false);
+    settle();
+    assertThat(behind.get(1).state()).isEqualTo("superseded");
   }
 
   /** Moves nodes 2 and 3, and lets their old machines write more than the cluster has. */

@@ -110,6 +110,7 @@ final class WireSamples {
                     new LogSummary(
                         position(), position(), new TreeMap<>(Map.of(position(), position()))),
                     List.of(new CompletedMove(nodeId(), random.nextLong(), position(), location())),
+                    random.nextBoolean(),
                     random.nextBoolean())),
         entry(
             PeerMessage.Duplicate.class,

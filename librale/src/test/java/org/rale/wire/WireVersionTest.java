@@ -121,11 +121,12 @@ class WireVersionTest {
                 new Location("a", 1, 2),
                 new LogSummary(8, 3, new TreeMap<>(Map.of(4L, 2L))),
                 List.of(new CompletedMove(2, 9, 5, new Location("b", 1, 2))),
-                true),
-            "00000060 14 00000002 0000000000000007 00 00000000 00000001 61 0001 0002"
+                true,
+                false),
+            "00000061 14 00000002 0000000000000007 00 00000000 00000001 61 0001 0002"
                 + " 0000000000000008 0000000000000003 00000001 0000000000000004 0000000000000002"
-                + " 00000001 00000002 0000000000000009 0000000000000005 00000001 62 0001 0002 01"
-                + " 5def7f7b"),
+                + " 00000001 00000002 0000000000000009 0000000000000005 00000001 62 0001 0002 01 00"
+                + " 3c3550b2"),
         arguments(new PeerMessage.KeepAlive(true), "00000001 08 01 9d14ae4f"),
         arguments(
             new PeerMessage.Parting(Handshake.Refusal.OTHER_INCARNATION, "no"),

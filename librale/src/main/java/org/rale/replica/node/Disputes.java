@@ -19,7 +19,8 @@ import org.rale.wire.LogSummary;
  *
  * <p>Clones that have recorded new addresses look exactly like members that have moved while the
  * old machines went on. So nothing here is stored: the moved nodes only keep away from a member
- * that denies their move, and serve nothing for as long as that member has a leader.
+ * that denies their move, and serve nothing while that member has a leader. If they are a majority,
+ * and so could go on by themselves, that lasts until their restart.
  */
 public final class Disputes {
   /** The token of the read that tests a move. */
@@ -51,6 +52,11 @@ public final class Disputes {
 
   private final Map<Integer, Denial> denials = new TreeMap<>();
   private @Nullable String difference;
+  private boolean stopped;
+
+  /** Whether a linked node of this history {@link #hasStopped}. */
+  private boolean peerStopped;
+
   private long testAt;
   private long metAt;
   private long remindAt;
@@ -110,6 +116,19 @@ public final class Disputes {
     denials.put(member.nodeId(), new Denial(member, avoided, hasLeader, context.now()));
   }
 
+  /** The other side may only be electing or out of reach later, so nothing undoes this. */
+  void stop() {
+    stopped = true;
+  }
+
+  boolean hasStopped() {
+    return stopped;
+  }
+
+  void peerStopped(boolean value) {
+    peerStopped = value;
+  }
+
   void acceptedBy(Identity member) {
     denials.remove(member.nodeId());
   }
@@ -149,14 +168,14 @@ public final class Disputes {
   }
 
   public void tick() {
-    if (denials.values().removeIf(denial -> !isWithin(denial.tick, AVOID_MS))) {
+    if (!stopped && denials.values().removeIf(denial -> !isWithin(denial.tick, AVOID_MS))) {
       context.viewChanged();
     }
   }
 
   /** Whether a tick may have something to do. */
   public boolean isWorking() {
-    return !denials.isEmpty();
+    return !stopped && !denials.isEmpty();
   }
 
   private boolean isWithin(long tick, long ms) {
@@ -165,18 +184,22 @@ public final class Disputes {
 
   /** Whether this node serves nothing, because the other side does. */
   public boolean isContested() {
-    return !denials.isEmpty()
-        && denials.values().stream()
-            .anyMatch(denial -> denial.hasLeader && isWithin(denial.tick, CONTACT_MS));
+    return stopped
+        || peerStopped
+        || (!denials.isEmpty()
+            && denials.values().stream()
+                .anyMatch(denial -> denial.hasLeader && isWithin(denial.tick, CONTACT_MS)));
   }
 
   /** The reply of a node that {@link #isContested}. */
   Failed refusal() {
     return new Failed(
         ErrorCode.NOT_MEMBER,
-        "node " + context.nodeId() + " does not serve while another copy of its cluster does",
-        difference,
-        HINT,
+        "node "
+            + context.nodeId()
+            + " has stopped serving because another copy of its cluster serves",
+        difference != null ? difference : "the STATUS of its peers shows the two histories",
+        HINT + "; if this side is meant then restart its nodes",
         0);
   }
 

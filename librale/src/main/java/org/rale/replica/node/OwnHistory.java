@@ -78,14 +78,18 @@ record OwnHistory(NodeContext context) {
   }
 
   LogSummary summary() {
+    return summary(context.raft().appliedIndex());
+  }
+
+  LogSummary summary(long committed) {
     Raft raft = context.raft();
     NavigableMap<Long, Long> terms = new TreeMap<>();
-    for (long last = raft.appliedIndex();
+    for (long last = committed;
         last > 0 && raft.termAt(last) > 0 && terms.size() < LogSummary.MAX_TERMS;
         last = terms.firstKey() - 1) {
       terms.put(firstWithTermOf(last), raft.termAt(last));
     }
-    return new LogSummary(raft.appliedIndex(), context.store().size(), terms);
+    return new LogSummary(committed, context.store().size(), terms);
   }
 
   private long firstWithTermOf(long index) {

@@ -139,6 +139,14 @@ final class StoredMoves {
         });
   }
 
+  /** After a restart, the log may have a completed move without knowing that it is committed. */
+  long committedIndex() {
+    return moves.values().stream()
+        .filter(move -> history.fit(move) == Fit.RECORDED)
+        .mapToLong(CompletedMove::index)
+        .reduce(context.raft().appliedIndex(), Math::max);
+  }
+
   /** The moves that may be reported. */
   List<CompletedMove> all() {
     return List.copyOf(moves.values());

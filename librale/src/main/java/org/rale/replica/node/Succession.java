@@ -64,9 +64,13 @@ public final class Succession {
 
   /** The parts of a report whose change the linked nodes must learn. */
   private record News(
-      List<CompletedMove> moves, long applied, List<CompletedMove> denied, boolean hasLeader) {}
+      List<CompletedMove> moves,
+      long applied,
+      List<CompletedMove> denied,
+      boolean hasLeader,
+      boolean stopped) {}
 
-  private static final News NO_NEWS = new News(List.of(), 0, List.of(), false);
+  private static final News NO_NEWS = new News(List.of(), 0, List.of(), false, false);
   private News told = NO_NEWS;
 
   Succession(NodeContext context, Recovered recovered, Disputes disputes) {
@@ -94,16 +98,21 @@ public final class Succession {
   /** Takes the report of a node that runs release 0.6, or is not authenticated. */
   public void hear(Identity sender, Moves report) {
     Path path = isLinked(sender) ? Path.LINK : Path.ANSWER;
-    hear(sender, new History(path, report, null, LogSummary.UNKNOWN, List.of(), false));
+    hear(sender, new History(path, report, null, LogSummary.UNKNOWN, List.of(), false, false));
   }
 
   public void hear(Identity sender, History report) {
     int from = sender.nodeId();
     CompletedMove own = moves.of(context.nodeId());
+    long denied = deniedVoters(report);
     boolean inPlace = isInPlace(from, report);
-    if (own != null && (inPlace || deniesAllVoters(report))) {
+    // If all have moved, no member is left in place to decide.
+    if (own != null && (inPlace || denied == context.membership().voters().size())) {
       if (report.denied().contains(own)) {
         disputes.deniedBy(sender, inPlace, report.hasLeader());
+        if (report.hasLeader() && denied >= context.membership().quorum()) {
+          disputes.stop();
+        }
       } else if (report.moves().contains(own)) {
         disputes.acceptedBy(sender);
       }
@@ -136,11 +145,11 @@ public final class Succession {
     }
   }
 
-  /** No member is then left that could decide between the two sides. */
-  private boolean deniesAllVoters(History report) {
+  private long deniedVoters(History report) {
     return context.membership().voters().stream()
         .map(moves::of)
-        .allMatch(move -> move != null && report.denied().contains(move));
+        .filter(move -> move != null && report.denied().contains(move))
+        .count();
   }
 
   private boolean hasLogGrown() {
@@ -174,7 +183,11 @@ public final class Succession {
 
   /** Accepts, tests or denies each move of a report. Returns whether to ignore its sender. */
   private boolean weigh(int from, History report) {
-    boolean differs = history.differsFrom(report.log()) || runsElsewhere(from, report);
+    boolean differs =
+        history.differsFrom(report.log())
+            || runsElsewhere(from, report)
+            || report.moves().stream()
+                .anyMatch(move -> report.hasApplied(move) && history.fit(move) == Fit.CONTRADICTED);
     List<CompletedMove> doubtful = new ArrayList<>();
     CompletedMove disputed = null;
     for (CompletedMove move : report.moves()) {
@@ -276,6 +289,15 @@ public final class Succession {
             .distinct()
             .toList();
     disputes.concedeRecorded();
+    CompletedMove own = moves.of(context.nodeId());
+    disputes.peerStopped(
+        own != null
+            && reports.entrySet().stream()
+                .anyMatch(
+                    each ->
+                        each.getValue().stopped()
+                            && each.getValue().moves().contains(own)
+                            && isInPlace(each.getKey(), each.getValue())));
     reports.forEach(
         (from, report) -> {
           if (weigh(from, report)) {
@@ -304,12 +326,13 @@ public final class Succession {
   }
 
   private News news() {
-    long applied = context.raft().appliedIndex();
+    long applied = moves.committedIndex();
     return new News(
         moves.all(),
         moves.all().stream().filter(move -> move.index() <= applied).count(),
         disputes.denied(),
-        prevails());
+        prevails(),
+        disputes.hasStopped());
   }
 
   /** Whether the nodes whose moves this one denies should stop serving. */
@@ -386,9 +409,10 @@ public final class Succession {
         Path.LINK,
         new Moves(own == null ? 0 : own.index(), wantsReply, moves.all()),
         actual,
-        history.summary(),
+        history.summary(moves.committedIndex()),
         disputes.denied(),
-        prevails());
+        prevails(),
+        disputes.hasStopped());
   }
 
   List<CompletedMove> moves() {

@@ -35,10 +35,12 @@ final class InboundHandshake extends LinkHandshake {
     boolean hasTwin = links.admission.waitsForTwin(sender, hello.process());
     boolean isProtected = peers.layers.missingLinkProtection(channel).isEmpty();
     // At once, because two disks that were left behind need less than a second to elect a leader.
+    // The caller takes this for the word of the node that it has dialled.
+    boolean tells = isProtected && hello.target() == peers.view().self().nodeId();
     Optional<History> history = peers.view().historyFor(sender, History.Path.ANSWER);
-    if (isProtected && history.isPresent() && hello.version() >= HandshakeCodec.HISTORY_SINCE) {
+    if (tells && history.isPresent() && hello.version() >= HandshakeCodec.HISTORY_SINCE) {
       handler.tell(history.get());
-    } else if (isProtected && (hasTwin || refused.isPresent())) {
+    } else if (tells && (hasTwin || refused.isPresent())) {
       peers.view().moveOf(sender).ifPresent(handler::tell);
     }
     if (refused.isEmpty() && hasTwin) {

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rale.raft.Location;
+import org.rale.raft.Member;
 import org.rale.raft.Membership;
 import org.rale.raled.peer.TestNode.Received;
 import org.rale.raled.peer.TestNode.Up;
@@ -114,6 +115,15 @@ final class CopiesTest {
     one.start(view(Map.of(), move)).await(Up.class);
     assertThat(start(copy).awaitMessage(message -> true))
         .isEqualTo(new Moves(0, false, List.of(move)));
+  }
+
+  @Test
+  void S_24_nodeAtTheAddressOfAnotherDoesNotSpeakInItsName() throws Exception {
+    bind(SecuritySettings.OFF);
+    one.start(view(Map.of(), new CompletedMove(2, 12, 5, original.member().location())));
+    Member third = new Member(3, "c", "c", 1, 2, 13, true).at(one.member().location());
+    copy.start(original.member(), third).await(TestNode.RefusedLink.class);
+    assertThat(copy.count(Received.class)).isZero();
   }
 
   @Test
