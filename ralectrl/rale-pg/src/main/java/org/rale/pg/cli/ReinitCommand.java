@@ -53,7 +53,8 @@ final class ReinitCommand extends ChangeCommand {
     String source =
         local.cloneCommand().isEmpty()
             ? "a clone of " + state.holder()
-            : "the copy that clone_command makes";
+            : "the copy that clone_command makes (a clone of %s instead, if that is a pgBackRest backup of a former primary)"
+                .formatted(state.holder());
     if (!plan.terms().source().equals(ReinitRequest.Terms.PRIMARY)) {
       source =
           "the backup %s and the later WAL or, if that backup can't be restored, with %s"

@@ -109,6 +109,11 @@ public final class ReinitRequest {
     return true;
   }
 
+  /** Leaves a request for a clone beside the data. */
+  public void revokeConsent() throws IOException {
+    Disk.replace(durable, "");
+  }
+
   public void complete() throws IOException {
     Disk.deleteEntry(temporary);
     Disk.unmark(durable);

@@ -81,7 +81,13 @@ final class Candidate implements Role {
           "pg_rewind was interrupted, so this server must be cloned",
           "start another server");
     } else if (seen.server() instanceof Server.Stopped) {
-      if (!CloneRequest.keepsStopped(seen)) {
+      if (CloneRequest.keepsStopped(seen)) {
+        out.report(
+            ProblemCode.NO_CLONE_SOURCE,
+            "this server stays stopped for rale-pg reinit, but there is no primary to clone",
+            "start another server or, to use the old data again, remove the file DATA.reinit beside"
+                + " the data directory");
+      } else {
         startOrResume(seen);
       }
     } else if (seen.server() instanceof Server.Standby standby) {

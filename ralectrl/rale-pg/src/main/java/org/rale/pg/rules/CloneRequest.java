@@ -43,7 +43,6 @@ final class CloneRequest {
     // Unlike Report.reinit, the warning excludes the clones after a cutover.
     return seen.report().notes().warnings().stream()
             .anyMatch(warning -> warning.code() == ProblemCode.REINIT_PENDING)
-        && !(seen.fresh() && hasLapsed(seen))
         && !cluster.lastHolder().equals(seen.node())
         && !(cluster.has(Key.SYNC) && cluster.syncAllows(seen.node()));
   }

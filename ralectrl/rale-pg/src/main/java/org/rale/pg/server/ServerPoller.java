@@ -196,7 +196,14 @@ final class ServerPoller {
         && cluster.get(Key.LAST).revision() > given.lock()
         && !host.data().isOverwritten()) {
       try {
-        reinitRequest.complete();
+        // Data that are out of service must not return unasked.
+        if (last != null
+            && last.server() instanceof Server.Stopped
+            && !cluster.lastHolder().equals(host.settings().node())) {
+          reinitRequest.revokeConsent();
+        } else {
+          reinitRequest.complete();
+        }
         host.log()
             .warn(
                 "the primary has changed, so the data are not overwritten: repeat rale-pg reinit"

@@ -22,7 +22,7 @@ final class ReinitCommandTest {
   @ParameterizedTest
   @CsvSource({
     "primary, '', a clone of b.",
-    "primary, clone_command = snapshot, the copy that clone_command makes.",
+    "primary, clone_command = snapshot, the copy that clone_command makes",
     "20260101-020000F, '', the backup 20260101-020000F and"
   })
   void planNamesTheRealSource(String source, String setting, String expected, @TempDir Path home)

@@ -3,6 +3,7 @@ package org.rale.pg.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -23,6 +24,7 @@ import org.rale.pg.host.DataDirectory;
 import org.rale.pg.host.DataLayout;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
+import org.rale.pg.host.ReinitRequest;
 import org.rale.pg.host.Runner;
 import org.rale.pg.host.Uptime;
 import org.rale.pg.managers.ServerConfiguration;
@@ -286,7 +288,18 @@ public final class TestServer {
         });
   }
 
+  /** Runs a job. As the rules would, it has an administrator's consent for a clone in place. */
   public Job.Result run(Job job) {
+    if (job instanceof Job.Clone clone
+        && clone.overwrites()
+        && new ReinitRequest(host.settings()).terms().isEmpty()
+        && new Staging(host).plan() == null) {
+      try {
+        Files.writeString(data().beside(Sibling.REINIT), "version=1 lock=1 discards=true\n");
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
     Data local = poll().data();
     Job.Result result =
         new JobRun(host, replacement, configuration, progress -> {})

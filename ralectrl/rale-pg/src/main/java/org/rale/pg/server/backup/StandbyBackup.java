@@ -13,6 +13,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
+import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.TimelineHistory;
@@ -103,6 +104,40 @@ public final class StandbyBackup {
       }
     }
     return Optional.empty();
+  }
+
+  /** Returns the label of the primary's latest backup, if pgBackRest has found bad pages in it. */
+  public static Optional<String> damagedOfPrimary(Tools tools, Source.Facts primary)
+      throws IOException {
+    BackupPolicy policy = new KnownSchedule(tools.host()).recorded();
+    if (policy == null) {
+      return Optional.empty();
+    }
+    try {
+      return new Stanza(tools, policy, warning -> {})
+          .catalog().backups().stream()
+              .filter(
+                  each ->
+                      each.database().system().equals(primary.system())
+                          && each.end().timeline() == primary.wal().end().timeline())
+              .reduce((earlier, later) -> later)
+              .filter(Catalog.Backup::damaged)
+              .map(Catalog.Backup::label);
+    } catch (OperationException e) {
+      return Optional.empty(); // A standby must be repairable without the repository.
+    }
+  }
+
+  /**
+   * Returns whether clone_command has restored a backup of pgBackRest that may be a former
+   * primary's.
+   */
+  public static boolean isOfFormerPrimary(Path copy, Source source, Source.Facts primary)
+      throws IOException, OperationException {
+    Matcher start = START.matcher(Disk.read(copy.resolve("backup_label")).replace('\n', ' '));
+    return start.lookingAt()
+        && WalDirectory.timelineOf(start.group(2)) != primary.wal().end().timeline()
+        && !source.originLabel().startsWith(start.group());
   }
 
   /** Returns whether the primary's files were restored from this backup. */

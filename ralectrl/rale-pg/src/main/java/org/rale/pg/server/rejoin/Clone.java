@@ -54,6 +54,7 @@ public final class Clone {
   private final UnarchivedWal unarchived;
   private final ConfigurationFiles own;
   private final Consumer<Progress> progress;
+  private final boolean requested;
   private Locations locations;
 
   public Clone(
@@ -77,6 +78,7 @@ public final class Clone {
     divergence = new Divergence(host, runner, local);
     unarchived = new UnarchivedWal(host, local, cluster);
     own = new ConfigurationFiles(host);
+    requested = host.data().has(Sibling.REINIT);
   }
 
   public Job.Result run() throws IOException, OperationException {
@@ -104,9 +106,13 @@ public final class Clone {
     } catch (OperationException e) {
       if (!runner.cancelled()) {
         // If the request is withdrawn, no further attempt would give the room back.
-        var unused = replacement.begin(job.keep());
+        discardCopy();
       }
       return failed(e.text());
+    }
+    if (requested && !host.data().has(Sibling.REINIT) && host.data().isIntact()) {
+      discardCopy();
+      throw new OperationException("the request was withdrawn, so the copy is discarded");
     }
     saveUnarchivedWal(primary, target);
     return install(target);
@@ -123,12 +129,26 @@ public final class Clone {
       if (backup.isEmpty() || !tryRestore(backup.get(), target, tablespaces)) {
         overwrite.delete();
         copy(target, primary.system());
+        if (StandbyBackup.isOfFormerPrimary(target, source, primary)) {
+          host.log()
+              .warn(
+                  "clone_command has restored a backup of an earlier timeline, so the primary is"
+                      + " copied");
+          discardCopy();
+          overwrite.delete();
+          baseBackup(target);
+        }
       }
       verify(new DataLayout(target));
     } catch (OperationException e) {
       return failed(e.text());
     }
     return install(target);
+  }
+
+  private void discardCopy() throws IOException, OperationException {
+    var unused = replacement.begin(job.keep());
+    locations = new Locations(host);
   }
 
   /** It goes into the copy with the user's files, unless those stay in a kept directory. */
@@ -215,8 +235,7 @@ public final class Clone {
           .warn(
               "could not restore the backup %s, so the primary is copied: %s"
                   .formatted(backup.label(), e.text()));
-      var unused = replacement.begin(/* keep= */ false);
-      locations = new Locations(host);
+      discardCopy();
       return false;
     }
     Optional<Path> wal = claimWal();

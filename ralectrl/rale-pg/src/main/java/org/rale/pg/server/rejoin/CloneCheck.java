@@ -136,13 +136,21 @@ public final class CloneCheck {
     if (!hasOldData()) {
       return;
     }
-    Optional<BadPages> found = source.badPages();
+    Optional<String> found = source.badPages().map(pages -> pages.describe(primaryName()));
+    if (found.isEmpty()) {
+      // PostgreSQL does not count what pgBackRest reads.
+      found =
+          StandbyBackup.damagedOfPrimary(new Tools(host, runner), source.inspect())
+              .map(
+                  label ->
+                      "the latest backup of %s, %s, has bad pages".formatted(primaryName(), label));
+    }
     if (found.isPresent()) {
       throw new OperationException(
           ("%s, so %s may have the only sound copy, and is not overwritten: switch over to a sound"
                + " server or, if the pages have been repaired since, run rale-pg reinit --in-place"
                + " --force")
-              .formatted(found.get().describe(primaryName()), host.settings().node()));
+              .formatted(found.get(), host.settings().node()));
     }
   }
 
@@ -256,7 +264,9 @@ public final class CloneCheck {
       throw new OperationException("the primary has changed, so this server is not overwritten");
     }
     requireNothingLost(divergence, primary);
-    if (!terms.equals(new ReinitRequest(host.settings()).terms())) {
+    boolean consented =
+        terms.isPresent() || !hasOldData() || new Staging(host).awaitingClone(cluster) != null;
+    if (!consented || !terms.equals(new ReinitRequest(host.settings()).terms())) {
       throw new OperationException(
           "the request was withdrawn or changed, so this server is not overwritten");
     }

@@ -157,6 +157,11 @@ final class CloneJobIT {
         copy + " && mv pg_wal %1$s && ln -s %1$s pg_wal".formatted(server.data().file("base/wal")));
     assertThat(server.run(clone).problem()).contains("which would be removed");
 
+    Files.writeString(
+        script, copy + " && rm " + Files.createFile(server.data().beside(Sibling.REINIT)));
+    assertThat(server.run(clone).problem()).contains("withdrawn");
+    assertThat(server.poll().data().system()).isEqualTo(system);
+
     // As pgbackrest restore --type=immediate leaves it, and with a link that a rename would break.
     Files.writeString(
         script,

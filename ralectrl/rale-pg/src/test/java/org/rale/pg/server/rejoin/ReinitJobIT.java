@@ -66,6 +66,20 @@ final class ReinitJobIT {
     assertThat(plan(damaged).terms().source()).isEqualTo(ReinitRequest.Terms.PRIMARY);
     assertThat(cloneInPlace(damaged, sound)).doesNotContain("pgBackRest");
 
+    Path settings = damaged.host().settings().file();
+    String plain = Files.readString(settings);
+    damaged.stop();
+    Files.writeString(
+        settings,
+        plain
+            + "clone_command = pgbackrest $RALE_PG_BACKUP_OPTIONS --log-level-file=off --lock-path=%1$s --spool-path=%1$s --pg1-path=$RALE_PG_TARGET restore\n"
+                .formatted(cluster.shared("locks")));
+    damaged.restartAgent();
+    assertThat(cloneInPlace(damaged, sound)).doesNotContain("pgBackRest");
+    damaged.stop();
+    Files.writeString(settings, plain);
+    damaged.restartAgent();
+
     // This one takes files from the damaged backup, but only those that are the same.
     Reinit.Plan earlier = plan(damaged);
     String differential = moved.backUp();
@@ -100,6 +114,14 @@ final class ReinitJobIT {
 
     assertThat(plan(standby).terms().source()).isEqualTo(origin);
     assertThat(cloneInPlace(standby, primary)).contains("pgBackRest");
+
+    // PostgreSQL does not count a bad page that only a backup has met.
+    Path table = table(primary);
+    byte[] page = Files.readAllBytes(table);
+    page[4000]++;
+    Files.write(table, page);
+    String damaged = repository.backUp();
+    assertThatThrownBy(() -> plan(standby)).hasMessageContainingAll(damaged, "only sound copy");
   }
 
   @Test
@@ -251,6 +273,13 @@ final class ReinitJobIT {
     setSynchronous(primary, "");
     assertThat(result.get().problem()).contains("withdrawn");
     assertThat(standby.data().isOverwritten()).isFalse();
+    CloneCheck unasked = new CloneCheck(standby.host(), runner, job, cluster.state());
+    assertThatThrownBy(() -> unasked.confirm(divergence, facts)).hasMessageContaining("withdrawn");
+
+    new ReinitRequest(standby.host().settings())
+        .submit(new Consent.ToReinit(0, false), new ReinitRequest.Terms("", false));
+    standby.await("the consent has lapsed", () -> standby.poll().consent().equals(Consent.NONE));
+    assertThat(standby.poll().reinit()).as("the stopped server stays condemned").isTrue();
   }
 
   @Test
