@@ -6,7 +6,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.rale.pg.config.Sibling;
-import org.rale.pg.host.Disk;
 import org.rale.pg.rules.Job;
 import org.rale.pg.server.JobTests;
 import org.rale.pg.server.Layout;
@@ -125,10 +124,7 @@ final class InPlaceRestoreJobIT {
     Path hidden = Files.move(last, cluster.shared("hidden").resolve(segment));
 
     server.complete(new Job.Revert());
-    // A crash before its last step makes the next agent repeat it.
-    Disk.replace(new Staging(server.host()).file("converting"), TestServer.ORDER);
-    server.restartAgent();
-    server.complete(new Job.Revert());
+
     new Staging(server.host()).discard();
 
     assertThat(server.data().file("global/pg_control")).doesNotExist();

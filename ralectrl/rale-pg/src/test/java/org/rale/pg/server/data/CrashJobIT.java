@@ -245,6 +245,37 @@ final class CrashJobIT {
         });
   }
 
+  @Test
+  void p15WayBackThatLacksCommitsIsKeptOnceAndNeverStarted(TestCluster cluster) throws Exception {
+    TestRepository repository = TestRepository.create(cluster, Layout.LINKED);
+    server = repository.primary();
+    server.insert("shared");
+    repository.backUp();
+    server.complete(
+        Order.Task.PREPARE_RESTORE, repository.inPlace(/* alone= */ true, "reserved=2"));
+    server.insert("lost");
+    String segment = server.value("select pg_walfile_name(pg_current_wal_lsn())");
+    server.stop();
+    addOwnFiles();
+    run(new Job.Convert(TestServer.ORDER));
+    Files.delete(repository.archived(segment + "-").get(0));
+    Work finish =
+        () -> {
+          conclude(new Job.Revert());
+          assertThat(server.data().kept()).hasSize(1);
+          assertThat(crashes.rowsIn(server.data().kept().get(0))).containsExactly("shared");
+        };
+    crashes.interruptSlow(
+        () -> conclude(new Job.Revert()),
+        () -> {
+          if (!server.data().whyNotRecovered().isEmpty()) {
+            finish.run();
+          }
+          requireWholeOrUnstartable(List.of());
+        },
+        finish);
+  }
+
   /** Without a control file, not even a start by hand works. */
   private void requireWholeOrUnstartable(List<List<String>> allowed) throws Exception {
     if (Files.exists(server.data().file("global/pg_control"))) {
