@@ -88,7 +88,12 @@ public final class Runner implements TestExecutionListener {
     List<String> totals = new ArrayList<>();
     runner.outcomes.forEach((outcome, count) -> totals.add(count + " " + outcome));
     System.out.println(String.join(", ", totals));
-    System.exit(runner.outcomes.containsKey("FAILED") ? 1 : 0);
+    boolean failed = runner.outcomes.containsKey("FAILED");
+    if (!failed && !runner.outcomes.containsKey("passed")) {
+      System.out.println("No test has run: supply what the skipped ones need.");
+      failed = true;
+    }
+    System.exit(failed ? 1 : 0);
   }
 
   private static void refuse(String message) {
