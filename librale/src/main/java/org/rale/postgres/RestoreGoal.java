@@ -1,8 +1,8 @@
 package org.rale.postgres;
 
 import java.nio.charset.StandardCharsets;
+import java.time.DateTimeException;
 import java.time.Instant;
-import java.time.format.DateTimeParseException;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -39,7 +39,7 @@ public record RestoreGoal(Optional<Instant> time, long timeline, String stanza, 
           timeline,
           stanza,
           repository);
-    } catch (DateTimeParseException e) {
+    } catch (DateTimeException e) {
       return null;
     }
   }
