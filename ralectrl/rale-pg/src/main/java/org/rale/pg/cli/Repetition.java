@@ -111,16 +111,17 @@ record Repetition(Arguments arguments, ClusterState state) {
         : goal.repository().equals(wanted.repository())) {
       return Optional.of(last);
     }
-    // While it can't be finished, another restore may be the only way on. Otherwise --force could
-    // be no more than a part of the repeated command.
-    boolean whole = CutoverControl.isWhole(state);
-    if (state.hasPrimary() && (whole || !arguments.force())) {
+    // Without a primary it can't be finished, and another restore may be the only way on.
+    if (state.hasPrimary()) {
       throw Failure.failed(
           "an earlier %s has not finished, and may have the same target, so nothing was done"
               .formatted(last.describe()),
           "Run %s. After that, any --to is a new restore, which discards the commits since."
                   .formatted(last.kind().finishCommand())
-              + (whole ? "" : " If it can't finish, and you do want a new restore, add --force."));
+              + (CutoverControl.isWhole(state)
+                  ? ""
+                  : " If a standby keeps it from finishing, stop that server's agent, and drop it"
+                        + " with rale-pg forget."));
     }
     return Optional.empty();
   }

@@ -96,13 +96,13 @@ final class RepetitionTest {
   }
 
   @Test
-  void forceRestoresAgainOnlyWhileAnUnknownRestoreCannotFinish() {
+  void forceMayBePartOfTheRepeatedCommandAndDoesNotRestoreAgain() {
     var wanted = new RestoreGoal(Optional.empty(), 0, "main", "ab");
     Map<String, String> forced = Map.of("--to", "latest", "--force", "true");
 
     assertThat(outcome(repetition(forced, OF_06), wanted)).isEqualTo("refuse");
     assertThat(outcome(repetition(Map.of(), OF_06, CLONING), wanted)).isEqualTo("refuse");
-    assertThat(outcome(repetition(forced, OF_06, CLONING), wanted)).isEqualTo("new");
+    assertThat(outcome(repetition(forced, OF_06, CLONING), wanted)).isEqualTo("refuse");
   }
 
   @Test
