@@ -16,6 +16,7 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalTime;
@@ -82,7 +83,12 @@ final class ArchitectureTest {
   /** For the schedule of backups. See {@link #clusterStateReadsNoClock}. */
   private static final DescribedPredicate<JavaClass> TIME_VALUES =
       belongToAnyOf(
-          Duration.class, Instant.class, LocalTime.class, OffsetDateTime.class, ZoneOffset.class);
+          DateTimeException.class,
+          Duration.class,
+          Instant.class,
+          LocalTime.class,
+          OffsetDateTime.class,
+          ZoneOffset.class);
 
   private static final DescribedPredicate<JavaClass> ANYTHING =
       resideOutsideOfPackage("org.rale..").as("anything outside RALE");
