@@ -165,7 +165,7 @@ public final class CutoverControl {
             cutover.kind().word(),
             overwrites
                 ? "overwrites the database, which may have begun. To stop it, and take any way back"
-                      + " that the plan has promised"
+                    + " that the plan has promised"
                 : "replaces the database. To prevent that",
             cutover.kind().finishCommand());
   }

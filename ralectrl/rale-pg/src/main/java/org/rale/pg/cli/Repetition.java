@@ -121,7 +121,7 @@ record Repetition(Arguments arguments, ClusterState state) {
               + (CutoverControl.isWhole(state)
                   ? ""
                   : " If a standby keeps it from finishing, stop that server's agent, and drop it"
-                        + " with rale-pg forget."));
+                      + " with rale-pg forget."));
     }
     return Optional.empty();
   }
