@@ -2,10 +2,10 @@ package org.rale.process.lab;
 
 import java.lang.reflect.Method;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.Semaphore;
-import java.util.stream.Stream;
+import java.util.Set;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.InvocationInterceptor;
 import org.junit.jupiter.api.extension.ParameterContext;
@@ -15,38 +15,40 @@ import org.opentest4j.TestAbortedException;
 
 /** Starts a test's cluster, limits its time, judges it, and keeps its logs if it fails. */
 final class ClusterExtension
-    implements org.junit.jupiter.api.extension.BeforeEachCallback,
-        ParameterResolver,
-        InvocationInterceptor {
-  static final int PARALLEL = Integer.getInteger("rale.lab.parallel", 1);
-  private static final Semaphore PLACES = new Semaphore(PARALLEL, true);
+    implements BeforeEachCallback, ParameterResolver, InvocationInterceptor {
 
   /**
    * Skips a test whose cluster can't be had. While resolving a parameter, that would be an error.
    */
   @Override
   public void beforeEach(ExtensionContext context) {
-    ClusterSpec.of(options(context));
+    ClusterSpec spec = spec(context);
+    Versions needs = test(context).versions();
+    Assumptions.assumeTrue(
+        spec.majorVersion() >= needs.since(), "it needs PostgreSQL " + needs.since() + " or later");
+    Assumptions.assumeTrue(
+        !needs.upgrades() || spec.newer() != null,
+        "it needs a later version of PostgreSQL to upgrade to");
   }
 
   @Override
   public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
-    return parameter.getParameter().getType() == PgCluster.class
+    return Set.of(PgCluster.class, ClusterSpec.class).contains(parameter.getParameter().getType())
         && context.getTestMethod().equals(Optional.of(parameter.getDeclaringExecutable()));
   }
 
   @Override
-  public PgCluster resolveParameter(ParameterContext parameter, ExtensionContext context) {
-    return new PgCluster(ClusterSpec.of(options(context)));
+  public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
+    ClusterSpec spec = spec(context);
+    return parameter.getParameter().getType() == ClusterSpec.class ? spec : new PgCluster(spec);
   }
 
-  private static WithCluster options(ExtensionContext context) {
-    return Stream.of(
-            context.getRequiredTestMethod().getAnnotation(WithCluster.class),
-            context.getRequiredTestClass().getAnnotation(WithCluster.class))
-        .filter(Objects::nonNull)
-        .findFirst()
-        .orElse(ClusterSpec.DEFAULTS);
+  private static TestMethod test(ExtensionContext context) {
+    return new TestMethod(context.getRequiredTestMethod());
+  }
+
+  private static ClusterSpec spec(ExtensionContext context) {
+    return ClusterSpec.of(test(context).cluster(), context::getConfigurationParameter);
   }
 
   @Override
@@ -60,6 +62,11 @@ final class ClusterExtension
   public void interceptTestMethod(
       Invocation<Void> test, ReflectiveInvocationContext<Method> call, ExtensionContext context)
       throws Throwable {
+    if (call.getArguments().stream().anyMatch(ClusterSpec.class::isInstance)) {
+      // The test starts and judges its cluster itself.
+      test.proceed();
+      return;
+    }
     String name = call.getTargetClass().getSimpleName() + "." + call.getExecutable().getName();
     PgCluster cluster =
         (PgCluster)
@@ -68,12 +75,12 @@ final class ClusterExtension
                 .findFirst()
                 .orElseThrow(
                     () -> new IllegalArgumentException(name + " has no PgCluster parameter"));
-    PLACES.acquire();
+
     try (cluster) {
       try {
         cluster.start();
         org.junit.jupiter.api.Assertions.assertTimeoutPreemptively(
-            Duration.ofSeconds(options(context).limitSeconds()),
+            Duration.ofSeconds(test(context).cluster().limitSeconds()),
             () -> {
               test.proceed();
               context.publishReportEntry(cluster.judge());
@@ -92,8 +99,6 @@ final class ClusterExtension
       if (Boolean.getBoolean("rale.lab.keep")) {
         context.publishReportEntry("logs in " + cluster.keepLogs(name));
       }
-    } finally {
-      PLACES.release();
     }
   }
 }

@@ -5,13 +5,17 @@ import static org.rale.process.lab.Unchecked.unchecked;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Scanner;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Assumptions;
 
 /**
  * The parameters of a cluster, as {@link WithCluster} describes them.
  *
+ * @param newer the programs of a later major version, if there are any
  * @param releases the release of each machine
  */
 public record ClusterSpec(
@@ -19,6 +23,7 @@ public record ClusterSpec(
     String mode,
     String failover,
     Path postgresql,
+    @Nullable Path newer,
     List<Release> releases,
     List<String> settings,
     List<String> agentSettings) {
@@ -28,9 +33,7 @@ public record ClusterSpec(
     require(servers >= 2 && servers <= 7, "servers must be between 2 and 7");
     require(mode.matches("on|strict|off"), "mode must be on, strict or off");
     require(failover.matches("fast|lease"), "failover must be fast or lease");
-    require(
-        Files.isExecutable(postgresql.resolve("postgres")),
-        "there is no PostgreSQL in " + postgresql);
+    requirePrograms(postgresql);
     for (Release release : releases) {
       require(Files.exists(release.jar("raled")), release.root() + " is not a built checkout");
     }
@@ -38,31 +41,47 @@ public record ClusterSpec(
 
   /** Returns the cluster that the system properties describe. */
   public static ClusterSpec fromProperties() {
-    return of(DEFAULTS);
+    return of(DEFAULTS, name -> Optional.ofNullable(System.getProperty(name)));
   }
 
-  static ClusterSpec of(WithCluster given) {
+  /** The values of {@code rale.lab.NAME} for one run of a test. */
+  interface Options {
+    Optional<String> get(String property);
+
+    default String choose(String given, String name, String standard) {
+      return given.isEmpty() ? get("rale.lab." + name).orElse(standard) : given;
+    }
+  }
+
+  static ClusterSpec of(WithCluster given, Options options) {
     int servers =
-        given.servers() > 0 ? given.servers() : Integer.parseInt(choose("", "servers", "2"));
-    String mode = choose(given.mode(), "mode", "on");
+        given.servers() > 0
+            ? given.servers()
+            : Integer.parseInt(options.choose("", "servers", "2"));
+    String mode = options.choose(given.mode(), "mode", "on");
     Assumptions.assumeFalse(
         mode.equals("off") && given.failover().equals("fast"), "mode off has no fast failover");
     String bin = System.getenv().getOrDefault("RALE_PG_BIN", "/usr/lib/postgresql/15/bin");
+    String newer = options.choose("", "newer", "");
     return new ClusterSpec(
         servers,
         mode,
-        mode.equals("off") ? "lease" : choose(given.failover(), "failover", "fast"),
-        Path.of(choose(given.postgresql(), "postgresql", bin)).toAbsolutePath(),
-        releases(Math.max(3, servers), choose(given.olderMachines(), "olderMachines", "")),
+        mode.equals("off") ? "lease" : options.choose(given.failover(), "failover", "fast"),
+        Path.of(options.choose("", "postgresql", bin)).toAbsolutePath(),
+        newer.isEmpty() ? null : Path.of(newer).toAbsolutePath(),
+        releases(
+            Math.max(3, servers),
+            options.choose(given.olderMachines(), "olderMachines", ""),
+            options.choose("", "older", "")),
         List.of(given.settings()),
         List.of(given.agentSettings()));
   }
 
-  private static List<Release> releases(int machines, String numbers) {
+  private static List<Release> releases(int machines, String numbers, String older) {
     require(
         numbers.matches("|all|[1-%1$d](,[1-%1$d])*".formatted(machines)),
         "olderMachines must be \"all\" or numbers of machines");
-    String older = choose("", "older", "");
+
     Assumptions.assumeTrue(numbers.isEmpty() || !older.isEmpty(), "no older release was given");
     return IntStream.rangeClosed(1, machines)
         .mapToObj(
@@ -73,8 +92,10 @@ public record ClusterSpec(
         .toList();
   }
 
-  private static String choose(String given, String property, String standard) {
-    return given.isEmpty() ? System.getProperty("rale.lab." + property, standard) : given;
+  private static void requirePrograms(Path directory) {
+    require(
+        Files.isExecutable(directory.resolve("postgres")),
+        "there is no PostgreSQL in " + directory);
   }
 
   private static void require(boolean condition, String message) {
@@ -85,10 +106,20 @@ public record ClusterSpec(
 
   /** Asks PostgreSQL's program, so that a test can be skipped before its cluster starts. */
   public int majorVersion() {
+    return majorVersion(postgresql);
+  }
+
+  static int majorVersion(Path postgresql) {
+    requirePrograms(postgresql);
     ProcessBuilder command = new ProcessBuilder(postgresql.resolve("postgres").toString(), "-V");
     try (Scanner output = new Scanner(unchecked(command::start).inputReader())) {
       return Integer.parseInt(output.findInLine("[0-9]+"));
     }
+  }
+
+  /** Returns {@link #newer}, for a test that declares {@link Versions#upgrades}. */
+  public String upgradeTarget() {
+    return Objects.requireNonNull(newer).toString();
   }
 
   public boolean isFast() {

@@ -6,18 +6,17 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rale.process.Until;
 
 /** The judges notice what they are there for. */
-@Tag("laboratory")
+@WithCluster
 @org.junit.jupiter.api.Timeout(900)
 class JudgesIT {
   @Test
-  void harnessDetectsKilledSessionDisconnectedStandbyAndLostCommit() {
-    try (PgCluster cluster = new PgCluster(ClusterSpec.fromProperties())) {
+  void harnessDetectsKilledSessionDisconnectedStandbyAndLostCommit(ClusterSpec spec) {
+    try (PgCluster cluster = new PgCluster(spec)) {
       cluster.start();
       Server primary = cluster.primary();
       primary.sql(
@@ -35,8 +34,8 @@ class JudgesIT {
   }
 
   @Test
-  void harnessDetectsTwoWritableServersAfterManualPromotion() {
-    try (PgCluster cluster = new PgCluster(ClusterSpec.fromProperties())) {
+  void harnessDetectsTwoWritableServersAfterManualPromotion(ClusterSpec spec) {
+    try (PgCluster cluster = new PgCluster(spec)) {
       cluster.start();
       Server standby = cluster.standby();
       standby.agent().and(standby.guard()).suspend();
@@ -47,21 +46,22 @@ class JudgesIT {
   }
 
   @Test
-  void harnessDetectsSplitBrainWhenFencingIsPatchedOut(@TempDir Path scratch) throws IOException {
-    assertVerdictAfterCut(ProductCanary.NO_FENCE, scratch, "two writable servers");
+  void harnessDetectsSplitBrainWhenFencingIsPatchedOut(ClusterSpec spec, @TempDir Path scratch)
+      throws IOException {
+    assertVerdictAfterCut(spec, ProductCanary.NO_FENCE, scratch, "two writable servers");
   }
 
   @Test
-  void harnessDetectsLostCommitsWhenSynchronousWaitIsPatchedOut(@TempDir Path scratch)
-      throws IOException {
-    assumeTrue(ClusterSpec.fromProperties().isSynchronous(), "mode off has no such wait");
-    assertVerdictAfterCut(ProductCanary.NO_SYNCHRONOUS_WAIT, scratch, "lost commits");
+  void harnessDetectsLostCommitsWhenSynchronousWaitIsPatchedOut(
+      ClusterSpec spec, @TempDir Path scratch) throws IOException {
+    assumeTrue(spec.isSynchronous(), "mode off has no such wait");
+    assertVerdictAfterCut(spec, ProductCanary.NO_SYNCHRONOUS_WAIT, scratch, "lost commits");
   }
 
   /** LostPrimaryIT shows that the unpatched product survives this fault. */
-  private static void assertVerdictAfterCut(ProductCanary canary, Path scratch, String verdict)
-      throws IOException {
-    try (PgCluster cluster = new PgCluster(ClusterSpec.fromProperties())) {
+  private static void assertVerdictAfterCut(
+      ClusterSpec spec, ProductCanary canary, Path scratch, String verdict) throws IOException {
+    try (PgCluster cluster = new PgCluster(spec)) {
       canary.start(cluster, scratch);
       // A primary that happened to be frozen at the cut would commit nothing more.
       Server former = cluster.awaitWritesAfter(Duration.ofSeconds(3));

@@ -301,6 +301,11 @@ public final class Server extends Machine {
     return sql("select pg_postmaster_start_time()");
   }
 
+  /** Returns the timeline on which this primary writes. */
+  public long timeline() {
+    return Long.parseLong(sql("select left(pg_walfile_name(pg_current_wal_lsn()), 8)"), 16);
+  }
+
   public int majorVersion() {
     return Integer.parseInt(read(DATA + "/PG_VERSION").strip());
   }

@@ -45,10 +45,13 @@ public final class Store {
     ask(Map.of("command", "DELETE", "key", PREFIX + key));
   }
 
+  /** Deletes all keys at one moment. */
   public void deleteAll() {
+    List<Map<String, String>> deletions = new ArrayList<>();
     for (JsonNode key : ask(Map.of("command", "KEYS", "prefix", PREFIX)).path("keys")) {
-      delete(key.asText().substring(PREFIX.length()));
+      deletions.add(Map.of("command", "DELETE", "key", key.asText()));
     }
+    ask(Map.of("command", "TXN", "then", deletions));
   }
 
   /** Returns what the agents see. */

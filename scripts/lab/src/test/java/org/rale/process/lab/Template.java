@@ -30,7 +30,14 @@ record Template(Path directory) {
   private static void make(ClusterSpec spec, Path directory) {
     ClusterSpec standard =
         new ClusterSpec(
-            spec.servers(), "on", "fast", spec.postgresql(), spec.releases(), List.of(), List.of());
+            spec.servers(),
+            "on",
+            "fast",
+            spec.postgresql(),
+            null,
+            spec.releases(),
+            List.of(),
+            List.of());
     try (PgCluster cluster = new PgCluster(standard)) {
       try {
         cluster.createMachines(null);

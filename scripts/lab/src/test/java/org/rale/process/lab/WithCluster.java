@@ -26,9 +26,6 @@ public @interface WithCluster {
   /** The setting failover: fast or lease. Mode off implies lease. */
   String failover() default "";
 
-  /** The directory of PostgreSQL's programs. */
-  String postgresql() default "";
-
   /**
    * The machines that are set up and started with the checkout in {@code rale.lab.older}: "all", or
    * numbers such as "2,3". The test is skipped without that property.

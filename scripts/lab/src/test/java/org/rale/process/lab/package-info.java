@@ -31,7 +31,8 @@
  * </pre>
  *
  * <p>A {@code ParameterizedTest} takes {@link WithCluster} instead of {@link ClusterTest}, and the
- * cluster as its last parameter.
+ * cluster as its last parameter. {@link Versions} chooses among the versions of PostgreSQL, and
+ * {@link Alone} keeps other clusters away.
  *
  * <ul>
  *   <li>{@link PgCluster} finds servers and waits for them. {@link Store} has keys and problem

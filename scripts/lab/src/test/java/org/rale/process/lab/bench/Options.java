@@ -49,6 +49,7 @@ final class Options {
             "on",
             FAILOVER,
             standard.postgresql(),
+            null,
             standard.releases(),
             List.of("shared_buffers = " + (128 + DIRTY_MEGABYTES) + "MB"),
             // The lock must outlast a run of pgbench for which its agent is suspended.

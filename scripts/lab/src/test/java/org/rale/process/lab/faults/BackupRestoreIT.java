@@ -14,6 +14,7 @@ import org.rale.process.lab.Job;
 import org.rale.process.lab.Machine;
 import org.rale.process.lab.PgCluster;
 import org.rale.process.lab.Server;
+import org.rale.process.lab.Versions;
 import org.rale.process.lab.WithCluster;
 
 /** The commands backup and restore, with pgBackRest and a shared directory. */
@@ -45,6 +46,7 @@ class BackupRestoreIT {
   }
 
   @ClusterTest
+  @Versions(oldestAndNewest = true)
   void restoreToTimeBeforeFailoverCanBeFollowedByRestoreToTimeAfterIt(PgCluster cluster) {
     Server former = enableBackups(cluster, "02:00");
     Moment early = Moment.now(cluster);

@@ -2,6 +2,7 @@ package org.rale.process.lab.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.rale.process.lab.Alone;
 import org.rale.process.lab.ClusterTest;
 import org.rale.process.lab.Machine;
 import org.rale.process.lab.PgCluster;
@@ -9,6 +10,7 @@ import org.rale.process.lab.Server;
 import org.rale.process.lab.WithCluster;
 
 /** Routine work beside eight busy loops for each core. */
+@Alone
 class BusyMachineIT {
   @ClusterTest
   @WithCluster(limitSeconds = 600)

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.rale.process.Until;
 import org.rale.process.lab.ClusterTest;
 import org.rale.process.lab.PgCluster;
 import org.rale.process.lab.Server;
+import org.rale.process.lab.Versions;
 import org.rale.process.lab.WithCluster;
 
 /** Each command with --in-place is killed in each phase, and is then finished or undone (P-15). */
@@ -40,11 +40,9 @@ class InPlaceIT {
   }
 
   @ClusterTest
-  @EnabledIfSystemProperty(named = "rale.lab.newer", matches = ".+")
+  @Versions(upgrades = true)
   void upgradeKilledInAnyPhaseIsFinishedOrUndone(PgCluster cluster) {
-    String[] upgrade = {
-      "upgrade", "--to", System.getProperty("rale.lab.newer"), "--in-place", "--yes"
-    };
+    String[] upgrade = {"upgrade", "--to", cluster.spec().upgradeTarget(), "--in-place", "--yes"};
     int version = cluster.primary().majorVersion();
     for (Interruption phase :
         List.of(Interruption.PREPARING, Interruption.STOPPING, Interruption.CONVERTING)) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.util.List;
 import org.rale.process.Until;
+import org.rale.process.lab.Alone;
 import org.rale.process.lab.ClusterTest;
 import org.rale.process.lab.PgCluster;
 import org.rale.process.lab.Server;
@@ -25,6 +26,7 @@ class LeaseFailoverIT {
   }
 
   @ClusterTest
+  @Alone
   void agentFencesInTimeWhileStoreAndGuardHang(PgCluster cluster) {
     new SuspensionIT().agentFencesInTimeWhileStoreAndGuardHang(cluster);
   }

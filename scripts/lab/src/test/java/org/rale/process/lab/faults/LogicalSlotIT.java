@@ -1,25 +1,19 @@
 package org.rale.process.lab.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.time.Duration;
-import org.junit.jupiter.api.BeforeAll;
 import org.rale.process.Until;
-import org.rale.process.lab.ClusterSpec;
 import org.rale.process.lab.ClusterTest;
 import org.rale.process.lab.Fault;
 import org.rale.process.lab.PgCluster;
 import org.rale.process.lab.Server;
+import org.rale.process.lab.Versions;
 import org.rale.process.lab.WithCluster;
 
 /** A logical slot that was created with the option failover follows the primary. */
+@Versions(since = 17, oldestAndNewest = true)
 class LogicalSlotIT {
-  @BeforeAll
-  static void needsSlotSynchronization() {
-    assumeTrue(
-        ClusterSpec.fromProperties().majorVersion() >= 17, "it needs PostgreSQL 17 or later");
-  }
 
   @ClusterTest
   @WithCluster(settings = "wal_level = logical", limitSeconds = 480)

@@ -10,10 +10,12 @@ import org.rale.process.lab.PgCluster;
 import org.rale.process.lab.Processes;
 import org.rale.process.lab.Server;
 import org.rale.process.lab.StandardFault;
+import org.rale.process.lab.Versions;
 
 /** The primary's machine falls silent. */
 class LostPrimaryIT {
   @ClusterTest
+  @Versions(oldestAndNewest = true)
   void formerPrimaryRejoinsWithoutCloneAfterPowerLoss(PgCluster cluster) {
     Server former = cluster.primary();
     StandardFault.POWER_OFF.survive(cluster, Duration.ZERO);

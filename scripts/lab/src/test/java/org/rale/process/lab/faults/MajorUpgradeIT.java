@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.util.EnumSet;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.rale.postgres.ProblemCode;
 import org.rale.process.Until;
 import org.rale.process.lab.ClusterTest;
@@ -13,14 +12,16 @@ import org.rale.process.lab.Fault;
 import org.rale.process.lab.Machine;
 import org.rale.process.lab.PgCluster;
 import org.rale.process.lab.Server;
+import org.rale.process.lab.Versions;
 import org.rale.process.lab.WithCluster;
 
 /** The command upgrade, to the programs that {@code --newer} names. */
-@EnabledIfSystemProperty(named = "rale.lab.newer", matches = ".+")
+@Versions(upgrades = true)
 @WithCluster(limitSeconds = 1800)
 class MajorUpgradeIT {
-  private static final String NEWER = System.getProperty("rale.lab.newer", "");
-  private static final String[] UPGRADE = {"upgrade", "--to", NEWER, "--yes"};
+  private static String[] upgrade(PgCluster cluster) {
+    return new String[] {"upgrade", "--to", cluster.spec().upgradeTarget(), "--yes"};
+  }
 
   @ClusterTest
   @WithCluster(failover = "fast", limitSeconds = 900)
@@ -52,7 +53,7 @@ class MajorUpgradeIT {
             + " datname = 'template0'";
     String before = primary.sql(properties);
 
-    standby.ralePg(UPGRADE).require();
+    standby.ralePg(upgrade(cluster)).require();
     assertThat(primary.majorVersion()).isGreaterThan(version).isEqualTo(standby.majorVersion());
     assertThat(primary.sql(properties)).isEqualTo(before);
     assertThat(primary.sql("table fleeting")).isEqualTo("2");
@@ -64,7 +65,7 @@ class MajorUpgradeIT {
     assertThat(primary.read(Server.DATA + "/notes.txt")).isEqualTo("mine");
     assertThat(standby.ralePg("config", "show").require()).contains("swordfish");
     assertThat(standby.ralePg("history").require()).contains("upgrade to a new major version");
-    assertThat(standby.ralePg(UPGRADE).require()).contains("already runs");
+    assertThat(standby.ralePg(upgrade(cluster)).require()).contains("already runs");
     Until.holds("the old version's files are gone", () -> !primary.exists(Interruption.STAGING));
     assertThat(primary.shell("ls " + location).lines()).hasSize(1);
 
@@ -80,6 +81,7 @@ class MajorUpgradeIT {
    * most of them.
    */
   @ClusterTest
+  @Versions(upgrades = true, oldestAndNewest = true)
   void clusterGoesThroughBackupFailoverRewindSwitchoverRestoreAndUpgrade(PgCluster cluster) {
     Server first = BackupRestoreIT.enableBackups(cluster, "02:00");
     int version = first.majorVersion();
@@ -132,7 +134,7 @@ class MajorUpgradeIT {
         .contains("HAS JUST BEEN MADE");
     cluster.load().requireRestored(primary, again.before(), again.after());
 
-    cluster.awaitHealthy().ralePg(UPGRADE).require();
+    cluster.awaitHealthy().ralePg(upgrade(cluster)).require();
     assertThat(cluster.servers()).allMatch(server -> server.majorVersion() > version);
     assertThat(primary.ralePg("backup", "list", "--output", "json").json().get("ranges"))
         .hasSize(1);
@@ -142,15 +144,15 @@ class MajorUpgradeIT {
   void upgradeKilledInAnyPhaseLeavesTheOldOrTheNewVersion(PgCluster cluster) {
     int version = cluster.primary().majorVersion();
     for (Interruption phase : EnumSet.range(Interruption.PREPARING, Interruption.CONVERTING)) {
-      phase.strike(cluster, UPGRADE);
+      phase.strike(cluster, upgrade(cluster));
       assertThat(cluster.servers())
           .as("after %s", phase)
           .allMatch(server -> server.majorVersion() == version);
     }
-    Server primary = Interruption.COMMITTED.strike(cluster, UPGRADE);
+    Server primary = Interruption.COMMITTED.strike(cluster, upgrade(cluster));
     assertThat(cluster.servers()).allMatch(server -> server.majorVersion() > version);
     // The programs are the same, although the words are not.
-    primary.ralePg("upgrade", "--to", NEWER + "/", "--yes").require();
+    primary.ralePg("upgrade", "--to", cluster.spec().upgradeTarget() + "/", "--yes").require();
     cluster.store().awaitNoProblem(ProblemCode.CUTOVER_UNFINISHED);
   }
 
@@ -163,25 +165,26 @@ class MajorUpgradeIT {
         .contains("install the new version");
 
     primary.sql("create extension hstore");
-    String control = standby.shell(NEWER + "/pg_config --sharedir") + "/extension";
+    String control =
+        standby.shell(cluster.spec().upgradeTarget() + "/pg_config --sharedir") + "/extension";
     standby.shellAsRoot(
         "mount -t tmpfs -o mode=755 lab /mnt; cp %1$s/plpgsql* /mnt; mount --bind /mnt %1$s"
             .formatted(control));
-    assertThat(primary.ralePg(UPGRADE).requireExit(1))
+    assertThat(primary.ralePg(upgrade(cluster)).requireExit(1))
         .contains(standby + ": ", "lacks the extension hstore");
     standby.shellAsRoot("umount " + control);
 
     String settings = standby.read(Server.DATA + "/postgresql.conf");
     standby.configure("a_removed_setting = on");
-    assertThat(primary.ralePg(UPGRADE).requireExit(1)).contains("a_removed_setting");
+    assertThat(primary.ralePg(upgrade(cluster)).requireExit(1)).contains("a_removed_setting");
     standby.write(Server.DATA + "/postgresql.conf", settings);
 
     primary.sql("create table odd (procedure regproc)");
-    assertThat(primary.ralePg(UPGRADE).requireExit(1)).contains("public.odd.procedure");
+    assertThat(primary.ralePg(upgrade(cluster)).requireExit(1)).contains("public.odd.procedure");
     primary.sql("drop table odd");
 
     standby.disk().nearlyFill();
-    assertThat(primary.ralePg(UPGRADE).requireExit(1)).contains("disk space is needed");
+    assertThat(primary.ralePg(upgrade(cluster)).requireExit(1)).contains("disk space is needed");
     assertThat(primary.startTime()).isEqualTo(started);
   }
 
@@ -195,11 +198,13 @@ class MajorUpgradeIT {
     Server primary = cluster.primary();
     int version = primary.majorVersion();
     String programs = Machine.SHARED + "/bin";
-    primary.shell("mkdir %1$s; ln -s %2$s/* %1$s; rm %1$s/pg_upgrade".formatted(programs, NEWER));
+    primary.shell(
+        "mkdir %1$s; ln -s %2$s/* %1$s; rm %1$s/pg_upgrade"
+            .formatted(programs, cluster.spec().upgradeTarget()));
     primary.write(
         programs + "/pg_upgrade",
         "#!/bin/sh\n%s/pg_upgrade \"$@\" && test -e %s/global/pg_control\n"
-            .formatted(NEWER, Server.DATA));
+            .formatted(cluster.spec().upgradeTarget(), Server.DATA));
     primary.shell("chmod +x " + programs + "/pg_upgrade");
 
     String output = primary.ralePg("upgrade", "--to", programs, "--yes").requireExit(1);
@@ -220,8 +225,11 @@ class MajorUpgradeIT {
     cluster
         .standby()
         .configure("archive_mode = on", "archive_command = 'cp %p " + Machine.SHARED + "'");
-    assertThat(primary.ralePg(UPGRADE).requireExit(1)).contains("overwrite history files");
-    assertThat(primary.ralePg("upgrade", "--to", NEWER, "--dry-run", "--force").require())
+    assertThat(primary.ralePg(upgrade(cluster)).requireExit(1)).contains("overwrite history files");
+    assertThat(
+            primary
+                .ralePg("upgrade", "--to", cluster.spec().upgradeTarget(), "--dry-run", "--force")
+                .require())
         .contains("old one's WAL archive", "as the superuser");
   }
 }

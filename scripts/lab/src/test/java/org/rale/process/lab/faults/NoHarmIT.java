@@ -15,6 +15,7 @@ import org.rale.process.lab.Log;
 import org.rale.process.lab.PgCluster;
 import org.rale.process.lab.Server;
 import org.rale.process.lab.Session;
+import org.rale.process.lab.Versions;
 import org.rale.process.lab.WithCluster;
 
 /**
@@ -175,6 +176,7 @@ class NoHarmIT {
   }
 
   @ClusterTest
+  @Versions(oldestAndNewest = true)
   void formerPrimaryThatHasNotDivergedIsNotRewound(PgCluster cluster) {
     Server former = cluster.primary();
     Fault stop = former.stopAgent();

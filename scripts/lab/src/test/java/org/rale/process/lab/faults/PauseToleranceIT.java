@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.rale.postgres.Key;
 import org.rale.process.Until;
+import org.rale.process.lab.Alone;
 import org.rale.process.lab.Baseline;
 import org.rale.process.lab.ClusterTest;
 import org.rale.process.lab.Fault;
@@ -22,6 +23,7 @@ class PauseToleranceIT {
 
   @ClusterTest
   @WithCluster(servers = 2, mode = "on", failover = "fast")
+  @Alone
   void stallsWithinPauseToleranceCauseNoFailoverButCutOffPrimaryIsReplaced(PgCluster cluster) {
     Server primary = cluster.primary();
     Server standby = cluster.standby();
@@ -48,6 +50,7 @@ class PauseToleranceIT {
 
   @ClusterTest
   @WithCluster(servers = 2, mode = "on", failover = "fast")
+  @Alone
   void leaseLengthensWithNetworkLatencyAndShortensAfterwards(PgCluster cluster) {
     Server primary = cluster.primary();
     cluster.expectDisruption("a retransmission may cost the standby its place");

@@ -8,6 +8,7 @@ import java.util.List;
 import org.rale.postgres.ArchiveRetention;
 import org.rale.postgres.ProblemCode;
 import org.rale.process.Until;
+import org.rale.process.lab.Alone;
 import org.rale.process.lab.Baseline;
 import org.rale.process.lab.ClusterTest;
 import org.rale.process.lab.Fault;
@@ -31,6 +32,7 @@ import org.rale.process.lab.WithCluster;
           + "/%f; test ! -e $f && touch $f"
           + " && { test ! -e ../slow || sleep 6; } && wc -c <%p >$f'"
     })
+@Alone
 class PlannedStopIT {
   private static final int ROUNDS = Integer.getInteger("rale.lab.rounds", 1);
   private static final Duration LIMIT = Duration.ofSeconds(5);

@@ -1,7 +1,6 @@
 package org.rale.process.lab.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -10,26 +9,20 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
-import org.junit.jupiter.api.BeforeAll;
 import org.rale.postgres.ProblemCode;
 import org.rale.process.Until;
-import org.rale.process.lab.ClusterSpec;
 import org.rale.process.lab.ClusterTest;
 import org.rale.process.lab.Fault;
 import org.rale.process.lab.PgCluster;
 import org.rale.process.lab.Server;
+import org.rale.process.lab.Versions;
 import org.rale.process.lab.WithCluster;
 
 /** Other consumers of the primary's WAL go on after it has changed. */
+@Versions(since = 17)
 class ReplicationClientsIT {
   private static final List<String> EVENTS =
       List.of("switchover", "switchover", "kill", "power off", "stop");
-
-  @BeforeAll
-  static void needsSlotSynchronization() {
-    assumeTrue(
-        ClusterSpec.fromProperties().majorVersion() >= 17, "it needs PostgreSQL 17 or later");
-  }
 
   /**
    * The properties rale.lab.seed and rale.lab.rounds choose the sequence. Each step has a time

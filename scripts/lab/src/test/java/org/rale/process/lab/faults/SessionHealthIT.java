@@ -1,7 +1,6 @@
 package org.rale.process.lab.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -13,15 +12,17 @@ import org.rale.process.lab.Job;
 import org.rale.process.lab.PgCluster;
 import org.rale.process.lab.Server;
 import org.rale.process.lab.Session;
+import org.rale.process.lab.Versions;
 import org.rale.process.lab.WithCluster;
 
 /** Clients cannot connect or commit, although the agent's own session works. */
 @WithCluster(servers = 2, mode = "on")
 class SessionHealthIT {
   @ClusterTest
+  @Versions(since = 15) // Earlier versions log in without those files.
   void serversRestartAfterTheirSharedMemoryIsRemoved(PgCluster cluster) {
     Server primary = cluster.primary();
-    assumeTrue(primary.majorVersion() >= 15, "earlier versions log in without those files");
+
     cluster.expectDisruption("shared memory is removed");
     for (Server server : List.of(primary, cluster.standby())) {
       String started = server.sql("select pg_postmaster_start_time()");

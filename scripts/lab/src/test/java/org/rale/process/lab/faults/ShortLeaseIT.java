@@ -3,6 +3,7 @@ package org.rale.process.lab.faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
+import org.rale.process.lab.Alone;
 import org.rale.process.lab.Baseline;
 import org.rale.process.lab.ClusterTest;
 import org.rale.process.lab.Fault;
@@ -13,6 +14,7 @@ import org.rale.process.lab.WithCluster;
 
 /** What must not disturb a primary with fast failover. */
 @WithCluster(failover = "fast")
+@Alone
 class ShortLeaseIT {
   @ClusterTest
   void writesContinueWithoutStore(PgCluster cluster) {

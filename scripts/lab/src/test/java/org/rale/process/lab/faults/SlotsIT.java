@@ -7,10 +7,12 @@ import org.rale.process.lab.ClusterTest;
 import org.rale.process.lab.Fault;
 import org.rale.process.lab.PgCluster;
 import org.rale.process.lab.Server;
+import org.rale.process.lab.Versions;
 import org.rale.process.lab.WithCluster;
 
 /** Physical slots retain the WAL that an absent server needs, but only within their limits. */
 @WithCluster(settings = "wal_keep_size = 32MB", agentSettings = "slot_size = 1GB")
+@Versions(oldestAndNewest = true)
 class SlotsIT {
   @ClusterTest
   void returningServerIsClonedOnlyIfItsMissedWalExceededSlotSize(PgCluster cluster) {

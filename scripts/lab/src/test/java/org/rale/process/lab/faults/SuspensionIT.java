@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import org.rale.process.Until;
+import org.rale.process.lab.Alone;
 import org.rale.process.lab.Baseline;
 import org.rale.process.lab.ClusterTest;
 import org.rale.process.lab.PgCluster;
@@ -58,6 +59,7 @@ class SuspensionIT {
 
   /** Only the agent is left to watch the time, and it is waiting for answers. */
   @ClusterTest
+  @Alone
   void agentFencesInTimeWhileStoreAndGuardHang(PgCluster cluster) {
     Server primary = cluster.primary();
     Processes postgres = primary.postgres();

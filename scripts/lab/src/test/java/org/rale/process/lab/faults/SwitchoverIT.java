@@ -8,8 +8,10 @@ import org.rale.process.lab.ClusterTest;
 import org.rale.process.lab.PgCluster;
 import org.rale.process.lab.Server;
 import org.rale.process.lab.StandardFault;
+import org.rale.process.lab.Versions;
 
 /** Planned changes of the primary. They lose nothing, even in mode off. */
+@Versions(oldestAndNewest = true)
 class SwitchoverIT {
   @ClusterTest
   void switchoverMovesPrimaryToAnyStandbyOrToNamedOne(PgCluster cluster) {

@@ -7,6 +7,7 @@ import org.rale.process.lab.Fault;
 import org.rale.process.lab.Machine;
 import org.rale.process.lab.PgCluster;
 import org.rale.process.lab.Server;
+import org.rale.process.lab.Versions;
 import org.rale.process.lab.WithCluster;
 
 /** Much WAL costs no clone while there is room for it, and no outage when there is none. */
@@ -56,6 +57,7 @@ class WalRetentionIT {
 
   @ClusterTest
   @WithCluster(settings = "wal_keep_size = 0", agentSettings = "slot_size = 0")
+  @Versions(oldestAndNewest = true)
   void formerPrimaryIsRewoundAlthoughSuccessorRemovedWalOfLastCommonCheckpoint(PgCluster cluster) {
     Server former = cluster.primary();
     removeFromPrimary(cluster, failOverLongAfterCheckpoint(cluster));
@@ -63,6 +65,7 @@ class WalRetentionIT {
   }
 
   @ClusterTest
+  @Versions(oldestAndNewest = true)
   void rewindFetchesRemovedWalFromThePrimary(PgCluster cluster) {
     Server former = cluster.primary();
     removeByCheckpoint(former, failOverLongAfterCheckpoint(cluster));
@@ -78,6 +81,7 @@ class WalRetentionIT {
         "restore_command = 'cp " + Machine.SHARED + "/%f %p'"
       },
       agentSettings = "slot_size = 0")
+  @Versions(oldestAndNewest = true)
   void rewindFetchesRemovedWalFromTheArchive(PgCluster cluster) {
     Server former = cluster.primary();
     String segment = failOverLongAfterCheckpoint(cluster);

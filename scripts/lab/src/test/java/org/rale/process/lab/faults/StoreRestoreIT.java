@@ -1,0 +1,68 @@
+package org.rale.process.lab.faults;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.rale.process.lab.Machine.RALED_CONF;
+
+import java.time.Duration;
+import java.util.regex.Pattern;
+import org.rale.process.Until;
+import org.rale.process.lab.ClusterTest;
+import org.rale.process.lab.Machine;
+import org.rale.process.lab.PgCluster;
+import org.rale.process.lab.Processes;
+import org.rale.process.lab.Server;
+import org.rale.process.lab.WithCluster;
+
+/** The store forgets which server has the latest commits. */
+@WithCluster(servers = 2, mode = "on")
+class StoreRestoreIT {
+  private static final String BACKUP = Machine.SHARED + "/rale.backup";
+
+  @ClusterTest
+  void serverWithAllCommitsIsAwaitedAfterRestoreOfBackupThatNamesAnother(PgCluster cluster) {
+    Server stale = cluster.primary();
+    cluster.witness().ralectrl("BACKUP", BACKUP).require();
+    stale.stopAgent();
+    Server latest = cluster.awaitWritesAfter(Duration.ofSeconds(1));
+    long timeline = latest.timeline();
+    latest.stopAgent();
+    cluster.machines().forEach(Machine::stopRaled);
+    replaceStore(cluster.witness(), "--restore " + BACKUP);
+    cluster
+        .servers()
+        .forEach(
+            server ->
+                replaceStore(server, "--rejoin --server " + cluster.witness().address() + ":7401"));
+
+    stale.startAgent();
+    Pattern advice = Pattern.compile("waiting for " + latest + ".*failover --to " + stale);
+    Until.holds(
+        stale + " waits for " + latest,
+        () -> advice.matcher(stale.ralePg("status").output()).find());
+    assertThat(cluster.recover()).isSameAs(latest);
+    assertThat(latest.timeline()).isGreaterThan(timeline);
+    assertThat(latest.ralePg("history").require()).contains("restored or emptied");
+  }
+
+  /** Only the agents' keys go, since without their logins they could not reach the store. */
+  @ClusterTest
+  void runningServersChooseAPrimaryOnANewTimelineAfterTheStoreIsEmptied(PgCluster cluster) {
+    Server former = cluster.primary();
+    long timeline = former.timeline();
+    Processes postgres = former.postgres();
+    cluster.expectDisruption("the store is emptied");
+    cluster.store().deleteAll();
+    postgres.awaitExit();
+    Server primary = cluster.awaitHealthy();
+    assertThat(primary.timeline()).isGreaterThan(timeline);
+    assertThat(primary.ralePg("history").require()).contains("restored or emptied");
+    cluster.switchOver();
+  }
+
+  private static void replaceStore(Machine machine, String options) {
+    machine.shell(
+        "raled --config %s --pid-file %s/store/raled.pid %s --replace --exit-when-done"
+            .formatted(RALED_CONF, Machine.HOME, options));
+    machine.startRaled();
+  }
+}
