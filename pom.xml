@@ -104,10 +104,12 @@
     <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>
     <!-- -DskipTests leaves out all tests, -DskipITs those with real daemons. -->
     <skipTests>false</skipTests>
-    <!-- The tag that mvn verify omits, and the tags that each phase omits. See the first three profiles. -->
-    <test.omitted.tag>release</test.omitted.tag>
-    <test.unit.omitted />
-    <test.it.omitted />
+    <!-- JUnit's tag expressions for the tests that run. See the first five profiles. -->
+    <test.unit.tags>!slow &amp; !release</test.unit.tags>
+    <test.it.tags>smoke</test.it.tags>
+    <test.unit.groups />
+    <test.it.groups />
+    <test.hint.skip>${skipTests}</test.hint.skip>
     <!-- Unit tests run in two JVMs, each class in one of them. A JVM ends before the optimizing compiler
          would pay off, and has about one core, so its collector needs no threads. -->
     <test.forks>2</test.forks>
@@ -118,6 +120,7 @@
     <!-- Extra options that a module gives Error Prone, and that a profile gives the test JVM. -->
     <errorprone.module.args />
     <coverage.args />
+    <build.directory.name>target</build.directory.name>
   </properties>
 
   <dependencyManagement>
@@ -281,6 +284,7 @@
   </dependencyManagement>
 
   <build>
+    <directory>${project.basedir}/${build.directory.name}</directory>
     <pluginManagement>
       <plugins>
         <!-- Empties target/lib, so that outdated jars are never installed. -->
@@ -332,6 +336,7 @@
           <artifactId>maven-compiler-plugin</artifactId>
           <version>${compiler-plugin.version}</version>
           <configuration>
+            <proc>none</proc>
             <showWarnings>true</showWarnings>
             <compilerArgs>
               <!-- processing: annotations without a processor are fine. serial: RALE doesn't use Java
@@ -344,38 +349,6 @@
               <arg>-XDstringConcat=inline</arg>
             </compilerArgs>
           </configuration>
-          <executions>
-            <!-- Error Prone and NullAway check only main code; on tests they would take minutes. -->
-            <execution>
-              <id>default-compile</id>
-              <configuration>
-                <compilerArgs combine.children="append">
-                  <arg>-XDcompilePolicy=simple</arg>
-                  <arg>--should-stop=ifError=FLOW</arg>
-                  <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-                  <arg>-Xplugin:ErrorProne ${errorprone.args} -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=org.rale ${errorprone.module.args}</arg>
-                </compilerArgs>
-                <annotationProcessorPaths>
-                  <path>
-                    <groupId>com.google.errorprone</groupId>
-                    <artifactId>error_prone_core</artifactId>
-                    <version>${errorprone.version}</version>
-                  </path>
-                  <path>
-                    <groupId>com.uber.nullaway</groupId>
-                    <artifactId>nullaway</artifactId>
-                    <version>${nullaway.version}</version>
-                  </path>
-                </annotationProcessorPaths>
-              </configuration>
-            </execution>
-            <execution>
-              <id>default-testCompile</id>
-              <configuration>
-                <proc>none</proc>
-              </configuration>
-            </execution>
-          </executions>
         </plugin>
 
         <plugin>
@@ -404,7 +377,7 @@
             <includes>
               <include>**/*Test.java</include>
             </includes>
-            <excludedGroups>${test.unit.omitted}</excludedGroups>
+            <groups>${test.unit.groups}</groups>
             <forkCount>${test.forks}</forkCount>
             <reuseForks>true</reuseForks>
             <!-- StartAttachListener: otherwise Jazzer attaches by sending QUIT, which stops a JVM that
@@ -428,7 +401,7 @@
             </includes>
             <!-- Otherwise Failsafe honors only skipITs. -->
             <skipTests>${skipTests}</skipTests>
-            <excludedGroups>${test.it.omitted}</excludedGroups>
+            <groups>${test.it.groups}</groups>
             <forkCount>1</forkCount>
             <reuseForks>true</reuseForks>
             <!-- The programs raise the limit on certificate chains before their first use of TLS.
@@ -619,7 +592,7 @@
   </build>
 
   <profiles>
-    <!-- mvn test omits tagged tests, and mvn verify adds the slow ones. A class named with -Dtest runs whole. -->
+    <!-- The tags apply unless -Dtest names a class, which then runs whole. -->
     <profile>
       <id>unit-tiers</id>
       <activation>
@@ -628,30 +601,8 @@
         </property>
       </activation>
       <properties>
-        <test.unit.omitted>slow,release</test.unit.omitted>
+        <test.unit.groups>${test.unit.tags}</test.unit.groups>
       </properties>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-surefire-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>slow-tests</id>
-                <phase>integration-test</phase>
-                <goals>
-                  <goal>test</goal>
-                </goals>
-                <configuration>
-                  <groups>slow,release</groups>
-                  <excludedGroups>${test.omitted.tag}</excludedGroups>
-                  <reportsDirectory>${project.build.directory}/slow-reports</reportsDirectory>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
     </profile>
 
     <!-- Likewise, a class named with -Dit.test runs whole. scripts/lab/test runs the tag "laboratory". -->
@@ -663,11 +614,84 @@
         </property>
       </activation>
       <properties>
-        <test.it.omitted>${test.omitted.tag},laboratory</test.it.omitted>
+        <test.it.groups>(${test.it.tags}) &amp; !laboratory</test.it.groups>
       </properties>
     </profile>
 
-    <!-- mvn package -Dquick builds only the programs: no tests and no static checks. -->
+    <!-- Each test belongs to exactly one of plain mvn verify, -Pslow-tests and -Prelease-tests. -->
+    <profile>
+      <id>slow-tests</id>
+      <properties>
+        <test.unit.tags>slow &amp; !release</test.unit.tags>
+        <test.it.tags>!smoke &amp; !release</test.it.tags>
+        <test.hint.skip>true</test.hint.skip>
+        <maven.javadoc.skip>true</maven.javadoc.skip>
+      </properties>
+    </profile>
+
+    <!-- The canaries are a separate part of the release check. -->
+    <profile>
+      <id>release-tests</id>
+      <properties>
+        <test.unit.tags>release &amp; !canary</test.unit.tags>
+        <test.it.tags>release</test.it.tags>
+        <test.hint.skip>true</test.hint.skip>
+        <maven.javadoc.skip>true</maven.javadoc.skip>
+      </properties>
+    </profile>
+
+    <profile>
+      <id>all-tests</id>
+      <properties>
+        <test.unit.tags>any() | none()</test.unit.tags>
+        <test.it.tags>any() | none()</test.it.tags>
+        <test.hint.skip>true</test.hint.skip>
+      </properties>
+    </profile>
+
+    <!-- scripts/check runs mvn compile -Pstatic-checks: Error Prone and NullAway, on the main code. With a
+         directory of its own, it never takes unchecked classes for up to date, and can run beside the tests. -->
+    <profile>
+      <id>static-checks</id>
+      <properties>
+        <build.directory.name>target/checked</build.directory.name>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default-compile</id>
+                <configuration>
+                  <compilerArgs combine.children="append">
+                    <arg>-XDcompilePolicy=simple</arg>
+                    <arg>--should-stop=ifError=FLOW</arg>
+                    <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+                    <arg>-Xplugin:ErrorProne ${errorprone.args} -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=org.rale ${errorprone.module.args}</arg>
+                  </compilerArgs>
+                  <annotationProcessorPaths>
+                    <path>
+                      <groupId>com.google.errorprone</groupId>
+                      <artifactId>error_prone_core</artifactId>
+                      <version>${errorprone.version}</version>
+                    </path>
+                    <path>
+                      <groupId>com.uber.nullaway</groupId>
+                      <artifactId>nullaway</artifactId>
+                      <version>${nullaway.version}</version>
+                    </path>
+                  </annotationProcessorPaths>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+
+    <!-- mvn package -Dquick builds only the programs, and compiles no tests. -->
     <profile>
       <id>quick</id>
       <activation>
@@ -687,8 +711,6 @@
               <execution>
                 <id>default-compile</id>
                 <configuration>
-                  <proc>none</proc>
-                  <annotationProcessorPaths combine.self="override" />
                   <compilerArgs combine.self="override">
                     <arg>-XDstringConcat=inline</arg>
                   </compilerArgs>
@@ -703,14 +725,6 @@
           </plugin>
         </plugins>
       </build>
-    </profile>
-
-    <!-- mvn verify -Pall-tests includes the tests tagged "release". -->
-    <profile>
-      <id>all-tests</id>
-      <properties>
-        <test.omitted.tag>nothing</test.omitted.tag>
-      </properties>
     </profile>
 
     <!-- Each javac brings new warnings. They are shown, but only those of Java 17, the version we

@@ -130,6 +130,28 @@
           <skip>true</skip>
         </configuration>
       </plugin>
+      <!-- This module is the last of the build. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <version>${antrun-plugin.version}</version>
+        <executions>
+          <execution>
+            <id>name-remaining-tests</id>
+            <phase>verify</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <skip>${test.hint.skip}</skip>
+              <target>
+                <echo level="info" message="These were the quick tests. scripts/release-check runs the rest: the static checks," />
+                <echo level="info" message="the slow tests, and those with PostgreSQL. See docs/CONTRIBUTING.md." />
+              </target>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
 </project>

@@ -45,6 +45,7 @@ public class CanaryTest {
 
   /** The timeout is for bugs that cause an endless loop. */
   @Tag("release")
+  @Tag("canary")
   @ParameterizedTest(name = "{0}", allowZeroInvocations = true)
   @MethodSource("org.rale.canary.Canary#runnable")
   @Timeout(value = 60, unit = TimeUnit.MINUTES, threadMode = ThreadMode.SEPARATE_THREAD)

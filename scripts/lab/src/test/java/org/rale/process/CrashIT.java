@@ -8,6 +8,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
@@ -45,6 +46,7 @@ class CrashIT {
   }
 
   @Test
+  @Tag("smoke")
   void aKilledLeaderIsReplacedAndComesBackWithAllData() throws Exception {
     Daemon old = cluster.leader();
     assertThat(old.ask("PUT before 1")).isEqualTo("OK: 1");
