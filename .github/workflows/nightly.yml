@@ -11,14 +11,11 @@ jobs:
     runs-on: [self-hosted, linux]
     timeout-minutes: 720
     env:
-      OLDEST: ${{ vars.OLDEST_POSTGRESQL }}
-      NEWEST: ${{ vars.NEWEST_POSTGRESQL }}
+      POSTGRESQL: ${{ vars.POSTGRESQL }}
     steps:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # The upgrade tests build the last release.
-      - run: scripts/release-check --postgresql "$OLDEST" tests canaries jobs laboratory package
-      - run: scripts/release-check --postgresql "$NEWEST" postgresql
-        if: ${{ !cancelled() }}
+      - run: xargs -n 1 echo --postgresql <<<"$POSTGRESQL" | xargs scripts/release-check
       - run: scripts/lab/search 240
         if: ${{ !cancelled() }}

@@ -13,10 +13,9 @@ jobs:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # The upgrade tests build the last release.
-      - run: scripts/release-check --postgresql "$OLDEST" --postgresql "$NEWEST"
+      - run: xargs -n 1 echo --postgresql <<<"$POSTGRESQL" | xargs scripts/release-check
         env:
-          OLDEST: ${{ vars.OLDEST_POSTGRESQL }}
-          NEWEST: ${{ vars.NEWEST_POSTGRESQL }}
+          POSTGRESQL: ${{ vars.POSTGRESQL }}
       - run: scripts/package
       - uses: actions/upload-artifact@v4
         with:

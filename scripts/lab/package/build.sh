@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# What scripts/package-trial builds into $cache: a Debian system, and the package of an older commit.
+# What the trials and the release check build into $cache: a Debian system, earlier releases, and packages.
 # shellcheck disable=SC2154 # variables of scripts/package-trial
 
 # cached NAME COMMAND...: unless $cache/NAME exists, the command creates it under the name that it gets as its last
@@ -55,7 +55,21 @@ debian() {
   chroot "$root" apt-get -q update && chroot "$root" apt-get -q -y install "${libraries[@]%%_*}"
 }
 
+# built_release COMMIT: prints the directory of a built checkout.
+built_release() {
+  local name
+  name=release-$(git rev-parse --verify "$1^{commit}") && cached "$name" scripts/lab/build-commit "$1" && echo "$cache/$name"
+}
+
 # older_package DIR: the .deb of commit $from.
 older_package() {
-  scripts/lab/build-commit "$from" "$1/clone" && "$1/clone/scripts/package" --output "$1" deb && rm -rf "$1/clone"
+  local checkout
+  checkout=$(built_release "$from") && "$checkout/scripts/package" --output "$1" deb
+}
+
+# current_packages DIR: all packages of this checkout that this machine can build.
+current_packages() {
+  local kinds=(deb tar)
+  ! command -v rpmbuild >/dev/null || kinds+=(rpm)
+  scripts/package --output "$1" "${kinds[@]}"
 }

@@ -3,6 +3,7 @@ package org.rale.pg.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
+import org.junit.jupiter.api.Assumptions;
 import org.rale.pg.host.Host;
 
 /** A version of PostgreSQL that was given to scripts/lab/jobs. */
@@ -38,6 +39,8 @@ public enum Installation {
   }
 
   public Path programs() {
+    Assumptions.assumeTrue(
+        this != OLDER || Boolean.getBoolean("rale.jobs.upgrades"), "it needs an earlier version");
     String directory = System.getProperty("rale.jobs." + option);
     assertThat(directory).withFailMessage("this test can't run without --%s", option).isNotEmpty();
     return Path.of(directory);
