@@ -93,23 +93,6 @@ public final class WalDirectory {
   }
 
   /**
-   * Returns whether no record follows the one that ends here; false if in doubt. PostgreSQL fills
-   * the rest of a page with zeros, and a record begins with its length.
-   */
-  public boolean endsAt(Position end, ControlFile control) {
-    long offset = end.lsn() % control.segmentSize();
-    ByteBuffer length = ByteBuffer.allocate(Integer.BYTES);
-    try (FileChannel channel =
-        FileChannel.open(file(segmentAt(end.timeline(), end.lsn(), control.segmentSize())))) {
-      return hasPage(channel, end.lsn() - offset, offset - offset % control.pageSize())
-          && channel.read(length, offset) == Integer.BYTES
-          && length.getInt(0) == 0;
-    } catch (IOException e) {
-      return false;
-    }
-  }
-
-  /**
    * Returns the last written pages of a segment, without trailing zeros; empty if it is unreadable,
    * or only waits to be reused.
    *

@@ -31,17 +31,6 @@ final class Forks {
     return seen.position().isAfter(fork) || (commits && !exact && fork.lsn() != Long.MAX_VALUE);
   }
 
-  /**
-   * Returns whether a switchover has left the WAL ending at the fork, so that nothing is to undo.
-   */
-  static boolean wasDrainedAt(Observation seen, Position fork, Shutdown shutdown) {
-    return !seen.position().isAfter(fork)
-        && shutdown
-            .drained()
-            .filter(drained -> drained.exact() && drained.end().equals(fork))
-            .isPresent();
-  }
-
   /** Returns whether commits beyond the fork are known, or likely, to have been acknowledged. */
   static boolean mayHoldAcknowledged(Observation seen, Position fork, Position lastFlushed) {
     if (seen.data().role() == Data.Role.UNMANAGED || seen.cluster().isAbandoned(fork.timeline())) {

@@ -44,9 +44,8 @@ public sealed interface Input {
    * {@link Command.Drain} has stopped the primary.
    *
    * @param end a position after every commit of a session, synchronous or not
-   * @param exact whether pg_wal was seen to have no later record
    */
-  record Drained(Position end, boolean exact) implements Input {}
+  record Drained(Position end) implements Input {}
 
   record JobAdvanced(Progress progress) implements Input {}
 

@@ -9,6 +9,7 @@ public sealed interface Job {
   /** Returns whether it works on the data directory, whose server must be stopped. */
   default boolean changesData() {
     return this instanceof Initdb
+        || this instanceof Recover
         || this instanceof Rewind
         || this instanceof Clone
         || this instanceof OfCutover;
@@ -32,6 +33,9 @@ public sealed interface Job {
    * nothing, and is refused if the source is unreachable, rejects the login or is in recovery.
    */
   record Inspect(Address source) implements Job {}
+
+  /** Runs the crash recovery with which a {@link Rewind} begins, and which needs no primary. */
+  record Recover() implements Job {}
 
   /**
    * Runs pg_rewind on the stopped server. Its WAL beyond the fork is copied aside first if that
@@ -138,8 +142,17 @@ public sealed interface Job {
      *     timeline's number, it is whether they have one on that timeline
      * @param differs whether the two servers were seen to have different WAL before the fork. It is
      *     compared only if a forced failover or a restore has abandoned the fork's timeline
+     * @param endsAtFork whether a former primary has provably written nothing that the primary
+     *     lacks. If its timeline could be another of the same number, the two were also seen to
+     *     have the same WAL
      */
-    record Inspected(Wal primary, long oldest, long streamable, boolean commits, boolean differs)
+    record Inspected(
+        Wal primary,
+        long oldest,
+        long streamable,
+        boolean commits,
+        boolean differs,
+        boolean endsAtFork)
         implements Result {}
   }
 }

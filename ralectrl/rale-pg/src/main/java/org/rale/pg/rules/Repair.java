@@ -67,6 +67,7 @@ final class Repair {
     /** The timeline on which the server was last started since it was cleared; 0 if it was not. */
     long startedOn;
 
+    boolean recovered;
     boolean skipsArchive;
     long reachableSince = LONG_AGO;
     long notBefore = LONG_AGO;
@@ -209,16 +210,31 @@ final class Repair {
       return jobs.isReplacingData();
     }
     reportWaiting();
-    // Only pg_rewind may have to wait for the first checkpoint after a promotion.
-    if ((job instanceof Job.Rewind
-            ? leader.state() == Member.State.PRIMARY
-            : leader.acceptsWrites())
+    if (leader.acceptsWrites()
         && !seen.paused()
         && jobs.isFree()
         && seen.now() >= findings.notBefore) {
-      proceed(seen, job);
+      if (job instanceof Job.Rewind && leader.state() != Member.State.PRIMARY) {
+        recoverMeanwhile(seen);
+      } else {
+        proceed(seen, job);
+      }
     }
     return true;
+  }
+
+  /**
+   * pg_rewind may have to wait for the first checkpoint after a promotion, but its crash recovery
+   * need not.
+   */
+  private void recoverMeanwhile(Observation seen) {
+    if (!findings.recovered
+        && seen.server() instanceof Server.Stopped stopped
+        && stopped.ending() == Server.Ending.CRASHED) {
+      findings.recovered = true;
+      // If it fails, the rewind repeats it and reports the failure.
+      jobs.run(new Job.Recover(), (later, result) -> {});
+    }
   }
 
   /** No server is stopped for a clone that would be refused. */
@@ -330,6 +346,7 @@ final class Repair {
         unmanagedSince != 0
             && unmanagedSince != seen.position().timeline()
             && fork.timeline() == unmanagedSince;
+    boolean contained = found.endsAtFork() && !began.running() && !seen.running();
     comparison.inspected(began, found);
     if (comparison.differs()) {
       plan(
@@ -339,12 +356,13 @@ final class Repair {
           new Job.Clone(from, null, /* keep= */ true));
     } else if (suspicion == Suspicion.FORCED_FAILOVER) {
       findings.problem = null;
-    } else if (hidden || Forks.isLookalike(seen, found.primary(), fork) || fork.timeline() == 0) {
+    } else if (hidden
+        || (!contained && Forks.isLookalike(seen, found.primary(), fork))
+        || fork.timeline() == 0) {
       plan(
           "this server's timeline history does not match the primary's",
           new Job.Clone(from, null, hidden || abandoned || found.commits()));
-    } else if (Forks.hasDiverged(seen, fork, found.commits())
-        && !(Forks.wasDrainedAt(seen, fork, shutdown) && !found.commits())) {
+    } else if (!contained && Forks.hasDiverged(seen, fork, found.commits())) {
       boolean forced = abandoned && seen.position().isAfter(fork);
       boolean keep =
           forced || (found.commits() && Forks.mayHoldAcknowledged(seen, fork, lastFlushed));

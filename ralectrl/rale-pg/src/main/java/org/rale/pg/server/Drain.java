@@ -87,11 +87,8 @@ final class Drain {
       host.log()
           .info(
               "skipped the shutdown checkpoint, because it would be slow: {} has all WAL", standby);
-      return Optional.of(
-          new Input.Drained(
-              end,
-              Processes.await(STEP_MS, CHECK_MS, postmaster::hasExited)
-                  && wal.endsAt(end, control)));
+      Processes.await(STEP_MS, CHECK_MS, postmaster::hasExited);
+      return Optional.of(new Input.Drained(end));
     } catch (SQLException | IOException | OperationException e) {
       host.log().warn("clients must wait for a shutdown checkpoint: {}", e.getMessage());
       return Optional.empty();

@@ -22,6 +22,7 @@ import org.rale.pg.server.data.Replacement;
 import org.rale.pg.server.data.Staging;
 import org.rale.pg.server.rejoin.Clone;
 import org.rale.pg.server.rejoin.CloneCheck;
+import org.rale.pg.server.rejoin.CrashRecovery;
 import org.rale.pg.server.rejoin.Divergence;
 import org.rale.pg.server.rejoin.Rewind;
 import org.rale.pg.server.session.Source;
@@ -71,7 +72,7 @@ public final class JobRun {
       if (job.changesData() && !Processes.killPostgres(host.data().path())) {
         throw new OperationException("could not kill PostgreSQL's processes: check the disk");
       }
-      if (job instanceof Job.Rewind || job instanceof Job.Clone) {
+      if (job instanceof Job.Recover || job instanceof Job.Rewind || job instanceof Job.Clone) {
         // The rules may have decided before the backup was restored.
         RecoveryTarget.requireNone(host.data());
       }
@@ -108,11 +109,14 @@ public final class JobRun {
           facts.oldest(),
           source.streamableFrom(facts),
           divergence.hasCommits(facts),
-          divergence.differsBeforeFork(source, facts, cluster));
-    } else if (job instanceof Job.Rewind rewind) {
-      // pg_rewind may have to run crash recovery, which reads the configuration.
+          divergence.differsBeforeFork(source, facts, cluster),
+          divergence.endsAtFork(source, facts, cluster));
+    } else if (job instanceof Job.Recover) {
       configuration.ensureLoadable();
-      host.data().restrictPermissions();
+      return new CrashRecovery(host, runner, progress, local.wal().end().lsn()).run();
+    } else if (job instanceof Job.Rewind rewind) {
+      // Its crash recovery reads the configuration.
+      configuration.ensureLoadable();
       return new Rewind(host, runner, rewind, progress)
           .run(local, divergence, new UnarchivedWal(host, local, cluster));
     } else if (job instanceof Job.CheckClone check) {

@@ -123,17 +123,6 @@ class WalDirectoryTest {
     assertThat(TimelineHistory.derive(FOURTH, 3)).isEqualTo(TimelineHistory.KEPT_FREE);
   }
 
-  @Test
-  void walEndsOnlyWhereAWrittenPageHasNoFurtherRecord() throws IOException {
-    segment(1, SEGMENT, SEGMENT, 0);
-    Path file = wal.file(WalDirectory.segmentAt(1, SEGMENT, SEGMENT));
-    Files.write(file, ByteBuffer.wrap(Files.readAllBytes(file)).putInt(40, 24).array());
-    assertThat(wal.endsAt(new Position(1, SEGMENT + 64), CONTROL)).isTrue();
-    for (long lsn : List.of(SEGMENT + 40, SEGMENT + PAGE + 64, 2 * SEGMENT + 64)) {
-      assertThat(wal.endsAt(new Position(1, lsn), CONTROL)).as("at %d", lsn).isFalse();
-    }
-  }
-
   private void history(long timeline, String text) throws IOException {
     Files.writeString(wal.file(TimelineHistory.fileName(timeline)), text);
   }

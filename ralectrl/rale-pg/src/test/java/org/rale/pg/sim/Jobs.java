@@ -42,6 +42,8 @@ final class Jobs {
       then(300, 1500, () -> finish(trialResult()));
     } else if (job instanceof Job.Inspect inspect) {
       connect(inspect.source(), this::inspect);
+    } else if (job instanceof Job.Recover) {
+      then(100, 2000, this::recover);
     } else if (job instanceof Job.Rewind rewind) {
       connect(rewind.source(), source -> rewind(source, rewind));
     } else if (job instanceof Job.CheckClone check) {
@@ -190,7 +192,37 @@ final class Jobs {
             source.disk.oldest,
             source.disk.streamable(),
             commits,
-            machine.disk != null && differsBeforeFork(machine.disk, source.disk)));
+            machine.disk != null && differsBeforeFork(machine.disk, source.disk),
+            machine.disk != null && endsAtFork(machine.disk, source.disk)));
+  }
+
+  /** Only where a timeline is in doubt does this see more than the history files. */
+  private boolean endsAtFork(Disk own, Disk source) {
+    Position fork = own.log.wal().forkFrom(source.log.wal());
+    boolean compared =
+        own.role == Data.Role.UNMANAGED || world.store.state().isAbandoned(fork.timeline());
+    return own.system.equals(source.system)
+        && own.ending != Server.Ending.IN_RECOVERY
+        && own.log.position().equals(fork)
+        && !machine.has(Trouble.JOBS_FAIL)
+        && (!compared || (fork.lsn() > source.oldest && source.log.contains(own.log)));
+  }
+
+  /** Single-user mode ends with a shutdown record on the old timeline. */
+  private void recover() {
+    Disk disk = machine.disk;
+    if (machine.postgres != null || !disk.isUsable() || machine.has(Trouble.JOBS_FAIL)) {
+      finish(new Job.Result.Failed("crash recovery failed"));
+      return;
+    }
+    Stint ending =
+        new Stint(machine.name, disk.log.timeline(), disk.log.complete(), disk.log.stint().managed);
+    ending.end += Log.RECORD;
+    disk.log = ending.upTo(ending.end);
+    disk.redo = ending.end;
+    disk.ending = Server.Ending.CLEAN;
+    disk.unloggedRows = false;
+    finish(new Job.Result.Done());
   }
 
   /** This needs the segment on both servers, and can't read the last page of a stopped standby. */
@@ -218,7 +250,8 @@ final class Jobs {
     } else if (!disk.isUsable() || machine.has(Trouble.JOBS_FAIL) || fork < disk.oldest) {
       machine.suspect = true;
       finish(new Job.Result.Failed("pg_rewind failed"));
-    } else if (source.rewindTimeline() == disk.log.timeline() || fork >= disk.log.recordEnd()) {
+    } else if (source.rewindTimeline() == disk.log.timeline()
+        || (fork >= disk.log.recordEnd() && disk.ending != Server.Ending.CRASHED)) {
       finish(new Job.Result.Done());
     } else {
       KeptData.rewinds(machine, source.disk.log, job, fork);

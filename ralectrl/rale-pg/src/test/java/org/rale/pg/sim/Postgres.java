@@ -326,11 +326,10 @@ final class Postgres {
                               && link.flushed >= stint.end)) {
             Position end = disk.log.position();
             // A background process may write another record.
-            boolean exact = world.dice.chance(0.8);
-            write(exact ? 0 : 1);
+            write(world.dice.chance(0.8) ? 0 : 1);
             world.saw(Seen.DRAINED);
             end();
-            agent.deliver(new Input.Drained(end, exact));
+            agent.deliver(new Input.Drained(end));
           }
         };
   }

@@ -8,6 +8,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.rules.Action;
+import org.rale.pg.rules.Server;
 import org.rale.postgres.Answer;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
@@ -66,6 +67,8 @@ final class ScenarioConditions {
     return switch (verb) {
       case "runs" -> () -> machine.postgres != null;
       case "uninterrupted" -> () -> before != null && machine.postgres == before;
+      case "crashed" ->
+          () -> machine.postgres == null && machine.disk.ending == Server.Ending.CRASHED;
       case "writable" -> machine::isWritable;
       case "frozen" -> () -> machine.postgres != null && machine.postgres.frozen;
       case "commits" ->

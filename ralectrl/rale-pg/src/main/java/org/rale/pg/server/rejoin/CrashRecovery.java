@@ -16,6 +16,7 @@ import org.rale.pg.host.Runner;
 import org.rale.pg.host.StallWatch;
 import org.rale.pg.host.WalDirectory;
 import org.rale.pg.rules.Data;
+import org.rale.pg.rules.Job;
 import org.rale.postgres.Progress;
 import org.rale.postgres.Text;
 
@@ -23,7 +24,7 @@ import org.rale.postgres.Text;
  * Brings a crashed primary to the clean shutdown that pg_rewind requires. pg_rewind would do that
  * itself, but the checkpoints of its recovery remove the very WAL that it reads next.
  */
-final class CrashRecovery {
+public final class CrashRecovery {
   /** The most that every platform accepts. */
   private static final String ALL_WAL = "2047GB";
 
@@ -43,7 +44,7 @@ final class CrashRecovery {
   /**
    * @param end where the local WAL ends
    */
-  CrashRecovery(Host host, Runner runner, Consumer<Progress> progress, long end)
+  public CrashRecovery(Host host, Runner runner, Consumer<Progress> progress, long end)
       throws IOException, OperationException {
     this.host = host;
     this.runner = runner;
@@ -53,14 +54,14 @@ final class CrashRecovery {
     this.first = control.checkpoint();
   }
 
-  /**
-   * Returns why recovery failed; empty if it succeeded or was not needed. It may be interrupted.
-   */
-  String run() throws IOException, OperationException {
+  /** Does nothing if no recovery is needed. It may be interrupted. */
+  public Job.Result run() throws IOException, OperationException {
     DataDirectory data = host.data();
+    data.restrictPermissions();
+    data.removeLockFiles();
     // A standby would write WAL on a timeline that belongs to another server.
     if (!data.wasWritten(control) || control.state() == ControlFile.State.SHUT_DOWN) {
-      return "";
+      return new Job.Result.Done();
     }
     if (data.role(control) == Data.Role.PRIMARY) {
       // The checkpoint of this recovery must not look like a promotion by hand.
@@ -90,10 +91,10 @@ final class CrashRecovery {
     }
     // The exit code also tells of the session after the recovery, which is of no interest.
     if (data.control().state() == ControlFile.State.SHUT_DOWN) {
-      return "";
+      return new Job.Result.Done();
     }
     output.lines().forEach(host.log()::info);
-    return "the crash recovery before pg_rewind failed: " + output.error();
+    return new Job.Result.Failed("the crash recovery before pg_rewind failed: " + output.error());
   }
 
   /** Reports the replay, and then the checkpoint that ends it. */

@@ -20,6 +20,7 @@ import org.rale.pg.host.Segments;
 import org.rale.pg.host.TimelineHistory;
 import org.rale.pg.host.WalDirectory;
 import org.rale.pg.host.WalExcerpt;
+import org.rale.pg.host.WalReader;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Job;
 import org.rale.pg.server.session.Source;
@@ -30,6 +31,7 @@ import org.rale.postgres.Text;
 /** The local WAL that the primary lacks. */
 public final class Divergence {
   private static final int COPIES_KEPT = 10;
+  private static final long STEP_BYTES = 16 << 20;
   private static final String NOTE = "README";
   private static final Pattern COPY_NAME = Pattern.compile("\\d+-\\d{8}-\\d{6}");
   private static final Pattern END_OF_WAL =
@@ -73,9 +75,51 @@ public final class Divergence {
   public boolean differsBeforeFork(Source source, Source.Facts primary, ClusterState cluster)
       throws IOException, OperationException {
     Position fork = local.wal().forkFrom(primary.wal());
-    if (!local.system().equals(primary.system()) || !cluster.isAbandoned(fork.timeline())) {
+    return local.system().equals(primary.system())
+        && cluster.isAbandoned(fork.timeline())
+        && !isSameBefore(fork, source, primary).orElse(true);
+  }
+
+  /** See {@link Job.Result.Inspected#endsAtFork}. It reads all WAL since the last checkpoint. */
+  public boolean endsAtFork(Source source, Source.Facts primary, ClusterState cluster)
+      throws IOException, OperationException {
+    Position fork = local.wal().forkFrom(primary.wal());
+    if (!local.system().equals(primary.system())
+        || fork.lsn() == Long.MAX_VALUE
+        || local.wal().end().isAfter(fork)) {
       return false;
     }
+    boolean mayLookAlike =
+        local.role() == Data.Role.UNMANAGED || cluster.isAbandoned(fork.timeline());
+    return hasWrittenExactlyUpTo(fork)
+        && (!mayLookAlike || isSameBefore(fork, source, primary).orElse(false));
+  }
+
+  private boolean hasWrittenExactlyUpTo(Position fork) {
+    try {
+      ControlFile control = host.data().control();
+      if (!host.data().wasWritten(control)) {
+        return false;
+      }
+      WalReader reader = new WalReader(wal, control, local.wal().end().timeline());
+      while (!reader.advance(STEP_BYTES)) {
+        if (runner.cancelled()) {
+          return false;
+        }
+      }
+      return reader.end().equals(fork) && reader.isFollowedByNothing();
+    } catch (IOException | OperationException e) {
+      host.log()
+          .warn(
+              "could not find the end of this server's WAL, so it counts as diverged: "
+                  + e.getMessage());
+      return false;
+    }
+  }
+
+  /** Compares the last pages before the fork; empty if either server lacks them. */
+  private Optional<Boolean> isSameBefore(Position fork, Source source, Source.Facts primary)
+      throws IOException, OperationException {
     ControlFile control = host.data().control();
     long end = local.wal().end().lsn();
     // A primary fills its last page with zeros, but a standby leaves what the file held before.
@@ -84,13 +128,14 @@ public final class Divergence {
     }
     end = Math.min(end, fork.lsn());
     if (end <= 0) {
-      return false;
+      return Optional.empty();
     }
     long size = control.segmentSize();
     Optional<WalExcerpt> own =
         wal.tail(new Segments(local.wal(), size).nameAt(end - 1), end, control);
-    return own.isPresent()
-        && source.hasOtherWal(new Segments(primary.wal(), size).nameAt(end - 1), own.get());
+    return own.isEmpty()
+        ? Optional.empty()
+        : source.hasSameWal(new Segments(primary.wal(), size).nameAt(end - 1), own.get());
   }
 
   /**

@@ -76,10 +76,9 @@ public final class Rewind {
     own.save(primary.system());
     host.log().info("rewinding this server to the primary at " + job.source().display());
     moveInnerTablespaces();
-    data.removeLockFiles();
-    String failure = new CrashRecovery(host, runner, progress, local.wal().end().lsn()).run();
-    if (!failure.isEmpty()) {
-      return new Job.Result.Failed(failure);
+    Job.Result recovery = new CrashRecovery(host, runner, progress, local.wal().end().lsn()).run();
+    if (!(recovery instanceof Job.Result.Done)) {
+      return recovery;
     }
     Runner.Output output;
     try {

@@ -284,13 +284,13 @@ public final class Source {
   }
 
   /**
-   * Returns whether a WAL segment differs from an excerpt; false if the server lacks the segment,
-   * or the role may not read it.
+   * Returns whether a WAL segment has an excerpt; empty if the server lacks the segment, or the
+   * role may not read it.
    */
-  public boolean hasOtherWal(String segment, WalExcerpt excerpt)
+  public Optional<Boolean> hasSameWal(String segment, WalExcerpt excerpt)
       throws IOException, OperationException {
     if (!mayReadFiles()) {
-      return false;
+      return Optional.empty();
     }
     // A recycled file has an older page address.
     List<String> hashes =
@@ -303,7 +303,7 @@ public final class Source {
                     excerpt.offset(),
                     excerpt.length(),
                     excerpt.segmentAddress()));
-    return !hashes.isEmpty() && !hashes.contains(excerpt.sha256());
+    return hashes.stream().findFirst().map(excerpt.sha256()::equals);
   }
 
   /** Copies so many bytes, a multiple of 1 MB, of a file below the data directory. */

@@ -1,0 +1,209 @@
+package org.rale.pg.host;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.channels.FileChannel;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+import org.rale.postgres.Position;
+
+/**
+ * Finds the end of the valid records in pg_wal, as recovery would. pg_waldump can't serve for that:
+ * it fails in the same way at the end of the WAL and after a read error, and can't continue where
+ * it has stopped. The layouts are those of PostgreSQL's xlog_internal.h and xlogrecord.h. It is not
+ * thread-safe.
+ */
+public final class WalReader {
+  // XLogPageHeaderData
+  private static final int PAGE_FLAGS = 2;
+  private static final int PAGE_ADDRESS = 8;
+  private static final int PAGE_REMAINDER = 16;
+  private static final int SHORT_HEADER = 24;
+  private static final int LONG_HEADER = 40;
+  private static final int CONTINUES_RECORD = 1;
+  private static final int OVERWRITES_RECORD = 8;
+
+  // XLogRecord
+  private static final int RECORD_PREVIOUS = 8;
+  private static final int RECORD_INFO = 16;
+  private static final int RECORD_MANAGER = 17;
+  private static final int RECORD_CHECKSUM = 20;
+  private static final int RECORD_HEADER = 24;
+  private static final int XLOG_SWITCH = 0x40;
+
+  private final WalDirectory wal;
+  private final ControlFile control;
+  private final Segments segments;
+  private final ByteBuffer page;
+
+  private @Nullable FileChannel file;
+  private long fileAddress;
+  private long pageAddress;
+  private long position;
+  private long lastRecord;
+  private long end;
+
+  /** Begins at the last checkpoint, and follows the history of a timeline. */
+  public WalReader(WalDirectory wal, ControlFile control, long timeline) {
+    this.wal = wal;
+    this.control = control;
+    segments = new Segments(wal.endingAt(timeline, 0), control.segmentSize());
+    page = ByteBuffer.allocate(control.pageSize()).order(ByteOrder.nativeOrder());
+    end = control.checkpoint();
+  }
+
+  /** Returns where the last valid record ends, or where reading began if there is none. */
+  public Position end() {
+    return new Position(segments.wal().end().timeline(), end);
+  }
+
+  /**
+   * Reads about that many bytes further. Returns true if it has stopped because no valid record
+   * follows.
+   */
+  public boolean advance(long bytes) throws IOException {
+    fileAddress = -1;
+    pageAddress = -1;
+    try {
+      for (long limit = end + bytes; end < limit; ) {
+        if (!readRecord()) {
+          return true;
+        }
+      }
+      return false;
+    } catch (NoSuchFileException e) {
+      return true;
+    } finally {
+      closeFile();
+    }
+  }
+
+  /**
+   * Returns whether reading has got into the last written segment. Otherwise it has met a gap or
+   * damage.
+   */
+  public boolean isInLastSegment() {
+    return lastRecord != 0 && position >= segments.floor(wal.lastPage(end().timeline(), control));
+  }
+
+  /**
+   * Returns whether a primary has written nothing after {@link #end}, not even a part of a record,
+   * or pages behind a gap. It fills its last page with zeros.
+   */
+  public boolean isFollowedByNothing() throws IOException {
+    long size = segments.size();
+    try {
+      for (Path path : Disk.list(wal.file(""))) {
+        String name = Disk.name(path);
+        long start = WalDirectory.isSegment(name) ? segments.startOf(name) : -size;
+        if (start + size > end && WalDirectory.timelineOf(name) >= end().timeline()) {
+          open(name);
+          if (!isUnwritten(
+              Math.max(start, end), start > end ? start + page.capacity() : start + size)) {
+            return false;
+          }
+        }
+      }
+      return lastRecord != 0;
+    } finally {
+      closeFile();
+    }
+  }
+
+  private boolean isUnwritten(long from, long to) throws IOException {
+    int length = page.capacity();
+    byte[] zeros = new byte[length];
+    for (long lsn = from; lsn < to; lsn += length - lsn % length) {
+      int offset = (int) (lsn % length);
+      pageAddress = -1;
+      if (load(lsn - offset)
+          && !Arrays.equals(page.array(), offset, length, zeros, offset, length)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private boolean readRecord() throws IOException {
+    ByteBuffer header = ByteBuffer.allocate(RECORD_HEADER).order(ByteOrder.nativeOrder());
+    CRC32C checksum = new CRC32C();
+    long start = 0;
+    int left = 0;
+    position = end;
+    do {
+      int offset = (int) (position % page.capacity());
+      if (!load(position - offset)) {
+        return false;
+      }
+      if (offset == 0) {
+        int flags = page.getShort(PAGE_FLAGS);
+        // After a crash, a primary abandons an incomplete record, and goes on in the next page.
+        left = (flags & OVERWRITES_RECORD) != 0 ? 0 : left;
+        if (left != ((flags & CONTINUES_RECORD) != 0 ? page.getInt(PAGE_REMAINDER) : 0)) {
+          return false;
+        }
+        offset = position % segments.size() == 0 ? LONG_HEADER : SHORT_HEADER;
+        position += offset;
+      }
+      if (left == 0) {
+        start = position;
+        left = page.getInt(offset);
+        header.clear();
+        checksum.reset();
+        if (left < RECORD_HEADER) {
+          return false;
+        }
+      }
+      int length = Math.min(left, page.capacity() - offset);
+      int ofHeader = Math.min(length, header.remaining());
+      header.put(page.array(), offset, ofHeader);
+      checksum.update(page.array(), offset + ofHeader, length - ofHeader);
+      position += length;
+      left -= length;
+    } while (left > 0);
+
+    checksum.update(header.array(), 0, RECORD_CHECKSUM);
+    if ((int) checksum.getValue() != header.getInt(RECORD_CHECKSUM)
+        || (lastRecord != 0 && header.getLong(RECORD_PREVIOUS) != lastRecord)) {
+      return false;
+    }
+    boolean endsSegment =
+        header.get(RECORD_MANAGER) == 0 && (header.get(RECORD_INFO) & 0xF0) == XLOG_SWITCH;
+    lastRecord = start;
+    end = position + Math.floorMod(-position, endsSegment ? segments.size() : Long.BYTES);
+    return true;
+  }
+
+  /** Returns false if the page is zero, or left over from the file's earlier use. */
+  private boolean load(long address) throws IOException {
+    if (address != pageAddress) {
+      FileChannel channel =
+          file != null && segments.floor(address) == fileAddress
+              ? file
+              : open(segments.nameAt(address));
+      if (channel.read(page.clear(), address - fileAddress) != page.capacity()) {
+        throw new IOException("the WAL segment with " + Position.format(address) + " is truncated");
+      }
+      pageAddress = address;
+    }
+    return page.getLong(PAGE_ADDRESS) == address;
+  }
+
+  private FileChannel open(String segment) throws IOException {
+    closeFile();
+    file = FileChannel.open(wal.file(segment));
+    fileAddress = segments.startOf(segment);
+    return file;
+  }
+
+  private void closeFile() throws IOException {
+    if (file != null) {
+      file.close();
+      file = null;
+    }
+  }
+}
