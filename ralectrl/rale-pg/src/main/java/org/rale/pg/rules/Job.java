@@ -34,6 +34,13 @@ public sealed interface Job {
    */
   record Inspect(Address source) implements Job {}
 
+  /**
+   * Gets a stalled standby that has not diverged the WAL that streaming alone would never bring: a
+   * first record after a rewind, and the segment in which two timelines begin. It does nothing in
+   * other cases.
+   */
+  record SupplyWal(Address source) implements Job {}
+
   /** Runs the crash recovery with which a {@link Rewind} begins, and which needs no primary. */
   record Recover() implements Job {}
 

@@ -421,6 +421,12 @@ final class Repair {
             "recovery makes no progress, and the primary has the WAL: skipping restore_command");
       }
     }
+    if (!behind
+        && !restoring
+        && (needsArchive || seen.isUnavailable(Server.Cause.STARTING))
+        && health.stalledMs(seen, findings.reachableSince) < UNEXPLAINED_MS) {
+      jobs.run(new Job.SupplyWal(from), (later, result) -> walSupplied(result));
+    }
     // The archive may have what the primary has removed, and Follow makes the standby look there.
     if (health.stalledMs(seen, findings.reachableSince)
         < (removed ? INSPECT_AGAIN_MS : UNEXPLAINED_MS)) {
@@ -452,6 +458,12 @@ final class Repair {
       shutdown.begin(
           seen,
           "restarting PostgreSQL, because it does not stream although the primary accepts it");
+    }
+  }
+
+  private void walSupplied(Job.Result result) {
+    if (!(result instanceof Job.Result.Done)) {
+      findings.problem = Problem.of(ProblemCode.PRIMARY_UNREACHABLE, result.problem());
     }
   }
 

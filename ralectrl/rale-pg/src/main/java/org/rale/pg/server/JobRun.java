@@ -24,6 +24,7 @@ import org.rale.pg.server.rejoin.Clone;
 import org.rale.pg.server.rejoin.CloneCheck;
 import org.rale.pg.server.rejoin.CrashRecovery;
 import org.rale.pg.server.rejoin.Divergence;
+import org.rale.pg.server.rejoin.MissingWal;
 import org.rale.pg.server.rejoin.Rewind;
 import org.rale.pg.server.session.Source;
 import org.rale.pg.server.session.SqlSession;
@@ -111,6 +112,8 @@ public final class JobRun {
           divergence.hasCommits(facts),
           divergence.differsBeforeFork(source, facts, cluster),
           divergence.endsAtFork(source, facts, cluster));
+    } else if (job instanceof Job.SupplyWal supply) {
+      return new MissingWal(host, new Source(host, runner, supply.source())).supply();
     } else if (job instanceof Job.Recover) {
       configuration.ensureLoadable();
       return new CrashRecovery(host, runner, progress, local.wal().end().lsn()).run();

@@ -23,6 +23,9 @@ final class Disk {
   /** A fork that no WAL sender can cross, because its segment is missing; 0 if there is none. */
   long missingFork;
 
+  /** The same for a segment that a second promotion has renamed. A later file has its WAL. */
+  long renamedFork;
+
   long checkpointTimeline;
   long highestTimeline;
 
@@ -55,6 +58,7 @@ final class Disk {
     copy.redo = redo;
     copy.consistentAt = consistentAt;
     copy.oldest = oldest;
+    copy.renamedFork = renamedFork;
     copy.missingFork = missingFork;
     copy.checkpointTimeline = checkpointTimeline;
     copy.highestTimeline = highestTimeline;

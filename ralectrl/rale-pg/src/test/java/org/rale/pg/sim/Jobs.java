@@ -42,6 +42,8 @@ final class Jobs {
       then(300, 1500, () -> finish(trialResult()));
     } else if (job instanceof Job.Inspect inspect) {
       connect(inspect.source(), this::inspect);
+    } else if (job instanceof Job.SupplyWal supply) {
+      connect(supply.source(), this::supplyWal);
     } else if (job instanceof Job.Recover) {
       then(100, 2000, this::recover);
     } else if (job instanceof Job.Rewind rewind) {
@@ -190,7 +192,7 @@ final class Jobs {
         new Job.Result.Inspected(
             theirs,
             source.disk.oldest,
-            source.disk.streamable(),
+            Math.max(source.disk.streamable(), source.disk.renamedFork),
             commits,
             machine.disk != null && differsBeforeFork(machine.disk, source.disk),
             machine.disk != null && endsAtFork(machine.disk, source.disk)));
@@ -206,6 +208,18 @@ final class Jobs {
         && own.log.position().equals(fork)
         && !machine.has(Trouble.JOBS_FAIL)
         && (!compared || (fork.lsn() > source.oldest && source.log.contains(own.log)));
+  }
+
+  private void supplyWal(Postgres source) {
+    Disk disk = machine.disk;
+    if (disk.consistentAt > source.disk.log.end()) {
+      source.write(1);
+    }
+    // The model has not streamed the segments before that one.
+    if (Startup.canStream(disk, source.disk) && disk.log.recordEnd() < source.disk.renamedFork) {
+      disk.log = source.disk.log.cut(source.disk.renamedFork);
+    }
+    finish(new Job.Result.Done());
   }
 
   /** Single-user mode ends with a shutdown record on the old timeline. */
@@ -266,6 +280,8 @@ final class Jobs {
               return;
             }
             install(source, fork);
+            // The source's next record may lie behind a page header.
+            machine.disk.consistentAt++;
             world.saw(Seen.REWOUND);
             finish(new Job.Result.Done());
           });

@@ -235,6 +235,11 @@ final class Postgres {
     boolean resumed = timeline == base.timeline();
     if (resumed) {
       stint.archived = base.stint().archived;
+    } else if (world.plan.archive()
+        && base.stint().base != null
+        && base.stint().base.timeline() != base.timeline()
+        && Log.segmentStart(base.stint().start()) == Log.segmentStart(base.end())) {
+      disk.renamedFork = base.stint().start();
     }
     world.trace(machine, resumed ? "RESUMES" : "IS PROMOTED to " + stint + " from", base);
     OneWriter.check(world, machine);

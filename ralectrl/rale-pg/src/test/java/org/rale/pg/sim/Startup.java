@@ -245,7 +245,7 @@ final class Startup {
       machine.lackedWalUntil = world.now() + 1000;
     }
     machine.lacksWal = !canStream(disk, server.disk);
-    if (machine.lacksWal) {
+    if (machine.lacksWal || disk.log.recordEnd() < server.disk.renamedFork) {
       return;
     }
     world.trace(machine, "streams from", other);

@@ -187,6 +187,17 @@ public final class Source {
     return facts.oldest();
   }
 
+  /**
+   * Makes a quiet primary write a record if its WAL ends before this LSN. pg_rewind demands
+   * recovery up to the place of the next record, which lies beyond the end of the WAL if a page
+   * header comes first.
+   */
+  public void writeUpTo(long lsn) throws IOException, OperationException {
+    values(
+        "pg_current_xact_id()",
+        "where pg_current_wal_flush_lsn() < '" + Position.format(lsn) + "'");
+  }
+
   /** Logs in as a standby and pg_rewind would, whatever the role of the other server. */
   public void tryLogins() throws IOException, OperationException {
     replicationCommand("IDENTIFY_SYSTEM");

@@ -1,0 +1,85 @@
+package org.rale.pg.server.rejoin;
+
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.rale.pg.host.ControlFile;
+import org.rale.pg.host.Disk;
+import org.rale.pg.host.Host;
+import org.rale.pg.host.OperationException;
+import org.rale.pg.host.Segments;
+import org.rale.pg.host.WalDirectory;
+import org.rale.pg.rules.Job;
+import org.rale.pg.server.session.Source;
+import org.rale.postgres.Position;
+
+/** Carries out a {@link Job.SupplyWal}. */
+public final class MissingWal {
+  private final Host host;
+  private final Source source;
+  private final WalDirectory wal;
+
+  public MissingWal(Host host, Source source) {
+    this.host = host;
+    this.source = source;
+    this.wal = new WalDirectory(host.data().file("pg_wal"));
+  }
+
+  public Job.Result supply() throws IOException, OperationException {
+    Source.Facts primary = source.inspect();
+    ControlFile control = host.data().control();
+    source.writeUpTo(control.minRecoveryPoint());
+
+    Segments segments = new Segments(primary.wal(), primary.segmentSize());
+    Position lastPage = wal.scan(control).end();
+    long streamable = source.streamableFrom(primary);
+    List<Position> ahead =
+        primary.wal().forks().stream()
+            .filter(fork -> fork.timeline() >= lastPage.timeline())
+            .toList();
+    if (lastPage.lsn() < streamable && !ahead.isEmpty()) {
+      long start = segments.floor(ahead.get(0).lsn());
+      List<Position> together =
+          ahead.stream().filter(fork -> segments.floor(fork.lsn()) == start).toList();
+      // A segment behind a gap would overstate this server's position.
+      if (together.size() > 1 && segments.floor(lastPage.lsn()) + segments.size() >= start) {
+        fetchUpTo(together.get(together.size() - 1), segments, primary.system());
+      }
+    }
+    return new Job.Result.Done();
+  }
+
+  /**
+   * If two timelines begin in one segment, a primary that archives renames the file of the first,
+   * and its WAL sender no longer finds it. But the file of the second begins with the same WAL.
+   * This leaves what streaming would have left.
+   */
+  private void fetchUpTo(Position fork, Segments segments, String system)
+      throws IOException, OperationException {
+    String name = WalDirectory.segmentAt(fork.timeline(), fork.lsn(), segments.size());
+    if (Files.exists(wal.file(name))) {
+      return;
+    }
+    // PostgreSQL removes a leftover with such a name.
+    Path partial = wal.file("xlogtemp.0");
+    try {
+      source.download("pg_wal/" + segments.nameAt(fork.lsn()), segments.size(), partial);
+      if (!segments.matches(partial, name, system)) {
+        throw source.unexpected();
+      }
+      try (RandomAccessFile file = new RandomAccessFile(partial.toFile(), "rw")) {
+        file.setLength(fork.lsn() % segments.size());
+        file.setLength(segments.size());
+      }
+      Disk.sync(partial);
+      // An incomplete segment must not reach the archive.
+      Disk.mark(wal.status(name + ".done"));
+      Disk.rename(partial, wal.file(name));
+      host.log().info("fetched the WAL up to " + fork + ", which the primary cannot stream");
+    } finally {
+      Disk.deleteEntry(partial);
+    }
+  }
+}
