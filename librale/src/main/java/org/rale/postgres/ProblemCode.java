@@ -195,6 +195,8 @@ public enum ProblemCode {
   COLLATION_CHANGED,
   /** A file in the data directory would make a rewind or a clone fail. */
   FILE_UNREADABLE,
+  /** A file beside a tablespace or the WAL would turn a rewind into a clone. */
+  REWIND_IMPOSSIBLE,
   /**
    * The free space is less than the size of the databases. With tablespaces this is not checked.
    */
@@ -261,6 +263,7 @@ public enum ProblemCode {
           ARCHIVE_CLEANUP_UNSAFE,
           ACCESS_RULES_DIFFER,
           NO_ROOM_FOR_CLONE,
+          REWIND_IMPOSSIBLE,
           MINOR_VERSION_OLDER,
           SLOT_LOST_AT_FAILOVER,
           AGENT_SETTING_DIFFERS,

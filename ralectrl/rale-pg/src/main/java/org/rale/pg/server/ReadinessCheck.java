@@ -17,6 +17,7 @@ import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Runner;
 import org.rale.pg.host.Uptime;
 import org.rale.pg.server.backup.ArchiveCheck;
+import org.rale.pg.server.rejoin.RewindObstacles;
 import org.rale.pg.server.session.DiscardingReceiver;
 import org.rale.pg.server.session.LocalLogin;
 import org.rale.pg.server.session.Logins;
@@ -47,7 +48,6 @@ final class ReadinessCheck {
   /** With more databases, each round takes a sample, and those that had a finding. */
   private static final int MAX_DATABASES = 100;
 
-  private static final int MAX_DEPTH = 4;
   private static final int QUERY_TIMEOUT_MS = 30_000;
 
   /** A session in a template would keep CREATE DATABASE waiting. */
@@ -109,7 +109,8 @@ final class ReadinessCheck {
             areProgramsReplaced(postmaster),
             Disk.list(host.data().file("base")),
             host.data().file("postgresql.conf").toFile().lastModified(),
-            unreadable(host.data().path(), 1));
+            Disk.list(host.data().file("pg_tblspc")),
+            RewindObstacles.unreadable(host.data().path(), 1));
     if ((now.equals(circumstances) && Uptime.now() < dueAt) || locked.test(SqlSession.DATABASE)) {
       return;
     }
@@ -251,15 +252,7 @@ final class ReadinessCheck {
   }
 
   private void checkFiles(long postmaster, List<Problem> found) throws IOException {
-    List<Path> unreadable = unreadable(host.data().path(), MAX_DEPTH);
-    if (!unreadable.isEmpty()) {
-      found.add(
-          Problem.of(
-              ProblemCode.FILE_UNREADABLE,
-              "%s cannot read %s as a regular file, so a rewind or a clone would fail"
-                  .formatted(Host.user(), unreadable.get(0)),
-              "move it out of the data directory, or change its owner"));
-    }
+    RewindObstacles.find(host.data().path()).ifPresent(found::add);
     if (areProgramsReplaced(postmaster)) {
       found.add(
           Problem.of(
@@ -267,23 +260,6 @@ final class ReadinessCheck {
               "PostgreSQL's programs were replaced after it started",
               "run rale-pg restart --node " + host.settings().node()));
     }
-  }
-
-  /** It skips the files of relations, which can be millions. */
-  private List<Path> unreadable(Path directory, int depth) throws IOException {
-    List<Path> unreadable = new ArrayList<>();
-    for (Path entry : Disk.list(directory)) {
-      // pg_rewind hangs on a named pipe at its source, and fails on a socket.
-      boolean copyable =
-          Files.isReadable(entry) && (Files.isRegularFile(entry) || Files.isDirectory(entry));
-      if (!copyable && Files.exists(entry)) {
-        unreadable.add(entry);
-      } else if (depth > 1 && Files.isDirectory(entry) && !Files.isSymbolicLink(entry)) {
-        unreadable.addAll(
-            unreadable(entry, entry.equals(host.data().file("base")) ? 1 : depth - 1));
-      }
-    }
-    return unreadable;
   }
 
   private static boolean areProgramsReplaced(long postmaster) {

@@ -25,11 +25,11 @@ public final class UnmanagedFiles {
           "PG_VERSION|base|global|pg_(commit_ts|dynshmem|logical|multixact|notify|replslot"
               + "|serial|snapshots|stat|stat_tmp|subtrans|tblspc|twophase|wal|xact)"
               + "|(backup_label|tablespace_map)(\\.old)?|backup_manifest|current_logfiles(\\.tmp)?"
-              + "|postmaster\\.(pid|opts)|(standby|recovery)\\.signal|promote|logrotate|lost\\+found"
+              + "|postmaster\\.(pid|opts)|(standby|recovery)\\.signal|promote|logrotate"
               + "|rale-pg\\.(replaced|swapping|nonce)|pg_tde|orioledb_(data|undo)");
 
-  /** What the file system and WAL-G keep beside WAL and tablespaces, and can do without. */
-  private static final Pattern DISPOSABLE = Pattern.compile("lost\\+found|\\.wal-g|walg_data");
+  /** What WAL-G keeps beside the WAL, and can do without. */
+  private static final Pattern DISPOSABLE = Pattern.compile("\\.wal-g|walg_data");
 
   private final Path data;
   private final DataLayout layout;
@@ -72,6 +72,7 @@ public final class UnmanagedFiles {
       for (Path entry : Disk.list(link.target())) {
         if (!entry.startsWith(data)
             && !link.owns(entry, version)
+            && !isSafeLostAndFound(entry)
             && !DISPOSABLE.matcher(Disk.name(entry)).matches()) {
           found.add(entry);
         }
@@ -99,11 +100,45 @@ public final class UnmanagedFiles {
     }
   }
 
+  /**
+   * pg_rewind fails halfway on a read-only file that the primary has too. The copies that are put
+   * back afterwards have the original permissions.
+   */
+  public void makeOverwritable() throws IOException {
+    List<DataLayout.Link> links = layout.links();
+    for (Path entry : Disk.list(data)) {
+      if (ConfigurationFiles.includes(entry)
+          || (Disk.exists(saved.resolve(entry.getFileName())) && !holdsDatabase(entry, links))) {
+        makeWritable(entry);
+      }
+    }
+  }
+
+  private static void makeWritable(Path entry) throws IOException {
+    if (Files.isRegularFile(entry, LinkOption.NOFOLLOW_LINKS)) {
+      entry.toFile().setWritable(true);
+    } else if (Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS)) {
+      for (Path child : Disk.list(entry)) {
+        makeWritable(child);
+      }
+    }
+  }
+
+  /** Whether pg_rewind could delete nothing there that fsck has recovered. */
+  private static boolean isSafeLostAndFound(Path entry) {
+    if (!Disk.name(entry).equals("lost+found")) {
+      return false;
+    }
+    String[] recovered = entry.toFile().list();
+    return recovered == null || recovered.length == 0;
+  }
+
   private List<Path> entries() throws IOException {
     return Disk.list(data).stream()
         .filter(
             entry ->
                 !OF_DATABASE.matcher(Disk.name(entry)).matches()
+                    && !isSafeLostAndFound(entry)
                     && !ConfigurationFiles.includes(entry))
         .toList();
   }

@@ -43,6 +43,10 @@ public final class Rewind {
   private final Source source;
   private final Consumer<Progress> progress;
   private final List<Path> fetchedFiles = new ArrayList<>();
+
+  /** Whether pg_rewind has found all the WAL that it needs. */
+  private boolean foundCheckpoint;
+
   private boolean changing;
 
   public Rewind(Host host, Runner runner, Job.Rewind job, Consumer<Progress> progress) {
@@ -83,6 +87,7 @@ public final class Rewind {
     Runner.Output output;
     try {
       unmanagedFiles.setAside(MAX_COPIED_BYTES);
+      unmanagedFiles.makeOverwritable();
       output = rewind(/* useArchive= */ false);
       // The archive comes last, because it may be slow or out of order.
       if (mayRetry() && fetchWal(primary)) {
@@ -132,7 +137,7 @@ public final class Rewind {
   }
 
   private boolean mayRetry() {
-    return !changing && !runner.cancelled();
+    return !foundCheckpoint && !changing && !runner.cancelled();
   }
 
   /**
@@ -197,8 +202,9 @@ public final class Rewind {
         new PrintStream(host.state("rewind.log").toFile(), StandardCharsets.UTF_8)) {
       Consumer<String> messages =
           line -> {
-            // pg_rewind prints this before it changes any file.
-            changing |= line.contains("rewinding from");
+            foundCheckpoint |= line.contains("rewinding from");
+            // pg_rewind only reads until it has printed this, and then its first line of progress.
+            changing |= line.contains("need to copy");
             log.println(line);
             host.log().info(line);
           };
@@ -207,9 +213,14 @@ public final class Rewind {
               StallWatch.LOCAL_PATIENCE,
               Processes::activity,
               program,
-              CopyProgress.reader(Progress.Task.REWIND, progress, messages));
+              CopyProgress.reader(
+                  Progress.Task.REWIND, progress.andThen(copied -> changing = true), messages));
       changing |= output.succeeded();
       return output;
+    } catch (IOException e) {
+      // Only its whole output proves that nothing was written.
+      changing |= foundCheckpoint;
+      throw e;
     } finally {
 
       data.leaveStandbySignal();
