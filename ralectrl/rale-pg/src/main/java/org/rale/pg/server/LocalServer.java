@@ -163,6 +163,7 @@ public final class LocalServer implements AutoCloseable {
             "state_directory is on a disk, whose stalls can cause a needless failover: put it in"
                 + " /run");
       }
+      MovedDirectory.adoptMarks(host);
       locks = new DirectoryLocks(host);
       return new LocalServer(host, locks, scripts.toAbsolutePath(), inputs);
     } catch (IOException e) {
