@@ -275,6 +275,16 @@ public record Member(
     return !delayed && !disk.isFaulty();
   }
 
+  /**
+   * Returns whether it is a standby that admits sessions. Only such a one can grant the short
+   * lease.
+   */
+  public boolean isHotStandby() {
+    return state == State.REPLICA
+        && agent.warnings().stream()
+            .noneMatch(each -> each.code() == ProblemCode.HOT_STANDBY_PENDING);
+  }
+
   /** Returns the problems that applications would meet if this server were the primary. */
   public List<Problem> impairments() {
     return agent.warnings().stream().filter(each -> each.code().impairsPrimary()).toList();

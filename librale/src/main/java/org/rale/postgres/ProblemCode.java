@@ -158,6 +158,8 @@ public enum ProblemCode {
   START_FAILED,
   /** Recovery makes no progress. */
   RECOVERY_STALLED,
+  /** A standby replays and could be promoted, but admits no sessions. */
+  HOT_STANDBY_PENDING,
   /** PostgreSQL refuses the agent's connection, is overloaded, or has a system catalog locked. */
   CONNECTION_REFUSED,
   /** Open sessions work, but new ones cannot connect. */
@@ -264,6 +266,7 @@ public enum ProblemCode {
           ACCESS_RULES_DIFFER,
           NO_ROOM_FOR_CLONE,
           REWIND_IMPOSSIBLE,
+          HOT_STANDBY_PENDING,
           MINOR_VERSION_OLDER,
           SLOT_LOST_AT_FAILOVER,
           AGENT_SETTING_DIFFERS,

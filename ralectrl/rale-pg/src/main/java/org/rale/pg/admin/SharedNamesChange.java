@@ -43,7 +43,7 @@ public final class SharedNamesChange {
     List<String> verified = new ArrayList<>();
     for (Member member : state.members()) {
       Address address = member.address();
-      if (address == null || !(member.acceptsWrites() || member.state() == Member.State.REPLICA)) {
+      if (address == null || !(member.acceptsWrites() || member.isHotStandby())) {
         admin.progress(member.name() + " accepts no connections, so it is not verified");
         continue;
       }

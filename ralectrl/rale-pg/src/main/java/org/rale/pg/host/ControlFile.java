@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param checkpoint the LSN at which the last checkpoint record begins
  * @param minRecoveryPoint the LSN up to which recovery has changed the data files; may be 0
  * @param timeline that of the last checkpoint or of the minimum recovery point, whichever is higher
+ * @param inBackup whether recovery has yet to reach the end of a base backup or a rewind
  * @param minimalWal whether the server last ran with wal_level = minimal
  * @param required the least values of the settings that a standby needs for replay
  * @param segmentSize in bytes
@@ -33,6 +34,7 @@ public record ControlFile(
     long checkpoint,
     long minRecoveryPoint,
     long timeline,
+    boolean inBackup,
     boolean minimalWal,
     Map<String, Long> required,
     long segmentSize,
@@ -87,6 +89,7 @@ public record ControlFile(
         0,
         Integer.toUnsignedLong(header.getInt(48)),
         false,
+        false,
         Map.of(),
         sizeAt < 0 ? 16 << 20 : header.getInt(sizeAt),
         sizeAt < 0 ? 8 << 10 : header.getInt(sizeAt - Integer.BYTES));
@@ -139,6 +142,7 @@ public record ControlFile(
           Math.max(
               Long.parseLong(field.apply("Latest checkpoint's TimeLineID")),
               Long.parseLong(field.apply("Min recovery ending loc's timeline"))),
+          TimelineHistory.parseLsn(field.apply("Backup start location")) != 0,
           field.apply("wal_level setting").equals("minimal"),
           required,
           Long.parseLong(field.apply("Bytes per WAL segment")),

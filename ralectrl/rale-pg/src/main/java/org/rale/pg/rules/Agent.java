@@ -185,7 +185,7 @@ public final class Agent {
         health.isServing(seen) || (!seen.fresh() && lock.held() && lock.armed() && seen.writable());
     return new RoleStatus(
         serves && answers && !shutdown.isFencing() && !health.hung(seen),
-        standby != null,
+        standby != null && standby.hot(),
         standby != null && standby.streaming(),
         seen.cluster().quorum().contains(seen.node()),
         seen.cluster().quorum().contains(seen.node())

@@ -40,10 +40,11 @@ final class Components {
     health = new ServerHealth(polls, out, lock, shortLease);
     shutdown = new Shutdown(out, health);
     syncSetting = new SyncSetting(out, inheritance != null && inheritance.syncObeyed());
-    recovery = new Recovery(out, jobs, health, shutdown, syncSetting);
+    grant = new Grant(out, shutdown);
+    recovery = new Recovery(out, jobs, health, shutdown, syncSetting, grant);
     eligibility = new Eligibility();
     election = new Election(out, lock);
-    grant = new Grant(out);
+
     failover = new FastFailover(out, lock, recovery, grant);
     repair = new Repair(out, jobs, health, shutdown);
     poolers = new Poolers(out);

@@ -224,6 +224,7 @@ final class FastFailover {
   private void fetch(Observation seen, Server.Standby standby, Challenge challenge) {
     Member donor = ReplayLag.donor(seen, standby, challenge.revision()).orElse(null);
     if (donor != null
+        && standby.hot()
         && donor.address() != null
         && fetchedFor != challenge.revision()
         && seen.policy().mayLead()) {

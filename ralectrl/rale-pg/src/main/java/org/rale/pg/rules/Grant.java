@@ -9,6 +9,12 @@ final class Grant {
   private static final long GRANT_AGAIN_MS = 1000;
 
   private final Outbox out;
+  private final Shutdown shutdown;
+
+  /**
+   * Whether the running server is known to have loaded no grant. It matters only without a session.
+   */
+  private boolean loadedNone;
 
   /** An earlier agent may have withdrawn a grant a moment ago. */
   private boolean mayGrant = true;
@@ -16,8 +22,14 @@ final class Grant {
   private long withdrawnAt = LONG_AGO;
   private long grantFailedAt = LONG_AGO;
 
-  Grant(Outbox out) {
+  Grant(Outbox out, Shutdown shutdown) {
     this.out = out;
+    this.shutdown = shutdown;
+  }
+
+  /** Notes a {@link Command.Start}, which clears the grant. */
+  void starting() {
+    loadedNone = true;
   }
 
   void observe(Observation seen, Server.Standby standby) {
@@ -25,16 +37,20 @@ final class Grant {
       withdrawnAt = seen.now();
     }
     mayGrant = !isSettled(standby, 0);
+    loadedNone = !mayGrant;
   }
 
   /** A term that only the file has would take effect with the next reload. */
-  private static boolean isSettled(Server.Standby standby, long term) {
+  private boolean isSettled(Server.Standby standby, long term) {
+    if (!standby.hot() && !loadedNone) {
+      return false;
+    }
     return standby.upstream().grant() == term && standby.upstream().grantInFile() == term;
   }
 
   /** Grants the lease for this term, or with 0 withdraws it. */
   void set(Observation seen, Server.Standby standby, long term) {
-    if (isSettled(standby, term)) {
+    if (!standby.hot() || isSettled(standby, term)) {
       return;
     }
     if (!seen.report().failure().isEmpty()) {
@@ -43,7 +59,7 @@ final class Grant {
     }
     if (seen.since(grantFailedAt) >= GRANT_AGAIN_MS) {
       mayGrant = true;
-
+      loadedNone = false;
       out.command(new Command.Grant(term));
     }
   }
@@ -51,6 +67,9 @@ final class Grant {
   /** Withdraws the grant, and returns whether that has taken effect. */
   boolean withdraw(Observation seen, Server.Standby standby) {
     set(seen, standby, 0);
+    if (!standby.hot() && !isSettled(standby, 0)) {
+      shutdown.restartWarmStandby(seen);
+    }
     return isSettled(standby, 0);
   }
 

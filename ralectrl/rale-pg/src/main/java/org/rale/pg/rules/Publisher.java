@@ -24,6 +24,12 @@ final class Publisher {
           "rale-pg reinit was run on this server, and its data are being overwritten",
           "wait for the clone");
 
+  private static final Problem WARM =
+      Problem.of(
+          ProblemCode.HOT_STANDBY_PENDING,
+          "this standby admits no sessions, so a failover to it is not fast",
+          "wait until the primary has ended its transactions with more than 64 subtransactions, or with a lock on a system catalog");
+
   /** A report that has only new positions waits this long, unless another agent needs it. */
   private static final long POSITIONS_MS = 500;
 
@@ -232,6 +238,10 @@ final class Publisher {
           default -> Member.Pause.NONE;
         };
     List<Problem> warnings = new ArrayList<>(receivers.warnings(seen));
+    if (standby != null && !standby.hot()) {
+      // The list may be cut, and the primary decides by this one.
+      warnings.add(0, WARM);
+    }
     warnings.addAll(seen.report().notes().warnings());
     if (jobs.current() instanceof Job.Clone clone && clone.method() != Job.Clone.Method.BESIDE) {
       // The report is from before this job, and still offers to keep the data.

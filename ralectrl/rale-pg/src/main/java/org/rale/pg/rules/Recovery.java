@@ -30,6 +30,10 @@ final class Recovery {
   private final ServerHealth health;
   private final Shutdown shutdown;
   private final SyncSetting syncSetting;
+  private final Grant grant;
+
+  /** Whether this run of PostgreSQL is known never to have had a primary_conninfo. */
+  private boolean neverFollowed;
 
   /** Whether restore_command may run; null if an earlier agent has decided that. */
   private @Nullable Boolean archiveUsed;
@@ -50,7 +54,13 @@ final class Recovery {
   private long remediedAt = LONG_AGO;
 
   Recovery(
-      Outbox out, JobSlot jobs, ServerHealth health, Shutdown shutdown, SyncSetting syncSetting) {
+      Outbox out,
+      JobSlot jobs,
+      ServerHealth health,
+      Shutdown shutdown,
+      SyncSetting syncSetting,
+      Grant grant) {
+    this.grant = grant;
     this.syncSetting = syncSetting;
     this.out = out;
     this.jobs = jobs;
@@ -85,6 +95,8 @@ final class Recovery {
     syncNames = firstSyncNames(seen);
     syncSetting.starting(syncNames);
     health.start(seen, new Command.Start(source, syncNames));
+    grant.starting();
+    neverFollowed = source == null;
     archiveUsed = true;
     advances = 0;
     return true;
@@ -142,6 +154,7 @@ final class Recovery {
 
   void follow(Observation seen, Address source) {
     followedAt = seen.now();
+    neverFollowed = false;
     advances = 0;
     out.command(new Command.Follow(source));
   }
@@ -151,6 +164,10 @@ final class Recovery {
    * and includes all WAL that is on the disk.
    */
   boolean detach(Observation seen, Server.Standby standby) {
+    if (!standby.hot() && !(neverFollowed && standby.upstream().disconnected())) {
+      shutdown.restartWarmStandby(seen);
+      return false;
+    }
     if (standby.upstream().detached() && !standby.upstream().sourceInFile()) {
       return true;
     }

@@ -44,7 +44,7 @@ public record RoleStatus(
       return new RoleStatus(
           armed, !armed, false, false, false, Position.ZERO, 0, unknownLag, false, List.of());
     }
-    boolean standby = !armed && self.state() == Member.State.REPLICA;
+    boolean standby = !armed && self.isHotStandby();
     boolean synchronous = cluster.quorum().contains(node);
     return new RoleStatus(
         armed && (self.acceptsWrites() || self.state() == Member.State.BUSY),

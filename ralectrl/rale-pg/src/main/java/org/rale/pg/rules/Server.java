@@ -8,6 +8,11 @@ import org.rale.postgres.Member;
 
 /** What the local PostgreSQL is doing. */
 public sealed interface Server {
+  /** Returns whether it has answered the agent's query. */
+  default boolean answers() {
+    return this instanceof Primary || (this instanceof Standby standby && standby.hot());
+  }
+
   /** The data directory is missing or empty. */
   record Empty() implements Server {}
 
@@ -97,8 +102,11 @@ public sealed interface Server {
   }
 
   /**
-   * A hot standby.
+   * A standby whose data are consistent.
    *
+   * @param hot whether it admits sessions. A warm standby waits for a transaction with many
+   *     subtransactions to end, or has a catalog locked. It can be promoted, but its settings are
+   *     known only from its files, and {@code replayed} is as far as a promotion would replay
    * @param replayed the end of the replayed WAL, in bytes
    * @param streaming whether its WAL receiver streams
    * @param sourceSilentMs the time since the WAL receiver's last message; 0 if there is no receiver
@@ -107,6 +115,7 @@ public sealed interface Server {
    */
   record Standby(
       Vitals vitals,
+      boolean hot,
       long replayed,
       boolean streaming,
       long sourceSilentMs,

@@ -5,7 +5,9 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.rale.postgres.ChangeCause;
+import org.rale.postgres.ClusterState;
 import org.rale.postgres.Cutover;
+import org.rale.postgres.Key;
 import org.rale.postgres.Member;
 import org.rale.postgres.Position;
 
@@ -206,6 +208,20 @@ final class Shutdown {
       fence(seen, "it is still running");
     }
     return isUnderWay();
+  }
+
+  /**
+   * Without a session, nothing shows that a reload has taken effect, but a start always does (P-09,
+   * P-10). It waits until the primary can no longer object.
+   */
+  void restartWarmStandby(Observation seen) {
+    ClusterState cluster = seen.cluster();
+    if (!seen.paused()
+        && (!cluster.has(Key.PRIMARY) || cluster.hasResigned() || cluster.isRestored())) {
+      begin(
+          seen,
+          "restarting PostgreSQL to cut it off from the last primary, because it admits no sessions");
+    }
   }
 
   private void await(Observation seen, Stopping stopping) {

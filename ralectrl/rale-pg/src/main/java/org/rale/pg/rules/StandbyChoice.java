@@ -203,6 +203,8 @@ public final class StandbyChoice {
 
   /** A fast failover needs the position of each standby, which is final only if replay goes on. */
   private static boolean wouldDelayFailover(@Nullable Member member, boolean fast) {
-    return member == null || !member.isFit() || (fast && member.pause() != Member.Pause.NONE);
+    return member == null
+        || !member.isFit()
+        || (fast && (member.pause() != Member.Pause.NONE || !member.isHotStandby()));
   }
 }

@@ -280,7 +280,8 @@ final class SyncStandby {
    * as such.
    */
   private boolean lacksGrantors(Observation seen, Server.Primary primary, Quorum recorded) {
-    if (primary.unreachable().isEmpty()) {
+    if (primary.unreachable().isEmpty()
+        && seen.cluster().members().stream().noneMatch(SyncStandby::isWarm)) {
       return false;
     }
     Quorum quorum = StandbyChoice.pick(seen, primary, receivers, progress, recorded, true);
@@ -289,12 +290,16 @@ final class SyncStandby {
       Member member = seen.cluster().member(name);
       if (member == null
           || member.address() == null
-          || !primary.unreachable().contains(member.address())
+          || !(isWarm(member) || primary.unreachable().contains(member.address()))
           || (seen.cluster().term() != 0 && progress.isStalled(name))) {
         grantors++;
       }
     }
     return !quorum.isEmpty() && grantors < quorum.required();
+  }
+
+  private static boolean isWarm(Member member) {
+    return member.state() == Member.State.REPLICA && !member.isHotStandby();
   }
 
   /** Returns whether enough standbys of the quorum stream, according to their agents. */

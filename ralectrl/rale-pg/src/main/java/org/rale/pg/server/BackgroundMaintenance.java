@@ -152,7 +152,7 @@ final class BackgroundMaintenance {
    * under way.
    */
   void rehearse(Server server, Postmaster postmaster, ClusterState cluster) {
-    boolean answers = server instanceof Server.Primary || server instanceof Server.Standby;
+    boolean answers = server.answers();
     if (answers && configuration.serverAnswered()) {
       reviewInterval.reset();
     }

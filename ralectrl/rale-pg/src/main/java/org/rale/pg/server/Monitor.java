@@ -37,6 +37,7 @@ import org.rale.postgres.Text;
 final class Monitor {
   private static final long DEFERRAL_MS = 500;
   private static final String CANNOT_CONNECT_NOW = "57P03";
+
   private static final String SHUTDOWN_CLASS = "57";
 
   /** The classes of errors about the connection, the login, the database and the limits. */
@@ -152,6 +153,8 @@ final class Monitor {
   private final Interval configurationRetry = new Interval(2000);
   private Map<Long, String> senderNames = Map.of();
   private @Nullable Configuration configuration;
+  private @Nullable WarmStandby warm;
+  private int crashes;
   private boolean promoted;
   private long deferredUntil;
   private String conninfo = "";
@@ -160,7 +163,8 @@ final class Monitor {
   /**
    * What one poll has found.
    *
-   * @param end where the WAL ends; null if no session answered. The timeline is 0 for a standby
+   * @param end where the WAL ends; null if that is not known exactly. The timeline is 0 for a
+   *     standby
    */
   record Sample(Server.Running server, @Nullable Position end) {}
 
@@ -206,7 +210,9 @@ final class Monitor {
       return unavailable(isOnlyArchiving() ? Server.Cause.ARCHIVING : Server.Cause.STOPPING, "");
     }
     if (postmaster.isStarting()) {
-      return unavailable(state == 'T' ? Server.Cause.SILENT : Server.Cause.STARTING, "");
+      return state == 'T'
+          ? unavailable(Server.Cause.SILENT, "")
+          : withoutSession(Server.Cause.STARTING, "");
     }
     // The session, or a login that waits for a lock, outlives a postmaster that hangs.
     if (state != 'S' && state != 'R' && !SqlSession.postmasterAnswers(host)) {
@@ -225,9 +231,12 @@ final class Monitor {
     } catch (SQLException e) {
       postmaster.refresh();
       if (SqlSession.isLocked(e)) {
-        return unavailable(Server.Cause.REFUSING, "a system catalog is locked");
+        return withoutSession(Server.Cause.REFUSING, "a system catalog is locked");
       }
       session.close();
+      if (CANNOT_CONNECT_NOW.equals(e.getSQLState()) && cause(e) == Server.Cause.STARTING) {
+        return withoutSession(Server.Cause.STARTING, SqlSession.describe(e));
+      }
       return SqlSession.isTimeout(e) && postmaster.isOverloaded()
           ? unavailable(Server.Cause.REFUSING, "it is overloaded")
           : unavailable(cause(e), SqlSession.describe(e));
@@ -265,6 +274,7 @@ final class Monitor {
 
   private Sample standby(StandbyRow row) throws SQLException {
     readConfiguration(row.loadedAt());
+    warm = null;
     long replayed = row.replayed();
     boolean streaming = row.streaming();
     postmaster.measure("replayed", replayed);
@@ -301,6 +311,7 @@ final class Monitor {
     return new Sample(
         new Server.Standby(
             vitals(row.conninfo(), row.receiverPid()),
+            /* hot= */ true,
             replayed,
             streaming,
             row.sourceSilentMs(),
@@ -357,9 +368,20 @@ final class Monitor {
     }
   }
 
+  /** For the causes that can last until a standby is promoted. */
+  private Sample withoutSession(Server.Cause cause, String detail) {
+    Sample sample = unavailable(cause, detail);
+    Server.Vitals vitals = sample.server().vitals();
+    if (warm == null || vitals.crashes() != crashes) {
+      crashes = vitals.crashes();
+      warm = new WarmStandby(host, postmaster, wal);
+    }
+    return promoted || !isMarkedStandby() ? sample : warm.poll(vitals).orElse(sample);
+  }
+
   private Sample unavailable(Server.Cause cause, String detail) {
     boolean writable = promoted || !isMarkedStandby();
-    postmaster.findChildren(cause == Server.Cause.STARTING);
+    postmaster.findChildren(cause == Server.Cause.STARTING || !writable);
     postmaster.measureRecovery();
     if (postmaster.isStopping()
         || cause == Server.Cause.STOPPING

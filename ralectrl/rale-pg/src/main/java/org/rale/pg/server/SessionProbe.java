@@ -54,7 +54,7 @@ final class SessionProbe {
   }
 
   Sessions poll(Server server) {
-    if (server instanceof Server.Unavailable || !monitor.session().isOpen()) {
+    if (!server.answers() || !monitor.session().isOpen()) {
       last = Sessions.UNTROUBLED;
     } else if (Uptime.now() >= retryAt && sampleInterval.due()) {
       try {

@@ -181,7 +181,7 @@ final class SqlMaintenance {
     } else if (!primary && report.server() instanceof Server.Running running) {
       watchSlot(running, cluster);
     }
-    if (configuration == null || promoting || report.server() instanceof Server.Unavailable) {
+    if (configuration == null || promoting || !report.server().answers()) {
       return;
     }
     if (primary && !hasRole && roleInterval.due()) {

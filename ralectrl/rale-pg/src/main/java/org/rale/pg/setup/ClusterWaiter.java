@@ -124,7 +124,7 @@ record ClusterWaiter(
         service.requireAlive();
       } else if (self.state() == Member.State.PRIMARY && state.holder().equals(self.name())) {
         return state;
-      } else if (self.state() == Member.State.REPLICA && self.streaming()) {
+      } else if (self.isHotStandby() && self.streaming()) {
         return forFailover(state);
       } else {
         doing = self.startFailure().map(Problem::text).orElse(activity(self));

@@ -80,6 +80,7 @@ final class DataDirectoryTest {
         0,
         0,
         false,
+        false,
         Map.of(),
         1 << 20,
         8192);

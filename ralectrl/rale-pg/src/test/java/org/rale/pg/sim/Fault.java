@@ -102,6 +102,15 @@ enum Fault {
   REPLY_MISSED(Trouble.REPLY_MISSED),
   REMOTE_APPLY(Trouble.REMOTE_APPLY),
   CALLS_REFUSED(Trouble.CALLS_REFUSED),
+
+  /**
+   * A transaction on the primary has more than 64 subtransactions, until it or the primary ends.
+   */
+  SAVEPOINTS,
+  /**
+   * It locks pg_authid instead, and the standbys' agents lose their sessions. Guards keep theirs.
+   */
+  LOGINS_LOCKED,
   /** The commands restore and upgrade, and their option --cancel. */
   DATABASE_RESTORED,
   DATABASE_UPGRADED,

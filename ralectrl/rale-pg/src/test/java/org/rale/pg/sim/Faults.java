@@ -310,6 +310,11 @@ final class Faults {
           recovery.blockedUntil = standby ? world.now() + Startup.READER_DELAY_MS : 0;
       case REPLAY_PAUSED -> recovery.pausedUntil = standby && !recovery.isPromoting() ? until : 0;
       case SETTING_TOO_LOW -> recovery.needsRestart |= standby && recovery.isStreaming();
+      case SAVEPOINTS, LOGINS_LOCKED -> {
+        if (primary) {
+          postgres.beginBatch(fault == Fault.LOGINS_LOCKED, until);
+        }
+      }
       case LOGICAL_SENDER -> postgres.logicalSender |= primary;
       case BULK_LOAD -> {
         if (primary) {

@@ -77,6 +77,12 @@ record Plan(
       faults.addAll(Collections.nCopies(1 + faults.size() / 4, Fault.RELOADS_IGNORED));
       faults.addAll(List.of(Fault.AGENT_RESTARTED, Fault.NETWORK_CUT));
     }
+    if (seed % 17 < 4) {
+      faults.addAll(
+          Collections.nCopies(
+              2 + faults.size() / 3, seed % 17 == 0 ? Fault.LOGINS_LOCKED : Fault.SAVEPOINTS));
+      faults.add(Fault.POWER_LOST);
+    }
     if (seed % 10 == 9) {
       faults.addAll(List.of(Fault.SHARED_MEMORY_REMOVED, Fault.LOGINS_FAIL, Fault.SENDER_HANGS));
     }

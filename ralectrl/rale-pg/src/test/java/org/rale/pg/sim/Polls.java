@@ -164,7 +164,8 @@ final class Polls {
       postgres.restartArchiver();
     } else if (command instanceof Command.UseArchive use) {
       recovery.useArchive = use.use();
-    } else if (!postgres.answersAgent()) {
+    } else if (!postgres.answersAgent()
+        && !(command instanceof Command.Promote && postgres.isWarm())) {
       return "PostgreSQL does not answer";
     } else if (command instanceof Command.Disconnect disconnect) {
       postgres.disconnect(disconnect.client());
@@ -292,7 +293,7 @@ final class Polls {
   }
 
   private Sessions sessions(Server server) {
-    if (!(server instanceof Server.Primary || server instanceof Server.Standby)) {
+    if (!server.answers()) {
       return Sessions.UNTROUBLED;
     }
     Sessions.Logins logins = Sessions.Logins.WORK;

@@ -54,6 +54,8 @@ final class Postgres {
   private long deadAt = NEVER;
   private long checkpointAt = NEVER;
   private long archiverStoppedUntil;
+  private long batchEndsAt = NEVER;
+  private long batchCommit;
 
   /** The agent that has asked for a shutdown, even if its request was lost. */
   @Nullable AgentProcess stopOrderedBy;
@@ -102,7 +104,7 @@ final class Postgres {
   }
 
   boolean isReady() {
-    return world.now() >= readyAt && (stint != null || recovery.isConsistent());
+    return world.now() >= readyAt && (stint != null || recovery.isHot());
   }
 
   boolean acceptsConnections() {
@@ -110,7 +112,39 @@ final class Postgres {
   }
 
   boolean answersAgent() {
-    return acceptsConnections() && world.now() >= refusingUntil;
+    return acceptsConnections()
+        && world.now() >= refusingUntil
+        && (stint != null || !recovery.locksLogins());
+  }
+
+  /**
+   * Returns whether it is a consistent standby that admits no new session, and its agent has
+   * noticed.
+   */
+  boolean isWarm() {
+    return stint == null && !isStalled() && !isStopping() && !isDying() && recovery.isWarm();
+  }
+
+  void beginBatch(boolean locksLogins, long until) {
+    write(1);
+    stint.batchFrom = stint.end;
+    stint.batchTo = NEVER;
+    stint.batchLocksLogins = locksLogins;
+    batchEndsAt = until;
+    batchCommit = 0;
+  }
+
+  /** A transaction counts as running until its commit has returned. */
+  private void endBatch() {
+    if (batchCommit == 0) {
+      write(1);
+      stint.commit();
+      batchCommit = stint.end;
+    } else if (stint.acknowledged >= batchCommit) {
+      write(1);
+      stint.batchTo = stint.end;
+      batchEndsAt = NEVER;
+    }
   }
 
   void tick() {
@@ -159,6 +193,9 @@ final class Postgres {
         stint.commit();
         disk.unloggedRows = true;
       }
+    }
+    if (world.now() >= batchEndsAt && machine.syncs()) {
+      endBatch();
     }
     if (impostor != null) {
       // It is quicker than any standby.
@@ -354,6 +391,7 @@ final class Postgres {
       }
       checkpoint();
       disk.ending = Server.Ending.CLEAN;
+      stint.batchTo = Math.min(stint.batchTo, stint.end);
       activity++;
     } else if (hasSentShutdownRecord() && !archiverHasWork()) {
       end();
@@ -424,6 +462,9 @@ final class Postgres {
             silentMs,
             recovery.source,
             recovery.receiverPort());
+    if (isWarm()) {
+      return recovery.lookWithoutSession(vitals);
+    }
     boolean timesOut = machine.has(Trouble.POLLS_TIME_OUT) && world.now() % 4000 >= 1200;
     boolean ended = machine.has(Trouble.SESSIONS_ENDED) && world.now() % 4000 < 1200;
     if (!answersAgent() || timesOut || ended) {

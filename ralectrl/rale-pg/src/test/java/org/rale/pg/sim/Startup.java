@@ -32,6 +32,8 @@ final class Startup {
   private boolean sourceChanged;
   private boolean hasReceived;
   private boolean begun;
+  private boolean hasSnapshot;
+  private long warmFrom = Long.MAX_VALUE;
   private boolean restoring;
   private long retryAt;
   private long receiverEndsAt = Long.MAX_VALUE;
@@ -58,6 +60,32 @@ final class Startup {
     return begun && replayed >= disk.consistentAt;
   }
 
+  boolean isHot() {
+    return hasSnapshot && isConsistent();
+  }
+
+  boolean isWarm() {
+    return world.now() >= warmFrom;
+  }
+
+  boolean locksLogins() {
+    return disk.log.cut(replayed).stint().batchLocksLogins && isWithinBatch();
+  }
+
+  private boolean isWithinBatch() {
+    Stint stint = disk.log.cut(replayed).stint();
+    return stint.batchFrom <= replayed && replayed < stint.batchTo;
+  }
+
+  private void admitSessions() {
+    hasSnapshot |= isConsistent() && !isWithinBatch();
+    if (!isConsistent() || (hasSnapshot && !locksLogins())) {
+      warmFrom = Long.MAX_VALUE;
+    } else if (link != null || world.now() > progressAt) {
+      warmFrom = Math.min(warmFrom, world.now() + 2000);
+    }
+  }
+
   boolean isPromoting() {
     return promoteTo != 0;
   }
@@ -81,7 +109,7 @@ final class Startup {
 
   /** Returns the end of the WAL for a session. The received position is unknown after a start. */
   long visibleEnd() {
-    return hasReceived ? disk.log.end() : replayed;
+    return postgres.isWarm() ? disk.log.recordEnd() : hasReceived ? disk.log.end() : replayed;
   }
 
   void follow(Address address) {
@@ -131,11 +159,13 @@ final class Startup {
     replayed = disk.redo;
     hasReceived = false;
     promoteTo = 0;
+    hasSnapshot = false;
+    warmFrom = Long.MAX_VALUE;
   }
 
   void tick() {
     // Replay pauses for a setting only while the server accepts connections. Otherwise it exits.
-    if (disk.damaged || (needsRestart && (promoteTo != 0 || !isConsistent()))) {
+    if (disk.damaged || (needsRestart && (promoteTo != 0 || !isConsistent() || isWarm()))) {
       machine.recoveryFailed = disk.damaged;
       postgres.end();
       return;
@@ -158,6 +188,7 @@ final class Startup {
     if (replayed < disk.log.recordEnd()) {
       replay();
     }
+    admitSessions();
     if (replayed >= disk.log.recordEnd() && !needsRestart && world.now() >= pausedUntil) {
       findMoreWal();
     }
@@ -263,6 +294,30 @@ final class Startup {
         && standby.log.recordEnd() >= source.streamable();
   }
 
+  /** The agent sees the files, and not what PostgreSQL has loaded. */
+  Server.Standby lookWithoutSession(Server.Vitals vitals) {
+    AutoConf file = postgres.autoConf;
+    boolean delayed = machine.has(Trouble.APPLY_DELAYED);
+    boolean disconnected = file.source == null && link == null;
+    Server.Replay replay = delayed && file.source != null ? Server.Replay.BUSY : Server.Replay.IDLE;
+    return new Server.Standby(
+        vitals,
+        /* hot= */ false,
+        disk.log.recordEnd(),
+        link != null,
+        0,
+        restoring ? Server.Replay.RESTORING : replay,
+        delayed,
+        file.syncNames.isEmpty(),
+        new Server.UpstreamLink(
+            file.grant,
+            file.grant,
+            -1,
+            disconnected && !restoring,
+            disconnected,
+            file.source != null));
+  }
+
   Server.Standby look(Server.Vitals vitals) {
     Server.Replay replay = Server.Replay.IDLE;
     if (needsRestart) {
@@ -276,6 +331,7 @@ final class Startup {
     }
     return new Server.Standby(
         vitals,
+        /* hot= */ true,
         replayed,
         link != null,
         link == null ? 0 : link.idleMs(),

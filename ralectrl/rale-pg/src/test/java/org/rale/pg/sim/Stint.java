@@ -13,6 +13,12 @@ import org.rale.postgres.Position;
  * two logs have the same content only as far as they share stints, whatever their timelines are.
  */
 final class Stint {
+  /** The WAL of the last transaction during which no standby begins to admit sessions. */
+  long batchFrom = Long.MAX_VALUE;
+
+  long batchTo;
+  boolean batchLocksLogins;
+
   final String writer;
   final long timeline;
 

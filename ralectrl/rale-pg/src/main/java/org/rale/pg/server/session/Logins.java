@@ -27,7 +27,7 @@ public final class Logins {
     for (Member member : cluster.members()) {
       if (member.address() != null
           && !member.name().equals(host.settings().node())
-          && (member.streaming() || member.acceptsWrites())) {
+          && ((member.streaming() && member.isHotStandby()) || member.acceptsWrites())) {
         peers.put(member.name(), member.address());
       }
     }
