@@ -170,10 +170,19 @@ final class FastFailover {
   private void trustPrimary(
       Observation seen, Server.Standby standby, @Nullable Challenge challenge) {
     if (challenge == null) {
-      grant.set(seen, standby, isTermOpen(seen) ? seen.cluster().term() : 0);
+      grant.set(seen, standby, isTermOpen(seen) || mayBeNamed(seen, standby) ? seen.token() : 0);
     } else if (seen.cluster().challenger().equals(seen.node())) {
       out.write(seen, Update.NONE.ifUnchanged(seen.cluster(), Key.SUSPECT).delete(Key.SUSPECT));
     }
+  }
+
+  /** A primary that is alone asks for the grant before it names a standby. */
+  private static boolean mayBeNamed(Observation seen, Server.Standby standby) {
+    return seen.policy().fast()
+        && seen.policy().mayLead()
+        && standby.streaming()
+        && seen.cluster().quorum().isEmpty()
+        && seen.cluster().syncPrimary().equals(seen.cluster().holder());
   }
 
   /**

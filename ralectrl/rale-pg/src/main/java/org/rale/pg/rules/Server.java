@@ -173,6 +173,8 @@ public sealed interface Server {
    * @param archiving whether the archiver is in the middle of one of those
    * @param waitsForDisk whether a session is waiting for a write or a sync
    * @param unreachable the standbys that have long left the guard's calls unanswered
+   * @param granting the standbys that have just granted the lock's token to the guard. It is known
+   *     only while {@code sync} has no term
    */
   record Primary(
       Vitals vitals,
@@ -183,7 +185,8 @@ public sealed interface Server {
       int unarchived,
       boolean archiving,
       boolean waitsForDisk,
-      Set<Address> unreachable)
+      Set<Address> unreachable,
+      Set<Address> granting)
       implements Running {
     /** Returns whether the setting is empty, or will be after a reload. */
     boolean syncNamesEmpty() {

@@ -25,6 +25,12 @@ import org.rale.postgres.Quorum;
 final class ShortLease {
   private static final long RENEWAL_MS = 100;
 
+  /**
+   * How long a new quorum has to grant the lease in advance. An agent before release 0.7 never
+   * does.
+   */
+  private static final long FIRST_GRANT_MS = 1000;
+
   private final Outbox out;
   private final PrimaryLock lock;
   private final LeaseExtension extension;
@@ -33,6 +39,17 @@ final class ShortLease {
   private long surrendered = -1;
 
   private boolean active;
+
+  /** The quorum that is about to get the first term, and that the guard asks already. */
+  private Quorum invited = Quorum.NONE;
+
+  private long invitedAt;
+
+  /**
+   * Whether no write of a term has been attempted yet, so that the lease may last as long as the
+   * lock.
+   */
+  private boolean unshortened;
 
   /** When the lease from the store ends, without its extension. */
   private long confirmedUntil = LONG_AGO;
@@ -69,6 +86,10 @@ final class ShortLease {
     return Math.min(confirmedUntil + extension.usableMs(seen), lock.validUntil());
   }
 
+  private long guardedUntil(Observation seen) {
+    return unshortened ? lock.validUntil() : until(seen);
+  }
+
   /** Returns whether a standby suspects this primary, which must object before it is replaced. */
   boolean isChallenged(Observation seen) {
     return lock.held()
@@ -95,7 +116,7 @@ final class ShortLease {
    * frozen the server.
    */
   boolean mayHaveLapsed(Observation seen) {
-    return active && seen.since(until(seen)) >= PollSchedule.INTERVAL_MS;
+    return active && seen.since(guardedUntil(seen)) >= PollSchedule.INTERVAL_MS;
   }
 
   /**
@@ -109,24 +130,41 @@ final class ShortLease {
         && seen.cluster().term() != 0
         && seen.cluster().syncPrimary().equals(seen.node())) {
       active = true;
+      unshortened = false;
+      invited = Quorum.NONE;
     }
     extension.measure(seen.since(sentAt));
   }
 
-  /** Begins the lease before a term is written, unless it would run out at once. */
-  boolean begin(Observation seen) {
-    active |= until(seen) - seen.now() >= Action.ShortLease.LENGTH_MS / 2;
-    return active;
+  /**
+   * Begins the lease before a term is written, and returns whether it is in force. The guard first
+   * obtains the standbys' grants, or a pause of the store alone would freeze the primary.
+   */
+  boolean begin(Observation seen, Server.Primary primary, Quorum wanted) {
+    unshortened |= !active;
+    active = true;
+    if (seen.cluster().term() == 0 && !wanted.equals(invited)) {
+      invited = wanted;
+      invitedAt = seen.now();
+    }
+    boolean granted = primary.granting().size() >= wanted.required();
+    if ((granted || seen.since(invitedAt) >= FIRST_GRANT_MS)
+        && until(seen) - seen.now() >= Action.ShortLease.LENGTH_MS / 2) {
+      unshortened = false;
+    }
+    return !unshortened;
   }
 
   /** Ends the lease, after the store has confirmed a record without a term. */
   void end() {
     active = false;
+    invited = Quorum.NONE;
   }
 
   /** Tells the guard what has changed. */
   void publish(Observation seen) {
     active &= lock.held() || lock.armed();
+    invited = lock.held() ? invited : Quorum.NONE;
     extension.choose(seen, wanted(seen) && seen.token() != surrendered && allKnowExtension(seen));
     Action.ShortLease next = Action.ShortLease.NONE;
     if (active && lock.armed()) {
@@ -162,7 +200,8 @@ final class ShortLease {
     }
     // A new agent must not take the standbys away from the guard that it has inherited.
     Quorum grantors = enforced != null ? enforced : seen.cluster().quorum();
-    long term = seen.cluster().term();
+    long term =
+        !invited.isEmpty() && grantors.equals(invited) ? seen.token() : seen.cluster().term();
     List<Address> addresses = new ArrayList<>();
     if (lock.held() && term == seen.token() && grantors.implies(seen.cluster().quorum())) {
       for (String name : grantors.standbys()) {
@@ -176,6 +215,6 @@ final class ShortLease {
       }
     }
     return new Action.ShortLease(
-        Math.max(0, until(seen)), term, addresses, Math.max(1, grantors.required()));
+        Math.max(0, guardedUntil(seen)), term, addresses, Math.max(1, grantors.required()));
   }
 }

@@ -422,10 +422,10 @@ final class SyncStandby {
   /** Returns false if the write has to wait for the short lease to begin. */
   private boolean nameInKey(
       Observation seen, Server.Primary primary, QuorumChange change, long barrier) {
-    if (change.term() != 0 && !shortLease.begin(seen)) {
+    weakenedRevision = 0;
+    if (change.term() != 0 && !shortLease.begin(seen, primary, change.wanted())) {
       return false;
     }
-    weakenedRevision = 0;
     out.write(
         seen,
         AcknowledgedWal.withPosition(

@@ -354,7 +354,8 @@ final class Monitor {
             unarchived,
             unarchived > 0 && postmaster.isArchiving(),
             row.waitsForDisk(),
-            guard.grantors().unreachable()),
+            guard.grantors().unreachable(),
+            guard.grantors().granting()),
         new Position(WalDirectory.timelineOf(row.segment()), row.flushed()));
   }
 

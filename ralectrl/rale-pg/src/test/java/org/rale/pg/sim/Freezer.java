@@ -2,7 +2,10 @@ package org.rale.pg.sim;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.rale.pg.rules.Action;
+import org.rale.postgres.Address;
 
 /** The part of a guard that enforces an {@link Action.ShortLease}. */
 final class Freezer {
@@ -82,6 +85,13 @@ final class Freezer {
       wanted.forEach(standby -> callers.add(new Caller(machine, standby, next.term())));
     }
     lease = next;
+  }
+
+  Set<Address> granting() {
+    return callers.stream()
+        .filter(each -> machine.clock() < each.grantedAt + Action.ShortLease.LENGTH_MS)
+        .map(each -> each.to.policy.address())
+        .collect(Collectors.toSet());
   }
 
   void hangUp() {

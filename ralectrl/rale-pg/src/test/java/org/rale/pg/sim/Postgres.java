@@ -3,6 +3,7 @@ package org.rale.pg.sim;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Data;
@@ -521,6 +522,7 @@ final class Postgres {
         unarchived(),
         archiving,
         !machine.syncs() && (world.clientsAreBusy || world.plan.writeChance() > 0.1),
-        machine.unreachableStandbys());
+        machine.unreachableStandbys(),
+        machine.guard == null ? Set.of() : machine.guard.freezer.granting());
   }
 }

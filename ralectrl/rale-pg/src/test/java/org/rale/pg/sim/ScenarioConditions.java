@@ -69,6 +69,10 @@ final class ScenarioConditions {
       case "uninterrupted" -> () -> before != null && machine.postgres == before;
       case "crashed" ->
           () -> machine.postgres == null && machine.disk.ending == Server.Ending.CRASHED;
+      case "has-short-lease" ->
+          () ->
+              machine.isOnShortLease()
+                  && machine.shortLease.until() <= machine.clock() + Action.ShortLease.LENGTH_MS;
       case "writable" -> machine::isWritable;
       case "frozen" -> () -> machine.postgres != null && machine.postgres.frozen;
       case "commits" ->

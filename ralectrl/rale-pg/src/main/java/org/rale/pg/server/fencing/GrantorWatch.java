@@ -7,13 +7,16 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.stream.Collectors;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.Interval;
 import org.rale.pg.host.Runner;
 import org.rale.pg.host.Uptime;
+import org.rale.pg.rules.Action;
 import org.rale.postgres.Address;
 import org.rale.postgres.ClusterState;
+import org.rale.postgres.Key;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Text;
@@ -33,6 +36,7 @@ public final class GrantorWatch {
   private final Interval callInterval = new Interval(CALL_SECONDS * 1000L);
   private final Map<Address, Problem> unreachable = new ConcurrentHashMap<>();
   private Map<Address, Long> askedSince = Map.of();
+  private List<Address> called = List.of();
   private volatile ClusterState cluster = ClusterState.EMPTY;
 
   GrantorWatch(Host host, Executor background) {
@@ -48,12 +52,30 @@ public final class GrantorWatch {
     return Set.copyOf(unreachable.keySet());
   }
 
+  /** See {@link Server.Primary#granting}. */
+  public Set<Address> granting() {
+    ClusterState known = cluster;
+    return known.term() != 0
+        ? Set.of()
+        : called.stream()
+            .filter(each -> grants(each, known.get(Key.PRIMARY).revision()))
+            .collect(Collectors.toSet());
+  }
+
+  private boolean grants(Address address, long term) {
+    String[] words = lastAnswer(address);
+    return words.length > 1
+        && Text.number(words[1]) == term
+        && Uptime.now() - Text.number(words[0]) < Action.ShortLease.LENGTH_MS;
+  }
+
   /**
    * Updates {@link #unreachable}, and returns a warning for each.
    *
    * @param grantors the standbys that the guard is calling
    */
   List<Problem> check(List<Address> grantors) {
+    called = grantors;
     if (checkInterval.due()) {
       Map<Address, Long> asked = new HashMap<>();
       grantors.forEach(each -> asked.put(each, askedSince.getOrDefault(each, Uptime.now())));
@@ -77,8 +99,12 @@ public final class GrantorWatch {
   }
 
   /** Reads the file that scripts/postgresql/guard-caller documents. */
+  private String[] lastAnswer(Address address) {
+    return Disk.read(host.state("grant." + address)).split("\n")[0].strip().split(" ", 3);
+  }
+
   private void readAnswer(Address address, long since) {
-    String[] words = Disk.read(host.state("grant." + address)).split("\n")[0].strip().split(" ", 3);
+    String[] words = lastAnswer(address);
     long answeredAt = Text.number(words[0]);
     long limitMs = UNANSWERED_MS + host.settings().policy().pauseToleranceMs();
     if (Uptime.now() - Math.max(since, answeredAt) >= limitMs) {

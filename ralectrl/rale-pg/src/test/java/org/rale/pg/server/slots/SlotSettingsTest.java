@@ -63,10 +63,12 @@ final class SlotSettingsTest {
         Stream.of("b", "c", "d", "barman")
             .map(name -> new Server.Sender(name, null, true, 0, 0, false))
             .toList();
-    Server changing = new Server.Primary(null, 1, "b", "c", senders, 0, false, false, Set.of());
+    Server changing =
+        new Server.Primary(null, 1, "b", "c", senders, 0, false, false, Set.of(), Set.of());
     assertThat(Slots.successors(changing, Policy.Mode.ON, CLUSTER)).containsOnly("b", "c");
 
-    Server asynchronous = new Server.Primary(null, 1, "", "", senders, 0, false, false, Set.of());
+    Server asynchronous =
+        new Server.Primary(null, 1, "", "", senders, 0, false, false, Set.of(), Set.of());
     ClusterState cluster =
         States.of(
             "server/b=",
