@@ -88,6 +88,11 @@ public enum ProblemCode {
   PORT_UNREACHABLE(Severity.CRITICAL),
   /** A standby does not confirm WAL in time. Commits do not wait for it. */
   STANDBY_STALLED,
+  /**
+   * The primary stays alone, because with remote_apply its commits would wait for a delayed
+   * standby.
+   */
+  STANDBY_DELAYS_COMMITS,
   /** The checkpoint that makes a standby synchronous failed. */
   SYNC_STANDBY_FAILED,
   /** Not all agents take part in fast failover. */
@@ -267,6 +272,7 @@ public enum ProblemCode {
           NO_ROOM_FOR_CLONE,
           REWIND_IMPOSSIBLE,
           HOT_STANDBY_PENDING,
+          STANDBY_DELAYS_COMMITS,
           MINOR_VERSION_OLDER,
           SLOT_LOST_AT_FAILOVER,
           AGENT_SETTING_DIFFERS,

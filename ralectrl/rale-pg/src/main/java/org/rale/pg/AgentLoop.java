@@ -304,6 +304,7 @@ final class AgentLoop {
             notes.archived(),
             warnings,
             notes.durabilityRisks(),
+            notes.mayAwaitReplay(),
             notes.slots(),
             notes.crowding(),
             notes.inventory().withSettings(settings.ofCluster().values())));

@@ -63,12 +63,13 @@ public record Report(
   }
 
   /**
-   * What the agent only passes on to the store.
+   * What the routine checks have found. Most of it is only passed on to the store.
    *
    * @param pendingRestart the settings that wait for a restart
    * @param settings the value for the key {@code settings/NODE}; empty if not known yet
    * @param warnings conditions that need attention, each with what to do
    * @param durabilityRisks see {@link Member#durabilityRisks}
+   * @param mayAwaitReplay false only if the settings were seen not to ask for remote_apply
    * @param crowding see {@link Member#crowding}
    */
   public record Notes(
@@ -77,12 +78,21 @@ public record Report(
       Archived archived,
       List<Problem> warnings,
       String durabilityRisks,
+      boolean mayAwaitReplay,
       KeptSlots slots,
       int crowding,
       Inventory inventory) {
     public static final Notes NONE =
         new Notes(
-            List.of(), "", Archived.UNKNOWN, List.of(), "", KeptSlots.NONE, 0, Inventory.NONE);
+            List.of(),
+            "",
+            Archived.UNKNOWN,
+            List.of(),
+            "",
+            true,
+            KeptSlots.NONE,
+            0,
+            Inventory.NONE);
 
     private static final String ACCESS_RULES = "pg_hba.conf=#";
 

@@ -45,6 +45,7 @@ public final class StandbyChoice {
       boolean fast) {
     List<String> standbys = standbys(seen.cluster(), primary);
     standbys.removeIf(name -> isBarredByZone(seen, name));
+    standbys.removeIf(name -> wouldHoldUpCommits(seen, name, recorded));
     standbys.removeIf(progress::hasTimedOut);
     dropDisputed(seen, receivers, standbys);
     // Mode strict keeps a stalled standby if there is no other.
@@ -65,6 +66,19 @@ public final class StandbyChoice {
       }
     }
     return Quorum.NONE;
+  }
+
+  /**
+   * With remote_apply, each commit would wait for replay that is delayed or paused. A standby that
+   * is synchronous already stays so, because its readers rely on that.
+   */
+  static boolean wouldHoldUpCommits(Observation seen, String name, Quorum recorded) {
+    Member member = seen.cluster().member(name);
+    return seen.policy().mode() == Policy.Mode.ON
+        && seen.report().notes().mayAwaitReplay()
+        && !recorded.contains(name)
+        && member != null
+        && (member.delayed() || member.pause() != Member.Pause.NONE);
   }
 
   /**

@@ -128,6 +128,9 @@ final class SyncStandby {
           "writes wait because no eligible standby is streaming and synchronous_mode is strict",
           "start a standby with may_lead on, in another zone if zones are set");
     }
+    if (change.wanted().isEmpty()) {
+      reportDelayedStandby(seen, primary);
+    }
     if (change.endsWithBridge()) {
       phase.enter(new Idle());
       return applySetting(seen, primary, names);
@@ -137,6 +140,20 @@ final class SyncStandby {
     }
     OptionalLong barrier = catchUp(seen, primary, change);
     return barrier.isEmpty() || !nameInKey(seen, primary, change, barrier.getAsLong());
+  }
+
+  private void reportDelayedStandby(Observation seen, Server.Primary primary) {
+    StandbyChoice.standbys(seen.cluster(), primary).stream()
+        .filter(name -> StandbyChoice.wouldHoldUpCommits(seen, name, Quorum.NONE))
+        .sorted()
+        .findFirst()
+        .ifPresent(
+            name ->
+                out.report(
+                    ProblemCode.STANDBY_DELAYS_COMMITS,
+                    name
+                        + " is not made synchronous, because with remote_apply each commit would wait for its delayed or paused replay",
+                    "start another standby, let this one replay without a delay, or set synchronous_commit to on"));
   }
 
   /** Notes what the present quorum shows, and chooses the next. */

@@ -17,8 +17,10 @@ import org.rale.postgres.ProblemCode;
  * The settings of PostgreSQL under which an acknowledged commit can be lost.
  *
  * @param risks at most 1,000
+ * @param awaitsReplay whether synchronous_commit is remote_apply for the server, a role or a
+ *     database
  */
-record Durability(List<Risk> risks) {
+record Durability(List<Risk> risks, boolean awaitsReplay) {
 
   private static final int MAX_REPORTED = 4;
 
@@ -32,8 +34,10 @@ record Durability(List<Risk> risks) {
           case when source not in ('global', 'database', 'user', 'database user') then reset_val
             else coalesce((select f.setting from pg_file_settings f
               where lower(f.name) = s.name order by seqno desc limit 1), boot_val) end
-            as synchronous_commit
-        from pg_settings s where name = 'synchronous_commit'
+            as synchronous_commit,
+        exists (select from pg_db_role_setting, unnest(setconfig) item
+          where lower(item) = 'synchronous_commit=remote_apply') as any_remote_apply
+      from pg_settings s where name = 'synchronous_commit'
       """;
 
   private static final String OF_OBJECTS =
@@ -95,7 +99,10 @@ record Durability(List<Risk> risks) {
         session.query(OF_OBJECTS, ObjectSetting.class).forEach(row -> risks.add(riskOf(row)));
       }
     }
-    return new Durability(List.copyOf(risks));
+    return new Durability(
+        List.copyOf(risks),
+        server.isTrue("any_remote_apply")
+            || server.text("synchronous_commit").equalsIgnoreCase("remote_apply"));
   }
 
   private static Risk riskOf(ObjectSetting row) {

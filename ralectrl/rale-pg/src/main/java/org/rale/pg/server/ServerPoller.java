@@ -158,6 +158,7 @@ final class ServerPoller {
                 archived,
                 warnings,
                 "",
+                true,
                 slots.kept(),
                 priority.crowding(),
                 Inventory.NONE)

@@ -115,6 +115,7 @@ final class SqlMaintenance {
   private String reportedLoad = "";
   private String settings = "";
   private String durabilityRisks = "";
+  private boolean mayAwaitReplay = true;
   private Inventory inventory = Inventory.NONE;
 
   /** The revision of the last request for a switchover. */
@@ -161,6 +162,7 @@ final class SqlMaintenance {
         archived,
         List.copyOf(all),
         durabilityRisks,
+        mayAwaitReplay,
         slots.kept().with(retention),
         crowding,
         inventory);
@@ -311,6 +313,7 @@ final class SqlMaintenance {
   private void checkDurability(SqlSession session, boolean primary) throws SQLException {
     Durability durability = Durability.read(session, host.settings().policy().mode(), primary);
     durabilityRisks = durability.summary();
+    mayAwaitReplay = durability.awaitsReplay();
     List<Problem> found = durability.warnings(host.settings());
     warnings
         .values()

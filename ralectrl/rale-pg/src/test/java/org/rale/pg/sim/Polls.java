@@ -271,6 +271,7 @@ final class Polls {
             archived(server),
             world.overwrites.warnings(machine),
             "",
+            machine.has(Trouble.REMOTE_APPLY),
             new KeptSlots(List.of(), false, true, machine.retention),
             machine.crowding,
             machine.inventory);
