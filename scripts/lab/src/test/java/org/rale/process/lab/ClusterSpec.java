@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Scanner;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Assumptions;
 
@@ -26,7 +27,8 @@ public record ClusterSpec(
     @Nullable Path newer,
     List<Release> releases,
     List<String> settings,
-    List<String> agentSettings) {
+    List<String> agentSettings,
+    Database database) {
   static final WithCluster DEFAULTS = ClusterTest.class.getAnnotation(WithCluster.class);
 
   public ClusterSpec {
@@ -54,27 +56,39 @@ public record ClusterSpec(
   }
 
   static ClusterSpec of(WithCluster given, Options options) {
+    String bin = System.getenv().getOrDefault("RALE_PG_BIN", "/usr/lib/postgresql/15/bin");
+    Path programs = Path.of(options.choose("", "postgresql", bin)).toAbsolutePath();
+    Database database =
+        given.randomDatabase()
+            ? Database.choose(
+                Long.parseLong(options.choose("", "seed", "1")),
+                options.choose("", "with", ""),
+                majorVersion(programs))
+            : Database.TIDY;
     int servers =
         given.servers() > 0
             ? given.servers()
-            : Integer.parseInt(options.choose("", "servers", "2"));
-    String mode = options.choose(given.mode(), "mode", "on");
+            : Integer.parseInt(
+                options.choose("", "servers", database.has(Trait.THREE_SERVERS) ? "3" : "2"));
+    String mode =
+        options.choose(given.mode(), "mode", database.has(Trait.STRICT) ? "strict" : "on");
     Assumptions.assumeFalse(
         mode.equals("off") && given.failover().equals("fast"), "mode off has no fast failover");
-    String bin = System.getenv().getOrDefault("RALE_PG_BIN", "/usr/lib/postgresql/15/bin");
+
     String newer = options.choose("", "newer", "");
     return new ClusterSpec(
         servers,
         mode,
         mode.equals("off") ? "lease" : options.choose(given.failover(), "failover", "fast"),
-        Path.of(options.choose("", "postgresql", bin)).toAbsolutePath(),
+        programs,
         newer.isEmpty() ? null : Path.of(newer).toAbsolutePath(),
         releases(
             Math.max(3, servers),
             options.choose(given.olderMachines(), "olderMachines", ""),
             options.choose("", "older", "")),
-        List.of(given.settings()),
-        List.of(given.agentSettings()));
+        Stream.concat(Stream.of(given.settings()), database.settings()).toList(),
+        List.of(given.agentSettings()),
+        database);
   }
 
   private static List<Release> releases(int machines, String numbers, String older) {

@@ -44,6 +44,8 @@ public final class Load {
   private final List<Application> applications = new CopyOnWriteArrayList<>();
   private final List<Server> excused = new CopyOnWriteArrayList<>();
 
+  private volatile boolean resting;
+
   Load(PgCluster cluster) {
     this.cluster = cluster;
   }
@@ -74,7 +76,9 @@ public final class Load {
             connection -> {
               // It sometimes asks for itself, so that it notices a lost session and outlasts the
               // poller's.
-              if (writable.get() || (turn.incrementAndGet() % 5 == 0 && poll(server, connection))) {
+              if (!resting
+                  && (writable.get()
+                      || (turn.incrementAndGet() % 5 == 0 && poll(server, connection)))) {
                 History.Commit commit = insert(server.name(), connection);
                 history.sawWritable(commit.instance(), commit.sent(), commit.acknowledged());
                 history.add(commit);
@@ -206,6 +210,12 @@ public final class Load {
                 .findFirst();
     Until.holds("a commit is acknowledged", limit, () -> found.get().isPresent());
     return found.get().orElseThrow();
+  }
+
+  /** Until healed, the judges only read. */
+  public Fault rest() {
+    resting = true;
+    return () -> resting = false;
   }
 
   /** Until healed, only its commits show that the server is writable. For the limits of fencing. */

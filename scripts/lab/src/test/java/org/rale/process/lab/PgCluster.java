@@ -80,6 +80,7 @@ public sealed class PgCluster implements AutoCloseable permits PatroniCluster {
     }
     servers().forEach(preparation);
     Until.holds("the store answers", Site.PATIENCE, () -> !store.get("system").isEmpty());
+    DatabaseFiles.prepare(this);
     servers().forEach(Server::startAgent);
     servers().forEach(load::attach);
     load.awaitEnoughSamples(Site.PATIENCE);
@@ -252,7 +253,17 @@ public sealed class PgCluster implements AutoCloseable permits PatroniCluster {
     return awaitWrites();
   }
 
+  /** Like {@link #awaitHealthy}, but it needs no commit, and a standby need not admit sessions. */
+  public Server awaitProtection() {
+    awaitReplication(RECOVERY, /* mayBeWarm= */ true);
+    return primary();
+  }
+
   void awaitReplication(Duration limit) {
+    awaitReplication(limit, /* mayBeWarm= */ false);
+  }
+
+  private void awaitReplication(Duration limit, boolean mayBeWarm) {
     Until.holds(
         "the cluster is healthy",
         limit,
@@ -260,13 +271,19 @@ public sealed class PgCluster implements AutoCloseable permits PatroniCluster {
           ClusterState state = store.state();
           Server primary = server(state.holder());
           require(state.hasPrimary(), primary + " is not yet primary");
+          List<String> warm =
+              state.members().stream()
+                  .filter(member -> mayBeWarm && member.streaming() && !member.isHotStandby())
+                  .map(Member::name)
+                  .toList();
           if (spec.isSynchronous()) {
             long eligible = state.members().stream().filter(Member::mayLead).count() - 1;
+            long grantors = spec.isFast() ? eligible - warm.size() : 0;
             require(
                 state.syncPrimary().equals(primary.name())
                     && state.quorum().standbys().size()
-                        >= (spec.isFast() ? eligible : Math.min(1, eligible))
-                    && (!spec.isFast() || eligible == 0 || state.term() != 0),
+                        >= (grantors > 0 ? grantors : Math.min(1, eligible))
+                    && (grantors > 0 ? state.term() != 0 : warm.isEmpty() || state.term() == 0),
                 "the key sync is " + state.get(Key.SYNC));
           }
           for (Server server : servers()) {
@@ -281,7 +298,7 @@ public sealed class PgCluster implements AutoCloseable permits PatroniCluster {
                   .allMatch(
                       server ->
                           server == primary
-                              || (server.isStreaming()
+                              || ((warm.contains(server.name()) || server.isStreaming())
                                   && primary.yields(
                                       "select bool_or(state = 'streaming') from pg_stat_replication"
                                           + " where application_name = '"
@@ -333,13 +350,18 @@ public sealed class PgCluster implements AutoCloseable permits PatroniCluster {
 
   /** Heals all faults and shapes, starts what is not running, and returns the healthy primary. */
   public Server recover() {
+    healAll();
+    return awaitHealthy();
+  }
+
+  /** The part of {@link #recover} that does not wait for PostgreSQL. */
+  public void healAll() {
     site.healAll();
     machines.forEach(Machine::boot);
     Until.holds(
         "every raled serves requests",
         RECOVERY,
         () -> machines.stream().allMatch(Machine::servesRequests));
-    return awaitHealthy();
   }
 
   /**

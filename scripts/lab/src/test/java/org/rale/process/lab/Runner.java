@@ -14,6 +14,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.platform.engine.discovery.DiscoverySelectors;
 import org.junit.platform.engine.support.descriptor.MethodSource;
@@ -39,7 +40,7 @@ public final class Runner {
             .sorted(
                 Comparator.comparing((TestMethod test) -> -test.cluster().limitSeconds())
                     .thenComparing(TestMethod::name))
-            .flatMap(test -> spread.runs(test).stream())
+            .flatMap(test -> runs(test, spread))
             .toList();
     Runner runner = new Runner();
     runner.runAll(
@@ -47,6 +48,14 @@ public final class Runner {
         Integer.getInteger("rale.lab.parallel", 1));
     runner.runAll(runs.stream().filter(run -> run.test().runsAlone()), 1);
     System.exit(runner.totals.finish());
+  }
+
+  private static Stream<Run> runs(TestMethod test, Spread spread) {
+    long first = Long.getLong("rale.lab.seed", 1);
+    return test.cluster().randomDatabase()
+        ? LongStream.range(first, first + Long.getLong("rale.lab.seeds", 1))
+            .mapToObj(seed -> spread.runWithSeed(test, seed))
+        : spread.runs(test).stream();
   }
 
   /** Checks the options, and returns the versions that {@code --spread} names. */

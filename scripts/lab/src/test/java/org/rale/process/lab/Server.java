@@ -102,6 +102,20 @@ public final class Server extends Machine {
     return this::startAgent;
   }
 
+  /**
+   * The same for a primary, just after it has written WAL that no standby receives. It will need a
+   * rewind.
+   */
+  public Fault divergeAndKill() {
+    try (Session session = connect("postgres")) {
+      // Otherwise the agent could go on alone, and then no standby could take over.
+      agent().and(processes("^postgres: .*walsender")).signal("STOP");
+      session.sql(
+          "set synchronous_commit = local", "select pg_logical_emit_message(true, 'lab', '')");
+    }
+    return killAgentAndPostgres();
+  }
+
   /** Kills raled too. Unlike after a loss of power, connections are closed and /run stays. */
   public Fault killAll() {
     end(agent().and(raled()).and(postgres()), "KILL", agent);

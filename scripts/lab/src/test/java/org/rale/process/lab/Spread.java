@@ -1,6 +1,7 @@
 package org.rale.process.lab;
 
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -31,6 +32,14 @@ record Spread(NavigableMap<Integer, Path> programs, int rotation) {
       return List.of(new Run(test, "", Map.of()));
     }
     return versions(test).stream().map(version -> run(test, version)).toList();
+  }
+
+  /** Returns the run for one of several seeds, which take the versions in turn. */
+  Run runWithSeed(TestMethod test, long seed) {
+    Run run = new Spread(programs, (int) seed).runs(test).get(0);
+    Map<String, String> options = new HashMap<>(run.options());
+    options.put("rale.lab.seed", Long.toString(seed));
+    return new Run(test, run.label() + " with seed " + seed, options);
   }
 
   private List<Integer> versions(TestMethod test) {

@@ -3,7 +3,12 @@ package org.rale.process.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
+import java.util.EnumSet;
+import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Supplier;
+import org.rale.postgres.Member;
+import org.rale.process.Until;
 
 /**
  * Faults that any healthy cluster must survive, for tests, benchmarks and random sequences. They
@@ -57,6 +62,32 @@ public enum StandardFault {
         return Fault.SELF_HEALING;
       }),
 
+  /** While the standbys are down, two timelines begin, usually in one segment. */
+  CRASH_TWICE(
+      cluster -> {
+        Server primary = cluster.primary();
+        Fault absence = Fault.all(cluster.standbys().stream().map(Server::stopAgent).toList());
+        for (int crash = 0; crash < 2; crash++) {
+          kill(primary.postgres());
+          Until.holds(primary + " has recovered", primary::isPrimary);
+        }
+        absence.heal();
+        return Fault.SELF_HEALING;
+      }),
+
+  /** The agent of a former primary is restarted once pg_rewind has begun to read. */
+  RESTART_IN_REWIND(
+      cluster -> {
+        Server former = cluster.primary();
+        Log log = former.agentLog().fromNow();
+        Fault crash = former.divergeAndKill();
+        cluster.awaitNewPrimary(former);
+        crash.heal();
+        log.await("pg_rewind: connected");
+        former.endAgent("USR1").heal();
+        return Fault.SELF_HEALING;
+      }),
+
   /** All machines lose power, and boot again at once. */
   POWER_CUT(
       cluster -> {
@@ -67,6 +98,9 @@ public enum StandardFault {
         cluster.machines().forEach(Machine::boot);
         return Fault.SELF_HEALING;
       });
+
+  private static final Set<StandardFault> LOSE_PRIMARY =
+      EnumSet.of(KILL_ALL, POWER_OFF, CUT, LOST_THEN_KILLED);
 
   private final Function<PgCluster, Fault> injection;
 
@@ -86,26 +120,42 @@ public enum StandardFault {
    * @return the primary of the recovered cluster
    */
   public Server survive(PgCluster cluster, Duration duration) {
+    return survive(cluster, duration, cluster::awaitHealthy);
+  }
+
+  /** The same, with another way to wait for the recovery. */
+  public Server survive(PgCluster cluster, Duration duration, Supplier<Server> recovery) {
     Baseline before = cluster.baseline();
+    boolean stopsWrites = stopsWrites(cluster);
+    Server former = cluster.primary();
     Fault fault = inject(cluster);
-    if (stopsWrites(cluster.spec())) {
+    if (stopsWrites) {
+      if (LOSE_PRIMARY.contains(this)) {
+        cluster.awaitNewPrimary(former);
+      }
       fault.healAfter(duration);
-      return cluster.awaitHealthy();
+      return recovery.get();
     }
     cluster.awaitWritesAfter(duration);
     fault.heal();
-    Server primary = cluster.awaitHealthy();
+    Server primary = recovery.get();
     assertThat(before.longestGap())
         .as("time without writes after " + this)
         .isLessThan(PgCluster.FAILOVER);
     return primary;
   }
 
-  private boolean stopsWrites(ClusterSpec spec) {
-    // With failover = lease, a stall changes no role.
+  private boolean stopsWrites(PgCluster cluster) {
+    // With failover by the lock, a stall changes no role.
     boolean stalls =
-        !spec.isFast() && (this == DISK_HUNG || this == DISK_FULL || this == PORT_CLOSED);
-    return stalls || this == POWER_CUT || !spec.writesWithoutOneServer();
+        (this == DISK_HUNG || this == DISK_FULL || this == PORT_CLOSED)
+            && (!cluster.spec().isFast()
+                || cluster.store().state().members().stream().noneMatch(Member::isHotStandby));
+    return stalls
+        || this == POWER_CUT
+        || this == CRASH_TWICE
+        || !cluster.spec().writesWithoutOneServer()
+        || cluster.spec().database().work().contains(Work.QUIET);
   }
 
   private static Fault kill(Processes processes) {

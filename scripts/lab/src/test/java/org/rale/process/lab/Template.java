@@ -37,7 +37,8 @@ record Template(Path directory) {
             null,
             spec.releases(),
             List.of(),
-            List.of());
+            List.of(),
+            Database.TIDY);
     try (PgCluster cluster = new PgCluster(standard)) {
       try {
         cluster.createMachines(null);

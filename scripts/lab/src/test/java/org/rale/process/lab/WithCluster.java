@@ -38,6 +38,9 @@ public @interface WithCluster {
   /** Lines for rale-pg.conf of every server. */
   String[] agentSettings() default {};
 
+  /** Whether {@code rale.lab.seed} and {@code rale.lab.with} choose a {@link Database}. */
+  boolean randomDatabase() default false;
+
   /** The time limit of the test and its verdict, without the start of the cluster. */
   int limitSeconds() default 300;
 }

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.rale.process.lab.ClusterSpec;
+import org.rale.process.lab.Database;
 import org.rale.process.lab.PatroniCluster;
 import org.rale.process.lab.PgCluster;
 
@@ -58,7 +59,8 @@ final class Options {
                 : List.of(
                     "http_port = 8008",
                     "ttl = " + (30 + PGBENCH_SECONDS),
-                    "health_timeout = " + (30 + PGBENCH_SECONDS)));
+                    "health_timeout = " + (30 + PGBENCH_SECONDS)),
+            Database.TIDY);
     return switch (SYSTEM) {
       case "patroni" -> new PatroniCluster(spec, Map.of());
       case "patroni-short" ->

@@ -92,10 +92,7 @@ class CloneLayoutIT {
     assertOwnFiles(standby);
 
     Server former = cluster.primary();
-    // WAL that no standby receives makes a rewind necessary.
-    former.processes("^postgres: .*walsender").suspend();
-    former.sql("checkpoint");
-    Fault crash = former.killAgentAndPostgres();
+    Fault crash = former.divergeAndKill();
     cluster.awaitNewPrimary(former);
     crash.heal();
     cluster.awaitHealthy();

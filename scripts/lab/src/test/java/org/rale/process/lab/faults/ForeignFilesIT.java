@@ -83,7 +83,7 @@ class ForeignFilesIT {
     cluster.recover();
     former.write(DATA + "/log/crash.log", "last words");
 
-    Fault crash = former.killAgentAndPostgres();
+    Fault crash = former.divergeAndKill();
     cluster.awaitNewPrimary(former);
     crash.heal();
     assertInnerFilesSurvive(cluster, former);

@@ -33,7 +33,7 @@ class InterruptedCopyIT {
   @ClusterTest
   void halfRewoundServerIsClonedAfterItsSourceIsKilled(PgCluster cluster) {
     Server former = cluster.primary();
-    Fault crash = former.killAgentAndPostgres();
+    Fault crash = former.divergeAndKill();
     Server source = cluster.awaitNewPrimary(former);
     // More than the connection buffers, so that pg_rewind can't finish without its source.
     source.sql(

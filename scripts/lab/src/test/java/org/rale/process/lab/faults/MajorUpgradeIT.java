@@ -86,7 +86,7 @@ class MajorUpgradeIT {
     Server first = BackupRestoreIT.enableBackups(cluster, "02:00");
     int version = first.majorVersion();
 
-    Fault crash = first.killAgentAndPostgres();
+    Fault crash = first.divergeAndKill();
     cluster.awaitNewPrimary(first);
     crash.heal();
     cluster.awaitHealthy();

@@ -23,7 +23,7 @@ class ProgressIT {
     former.dirtyBuffers(32);
     former.writeWalSegments(1);
     cluster.awaitHealthy();
-    former.killAgentAndPostgres();
+    former.divergeAndKill();
     cluster.awaitNewPrimary(former);
     Fault slowDisk = former.disk().limitPageWrites(300);
     Fault slowLink = former.link().limit(20);

@@ -5,18 +5,27 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.rale.process.lab.Baseline;
 import org.rale.process.lab.ClusterTest;
+import org.rale.process.lab.Database;
+import org.rale.process.lab.Fault;
+import org.rale.process.lab.Log;
 import org.rale.process.lab.PgCluster;
 import org.rale.process.lab.Server;
 import org.rale.process.lab.StandardFault;
+import org.rale.process.lab.Trait;
+import org.rale.process.lab.Users;
 import org.rale.process.lab.WithCluster;
+import org.rale.process.lab.Work;
 
 /**
  * One cluster meets fault after fault, each with what the earlier ones have left behind. The
- * options of scripts/postgresql/faults choose the sequence; without them it is short and fixed.
+ * options of scripts/postgresql/faults choose the database, its work and the sequence; without them
+ * it is short and fixed.
  */
 class RandomFaultsIT {
   /** The first server's hooks hang, and the second one's fail. Neither may matter. */
@@ -29,13 +38,37 @@ class RandomFaultsIT {
           Duration.ofSeconds(4),
           PgCluster.TTL.multipliedBy(2));
 
+  /** A run begins with one of these, because they make a server recover its data. */
+  private static final List<StandardFault> RECOVERIES =
+      List.of(
+          StandardFault.POWER_CUT,
+          StandardFault.KILL_STANDBY,
+          StandardFault.CUT,
+          StandardFault.CRASH_TWICE,
+          StandardFault.RESTART_IN_REWIND,
+          StandardFault.POWER_OFF);
+
   /** Each step has a time limit, so the whole needs none. */
   @ClusterTest
   @WithCluster(
       agentSettings = {"on_promote = " + HOOK, "on_demote = " + HOOK},
+      randomDatabase = true,
       limitSeconds = Integer.MAX_VALUE)
   void clusterSurvivesRandomFaults(PgCluster cluster) {
-    Random random = new Random(Long.getLong("rale.lab.seed", 1));
+    Database database = cluster.spec().database();
+    Random random = new Random(database.seed());
+    System.out.printf(
+        "seed %d: PostgreSQL %d with %s%n",
+        database.seed(), cluster.spec().majorVersion(), database);
+    Users users = new Users(cluster);
+    if (database.has(Trait.BACKUPS)) {
+      BackupRestoreIT.enableBackups(cluster, "never");
+    }
+    List<StandardFault> first =
+        database.firstFaults().isEmpty()
+            ? List.of(RECOVERIES.get((int) (database.seed() % RECOVERIES.size())))
+            : database.firstFaults();
+
     String wanted = System.getProperty("rale.lab.rounds", "4");
     long rounds = wanted.equals("each") ? StandardFault.values().length : Long.parseLong(wanted);
     long budget = TimeUnit.MINUTES.toNanos(Long.getLong("rale.lab.minutes", Long.MAX_VALUE));
@@ -46,15 +79,21 @@ class RandomFaultsIT {
       if (remaining.isEmpty()) {
         remaining.addAll(List.of(StandardFault.values()));
       }
-      StandardFault fault = remaining.remove(random.nextInt(remaining.size()));
+      StandardFault fault =
+          round <= first.size()
+              ? first.get(round - 1)
+              : remaining.get(random.nextInt(remaining.size()));
+      remaining.remove(fault);
       Duration duration = DURATIONS.get(random.nextInt(DURATIONS.size()));
-      String title = "round %2d: %-18s for %2d s".formatted(round, fault, duration.toSeconds());
+      String title =
+          "seed %d, round %2d: %-18s for %2d s"
+              .formatted(database.seed(), round, fault, duration.toSeconds());
       cluster.note(title);
       try {
+        users.work(round);
+        cluster.awaitProtection();
         Baseline before = cluster.baseline();
-        fault.survive(cluster, duration);
-        // The next fault must not meet a raled that is still starting.
-        Server primary = cluster.recover();
+        Server primary = survive(cluster, fault, duration);
         assertThat(cluster.violations()).isEmpty();
         System.out.printf(
             "%s, without writes for %5d ms, primary is %s%n",
@@ -63,5 +102,33 @@ class RandomFaultsIT {
         throw new AssertionError(title + ": " + e.getMessage(), e);
       }
     }
+    users.judge();
+  }
+
+  private static Server survive(PgCluster cluster, StandardFault fault, Duration duration) {
+    Map<Server, Log> logs =
+        cluster.servers().stream()
+            .collect(Collectors.toMap(server -> server, server -> server.agentLog().fromNow()));
+    Fault quiet =
+        cluster.spec().database().work().contains(Work.QUIET)
+            ? cluster.load().rest()
+            : Fault.SELF_HEALING;
+    fault.survive(cluster, duration, cluster::awaitProtection);
+    // The next fault must not meet a raled that is still starting.
+    cluster.healAll();
+    cluster.awaitProtection();
+    quiet.heal();
+    logs.forEach(
+        (server, log) -> {
+          boolean halfRewound =
+              fault == StandardFault.RESTART_IN_REWIND
+                  && log.count("need to copy") > log.count("rewound to the primary");
+          boolean keptCommits =
+              !cluster.spec().isSynchronous() && log.count("its data are kept") > 0;
+          assertThat(halfRewound || keptCommits ? 0 : log.count("cloned from"))
+              .as("needless clones of " + server)
+              .isZero();
+        });
+    return cluster.awaitWrites();
   }
 }

@@ -98,7 +98,7 @@ class WalRetentionIT {
     former.writeWalSegments(3);
     former.awaitSql("select count(*) from pg_ls_archive_statusdir() where name ~ 'ready'", "0");
     cluster.awaitHealthy();
-    former.killAgentAndPostgres();
+    former.divergeAndKill();
     cluster.awaitNewPrimary(former);
     // As if they had exceeded their limit.
     former.shell("rm -rf " + Server.DATA + "/pg_replslot/*");

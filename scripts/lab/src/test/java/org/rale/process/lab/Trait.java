@@ -1,0 +1,49 @@
+package org.rale.process.lab;
+
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+
+/** How a {@link Database} differs from the one that setup creates. */
+public enum Trait {
+  // The layout. A volume has root's lost+found.
+  TABLESPACE_VOLUME,
+  WAL_VOLUME,
+  DATA_VOLUME,
+  LINKED_DATA,
+  GROUP_ACCESS,
+  OWN_FILES,
+
+  // The origin. Each implies that the agents adopt a database that they did not create.
+  ADOPTED,
+  NO_CHECKSUMS,
+  SMALL_SEGMENTS,
+  LARGE_SEGMENTS("min_wal_size = 128MB"),
+  /** It needs PostgreSQL 15. The others have a locale of libc. */
+  ICU,
+  /** A high timeline, position, and epoch of transaction IDs. */
+  OLD_AGE,
+
+  // The settings.
+  STRICT,
+  THREE_SERVERS,
+  ARCHIVE_COMMAND(
+      "archive_mode = on", "archive_command = 'cp --sparse=always %p " + Machine.SHARED + "'"),
+  BACKUPS,
+  ARCHIVE_TIMEOUT("archive_timeout = 10s"),
+  LOGICAL("wal_level = logical"),
+  /** Commits then wait for the queries that block replay, as in plain PostgreSQL. */
+  REMOTE_APPLY(
+      "synchronous_commit = remote_apply",
+      "max_standby_streaming_delay = 2s",
+      "max_standby_archive_delay = 2s"),
+  FEEDBACK("hot_standby_feedback = on");
+
+  static final Set<Trait> OF_ORIGIN = EnumSet.range(ADOPTED, OLD_AGE);
+
+  final List<String> settings;
+
+  Trait(String... settings) {
+    this.settings = List.of(settings);
+  }
+}

@@ -1,0 +1,133 @@
+package org.rale.process.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.rale.process.Until;
+
+/**
+ * The administrator and the applications of a cluster's {@link Database}, and what they expect of
+ * it.
+ */
+public final class Users {
+  /** A rehearsal names one file at a time, and is repeated every 15 s. */
+  private static final Duration REHEARSAL = Duration.ofSeconds(30);
+
+  private static final int MOST_PREPARED = 3;
+
+  /** The {@link Load} has a judge of its own. */
+  private static final String CONTENTS =
+      """
+      select relname, md5(query_to_xml(format('select md5(string_agg(md5(t::text), null order by md5(t::text))) from %I t', relname), false, false, '')::text)
+      from pg_class
+      where relnamespace = 'public'::regnamespace and relkind = 'r' and relpersistence = 'p' and relname <> 'load'
+      union all select datname, '' from pg_database order by 1
+      """;
+
+  private final PgCluster cluster;
+  private final Database database;
+  private final List<String> prepared = new ArrayList<>();
+
+  /** Creates the tables, and follows the advice of check. */
+  public Users(PgCluster cluster) {
+    this.cluster = cluster;
+    database = cluster.spec().database();
+    if (database.has(Trait.TABLESPACE_VOLUME)) {
+      cluster
+          .primary()
+          .sql(
+              "create tablespace space location '" + DatabaseFiles.TABLESPACE + "'",
+              "set default_tablespace = space",
+              Work.SCHEMA);
+    } else {
+      cluster.primary().sql(Work.SCHEMA);
+    }
+    removeWhatCheckNames(DatabaseFiles.lostAndFound(database));
+  }
+
+  /** A directory that goes unnamed stays, and must then cause no clone. */
+  private void removeWhatCheckNames(List<String> directories) {
+    Duration limit = REHEARSAL.multipliedBy(directories.size());
+    long end = System.nanoTime() + limit.toNanos();
+    Until.holds(
+        "the rehearsals have had their time",
+        limit.plus(Until.PATIENCE),
+        () -> {
+          boolean left = false;
+          for (Server server : cluster.servers()) {
+            String problems = cluster.store().diagnosis().about(server.name()).toString();
+            for (String directory : directories.stream().filter(server::exists).toList()) {
+              left = true;
+              if (problems.contains(directory.substring(Server.VOLUME.length()))) {
+                server.shellAsRoot("rmdir " + directory);
+              }
+            }
+          }
+          return !left || System.nanoTime() > end;
+        });
+  }
+
+  /** Gets all work going before a fault. */
+  public void work(int round) {
+    Server primary = cluster.primary();
+    if (database.prepares()) {
+      if (prepared.size() == MOST_PREPARED) {
+        primary.sql("commit prepared '" + prepared.remove(0) + "'");
+      }
+      primary.sql(
+          "begin",
+          database.work().contains(Work.PREPARED_SAVEPOINTS)
+              ? "call savepoints()"
+              : "insert into batch values (0)",
+          "prepare transaction '" + round + "'");
+      prepared.add(Integer.toString(round));
+    }
+    database.work().forEach(work -> work.resume(cluster));
+    if (round % 2 == 1) {
+      // As every five minutes. The next recovery then begins in the middle of the work.
+      String end = primary.sql("checkpoint", "select pg_current_wal_flush_lsn()");
+      primary.awaitSql(
+          "select bool_and(replay_lsn >= '"
+              + end
+              + "') from pg_stat_replication where state = 'streaming'",
+          "t");
+      cluster.standbys().forEach(standby -> standby.yields("checkpoint", ""));
+    }
+  }
+
+  /** Ends the work, and requires that all servers have the same, sound data. */
+  public void judge() {
+    cluster.servers().forEach(Work::stop);
+    if (database.prepares()) {
+      requirePrepared(cluster.primary());
+      // A standby shows them only once it is promoted.
+      for (Server next : cluster.standbys()) {
+        next.ralePg("switchover", "--to", next.name()).require();
+        requirePrepared(cluster.awaitProtection());
+      }
+      prepared.forEach(name -> cluster.primary().sql("commit prepared '" + name + "'"));
+    }
+    // Its snapshot opens the standbys that have waited for the work.
+    cluster.primary().sql("checkpoint");
+    Server primary = cluster.awaitHealthy();
+    for (Server server : cluster.servers()) {
+      Until.holds(
+          server + " has the same tables as " + primary,
+          () -> server.sql(CONTENTS).equals(primary.sql(CONTENTS)));
+      server.run("pg_amcheck", "--heapallindexed", "postgres").require();
+      if (database.has(Trait.OWN_FILES)) {
+        assertThat(List.of("notes", "scripts/nightly", "dump"))
+            .as("the administrator's files on " + server)
+            .allMatch(file -> server.read(Server.DATA + "/" + file).startsWith(server.name()));
+      }
+    }
+  }
+
+  private void requirePrepared(Server primary) {
+    assertThat(primary.sql("select gid from pg_prepared_xacts").lines())
+        .as("the prepared transactions on " + primary)
+        .containsExactlyInAnyOrderElementsOf(prepared);
+  }
+}
