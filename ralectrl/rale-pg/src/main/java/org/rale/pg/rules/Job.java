@@ -29,8 +29,8 @@ public sealed interface Job {
   record TrialStart() implements Job {}
 
   /**
-   * Connects to the primary as a standby would, and yields {@link Result.Inspected}. It changes
-   * nothing, and is refused if the source is unreachable, rejects the login or is in recovery.
+   * Connects to the primary as a standby would, and yields {@link Result.Inspected}. It changes no
+   * data, and is refused if the source is unreachable, rejects the login or is in recovery.
    */
   record Inspect(Address source) implements Job {}
 

@@ -449,6 +449,11 @@ final class Repair {
     } else if (removed) {
       plan("the primary has removed WAL that this standby needs", new Job.Clone(from, null, keep));
       findings.stalledAt = seen.position();
+    } else if (seen.server() instanceof Server.Standby standby
+        && !standby.hot()
+        && standby.delayed()) {
+      // It may be waiting for recovery_min_apply_delay, which only a session would show.
+      findings.problem = null;
     } else if (attempts.restarted) {
       plan("recovery makes no progress even after a restart", new Job.Clone(from, null, keep));
       findings.stalledAt = seen.position();

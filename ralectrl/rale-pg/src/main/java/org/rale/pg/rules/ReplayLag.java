@@ -46,7 +46,7 @@ final class ReplayLag {
     return seen.cluster().members().stream()
         .filter(
             other ->
-                other.state() == Member.State.REPLICA
+                other.isHotStandby()
                     && !other.name().equals(seen.node())
                     && seen.cluster().quorum().contains(other.name()));
   }

@@ -206,7 +206,9 @@ final class Roles {
       requests.step(
           seen,
           health.isServing(seen)
-              || (current instanceof Follower follower && follower.isStreaming()));
+              || (current instanceof Follower follower
+                  && follower.isStreaming()
+                  && seen.server().answers()));
       if (!out.hasActed()) {
         current.step(seen);
       }

@@ -45,7 +45,11 @@ public final class StandbyChoice {
       boolean fast) {
     List<String> standbys = standbys(seen.cluster(), primary);
     standbys.removeIf(name -> isBarredByZone(seen, name));
-    standbys.removeIf(name -> wouldHoldUpCommits(seen, name, recorded));
+    // The key is empty for a moment whenever fast failover begins or ends.
+    Quorum awaited = Quorum.parseNames(primary.syncNames());
+    standbys.removeIf(
+        name ->
+            !recorded.contains(name) && !awaited.contains(name) && wouldHoldUpCommits(seen, name));
     standbys.removeIf(progress::hasTimedOut);
     dropDisputed(seen, receivers, standbys);
     // Mode strict keeps a stalled standby if there is no other.
@@ -72,11 +76,11 @@ public final class StandbyChoice {
    * With remote_apply, each commit would wait for replay that is delayed or paused. A standby that
    * is synchronous already stays so, because its readers rely on that.
    */
-  static boolean wouldHoldUpCommits(Observation seen, String name, Quorum recorded) {
+  static boolean wouldHoldUpCommits(Observation seen, String name) {
     Member member = seen.cluster().member(name);
     return seen.policy().mode() == Policy.Mode.ON
         && seen.report().notes().mayAwaitReplay()
-        && !recorded.contains(name)
+        && !isForcedTarget(seen.cluster(), name)
         && member != null
         && (member.delayed() || member.pause() != Member.Pause.NONE);
   }
@@ -138,8 +142,12 @@ public final class StandbyChoice {
   static boolean isBarredByZone(Observation seen, String standby) {
     ClusterState cluster = seen.cluster();
     return seen.policy().mode() == Policy.Mode.STRICT
-        && !(SwitchoverRequest.isForced(cluster) && cluster.switchoverTarget().equals(standby))
+        && !isForcedTarget(cluster, standby)
         && isBarredByZone(zones(cluster, seen.policy()), seen.node(), standby);
+  }
+
+  private static boolean isForcedTarget(ClusterState cluster, String standby) {
+    return SwitchoverRequest.isForced(cluster) && cluster.switchoverTarget().equals(standby);
   }
 
   private static boolean isBarredByZone(Map<String, String> zones, String primary, String standby) {

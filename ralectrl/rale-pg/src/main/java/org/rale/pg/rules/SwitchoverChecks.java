@@ -72,7 +72,10 @@ final class SwitchoverChecks {
       StandbyChoice.preferOtherZones(seen, standbys, "");
     }
     List<String> fit =
-        seen.cluster().members().stream().filter(Member::isFit).map(Member::name).toList();
+        seen.cluster().members().stream()
+            .filter(member -> member.isFit() && member.isHotStandby())
+            .map(Member::name)
+            .toList();
     if (standbys.stream().anyMatch(fit::contains)) {
       standbys.retainAll(fit);
     }
@@ -137,7 +140,8 @@ final class SwitchoverChecks {
     }
     // A promotion ends a pause of replay.
     boolean paused = member.pause() == Member.Pause.REQUESTED;
-    long reached = paused ? sender.flushed() : Math.max(sender.replayed(), member.replayed());
+    long replayed = Math.max(sender.replayed(), member.isHotStandby() ? member.replayed() : 0);
+    long reached = paused ? sender.flushed() : replayed;
     if (mark == 0 || (reached >= mark && seen.since(markedAt) > MAX_LAG_MS)) {
       mark = seen.position().lsn();
       markedAt = seen.now();

@@ -144,7 +144,7 @@ final class SyncStandby {
 
   private void reportDelayedStandby(Observation seen, Server.Primary primary) {
     StandbyChoice.standbys(seen.cluster(), primary).stream()
-        .filter(name -> StandbyChoice.wouldHoldUpCommits(seen, name, Quorum.NONE))
+        .filter(name -> StandbyChoice.wouldHoldUpCommits(seen, name))
         .sorted()
         .findFirst()
         .ifPresent(

@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.sql.SQLException;
 import java.util.function.Consumer;
+import org.rale.pg.host.ControlFile;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
@@ -103,15 +104,7 @@ public final class JobRun {
           .<Job.Result>map(problem -> new Job.Result.Failed(problem.text()))
           .orElse(new Job.Result.Done());
     } else if (job instanceof Job.Inspect inspect) {
-      Source source = new Source(host, runner, inspect.source());
-      Source.Facts facts = source.inspect();
-      return new Job.Result.Inspected(
-          facts.wal(),
-          facts.oldest(),
-          source.streamableFrom(facts),
-          divergence.hasCommits(facts),
-          divergence.differsBeforeFork(source, facts, cluster),
-          divergence.endsAtFork(source, facts, cluster));
+      return inspect(new Source(host, runner, inspect.source()), divergence, local, cluster);
     } else if (job instanceof Job.SupplyWal supply) {
       return new MissingWal(host, new Source(host, runner, supply.source())).supply();
     } else if (job instanceof Job.Recover) {
@@ -141,6 +134,29 @@ public final class JobRun {
       return new CutoverJob(host, runner, cluster, progress).run(step);
     }
     return initdb();
+  }
+
+  private Job.Result inspect(Source source, Divergence divergence, Data local, ClusterState cluster)
+      throws IOException, OperationException {
+    Source.Facts facts = source.inspect();
+    boolean endsAtFork = divergence.endsAtFork(source, facts, cluster);
+    if (endsAtFork) {
+      if (local.role() == Data.Role.UNMANAGED) {
+        // Once the server runs, the proof can't be repeated.
+        host.data().markPrimary();
+      }
+      if (host.data().control().state() != ControlFile.State.SHUT_DOWN) {
+        // Unlike a planned stop, a crash has not made sure that the successor has them.
+        new UnarchivedWal(host, local, cluster).save(facts, host.data().path());
+      }
+    }
+    return new Job.Result.Inspected(
+        facts.wal(),
+        facts.oldest(),
+        source.streamableFrom(facts),
+        divergence.hasCommits(facts),
+        divergence.differsBeforeFork(source, facts, cluster),
+        endsAtFork);
   }
 
   private Job.Result checkpoint(int count) {

@@ -10,6 +10,7 @@ import org.rale.pg.config.Sibling;
 import org.rale.pg.host.DataDirectory;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
+import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Processes;
 
 /**
@@ -19,14 +20,18 @@ import org.rale.pg.host.Processes;
 final class MovedDirectory {
   /** The ones that forbid something come first, in case of a crash. */
   private static final List<Sibling> MARKS =
-      List.of(Sibling.INCOMPLETE, Sibling.UNMANAGED, Sibling.COPIED, Sibling.PROMOTED);
+      List.of(Sibling.UNMANAGED, Sibling.COPIED, Sibling.PROMOTED);
+
+  /** With these, the data may be unfit to start, or some of their files lie elsewhere. */
+  private static final List<Sibling> UNFINISHED =
+      List.of(Sibling.INCOMPLETE, Sibling.STAGING, Sibling.ASIDE);
 
   private static final Pattern LAST_PLACE = Pattern.compile("\"-D\" \"(/[^\"\\x00]*)\"");
 
   private MovedDirectory() {}
 
   /** Must precede the creation of DATA.lock, which shows that an agent has run here. */
-  static void adoptMarks(Host host) throws IOException {
+  static void adoptMarks(Host host) throws IOException, OperationException {
     DataDirectory data = host.data();
     // Any start by hand replaces this file.
     String options = Disk.read(data.file("postmaster.opts"));
@@ -38,10 +43,21 @@ final class MovedDirectory {
     if (!Files.exists(Sibling.LOCK.of(former)) || hasLifeOfItsOwn(former, data)) {
       return;
     }
+    for (Sibling work : UNFINISHED) {
+      if (Files.exists(work.of(former))) {
+        throw new OperationException(
+            "%s was moved or copied without %s, which belongs to unfinished work: move %s.* too or, if this is an intact copy from before that work, remove its postmaster.opts"
+                .formatted(data.path(), work.of(former), former));
+      }
+    }
     for (Sibling mark : MARKS) {
       if (Files.exists(mark.of(former))) {
         Disk.replace(data.beside(mark), Files.readAllBytes(mark.of(former)));
       }
+    }
+    if (Files.notExists(former)) {
+      // No other copy may claim these marks.
+      Sibling.LOCK.of(former).toFile().delete();
     }
     host.log()
         .warn(
@@ -56,7 +72,7 @@ final class MovedDirectory {
     Path control = former.resolve("global/pg_control");
     try {
       return Processes.isPostgres(Disk.readNumber(former.resolve("postmaster.pid")), former)
-          || (!Files.notExists(control)
+          || (!Files.notExists(former.resolve("PG_VERSION"))
               && Files.mismatch(control, data.file("global/pg_control")) >= 0);
     } catch (IOException e) {
       return true;

@@ -117,7 +117,7 @@ final class ReadinessCheck {
     circumstances = now;
     List<Problem> found = new ArrayList<>();
     boolean complete = tryDatabases(locked, found) && tryPeers(peers, found);
-    checkFiles(postmaster, found);
+    checkFiles(postmaster, cluster.servers().size() > 1, found);
     new ArchiveCheck(host).run().ifPresent(found::add);
     if (complete && !peers.isEmpty() && host.settings().policy().usesStandIn()) {
       tryStandIn(found);
@@ -251,8 +251,11 @@ final class ReadinessCheck {
     }
   }
 
-  private void checkFiles(long postmaster, List<Problem> found) throws IOException {
-    RewindObstacles.find(host.data().path()).ifPresent(found::add);
+  private void checkFiles(long postmaster, boolean hasPeers, List<Problem> found)
+      throws IOException {
+    RewindObstacles.find(host.data().path())
+        .filter(each -> hasPeers || each.code() != ProblemCode.REWIND_IMPOSSIBLE)
+        .ifPresent(found::add);
     if (areProgramsReplaced(postmaster)) {
       found.add(
           Problem.of(

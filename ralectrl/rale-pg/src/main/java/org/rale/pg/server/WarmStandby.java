@@ -39,6 +39,7 @@ final class WarmStandby {
   private long receiverPort;
   private long connectedAt;
   private boolean delayed;
+  private boolean consistent;
   private @Nullable WalReader reader;
 
   WarmStandby(Host host, Postmaster postmaster, WalDirectory wal) {
@@ -72,11 +73,17 @@ final class WarmStandby {
         return Optional.empty();
       }
       WalReader records = readerFor(control);
-      boolean complete = records.advance(BYTES_PER_POLL) && records.isInLastSegment();
-      long end = records.end().lsn();
-      if (end <= control.checkpoint() || end < control.minRecoveryPoint()) {
+      boolean complete = records.advance(BYTES_PER_POLL);
+      long reached = Math.max(control.checkpoint() + 1, control.minRecoveryPoint());
+      // Under a heavy load, replay can get ahead of the reader.
+      consistent =
+          complete
+              ? records.end().lsn() >= reached && records.isInLastSegment()
+              : consistent || records.end().lsn() >= reached;
+      if (!consistent) {
         return Optional.empty();
       }
+      long end = Math.max(records.end().lsn(), control.minRecoveryPoint());
       Server.Vitals vitals =
           postmaster.vitals(
               signs.guardSilentMs(), signs.source(), receivers.isEmpty() ? 0 : receivers.get(0));
@@ -115,8 +122,7 @@ final class WarmStandby {
         end,
         isStreaming(vitals.receiverPort()),
         0,
-        // It looks for more WAL only after the delay.
-        delayed && hasSource && replay == Server.Replay.IDLE ? Server.Replay.BUSY : replay,
+        replay,
         delayed,
         conf.require("synchronous_standby_names").isEmpty(),
         new Server.UpstreamLink(

@@ -1,13 +1,16 @@
 package org.rale.pg.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.rale.pg.config.Sibling;
 import org.rale.pg.host.ControlFile;
 import org.rale.pg.host.DataDirectory;
+import org.rale.pg.host.Disk;
 import org.rale.pg.host.Runner;
 import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Data;
@@ -95,6 +98,31 @@ final class StartJobIT {
 
     server.restartAgent();
     assertThat(server.poll().data().role()).isEqualTo(Data.Role.UNMANAGED);
+  }
+
+  @Test
+  void p07MovedDataKeepTheirRoleButAStrayCopyDoesNotGetIt(TestCluster cluster) throws Exception {
+    TestServer original = cluster.primary(Layout.PLAIN);
+
+    original.stop();
+    TestServer stray = cluster.add(Installation.CURRENT);
+    Disk.copyInto(original.data().path(), stray.disk());
+    original.resume();
+    original.kill();
+    TestServer moved = cluster.add(Installation.CURRENT);
+    Disk.copyInto(original.data().path(), moved.disk());
+
+    Files.delete(stray.data().beside(Sibling.LOCK));
+    Files.delete(moved.data().beside(Sibling.LOCK));
+    original.data().markIncomplete();
+    assertThatThrownBy(() -> MovedDirectory.adoptMarks(moved.host()))
+        .hasMessageContaining("data.rewinding");
+    original.data().markComplete();
+
+    MovedDirectory.adoptMarks(stray.host());
+    MovedDirectory.adoptMarks(moved.host());
+    assertThat(stray.poll().data().role()).isEqualTo(Data.Role.UNMANAGED);
+    assertThat(moved.poll().data().role()).isEqualTo(Data.Role.PRIMARY);
   }
 
   @Test

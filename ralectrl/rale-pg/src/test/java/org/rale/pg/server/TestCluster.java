@@ -163,7 +163,7 @@ public final class TestCluster {
     }
     Position end = report.data().wal().end();
     String state = "state=dead";
-    if (report.server() instanceof Server.Standby standby) {
+    if (report.server() instanceof Server.Standby standby && standby.hot()) {
       state =
           "state=replica replay=%d streaming=%d"
               .formatted(standby.replayed(), standby.streaming() ? 1 : 0);

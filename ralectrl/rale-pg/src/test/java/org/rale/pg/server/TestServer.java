@@ -242,6 +242,7 @@ public final class TestServer {
         "it has caught up",
         () ->
             report.server() instanceof Server.Standby standby
+                && standby.hot()
                 && standby.streaming()
                 && value(replayed).equals("t"));
   }

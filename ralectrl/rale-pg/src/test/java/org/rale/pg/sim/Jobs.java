@@ -188,6 +188,10 @@ final class Jobs {
           own.hasCommitAfter(own.wal().forkFrom(theirs).lsn())
               || (sameNumber && own.hasCommitAfter(own.stint().start()));
     }
+    boolean endsAtFork = machine.disk != null && endsAtFork(machine.disk, source.disk);
+    if (endsAtFork && machine.disk.role == Data.Role.UNMANAGED) {
+      machine.disk.role = Data.Role.PRIMARY;
+    }
     finish(
         new Job.Result.Inspected(
             theirs,
@@ -195,7 +199,7 @@ final class Jobs {
             Math.max(source.disk.streamable(), source.disk.renamedFork),
             commits,
             machine.disk != null && differsBeforeFork(machine.disk, source.disk),
-            machine.disk != null && endsAtFork(machine.disk, source.disk)));
+            endsAtFork));
   }
 
   /** Only where a timeline is in doubt does this see more than the history files. */

@@ -114,6 +114,20 @@ public final class UnmanagedFiles {
     }
   }
 
+  /** Returns the configuration files that {@link #makeOverwritable} could not change. */
+  public List<Path> foreignConfiguration() throws IOException {
+    List<Path> found = new ArrayList<>();
+    for (Path entry : Disk.list(data)) {
+      if (ConfigurationFiles.includes(entry)
+          && !Files.isSymbolicLink(entry)
+          && !Files.isWritable(entry)
+          && !Files.getOwner(entry).equals(Files.getOwner(data))) {
+        found.add(entry);
+      }
+    }
+    return found;
+  }
+
   private static void makeWritable(Path entry) throws IOException {
     if (Files.isRegularFile(entry, LinkOption.NOFOLLOW_LINKS)) {
       entry.toFile().setWritable(true);

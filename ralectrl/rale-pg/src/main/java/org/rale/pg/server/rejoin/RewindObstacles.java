@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.server.data.UnmanagedFiles;
@@ -30,10 +31,21 @@ public final class RewindObstacles {
     if (!unreadable.isEmpty()) {
       return Optional.of(describe(unreadable.get(0), data));
     }
-    return new UnmanagedFiles(data)
-        .besideLinkedFiles().stream()
-            .findFirst()
-            .map(file -> impossible("pg_rewind would delete " + file, "move it away"));
+    UnmanagedFiles files = new UnmanagedFiles(data);
+    return Stream.concat(
+            files.besideLinkedFiles().stream()
+                .map(
+                    file ->
+                        impossible(
+                            "pg_rewind would delete " + file,
+                            "move it away, unless another data directory, such as a kept one, links to it")),
+            files.foreignConfiguration().stream()
+                .map(
+                    file ->
+                        impossible(
+                            "pg_rewind cannot overwrite " + file,
+                            "move it out of the data directory, or change its owner")))
+        .findFirst();
   }
 
   private static Problem describe(Path entry, Path data) {
@@ -64,7 +76,7 @@ public final class RewindObstacles {
       // pg_rewind hangs on a named pipe at its source, and fails on a socket.
       boolean copyable =
           Files.isReadable(entry) && (Files.isRegularFile(entry) || Files.isDirectory(entry));
-      if (!copyable && Files.exists(entry)) {
+      if (!copyable && !Files.notExists(entry)) {
         unreadable.add(entry);
       } else if (depth > 1 && Files.isDirectory(entry)) {
         unreadable.addAll(

@@ -187,6 +187,7 @@ final class RewindJobIT {
         "it has replayed all that it can",
         () ->
             server.poll().server() instanceof Server.Standby standby
+                && standby.hot()
                 && standby.replay() == Server.Replay.IDLE);
   }
 
