@@ -7,6 +7,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.function.BooleanSupplier;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.rale.postgres.Position;
@@ -34,6 +35,8 @@ public final class WalReader {
   private static final int RECORD_CHECKSUM = 20;
   private static final int RECORD_HEADER = 24;
   private static final int XLOG_SWITCH = 0x40;
+
+  private static final long STEP_BYTES = 16 << 20;
 
   private final WalDirectory wal;
   private final ControlFile control;
@@ -80,6 +83,16 @@ public final class WalReader {
     } finally {
       closeFile();
     }
+  }
+
+  /** Returns false if it was cancelled first. */
+  public boolean readToEnd(BooleanSupplier cancelled) throws IOException {
+    while (!advance(STEP_BYTES)) {
+      if (cancelled.getAsBoolean()) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /**

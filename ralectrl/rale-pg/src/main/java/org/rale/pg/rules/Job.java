@@ -42,7 +42,7 @@ public sealed interface Job {
   record SupplyWal(Address source) implements Job {}
 
   /** Runs the crash recovery with which a {@link Rewind} begins, and which needs no primary. */
-  record Recover() implements Job {}
+  record Recover(Position fork) implements Job {}
 
   /**
    * Runs pg_rewind on the stopped server. Its WAL beyond the fork is copied aside first if that

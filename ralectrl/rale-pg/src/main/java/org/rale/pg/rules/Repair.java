@@ -214,8 +214,8 @@ final class Repair {
         && !seen.paused()
         && jobs.isFree()
         && seen.now() >= findings.notBefore) {
-      if (job instanceof Job.Rewind && leader.state() != Member.State.PRIMARY) {
-        recoverMeanwhile(seen);
+      if (job instanceof Job.Rewind rewind && leader.state() != Member.State.PRIMARY) {
+        recoverMeanwhile(seen, rewind.fork());
       } else {
         proceed(seen, job);
       }
@@ -227,13 +227,13 @@ final class Repair {
    * pg_rewind may have to wait for the first checkpoint after a promotion, but its crash recovery
    * need not.
    */
-  private void recoverMeanwhile(Observation seen) {
+  private void recoverMeanwhile(Observation seen, Position fork) {
     if (!findings.recovered
         && seen.server() instanceof Server.Stopped stopped
         && stopped.ending() == Server.Ending.CRASHED) {
       findings.recovered = true;
       // If it fails, the rewind repeats it and reports the failure.
-      jobs.run(new Job.Recover(), (later, result) -> {});
+      jobs.run(new Job.Recover(fork), (later, result) -> {});
     }
   }
 

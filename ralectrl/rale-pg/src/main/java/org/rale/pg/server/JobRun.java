@@ -107,9 +107,9 @@ public final class JobRun {
       return inspect(new Source(host, runner, inspect.source()), divergence, local, cluster);
     } else if (job instanceof Job.SupplyWal supply) {
       return new MissingWal(host, new Source(host, runner, supply.source())).supply();
-    } else if (job instanceof Job.Recover) {
+    } else if (job instanceof Job.Recover recover) {
       configuration.ensureLoadable();
-      return new CrashRecovery(host, runner, progress, local.wal().end().lsn()).run();
+      return new CrashRecovery(host, runner, progress, local.wal().end()).run(recover.fork());
     } else if (job instanceof Job.Rewind rewind) {
       // Its crash recovery reads the configuration.
       configuration.ensureLoadable();

@@ -44,8 +44,8 @@ final class Jobs {
       connect(inspect.source(), this::inspect);
     } else if (job instanceof Job.SupplyWal supply) {
       connect(supply.source(), this::supplyWal);
-    } else if (job instanceof Job.Recover) {
-      then(100, 2000, this::recover);
+    } else if (job instanceof Job.Recover recover) {
+      then(100, 2000, () -> recover(recover.fork()));
     } else if (job instanceof Job.Rewind rewind) {
       connect(rewind.source(), source -> rewind(source, rewind));
     } else if (job instanceof Job.CheckClone check) {
@@ -227,9 +227,12 @@ final class Jobs {
   }
 
   /** Single-user mode ends with a shutdown record on the old timeline. */
-  private void recover() {
+  private void recover(Position fork) {
     Disk disk = machine.disk;
-    if (machine.postgres != null || !disk.isUsable() || machine.has(Trouble.JOBS_FAIL)) {
+    if (machine.postgres != null
+        || !disk.isUsable()
+        || fork.isAfter(disk.log.position())
+        || machine.has(Trouble.JOBS_FAIL)) {
       finish(new Job.Result.Failed("crash recovery failed"));
       return;
     }
@@ -265,7 +268,10 @@ final class Jobs {
     long fork = disk.log.wal().forkFrom(source.disk.log.wal()).lsn();
     if (machine.postgres != null) {
       finish(new Job.Result.Refused("PostgreSQL is running"));
-    } else if (!disk.isUsable() || machine.has(Trouble.JOBS_FAIL) || fork < disk.oldest) {
+    } else if (!disk.isUsable()
+        || machine.has(Trouble.JOBS_FAIL)
+        || fork < disk.oldest
+        || (disk.ending == Server.Ending.CRASHED && disk.log.end() < fork)) {
       machine.suspect = true;
       finish(new Job.Result.Failed("pg_rewind failed"));
     } else if (source.rewindTimeline() == disk.log.timeline()

@@ -15,8 +15,10 @@ import org.rale.pg.host.Processes;
 import org.rale.pg.host.Runner;
 import org.rale.pg.host.StallWatch;
 import org.rale.pg.host.WalDirectory;
+import org.rale.pg.host.WalReader;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Job;
+import org.rale.postgres.Position;
 import org.rale.postgres.Progress;
 import org.rale.postgres.Text;
 
@@ -35,6 +37,7 @@ public final class CrashRecovery {
   private final Runner runner;
   private final Consumer<Progress> progress;
   private final ControlFile control;
+  private final long timeline;
   private final long end;
 
   // Where replay began, and what it had written when last seen. Only the runner's watch uses them.
@@ -44,24 +47,29 @@ public final class CrashRecovery {
   /**
    * @param end where the local WAL ends
    */
-  public CrashRecovery(Host host, Runner runner, Consumer<Progress> progress, long end)
+  public CrashRecovery(Host host, Runner runner, Consumer<Progress> progress, Position end)
       throws IOException, OperationException {
     this.host = host;
     this.runner = runner;
     this.progress = progress;
     this.control = host.data().control();
-    this.end = end;
+    this.timeline = end.timeline();
+    this.end = end.lsn();
     this.first = control.checkpoint();
   }
 
   /** Does nothing if no recovery is needed. It may be interrupted. */
-  public Job.Result run() throws IOException, OperationException {
+  public Job.Result run(Position fork) throws IOException, OperationException {
     DataDirectory data = host.data();
     data.restrictPermissions();
     data.removeLockFiles();
     // A standby would write WAL on a timeline that belongs to another server.
     if (!data.wasWritten(control) || control.state() == ControlFile.State.SHUT_DOWN) {
       return new Job.Result.Done();
+    }
+    if (endsBefore(fork)) {
+      return new Job.Result.Failed(
+          "this former primary lacks WAL that it once wrote, as after a return to a snapshot, so it must be cloned");
     }
     if (data.role(control) == Data.Role.PRIMARY) {
       // The checkpoint of this recovery must not look like a promotion by hand.
@@ -95,6 +103,18 @@ public final class CrashRecovery {
     }
     output.lines().forEach(host.log()::info);
     return new Job.Result.Failed("the crash recovery before pg_rewind failed: " + output.error());
+  }
+
+  /**
+   * Recovery would write its own records before the fork, where pg_rewind looks for no difference.
+   */
+  private boolean endsBefore(Position fork) throws IOException {
+    if (new Position(timeline, end).isAfter(fork)) {
+      return false;
+    }
+    WalReader reader =
+        new WalReader(new WalDirectory(host.data().file("pg_wal")), control, timeline);
+    return reader.readToEnd(runner::cancelled) && fork.isAfter(reader.end());
   }
 
   /** Reports the replay, and then the checkpoint that ends it. */

@@ -31,7 +31,7 @@ import org.rale.postgres.Text;
 /** The local WAL that the primary lacks. */
 public final class Divergence {
   private static final int COPIES_KEPT = 10;
-  private static final long STEP_BYTES = 16 << 20;
+
   private static final String NOTE = "README";
   private static final Pattern COPY_NAME = Pattern.compile("\\d+-\\d{8}-\\d{6}");
   private static final Pattern END_OF_WAL =
@@ -102,12 +102,9 @@ public final class Divergence {
         return false;
       }
       WalReader reader = new WalReader(wal, control, local.wal().end().timeline());
-      while (!reader.advance(STEP_BYTES)) {
-        if (runner.cancelled()) {
-          return false;
-        }
-      }
-      return reader.end().equals(fork) && reader.isFollowedByNothing();
+      return reader.readToEnd(runner::cancelled)
+          && reader.end().equals(fork)
+          && reader.isFollowedByNothing();
     } catch (IOException | OperationException e) {
       host.log()
           .warn(

@@ -80,7 +80,8 @@ public final class Rewind {
     own.save(primary.system());
     host.log().info("rewinding this server to the primary at " + job.source().display());
     moveInnerTablespaces();
-    Job.Result recovery = new CrashRecovery(host, runner, progress, local.wal().end().lsn()).run();
+    Job.Result recovery =
+        new CrashRecovery(host, runner, progress, local.wal().end()).run(job.fork());
     if (!(recovery instanceof Job.Result.Done)) {
       return recovery;
     }

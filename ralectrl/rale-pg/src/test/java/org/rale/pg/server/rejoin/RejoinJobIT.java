@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.rale.pg.config.Sibling;
+import org.rale.pg.host.ControlFile;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Processes;
 import org.rale.pg.host.WalDirectory;
@@ -72,6 +73,11 @@ final class RejoinJobIT {
     assertThat(server.inspect(primary).endsAtFork()).as("with a truncated file").isFalse();
     Files.delete(segmentAt(server, fork - SEGMENT));
     assertThat(server.inspect(primary).endsAtFork()).as("with a missing file").isFalse();
+    assertThat(server.run(server.rewindTo(primary)).problem())
+        .contains("lacks WAL that it once wrote");
+    assertThat(server.data().control().state())
+        .as("no recovery has written")
+        .isEqualTo(ControlFile.State.IN_PRODUCTION);
   }
 
   @Test
@@ -108,7 +114,7 @@ final class RejoinJobIT {
     Files.setPosixFilePermissions(notes, PosixFilePermissions.fromString("r--------"));
     TestServer primary = cluster.divergeFrom(server);
     assertThat(server.inspect(primary).endsAtFork()).isFalse();
-    server.complete(new Job.Recover());
+    server.complete(new Job.Recover(server.rewindTo(primary).fork()));
     assertThat(RewindObstacles.find(primary.data().path())).isEmpty();
 
     Path closed =
