@@ -69,10 +69,11 @@ patroni() {
 
 leave_patroni() {
   local setup=(rale-pg setup --from-patroni "${value[file]}")
+  logged pg2 sh -c "md5sum ${value[file]} /etc/rale/rale-pg.conf >before"
   logged pg2 "${setup[@]}" --dry-run
   said pg2 'priority = 2'
   said pg2 'clonefrom has no counterpart'
-  logged pg2 sh -ec "test -f ${value[file]}; systemctl is-active ${value[unit]}; ! grep -s ^data_directory /etc/rale/rale-pg.conf"
+  logged pg2 sh -ec "md5sum -c before; systemctl is-active ${value[unit]}"
   with_one_primary follow docs/ADOPTION.md 'Taking over from Patroni'
   healthy
   for machine in pg1 pg2; do ! at "$machine" pgrep patroni || fail 'Patroni is still running'; done
@@ -91,7 +92,7 @@ leave_patroni() {
 patroni_lists() { grep "$1" <<<"$(at pg2 patronictl -c "${value[file]}" list)"; }
 
 return_to_patroni() {
-  refused standby at pg2 rale-pg release --yes
+  refused 'must come last' at pg2 rale-pg release --yes
   run_script 'pg1 and pg2' 'rale-pg release --yes'
   logged pg2 rale-pg release --yes
   inserts_go_on
