@@ -7,7 +7,7 @@
  * <pre>
  * scripts/lab/test KillIT#postgresExitsWhenItsGuardProcessIsKilled
  * scripts/lab/test --servers 3 --mode strict KillIT
- * scripts/lab/test --parallel 3
+ * scripts/lab/test --parallel 2
  * </pre>
  *
  * <p>Each option is a system property {@code rale.lab.NAME}. The first run of a build makes a
