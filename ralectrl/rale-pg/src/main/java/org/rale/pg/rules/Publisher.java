@@ -28,7 +28,8 @@ final class Publisher {
       Problem.of(
           ProblemCode.HOT_STANDBY_PENDING,
           "this standby admits no sessions, so a failover to it is not fast",
-          "wait until the primary has ended its transactions with more than 64 subtransactions, or with a lock on a system catalog");
+          "wait until the primary has ended its transactions with more than 64 subtransactions, or"
+              + " with a lock on a system catalog");
 
   /** A report that has only new positions waits this long, unless another agent needs it. */
   private static final long POSITIONS_MS = 500;

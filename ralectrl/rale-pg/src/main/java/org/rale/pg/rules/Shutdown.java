@@ -220,7 +220,8 @@ final class Shutdown {
         && (!cluster.has(Key.PRIMARY) || cluster.hasResigned() || cluster.isRestored())) {
       begin(
           seen,
-          "restarting PostgreSQL to cut it off from the last primary, because it admits no sessions");
+          "restarting PostgreSQL to cut it off from the last primary, because it admits no"
+              + " sessions");
     }
   }
 

@@ -92,7 +92,8 @@ final class DatabaseFiles {
             server.shell(
                 "cd "
                     + DATA
-                    + "; mkdir scripts; hostname | tee notes scripts/nightly >dump; truncate -s 2M dump; chmod a-w notes");
+                    + "; mkdir scripts; hostname | tee notes scripts/nightly >dump; truncate -s 2M"
+                    + " dump; chmod a-w notes");
         default -> {}
       }
     }

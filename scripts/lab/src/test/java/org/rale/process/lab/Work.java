@@ -20,26 +20,32 @@ public enum Work {
       begin; lock pg_class; select pg_sleep(0.5); commit; select pg_sleep(2)
       """),
   BULK_LOAD(
-      "truncate bulk; insert into bulk select g, repeat('x', 1000) from generate_series(1, 4000) g"),
+      "truncate bulk; insert into bulk select g, repeat('x', 1000) from generate_series(1, 4000)"
+          + " g"),
   SPANNING_RECORD(
       """
       select pg_logical_emit_message(true, 'lab', repeat(repeat('x', 1024), setting::int / 1000)),
         pg_sleep(setting::int / 2e6) from pg_settings where name = 'wal_segment_size'
       """),
   REWRITES(
-      "drop index concurrently if exists by_note; create index concurrently by_note on churn (note); vacuum full churn"),
+      "drop index concurrently if exists by_note; create index concurrently by_note on churn"
+          + " (note); vacuum full churn"),
   DATABASES(
-      "drop database if exists passing with (force); create database passing template template0; select pg_sleep(5)"),
+      "drop database if exists passing with (force); create database passing template template0;"
+          + " select pg_sleep(5)"),
   UNLOGGED(
-      "create temporary table own as table churn; insert into fleeting select 1; select pg_sleep(1)"),
+      "create temporary table own as table churn; insert into fleeting select 1; select"
+          + " pg_sleep(1)"),
 
   // These three come from PostgreSQL's own tests of recovery.
   /** Like {@link #PREPARED}, and each has 100 savepoints. Not even a promotion ends those. */
   PREPARED_SAVEPOINTS(""),
   TRUNCATION(
-      "insert into shrinking select generate_series(1, 3000); delete from shrinking; vacuum shrinking"),
+      "insert into shrinking select generate_series(1, 3000); delete from shrinking; vacuum"
+          + " shrinking"),
   MULTIXACTS(
-      "begin; select from churn where id < 50 for share; savepoint s; update churn set note = md5(note) where id < 50; commit");
+      "begin; select from churn where id < 50 for share; savepoint s; update churn set note ="
+          + " md5(note) where id < 50; commit");
 
   static final String SCHEMA =
       """

@@ -14,6 +14,7 @@ import org.rale.pg.host.Interval;
 import org.rale.pg.host.Runner;
 import org.rale.pg.host.Uptime;
 import org.rale.pg.rules.Action;
+import org.rale.pg.rules.Server;
 import org.rale.postgres.Address;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;

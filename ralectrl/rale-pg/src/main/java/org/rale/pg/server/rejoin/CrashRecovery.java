@@ -69,7 +69,8 @@ public final class CrashRecovery {
     }
     if (endsBefore(fork)) {
       return new Job.Result.Failed(
-          "this former primary lacks WAL that it once wrote, as after a return to a snapshot, so it must be cloned");
+          "this former primary lacks WAL that it once wrote, as after a return to a snapshot, so it"
+              + " must be cloned");
     }
     if (data.role(control) == Data.Role.PRIMARY) {
       // The checkpoint of this recovery must not look like a promotion by hand.

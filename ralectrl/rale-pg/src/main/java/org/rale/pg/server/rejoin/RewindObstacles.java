@@ -38,7 +38,8 @@ public final class RewindObstacles {
                     file ->
                         impossible(
                             "pg_rewind would delete " + file,
-                            "move it away, unless another data directory, such as a kept one, links to it")),
+                            "move it away, unless another data directory, such as a kept one, links"
+                                + " to it")),
             files.foreignConfiguration().stream()
                 .map(
                     file ->
@@ -52,7 +53,8 @@ public final class RewindObstacles {
     Path file = Disk.real(Disk.parent(entry)).resolve(entry.getFileName());
     String remedy =
         Disk.name(file).equals("lost+found")
-            ? "as root, move away what it contains, and remove it with rmdir; fsck creates it again when it needs it"
+            ? "as root, move away what it contains, and remove it with rmdir; fsck creates it again"
+                + " when it needs it"
             : "move it out of the data directory, or change its owner";
     // pg_basebackup skips links, and all but the database's own files behind them.
     return file.startsWith(Disk.real(data))

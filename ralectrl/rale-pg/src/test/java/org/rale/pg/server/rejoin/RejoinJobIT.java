@@ -102,7 +102,8 @@ final class RejoinJobIT {
     }
     assertThat(server.inspect(primary).endsAtFork()).as("with other WAL").isFalse();
     primary.sql(
-        "revoke all on function pg_read_binary_file(text, bigint, bigint, boolean) from replicator");
+        "revoke all on function pg_read_binary_file(text, bigint, bigint, boolean) from"
+            + " replicator");
     assertThat(server.inspect(primary).endsAtFork()).as("without a comparison").isFalse();
   }
 
