@@ -1,12 +1,10 @@
 package org.rale.pg.server;
 
-import java.io.IOException;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import org.rale.pg.host.ControlFile;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Processes;
@@ -79,7 +77,6 @@ final class Drain {
     try {
       monitor.rememberSenders();
       SqlSession session = monitor.session().get();
-      ControlFile control = host.data().control();
       require(!session.isWalSender(), "the agent has no regular session");
       endSessions(session);
       Position end = awaitCopies(session, standby, command.waitsForArchive());
@@ -89,7 +86,7 @@ final class Drain {
               "skipped the shutdown checkpoint, because it would be slow: {} has all WAL", standby);
       Processes.await(STEP_MS, CHECK_MS, postmaster::hasExited);
       return Optional.of(new Input.Drained(end));
-    } catch (SQLException | IOException | OperationException e) {
+    } catch (SQLException | OperationException e) {
       host.log().warn("clients must wait for a shutdown checkpoint: {}", e.getMessage());
       return Optional.empty();
     }
