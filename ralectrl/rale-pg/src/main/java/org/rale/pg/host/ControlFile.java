@@ -142,7 +142,7 @@ public record ControlFile(
           Math.max(
               Long.parseLong(field.apply("Latest checkpoint's TimeLineID")),
               Long.parseLong(field.apply("Min recovery ending loc's timeline"))),
-          TimelineHistory.parseLsn(field.apply("Backup start location")) != 0,
+          !field.apply("Backup start location").matches("0/0+"),
           field.apply("wal_level setting").equals("minimal"),
           required,
           Long.parseLong(field.apply("Bytes per WAL segment")),
