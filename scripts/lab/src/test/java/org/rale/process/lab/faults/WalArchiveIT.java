@@ -50,11 +50,7 @@ class WalArchiveIT {
     Server standby = cluster.standby();
     List<String> pending = fallBehind(cluster);
     lose(standby, pending.subList(0, 2));
-    // WAL that the standby never receives makes a rewind necessary.
-    Fault crash = former.killAgentAndPostgres();
-    former.shell(
-        "rm -f DATA/standby.signal DATA/postmaster.pid; postgres --single -D DATA postgres </dev/null"
-            .replace("DATA", Server.DATA));
+    Fault crash = former.divergeAndKill();
     cluster.awaitNewPrimary(former);
     cluster.store().awaitProblem(ProblemCode.ARCHIVE_GAP);
     assertThat(standby.ralePg("check").output()).contains("a new backup is needed");
