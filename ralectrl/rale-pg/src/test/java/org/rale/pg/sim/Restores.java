@@ -82,8 +82,10 @@ final class Restores {
     return needed;
   }
 
+  /** A rewind is complete only once the server has streamed up to its recovery point. */
   private boolean cannotReport(Machine machine) {
     return !machine.hasUsableData()
+        || machine.disk.consistentAt > machine.disk.log.end()
         || machine.disk.role == Data.Role.UNMANAGED
         || (world.faults.isActive() && world.store.state().member(machine.name) == null);
   }
