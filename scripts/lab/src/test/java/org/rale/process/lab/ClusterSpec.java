@@ -63,7 +63,7 @@ public record ClusterSpec(
             ? Database.choose(
                 Long.parseLong(options.choose("", "seed", "1")),
                 options.choose("", "with", ""),
-                majorVersion(programs))
+                programs)
             : Database.TIDY;
     int servers =
         given.servers() > 0

@@ -1,5 +1,8 @@
 package org.rale.process.lab;
 
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -24,7 +27,7 @@ public record Database(
    * @param forced names of work, traits and faults, separated by commas; "only" among them omits
    *     the random entries
    */
-  static Database choose(long seed, String forced, int version) {
+  static Database choose(long seed, String forced, Path programs) {
     List<String> names =
         new ArrayList<>(List.of(forced.toUpperCase(Locale.ROOT).replace('-', '_').split(",")));
     names.remove("");
@@ -46,10 +49,17 @@ public record Database(
         .forEach(other -> exclude(work, Work.QUIET, other));
     exclude(traits, Trait.SMALL_SEGMENTS, Trait.LARGE_SEGMENTS);
     exclude(traits, Trait.ARCHIVE_COMMAND, Trait.BACKUPS);
-    if (version < 15) {
+    if (traits.contains(Trait.ICU) && !supportsIcu(programs)) {
       traits.remove(Trait.ICU);
     }
     return new Database(seed, work, traits, faults);
+  }
+
+  private static boolean supportsIcu(Path programs) {
+    return ClusterSpec.majorVersion(programs) >= 15
+        && Unchecked.unchecked(
+                () -> Files.readString(programs.resolve("postgres"), StandardCharsets.ISO_8859_1))
+            .contains("ucol_open");
   }
 
   private static <E extends Enum<E>> List<E> take(E[] all, List<String> names) {

@@ -19,7 +19,7 @@ public enum Trait {
   NO_CHECKSUMS,
   SMALL_SEGMENTS,
   LARGE_SEGMENTS("min_wal_size = 128MB"),
-  /** It needs PostgreSQL 15. The others have a locale of libc. */
+  /** It needs PostgreSQL 15, built with ICU. The others have a locale of libc. */
   ICU,
   /** A high timeline, position, and epoch of transaction IDs. */
   OLD_AGE,
