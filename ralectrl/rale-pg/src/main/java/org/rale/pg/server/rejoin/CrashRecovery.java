@@ -115,7 +115,7 @@ public final class CrashRecovery {
     }
     WalReader reader =
         new WalReader(new WalDirectory(host.data().file("pg_wal")), control, timeline);
-    return reader.readToEnd(runner::cancelled) && fork.isAfter(reader.end());
+    return !reader.readToEnd(runner::cancelled) || fork.isAfter(reader.end());
   }
 
   /** Reports the replay, and then the checkpoint that ends it. */
