@@ -70,6 +70,7 @@ final class AgentLoop {
   /** Whether the caretaker has become ready; null unless a restart was requested. */
   private @Nullable CompletableFuture<Boolean> caretaker;
 
+  private boolean restartPostponed;
   private boolean restarting;
   private boolean leavesCaretaker;
 
@@ -248,6 +249,13 @@ final class AgentLoop {
 
   /** Begins a restart that was requested, and returns whether the agent may exit for it now. */
   private boolean isReadyToRestart(Agent agent) {
+    if (inbox.restart.get() && server.isRewriting()) {
+      if (!restartPostponed) {
+        log.info("the restart of the agent waits for pg_rewind, which is changing the data");
+      }
+      restartPostponed = true;
+      return false;
+    }
     if (inbox.restart.getAndSet(false) && caretaker == null) {
       if (!canRestart()) {
         inbox.addOnce(new Input.StopRequested());

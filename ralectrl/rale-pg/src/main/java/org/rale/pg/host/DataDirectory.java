@@ -9,7 +9,9 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -29,6 +31,12 @@ public final class DataDirectory {
   public static final String REPLACED_MARK = "rale-pg.replaced";
 
   private static final String OVERWRITTEN = "version=1 in-place=true\n";
+
+  private static final int MAX_LINKS = 40;
+
+  /** A clone renames directories, so these must be on the file system of the data. */
+  private static final Set<Sibling> OF_CLONE =
+      EnumSet.of(Sibling.NEW, Sibling.MAKING, Sibling.REPLACED);
 
   private final Host host;
   private final Path path;
@@ -50,8 +58,22 @@ public final class DataDirectory {
     return path.resolve(name);
   }
 
+  /** Returns the directory itself if {@link #path} is a link to it, even while it is renamed. */
+  public Path place() {
+    Path place = path;
+    try {
+      for (int links = 0; links < MAX_LINKS && Files.isSymbolicLink(place); links++) {
+        Path target = place.resolveSibling(Files.readSymbolicLink(place));
+        place = Disk.real(Disk.parent(target)).resolve(Disk.name(target));
+      }
+    } catch (IOException e) {
+      // The link has just been removed.
+    }
+    return place;
+  }
+
   public Path beside(Sibling sibling) {
-    return sibling.of(path);
+    return sibling.of(OF_CLONE.contains(sibling) ? place() : path);
   }
 
   public boolean has(Sibling sibling) {
@@ -264,10 +286,10 @@ public final class DataDirectory {
    * Renames a stopped database, whose links work at every moment. Call {@link
    * DataLayout#makeLinksAbsolute} next.
    */
-  public void moveTo(Path place) throws IOException {
+  public void moveTo(Path target) throws IOException {
     leaveStandbySignal();
     layout().makeLinksMovable();
-    Disk.rename(path, place);
+    Disk.rename(place(), target);
   }
 
   /** Makes the next start yield a standby, no matter who starts PostgreSQL. */
@@ -308,10 +330,16 @@ public final class DataDirectory {
 
   /** Returns the directories that clones have replaced, and that only an administrator removes. */
   public List<Path> kept() throws IOException {
-    String prefix = Disk.name(beside(Sibling.KEPT));
-    return Disk.list(Disk.parent(path)).stream()
-        .filter(entry -> Disk.name(entry).startsWith(prefix))
-        .toList();
+    List<Path> kept = new ArrayList<>();
+    for (Path name : Stream.of(path, place()).distinct().toList()) {
+      String prefix = Disk.name(Sibling.KEPT.of(name));
+      if (name.equals(path) || Files.isReadable(Disk.parent(name))) {
+        Disk.list(Disk.parent(name)).stream()
+            .filter(entry -> Disk.name(entry).startsWith(prefix))
+            .forEach(kept::add);
+      }
+    }
+    return kept;
   }
 
   private static boolean hasInitFork(Path directory, int depth) throws IOException {

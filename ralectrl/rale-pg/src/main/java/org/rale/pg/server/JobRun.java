@@ -32,6 +32,7 @@ import org.rale.pg.server.session.SqlSession;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Cutover;
 import org.rale.postgres.Progress;
+import org.rale.postgres.Text;
 
 /**
  * One run of a job. A {@link OperationException} refuses the job; only the failure of the work
@@ -47,6 +48,7 @@ public final class JobRun {
   private final ConfigurationKeeper configuration;
   private final Runner runner;
   private final Consumer<Progress> progress;
+  private volatile boolean rewriting;
 
   /**
    * @param progress is called on any thread
@@ -56,7 +58,9 @@ public final class JobRun {
       Replacement replacement,
       ConfigurationKeeper configuration,
       Consumer<Progress> progress) {
-    this.progress = progress;
+    this.progress =
+        progress.andThen(
+            now -> rewriting = now.task() == Progress.Task.REWIND && now.total() != Text.UNKNOWN);
     this.configuration = configuration;
     this.host = host;
     this.replacement = replacement;
@@ -86,6 +90,11 @@ public final class JobRun {
     }
     boolean failed = result instanceof Job.Result.Refused || result instanceof Job.Result.Failed;
     return failed && runner.cancelled() ? new Job.Result.Refused("it was cancelled") : result;
+  }
+
+  /** Returns whether pg_rewind has begun to write, so that a cancellation would cost a clone. */
+  public boolean isRewriting() {
+    return rewriting;
   }
 
   /** Ends the job early. Any thread may call it. */

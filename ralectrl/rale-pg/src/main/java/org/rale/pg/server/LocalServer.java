@@ -359,6 +359,12 @@ public final class LocalServer implements AutoCloseable {
         });
   }
 
+  /** See {@link JobRun#isRewriting}. */
+  public boolean isRewriting() {
+    JobRun run = job;
+    return run != null && run.isRewriting();
+  }
+
   /** See {@link Action.Cancel}. */
   public void cancel() {
     JobRun run = job;

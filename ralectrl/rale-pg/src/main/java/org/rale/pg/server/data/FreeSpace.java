@@ -80,7 +80,7 @@ public final class FreeSpace {
     for (Tablespace each : tablespaces) {
       measured.add(new Room.Tablespace(measure(each.location()), each.bytes()));
     }
-    return Room.shortage(bytes, reserve, measure(Disk.parent(data.path())), measured)
+    return Room.shortage(bytes, reserve, measure(Disk.parent(data.place())), measured)
         .map(text -> text + ": " + remedy);
   }
 

@@ -110,6 +110,12 @@ public final class Staging {
 
   /** Fails unless the data directory could be exchanged. */
   public void requireExchangeable() throws IOException, OperationException {
+    DataDirectory data = host.data();
+    if (Files.isSymbolicLink(data.path())) {
+      throw new OperationException(
+          "%s is a link, which the new database would replace: set data_directory to %s in %s"
+              .formatted(data.path(), data.place(), host.settings().file()));
+    }
     Replacement.requireRenamable(host);
     new UnmanagedFiles(host.data().path()).requireMovable();
   }

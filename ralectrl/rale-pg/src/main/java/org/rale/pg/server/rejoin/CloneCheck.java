@@ -148,8 +148,8 @@ public final class CloneCheck {
     if (found.isPresent()) {
       throw new OperationException(
           ("%s, so %s may have the only sound copy, and is not overwritten: switch over to a sound"
-               + " server or, if the pages have been repaired since, run rale-pg reinit --in-place"
-               + " --force")
+                  + " server or, if the pages have been repaired since, run rale-pg reinit --in-place"
+                  + " --force")
               .formatted(found.get(), host.settings().node()));
     }
   }
@@ -219,7 +219,7 @@ public final class CloneCheck {
     boolean unpredictable =
         !host.settings().cloneCommand().isEmpty()
             && (!locations.isEmpty()
-                || SHARING_BLOCKS.contains(Files.getFileStore(Disk.parent(data.path())).type()));
+                || SHARING_BLOCKS.contains(Files.getFileStore(Disk.parent(data.place())).type()));
 
     if (data.isOverwritten() || (unpredictable && !job.overwrites())) {
       return Optional.empty();

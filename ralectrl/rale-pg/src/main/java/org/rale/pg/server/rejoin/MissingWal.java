@@ -45,7 +45,7 @@ public final class MissingWal {
           ahead.stream().filter(fork -> segments.floor(fork.lsn()) == start).toList();
       // A segment behind a gap would overstate this server's position.
       if (together.size() > 1 && segments.floor(lastPage.lsn()) + segments.size() >= start) {
-        fetchUpTo(together.get(together.size() - 1), segments, primary.system());
+        fetchUpTo(together.get(together.size() - 1), segments, primary);
       }
     }
     return new Job.Result.Done();
@@ -56,7 +56,7 @@ public final class MissingWal {
    * and its WAL sender no longer finds it. But the file of the second begins with the same WAL.
    * This leaves what streaming would have left.
    */
-  private void fetchUpTo(Position fork, Segments segments, String system)
+  private void fetchUpTo(Position fork, Segments segments, Source.Facts primary)
       throws IOException, OperationException {
     String name = WalDirectory.segmentAt(fork.timeline(), fork.lsn(), segments.size());
     if (Files.exists(wal.file(name))) {
@@ -65,10 +65,7 @@ public final class MissingWal {
     // PostgreSQL removes a leftover with such a name.
     Path partial = wal.file("xlogtemp.0");
     try {
-      source.download("pg_wal/" + segments.nameAt(fork.lsn()), segments.size(), partial);
-      if (!segments.matches(partial, name, system)) {
-        throw source.unexpected();
-      }
+      source.downloadSegment(segments.nameAt(fork.lsn()), name, primary, partial);
       try (RandomAccessFile file = new RandomAccessFile(partial.toFile(), "rw")) {
         file.setLength(fork.lsn() % segments.size());
         file.setLength(segments.size());

@@ -167,10 +167,7 @@ public final class Rewind {
                 Progress.Task.WAL_FETCH,
                 fetched * segments.size(),
                 names.size() * segments.size()));
-        source.download("pg_wal/" + name, segments.size(), partial);
-        if (!segments.matches(partial, name, primary.system())) {
-          throw source.unexpected();
-        }
+        source.downloadSegment(name, name, primary, partial);
         Disk.sync(partial);
         Disk.rename(partial, wal.resolve(name));
         fetchedFiles.add(wal.resolve(name));

@@ -18,6 +18,7 @@ import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Runner;
+import org.rale.pg.host.Segments;
 import org.rale.pg.host.TimelineHistory;
 import org.rale.pg.host.WalDirectory;
 import org.rale.pg.host.WalExcerpt;
@@ -315,6 +316,17 @@ public final class Source {
                     excerpt.length(),
                     excerpt.segmentAddress()));
     return hashes.stream().findFirst().map(excerpt.sha256()::equals);
+  }
+
+  /** Downloads a file of pg_wal, and fails unless its header fits the segment {@code usedAs}. */
+  public void downloadSegment(String name, String usedAs, Facts primary, Path target)
+      throws IOException, OperationException {
+    download("pg_wal/" + name, primary.segmentSize(), target);
+    if (runner.cancelled()
+        || !new Segments(primary.wal(), primary.segmentSize())
+            .matches(target, usedAs, primary.system())) {
+      throw unexpected();
+    }
   }
 
   /** Copies so many bytes, a multiple of 1 MB, of a file below the data directory. */

@@ -44,12 +44,16 @@ final class CrashJobIT {
   private TestServer server;
   private Crashes crashes;
 
-  @ParameterizedTest(name = "{0}, keep={1}")
-  @CsvSource({"LINKED, false", "LINKED_INSIDE, true"})
-  void p07CloneLeavesTheOldOrTheNewDatabase(Layout layout, boolean keep, TestCluster cluster)
-      throws Exception {
+  @ParameterizedTest(name = "{0}, keep={1}, behindLink={2}")
+  @CsvSource({"LINKED, false, true", "LINKED_INSIDE, true, false"})
+  void p07CloneLeavesTheOldOrTheNewDatabase(
+      Layout layout, boolean keep, boolean behindLink, TestCluster cluster) throws Exception {
     server = cluster.primary(layout);
     TestServer primary = cluster.divergeFrom(server);
+    if (behindLink) {
+      Path data = server.data().path();
+      Files.createSymbolicLink(data, Files.move(data, server.disk().resolve("moved")));
+    }
     addOwnFiles();
     Job clone = server.cloneOf(primary, keep);
     Work requireNew =

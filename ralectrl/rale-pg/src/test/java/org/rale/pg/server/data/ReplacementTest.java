@@ -90,9 +90,18 @@ final class ReplacementTest {
   }
 
   @Test
-  void linkedDataDirectoryIsNotExchanged() throws Exception {
-    Files.createSymbolicLink(data, Files.move(data, home.resolve("real")));
-    assertThatThrownBy(() -> replacement.begin(false)).hasMessageContaining("is a link");
+  void linkedDataDirectoryIsReplacedWhereItLiesButNotExchanged() throws Exception {
+    Path real = Files.move(data, Files.createDirectory(home.resolve("volume")).resolve("real"));
+    Files.createSymbolicLink(data, home.relativize(real));
+
+    swap(true);
+    swap(false);
+
+    assertThat(data.toRealPath()).isEqualTo(real);
+    assertThat(host.data().kept())
+        .singleElement()
+        .matches(kept -> kept.startsWith(real.getParent()));
+    assertThat(home.resolve("volume/real.replaced/PG_VERSION")).exists();
     assertThatThrownBy(new Staging(host)::requireExchangeable).hasMessageContaining("is a link");
   }
 
