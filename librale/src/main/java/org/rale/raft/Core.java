@@ -138,8 +138,16 @@ final class Core {
    * disks, because a new term would only give them more to write.
    */
   int electionTimeout() {
-    return timer.timeout(membership(), leaderId, term, now, delays.pause(now))
+    return timer.timeout(membership(), leaderId, term, now, awaitsPeer() ? delays.pause(now) : 0)
         + (awaitsElection() ? delays.disk(now) : 0);
+  }
+
+  /**
+   * Whether a leader or an election may only be held up by a pause. Otherwise there is nothing to
+   * disturb, and more patience would prolong the time without a leader.
+   */
+  boolean awaitsPeer() {
+    return leaderId != NOBODY || awaitsElection();
   }
 
   /** Whether this node has voted in this term, and has not yet learned who won. */

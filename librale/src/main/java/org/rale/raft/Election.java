@@ -287,7 +287,7 @@ final class Election {
     Denial denial = compareLogs(request.lastIndex(), request.lastTerm());
     if (request.campaignTerm() <= core.term()) {
       denial = Denial.OLD_TERM;
-    } else if (hearsLeader()) {
+    } else if (hearsLeaderOtherThan(from)) {
       denial = Denial.LEADER_HEARD;
     } else if (denial == Denial.NONE
         && core.role() == Role.PRE_CANDIDATE
@@ -399,10 +399,13 @@ final class Election {
   }
 
   /**
-   * Whether this node leads, or heard a leader so recently that it votes for nobody else (S-10).
+   * Whether this node leads, or heard a leader so recently that it votes for nobody else (S-10). A
+   * leader that asks for a later term has stepped down, however fresh its last messages seem after
+   * a pause of this process.
    */
-  boolean hearsLeader() {
-    return core.role() == Role.LEADER || (core.leaderId() != Core.NOBODY && core.timer.fresh());
+  boolean hearsLeaderOtherThan(int candidate) {
+    return core.role() == Role.LEADER
+        || (core.leaderId() != Core.NOBODY && core.leaderId() != candidate && core.timer.fresh());
   }
 
   /** Whether the candidate's log is at least as up to date as this one (section 5.4.1). */

@@ -8,6 +8,9 @@ import org.rale.bytes.Bytes;
 
 /** The leader's side of the rules, for one term: proposals, membership changes and reads. */
 final class Leading {
+  /** With a shorter interval between heartbeats, a part of a tick would matter. */
+  private static final int MIN_SHARED_TICKS = 5;
+
   private final Core core;
   private final Reads reads;
   private final Replication replication;
@@ -97,6 +100,18 @@ final class Leading {
   /** Whether {@link #quorumActive} would be true at the given tick if nothing came before it. */
   private boolean quorumActive(long tick) {
     return replication.activeVoters(tick) >= core.membership().quorum() && !isDiskTooSlow(tick);
+  }
+
+  /**
+   * Whether, at that tick, too few of the other voters answered to elect a successor by themselves.
+   */
+  boolean wasIndispensable(long tick) {
+    long answering =
+        replication.peers().stream()
+            .filter(peer -> core.membership().isVoter(peer.peer))
+            .filter(peer -> peer.heardAt() >= tick - core.leaseTicks(tick))
+            .count();
+    return answering == core.membership().quorum() - 1;
   }
 
   boolean isDiskTooSlow(long tick) {
@@ -222,11 +237,26 @@ final class Leading {
     replication.appendAll();
     if (isReady() && (reads.hasUnsentRound() || reads.isWaiting())) {
       if (reads.hasUnsentRound()) {
-        replication.sendRound(reads.closeRound());
+        sendRound();
       }
       reads.confirmed(replication.confirmedRound(reads.round()), core.commit());
     }
     transfers.advance();
+  }
+
+  /**
+   * The round of a read stands in for the next heartbeat, which spares an idle cluster a wake-up on
+   * every node. It falls between two ticks, and counts from the later one.
+   */
+  private void sendRound() {
+    if (core.now > heartbeatAt
+        && core.settings.heartbeatTicks() >= MIN_SHARED_TICKS
+        && !transfers.isUnderWay()) {
+      heartbeatAt = core.now + 1;
+      replication.earlyHeartbeat(reads.closeRound());
+    } else {
+      replication.sendRound(reads.closeRound());
+    }
   }
 
   /** Returns what this leader knows about each peer, for STATUS. */

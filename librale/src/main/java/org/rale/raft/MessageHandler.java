@@ -68,7 +68,7 @@ final class MessageHandler {
     if (message.term() > core.term()) {
       if (message instanceof Message.VoteRequest request
           && !request.transfer()
-          && election.hearsLeader()) {
+          && election.hearsLeaderOtherThan(from)) {
         // S-10: while a leader is heard, the term is not adopted, so the leader keeps its follower.
         election.answer(from, request, Denial.LEADER_HEARD);
         return;

@@ -189,6 +189,11 @@ final class Progress {
     }
   }
 
+  /** Whether the logs agree, and every append request was answered. */
+  boolean isIdle() {
+    return mode == Mode.REPLICATE && inFlight.isEmpty();
+  }
+
   /** Whether another append request may be sent now. */
   boolean maySend(RaftSettings settings) {
     return switch (mode) {

@@ -394,7 +394,10 @@ public final class Raft {
               + (long) missedTicks * core.settings.tickMs()
               + " ms and is stepping down");
       roles.follow(core.term(), Core.NOBODY);
-    } else if (leading == null) {
+      if (leading.wasIndispensable(core.now - missedTicks)) {
+        election.timedOut();
+      }
+    } else if (leading == null && core.awaitsPeer()) {
       core.timer.slept(core.now);
     }
   }

@@ -98,6 +98,19 @@ final class Replication {
   }
 
   /**
+   * Like {@link #heartbeat}, before it is due. An idle peer must prove its disk as often as ever
+   * (S-11).
+   */
+  void earlyHeartbeat(long round) {
+    heartbeat(round);
+    for (Progress peer : peers.values()) {
+      if (peer.isIdle() && peer.sentAt() < core.now) {
+        append(peer, true);
+      }
+    }
+  }
+
+  /**
    * Sends extra heartbeats to peers that lose many of them.
    *
    * @param round the last round that was already sent; a new one can't start here, because not all

@@ -114,6 +114,12 @@ final class ElectionWorld {
     machine(id).dead = true;
   }
 
+  /** Suspends a process, and runs until it resumes. */
+  void suspend(int id, long micros) {
+    machine(id).stoppedUntil = now + micros;
+    run(micros);
+  }
+
   /** Runs for the given time. */
   void run(long micros) {
     long end = now + micros;
