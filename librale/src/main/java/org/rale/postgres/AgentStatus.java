@@ -1,6 +1,9 @@
 package org.rale.postgres;
 
+import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -8,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param state the name of its state, such as "follower/streaming"; empty before release 0.4
  * @param problem what the agent is waiting for, if anything
- * @param warnings conditions that need attention but do not block the agent. Only the first nine
- *     are kept
+ * @param warnings conditions that need attention but do not block the agent. Nine are kept, of as
+ *     many kinds as possible
  * @param progress the long task that is under way, if any
  * @param failoverSeconds for about how long writes would stop if this standby had to replace a lost
  *     primary now; {@link Text#UNKNOWN} if there is no estimate
@@ -27,8 +30,27 @@ public record AgentStatus(
   static final int MAX_WARNINGS = 9;
 
   public AgentStatus {
-    warnings =
-        List.copyOf(warnings.size() > MAX_WARNINGS ? warnings.subList(0, MAX_WARNINGS) : warnings);
+    warnings = List.copyOf(warnings.size() > MAX_WARNINGS ? select(warnings) : warnings);
+  }
+
+  /**
+   * Many warnings of one kind must not hide another kind, and the last says how many are left out.
+   */
+  private static List<Problem> select(List<Problem> all) {
+    long spare = MAX_WARNINGS - all.stream().map(Problem::code).distinct().count();
+    Set<ProblemCode> kinds = EnumSet.noneOf(ProblemCode.class);
+    List<Problem> kept = new ArrayList<>();
+    for (Problem warning : all) {
+      if (kept.size() < MAX_WARNINGS && (kinds.add(warning.code()) || spare-- > 0)) {
+        kept.add(warning);
+      }
+    }
+    Problem last = kept.remove(MAX_WARNINGS - 1);
+    String more = " (this agent's log has " + (all.size() - MAX_WARNINGS) + " more warnings)";
+    kept.add(
+        new Problem(
+            last.code(), last.severity(), last.subject(), last.message() + more, last.hint()));
+    return kept;
   }
 
   public AgentStatus(

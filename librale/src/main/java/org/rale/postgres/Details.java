@@ -98,7 +98,8 @@ final class Details {
       states.positions().forEach((slot, lsn) -> json.field(slot, lsn.longValue()));
       json.close('}')
           .strings("failover_slots", states.failover())
-          .strings("invalid_slots", states.invalid());
+          .strings("invalid_slots", states.invalid())
+          .field("slot_limit", states.limit());
     }
     json.name("settings").open('{');
     inventory
@@ -188,7 +189,10 @@ final class Details {
       positions.put(slot, reported.number(slot));
     }
     return new Inventory.SlotStates(
-        positions, json.texts("failover_slots"), json.texts("invalid_slots"));
+        positions,
+        json.texts("failover_slots"),
+        json.texts("invalid_slots"),
+        json.has("slot_limit") ? json.number("slot_limit") : Inventory.FORMER_MAX_SLOTS);
   }
 
   private static Progress readProgress(JsonObject json) throws MalformedException {

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param version PostgreSQL's server_version_num. It is 0, and the slots are not known, while the
  *     server does not run, and for an agent before release 0.5
- * @param physicalSlots the physical replication slots of other clients than rale-pg; at most 32
- * @param logicalSlots the logical slots that the standbys do not synchronize; at most 32
+ * @param physicalSlots the physical replication slots of other clients than rale-pg
+ * @param logicalSlots the logical slots that the standbys do not synchronize
  * @param settings those of rale-pg.conf that concern the whole cluster, by name, each in one
  *     spelling. A setting that runs a program has the value {@link #COMMAND}, or is empty
  * @param slotStates null while the slots are not known, and for an agent before release 0.6
@@ -32,7 +32,10 @@ public record Inventory(
   public static final String ACCEPTED_WARNINGS = "accepted_warnings";
 
   /** A longer list of slots loses the names that sort last. */
-  public static final int MAX_SLOTS = 32;
+  public static final int MAX_SLOTS = 128;
+
+  /** The same for an agent before release 0.7, which cuts what it reads too. */
+  static final int FORMER_MAX_SLOTS = 32;
 
   /**
    * What the slots of other clients are good for.
@@ -41,15 +44,21 @@ public record Inventory(
    * @param failover the usable logical slots with the option failover. On a standby, these are the
    *     copies that would survive its promotion
    * @param invalid the slots with that option that PostgreSQL has invalidated
+   * @param limit the reporter's {@link #MAX_SLOTS}
    */
   public record SlotStates(
-      Map<String, Long> positions, List<String> failover, List<String> invalid) {
+      Map<String, Long> positions, List<String> failover, List<String> invalid, long limit) {
+    public SlotStates(Map<String, Long> positions, List<String> failover, List<String> invalid) {
+      this(positions, failover, invalid, MAX_SLOTS);
+    }
+
     public SlotStates {
       Map<String, Long> sorted = new TreeMap<>(positions);
       sorted.keySet().retainAll(valid(List.copyOf(sorted.keySet())));
       positions = Collections.unmodifiableMap(sorted);
       failover = valid(failover);
       invalid = valid(invalid);
+      limit = Math.max(1, Math.min(MAX_SLOTS, limit));
     }
   }
 
@@ -93,10 +102,17 @@ public record Inventory(
 
   /** Returns whether the server is known to have no physical slot of this name. */
   public boolean lacksPhysicalSlot(String slot) {
-    return version > 0
-        && !physicalSlots.contains(slot)
-        && (physicalSlots.size() < MAX_SLOTS
-            || slot.compareTo(physicalSlots.get(MAX_SLOTS - 1)) < 0);
+    return version > 0 && lacks(physicalSlots, slot);
+  }
+
+  /** Returns whether one of the lists lacks a slot, and not just because it was cut. */
+  boolean lacks(List<String> slots, String slot) {
+    return !slots.contains(slot)
+        && (slots.size() < slotLimit() || slot.compareTo(slots.get(slots.size() - 1)) < 0);
+  }
+
+  long slotLimit() {
+    return slotStates == null ? FORMER_MAX_SLOTS : slotStates.limit();
   }
 
   /** Returns PostgreSQL's version, such as "17.2"; empty if it is not known. */

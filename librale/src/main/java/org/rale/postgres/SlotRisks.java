@@ -65,6 +65,20 @@ public final class SlotRisks {
     for (String slot : primary.failoverSlots()) {
       ofFailoverSlot(state, slot, successors).ifPresent(risk -> risks.put(slot, risk));
     }
+    for (List<String> slots : List.of(primary.physicalSlots(), primary.failoverSlots())) {
+      String older =
+          names(successors, other -> other.version() > 0 && other.slotLimit() < slots.size());
+      if (!older.isEmpty()) {
+        String last = slots.get(slots.size() - 1);
+        risks.putIfAbsent(
+            last,
+            risk(
+                "some slots, such as " + last + ", could be missing after a failover to " + older,
+                "upgrade the agent there, which follows only "
+                    + Inventory.FORMER_MAX_SLOTS
+                    + " of each kind"));
+      }
+    }
     if (primary.slotStates() != null) {
       for (String slot : primary.slotStates().invalid()) {
         risks.put(
@@ -128,7 +142,7 @@ public final class SlotRisks {
   }
 
   private static boolean lacksCopy(Inventory standby, String slot) {
-    return standby.slotStates() != null && !standby.failoverSlots().contains(slot);
+    return standby.slotStates() != null && standby.lacks(standby.failoverSlots(), slot);
   }
 
   private static String names(List<Member> members, Predicate<Inventory> condition) {

@@ -1,7 +1,7 @@
 package org.rale.pg;
 
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -258,6 +258,7 @@ final class StoreThreads {
   /** A raled may be restarting, so an endpoint is reported only if it fails twice in a row. */
   private void checkEndpoints() throws InterruptedException {
     Set<String> failedBefore = Set.of();
+    Set<String> logged = new HashSet<>();
     long waitMs = RECHECK_MS;
     while (true) {
       reconfigured.tryAcquire(waitMs, TimeUnit.MILLISECONDS);
@@ -266,14 +267,16 @@ final class StoreThreads {
       waitMs = failed.isEmpty() ? CHECK_MS : RECHECK_MS;
       unusable.keySet().retainAll(failedBefore);
       failedBefore = failed;
-      List<Problem> found = new ArrayList<>(unusable.values());
-      EndpointCheck.withoutSpare(channel).ifPresent(found::add);
-      for (Problem warning : found) {
-        if (!warnings.contains(warning)) {
-          log.warn(warning.text());
-        }
-      }
-      warnings = List.copyOf(found);
+      EndpointCheck.withoutSpare(channel).ifPresent(warning -> unusable.put("", warning));
+      // The reason for one lost machine keeps changing, so each endpoint is logged once.
+      logged.retainAll(unusable.keySet());
+      unusable.forEach(
+          (endpoint, warning) -> {
+            if (logged.add(endpoint)) {
+              log.warn(warning.text());
+            }
+          });
+      warnings = List.copyOf(unusable.values());
     }
   }
 }

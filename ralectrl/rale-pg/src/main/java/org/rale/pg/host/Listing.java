@@ -5,38 +5,94 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
-/** The names in a directory, which is read again only when it has changed. */
-final class Listing {
+/**
+ * What the names in a directory say. It is read again only when it has changed. This class is not
+ * thread-safe.
+ */
+final class Listing<T> {
+  /** Reading more names than this would delay a poll. */
+  static final int LARGE = 1000;
+
   /** A change this soon after the last one may leave the modification time as it is. */
   private static final long RESOLUTION_MS = 1100;
 
+  /** The pause between two readings in the background grows with their cost. */
+  private static final int NAMES_PER_MS = 10;
+
+  private static final long LONGEST_PAUSE_MS = 3000;
+
+  /**
+   * @param modified the directory's time of modification; -1 if that proves nothing
+   */
+  private record Reading<T>(T summary, int names, boolean readable, long modified) {}
+
   private final File directory;
-  private List<String> names = List.of();
-  private long modified = -1;
-  private boolean readable;
+  private final Function<List<String>, T> summarizer;
+  private final Executor background;
+  private Reading<T> last;
+  private @Nullable CompletableFuture<Reading<T>> next;
+  private long nextAt;
 
-  Listing(Path directory) {
+  /**
+   * @param summarizer gets the sorted names, on any thread
+   */
+  Listing(Path directory, Function<List<String>, T> summarizer, Executor background) {
     this.directory = directory.toFile();
+    this.summarizer = summarizer;
+    this.background = background;
+    this.last = new Reading<>(summarizer.apply(List.of()), 0, false, -1);
   }
 
-  /** Returns false if the last call of {@link #names} found none because of an error. */
+  /** Returns false if the last reading found no names because of an error. */
   boolean wasReadable() {
-    return readable;
+    return last.readable();
   }
 
-  /** Returns the sorted names; the same instance while they are known to be unchanged. */
-  List<String> names() {
-    long current = directory.lastModified();
-    if (current != modified) {
-      boolean settled = Math.abs(System.currentTimeMillis() - current) > RESOLUTION_MS;
-      String[] listed = directory.list();
-      readable = listed != null;
-      String[] found = Objects.requireNonNullElse(listed, new String[0]);
-      Arrays.sort(found);
-      names = Arrays.asList(found);
-      modified = settled && readable ? current : -1;
+  boolean isLarge() {
+    return last.names() > LARGE;
+  }
+
+  T current() {
+    next = null;
+    if (directory.lastModified() != last.modified()) {
+      last = read();
     }
-    return names;
+    return last.summary();
+  }
+
+  /**
+   * Like {@link #current}, but a large directory is read in the background, up to seconds earlier.
+   */
+  T recent() {
+    if (!isLarge()) {
+      return current();
+    }
+    if (next == null && directory.lastModified() != last.modified() && Uptime.now() >= nextAt) {
+      nextAt = Uptime.now() + Math.min(LONGEST_PAUSE_MS, last.names() / NAMES_PER_MS);
+      next = CompletableFuture.supplyAsync(this::read, background);
+    }
+    if (next != null && next.isDone()) {
+      last = next.join();
+      next = null;
+    }
+    return last.summary();
+  }
+
+  private Reading<T> read() {
+    long modified = directory.lastModified();
+    boolean settled = Math.abs(System.currentTimeMillis() - modified) > RESOLUTION_MS;
+    String[] listed = directory.list();
+    String[] names = Objects.requireNonNullElse(listed, new String[0]);
+    Arrays.sort(names);
+    return new Reading<>(
+        summarizer.apply(Arrays.asList(names)),
+        names.length,
+        listed != null,
+        settled && listed != null ? modified : -1);
   }
 }

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.OptionalLong;
 import org.rale.pg.rules.Wal;
 import org.rale.postgres.LsnRanges;
+import org.rale.postgres.Position;
 
 /**
  * The segment files that recovery reads along one history. A segment in which a timeline begins
@@ -35,13 +36,31 @@ public record Segments(Wal wal, long size) {
   }
 
   public String nameAt(long lsn) {
-    long timeline =
-        wal.forks().stream()
-            .filter(fork -> lsn < floor(fork.lsn()))
-            .findFirst()
-            .orElse(wal.end())
-            .timeline();
-    return WalDirectory.segmentAt(timeline, lsn, size);
+    return WalDirectory.segmentAt(timelineAt(lsn), lsn, size);
+  }
+
+  /** Returns whether recovery reads the segment of this name. */
+  public boolean includes(String name) {
+    long start = startOf(name);
+    // A name for a smaller size of segments can overflow into the upper half of the LSN.
+    return WalDirectory.timelineOf(name) == timelineAt(start)
+        && start >>> 32 == Long.parseLong(name, 8, 16, 16);
+  }
+
+  /** Bisects the forks, whose positions never fall. */
+  private long timelineAt(long lsn) {
+    List<Position> forks = wal.forks();
+    int low = 0;
+    int high = forks.size();
+    while (low < high) {
+      int middle = (low + high) >>> 1;
+      if (lsn < floor(forks.get(middle).lsn())) {
+        high = middle;
+      } else {
+        low = middle + 1;
+      }
+    }
+    return (low < forks.size() ? forks.get(low) : wal.end()).timeline();
   }
 
   public long startOf(String name) {
@@ -53,7 +72,7 @@ public record Segments(Wal wal, long size) {
     LsnRanges complete = ranges.minus(end(), LsnRanges.OPEN);
     return names.stream()
         .filter(WalDirectory::isSegment)
-        .filter(name -> complete.contains(startOf(name)) && name.equals(nameAt(startOf(name))))
+        .filter(name -> complete.contains(startOf(name)) && includes(name))
         .sorted()
         .toList();
   }

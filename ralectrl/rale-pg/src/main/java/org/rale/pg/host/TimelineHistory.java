@@ -2,6 +2,7 @@ package org.rale.pg.host;
 
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.MatchResult;
@@ -67,7 +68,7 @@ public final class TimelineHistory {
   }
 
   public static String fileName(long timeline) {
-    return "%08X.history".formatted(timeline);
+    return HexFormat.of().withUpperCase().toHexDigits((int) timeline) + ".history";
   }
 
   /** Returns where each ancestor ended, the oldest first; none if the number was kept free. */
@@ -83,6 +84,10 @@ public final class TimelineHistory {
           index, new Position(fork.timeline(), Math.min(fork.lsn(), forks.get(index + 1).lsn())));
     }
     return List.copyOf(forks);
+  }
+
+  public static boolean isKeptFree(String text) {
+    return !ENTRY.matcher(text).find();
   }
 
   /** Derives the file of a lower timeline from the text of a later one. */

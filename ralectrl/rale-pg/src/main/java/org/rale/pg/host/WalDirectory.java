@@ -6,33 +6,88 @@ import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.Executor;
 import org.rale.pg.rules.Wal;
 import org.rale.postgres.Position;
+import org.rale.settings.FileStamp;
 
-/** The directory pg_wal. It is not thread-safe. */
+/**
+ * The directory pg_wal. It is not thread-safe.
+ *
+ * <p>It may have many thousands of files. The methods for the polls of a running server read only a
+ * few of them, and use a {@linkplain Listing#recent recent} listing.
+ */
 public final class WalDirectory {
   private static final int PAGE_ADDRESS_OFFSET = 8;
 
   private static final int TAIL_PAGES = 16;
+  private static final int SCANNED_SEGMENTS = 64;
+
+  private static final int CACHED_HISTORIES = 16;
+
+  /**
+   * @param histories the numbers of the history files
+   */
+  private record Contents(
+      List<String> names, NavigableSet<Long> histories, Set<Long> timelinesWithSegments) {
+    static Contents of(List<String> names) {
+      Contents contents = new Contents(names, new TreeSet<>(), new HashSet<>());
+      for (String name : names) {
+        if (isSegment(name)) {
+          contents.timelinesWithSegments.add(timelineOf(name));
+        } else if (isHistory(name)) {
+          contents.histories.add(timelineOf(name));
+        }
+      }
+      return contents;
+    }
+  }
+
+  /** The files that wait for the archiver, in order, and the segments among them. */
+  private record Ready(List<String> names, List<String> segments) {
+    static Ready of(List<String> statuses) {
+      List<String> names =
+          statuses.stream()
+              .filter(name -> name.endsWith(".ready"))
+              .map(name -> name.substring(0, name.lastIndexOf('.')))
+              .toList();
+      return new Ready(names, names.stream().filter(WalDirectory::isSegment).toList());
+    }
+  }
+
+  private record ParsedHistory(List<FileStamp> stamp, List<Position> forks) {}
 
   private final Path path;
-  private final Listing files;
-  private final Listing statuses;
-  private List<String> indexed = List.of();
-  private final TreeMap<Long, List<Position>> histories = new TreeMap<>();
-  private final Set<Long> timelinesWithSegments = new HashSet<>();
+  private final Listing<Contents> files;
+  private final Listing<Ready> statuses;
+  private final Map<Long, ParsedHistory> histories = new HashMap<>();
   private String scannedSegment = "";
   private long scannedOffset;
 
   public WalDirectory(Path path) {
+    this(path, Runnable::run);
+  }
+
+  /**
+   * @param background lists large directories
+   */
+  public WalDirectory(Path path, Executor background) {
     this.path = path;
-    this.files = new Listing(path);
-    this.statuses = new Listing(path.resolve("archive_status"));
+    this.files = new Listing<>(path, Contents::of, background);
+    this.statuses = new Listing<>(path.resolve("archive_status"), Ready::of, background);
+  }
+
+  /** Returns whether it had so many files at the last look that a poll must not go through them. */
+  public boolean isLarge() {
+    return files.isLarge() || statuses.isLarge();
   }
 
   public Path file(String name) {
@@ -50,17 +105,29 @@ public final class WalDirectory {
    * replayed.
    */
   public long timeline(ControlFile control) {
-    index();
-    for (long timeline : histories.descendingKeySet()) {
-      if (timelinesWithSegments.contains(timeline) && isReachable(timeline, control)) {
-        return Math.max(timeline, control.timeline());
+    return timeline(files.current(), control);
+  }
+
+  /**
+   * Like {@link #timeline}, for a poll. Recovery fetches every history file up to that of a new
+   * timeline, so the next one shows whether the listing can be out of date.
+   */
+  public long timelineWhileRunning(ControlFile control) {
+    long recent = timeline(files.recent(), control);
+    return Files.exists(file(TimelineHistory.fileName(recent + 1))) ? timeline(control) : recent;
+  }
+
+  private long timeline(Contents contents, ControlFile control) {
+    for (long timeline : contents.histories().tailSet(control.timeline(), false).descendingSet()) {
+      if (contents.timelinesWithSegments().contains(timeline) && isReachable(timeline, control)) {
+        return timeline;
       }
     }
     return control.timeline();
   }
 
   private boolean isReachable(long timeline, ControlFile control) {
-    return histories.getOrDefault(timeline, List.of()).stream()
+    return forks(timeline).stream()
         .anyMatch(
             fork ->
                 fork.timeline() == control.timeline()
@@ -70,19 +137,33 @@ public final class WalDirectory {
 
   /** Returns the highest timeline that has a history; 0 if none has. */
   public long highestTimeline() {
-    index();
-    return histories.isEmpty() ? 0 : histories.lastKey();
+    return highestTimeline(files.current());
+  }
+
+  /** Like {@link #highestTimeline}, for a poll of a server that is on this timeline. */
+  public long highestTimelineWhileOn(long timeline) {
+    long recent = highestTimeline(files.recent());
+    return forks(timeline).isEmpty() ? recent : Math.max(recent, timeline);
+  }
+
+  private long highestTimeline(Contents contents) {
+    return contents.histories().descendingSet().stream()
+        .filter(timeline -> !forks(timeline).isEmpty())
+        .findFirst()
+        .orElse(0L);
   }
 
   /** Returns the WAL that ends at this position. */
   public Wal endingAt(long timeline, long lsn) {
-    index();
-    return new Wal(new Position(timeline, lsn), histories.getOrDefault(timeline, List.of()));
+    return new Wal(new Position(timeline, lsn), forks(timeline));
   }
 
   /** Returns the LSN at which the last written page of a timeline begins; 0 if there is none. */
   public long lastPage(long timeline, ControlFile control) {
-    List<String> names = files.names();
+    return lastPage(names(), timeline, control);
+  }
+
+  private long lastPage(List<String> names, long timeline, ControlFile control) {
     for (int index = names.size() - 1; index >= 0; index--) {
       String name = names.get(index);
       if (isSegment(name) && timelineOf(name) == timeline && isWritten(name, control)) {
@@ -120,22 +201,17 @@ public final class WalDirectory {
 
   /** Returns the segments that contain WAL, without those that only wait to be reused. */
   public List<String> writtenSegments(ControlFile control) {
-    return files.names().stream()
-        .filter(name -> isSegment(name) && isWritten(name, control))
-        .toList();
+    return names().stream().filter(name -> isSegment(name) && isWritten(name, control)).toList();
   }
 
   /** Returns the names of its files, in order. */
   public List<String> names() {
-    return files.names();
+    return files.current().names();
   }
 
   /** Returns the names of the files that wait for the archiver, in order. */
   public List<String> ready() {
-    return statuses.names().stream()
-        .filter(name -> name.endsWith(".ready"))
-        .map(name -> name.substring(0, name.lastIndexOf('.')))
-        .toList();
+    return statuses.current().names();
   }
 
   /** Like {@link #ready}, for a caller that must not take an error for an empty queue. */
@@ -149,12 +225,17 @@ public final class WalDirectory {
 
   /** Returns the number of segments that wait for the archiver. */
   public int readySegments() {
-    return (int) ready().stream().filter(WalDirectory::isSegment).count();
+    return statuses.current().segments().size();
+  }
+
+  /** Returns those segments in order, for a poll. */
+  public List<String> recentlyReady() {
+    return statuses.recent().segments();
   }
 
   /** Removes the history files above a timeline, which recovery would try to follow. */
   public void removeHistoriesAbove(long timeline) throws IOException {
-    for (String name : files.names()) {
+    for (String name : names()) {
       if (isHistory(name) && timelineOf(name) > timeline) {
         Disk.deleteEntry(status(name + ".ready"));
         Disk.deleteEntry(status(name + ".done"));
@@ -190,25 +271,26 @@ public final class WalDirectory {
     return "%08X%08X%08X".formatted(timeline, lsn >>> 32, (lsn & 0xffffffffL) / segmentSize);
   }
 
-  @SuppressWarnings("ReferenceEquality") // See Listing.names.
-  private void index() {
-    List<String> names = files.names();
-    if (names == indexed) {
-      return;
+  /** Each history file repeats all earlier ones, so only those are read that are asked for. */
+  private List<Position> forks(long timeline) {
+    if (timeline <= 1) {
+      return List.of();
     }
-    indexed = names;
-    histories.clear();
-    timelinesWithSegments.clear();
-    for (String name : names) {
-      if (isSegment(name)) {
-        timelinesWithSegments.add(timelineOf(name));
-      } else if (isHistory(name)) {
-        List<Position> forks = TimelineHistory.parse(Disk.read(file(name)));
-        if (!forks.isEmpty()) {
-          histories.put(timelineOf(name), forks);
-        }
-      }
+    Path file = file(TimelineHistory.fileName(timeline));
+    List<FileStamp> stamp = FileStamp.of(List.of(file));
+    ParsedHistory known = histories.get(timeline);
+    if (known != null && known.stamp().equals(stamp)) {
+      return known.forks();
     }
+    List<Position> forks = TimelineHistory.parse(Disk.read(file));
+    if (histories.size() == CACHED_HISTORIES) {
+      histories.clear();
+    }
+    // An error looks like an empty file, and must not be remembered.
+    if (!forks.isEmpty()) {
+      histories.put(timeline, new ParsedHistory(stamp, forks));
+    }
+    return forks;
   }
 
   private boolean isWritten(String segment, ControlFile control) {
@@ -255,11 +337,36 @@ public final class WalDirectory {
 
   private static boolean isHex(String name, int length) {
     for (int index = 0; index < length; index++) {
-      if ("0123456789ABCDEF".indexOf(name.charAt(index)) < 0) {
+      char digit = name.charAt(index);
+      if ((digit < '0' || digit > '9') && (digit < 'A' || digit > 'F')) {
         return false;
       }
     }
     return true;
+  }
+
+  /**
+   * Like {@link #scan}, for a poll. It bisects, because thousands of segments may wait to be
+   * reused, and so can miss WAL behind a gap, which recovery would not reach either.
+   */
+  public Wal scanWhileRunning(ControlFile control) {
+    long timeline = timeline(control);
+    String first = segmentAt(timeline, control.checkpoint(), control.segmentSize());
+    List<String> candidates =
+        names().stream()
+            .filter(
+                name ->
+                    name.compareTo(first) >= 0 && isSegment(name) && timelineOf(name) == timeline)
+            .toList();
+    while (candidates.size() > SCANNED_SEGMENTS) {
+      int middle = candidates.size() / 2;
+      candidates =
+          isWritten(candidates.get(middle), control)
+              ? candidates.subList(middle, candidates.size())
+              : candidates.subList(0, middle);
+    }
+    return endingAt(
+        timeline, Math.max(control.checkpoint(), lastPage(candidates, timeline, control)));
   }
 
   /** Returns the WAL in the files, to within a page. */

@@ -123,9 +123,13 @@ final class FailureDetector {
     return longestPause >> Math.min(Integer.SIZE, seen.since(longestPauseAt) / MEMORY_MS);
   }
 
+  /** Returns the silence after which a primary that has not paused lately is challenged. */
+  static long patienceMs(Observation seen) {
+    return Math.max(toleratedMs(seen), Math.min(LONGEST_SILENCE_MS, schedulingDelayMs(seen)));
+  }
+
   boolean isPrimarySilent(Observation seen) {
-    long plausible = Math.max(2 * recentPause(seen), schedulingDelayMs(seen));
-    long limit = Math.max(toleratedMs(seen), Math.min(LONGEST_SILENCE_MS, plausible));
+    long limit = Math.max(patienceMs(seen), Math.min(LONGEST_SILENCE_MS, 2 * recentPause(seen)));
     return silenceMs >= limit && seen.since(objectedAt) >= LONGEST_SILENCE_MS;
   }
 

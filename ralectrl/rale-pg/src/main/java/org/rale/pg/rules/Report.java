@@ -44,6 +44,10 @@ public record Report(
       long timeline, @Nullable String backlog, boolean continues, long unarchivedSeconds) {
     public static final Archived UNKNOWN = new Archived(0, null, false, Text.UNKNOWN);
 
+    public Archived withUnarchivedSeconds(long seconds) {
+      return new Archived(timeline, backlog, continues, seconds);
+    }
+
     /** A backlog that an administrator has just deleted must not come back. */
     boolean isNewTo(ClusterState cluster) {
       return backlog != null

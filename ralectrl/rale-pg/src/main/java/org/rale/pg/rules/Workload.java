@@ -68,7 +68,7 @@ final class Workload {
     long lockMs =
         seen.cluster().term() == 0
             ? seen.policy().ttlMs()
-            : FailureDetector.toleratedMs(seen)
+            : FailureDetector.patienceMs(seen)
                 + LeaseExtension.announcedMs(seen.cluster())
                 + TAKEOVER_MS;
     // Replay goes on while the standby waits for the lock.

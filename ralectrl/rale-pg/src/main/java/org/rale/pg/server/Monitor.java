@@ -341,7 +341,7 @@ final class Monitor {
       }
     }
 
-    int unarchived = archives ? wal.readySegments() : 0;
+    int unarchived = archives ? wal.recentlyReady().size() : 0;
     return new Sample(
         new Server.Primary(
             vitals(row.conninfo(), 0),
@@ -388,7 +388,7 @@ final class Monitor {
         || cause == Server.Cause.STOPPING
         || (cause == Server.Cause.STARTING && writable)) {
       postmaster.measureCheckpoint();
-      postmaster.measure("unarchived", wal.readySegments());
+      postmaster.measure("unarchived", wal.recentlyReady().size());
     }
     String configured = host.data().autoConf().get("primary_conninfo");
     // The title has a second word only once the receiver has logged in.

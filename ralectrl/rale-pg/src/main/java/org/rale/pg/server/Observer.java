@@ -182,14 +182,14 @@ final class Observer {
     }
     if (end == null) {
       // Recovery changes the control file and backup_label, so they prove nothing while it runs.
-      return data(known, wal.scan(known), directory.role(false));
+      return runningData(known, wal.scanWhileRunning(known), directory.role(false));
     }
     diagnosis = null;
     hasAnswered = true;
     searched = known.system();
     boolean primary = sample.server() instanceof Server.Primary;
-    long timeline = primary ? end.timeline() : wal.timeline(known);
-    return data(known, wal.endingAt(timeline, end.lsn()), directory.role(primary));
+    long timeline = primary ? end.timeline() : wal.timelineWhileRunning(known);
+    return runningData(known, wal.endingAt(timeline, end.lsn()), directory.role(primary));
   }
 
   private Observation stopped(boolean paused) throws IOException, OperationException {
@@ -237,6 +237,12 @@ final class Observer {
     int ready = wal.readySegments();
     int unarchived = ready > 0 && archives() ? ready : 0;
     return new Observation(new Server.Stopped(ending, recoveryFailed, unlogged, unarchived), data);
+  }
+
+  private Data runningData(ControlFile known, Wal found, Data.Role role) {
+    long highest =
+        Math.max(wal.highestTimelineWhileOn(found.end().timeline()), archive.highestTimeline());
+    return new Data(known.system(), found, highest, role);
   }
 
   private Data data(ControlFile known, Wal found, Data.Role role) {

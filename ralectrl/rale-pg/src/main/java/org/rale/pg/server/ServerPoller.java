@@ -79,7 +79,7 @@ final class ServerPoller {
     this.background = background;
     this.inputs = inputs;
     ServerLog log = new ServerLog(host);
-    this.wal = new WalDirectory(host.data().file("pg_wal"));
+    this.wal = new WalDirectory(host.data().file("pg_wal"), background);
     this.starter = new Starter(host, wal, guard, archive, log, configuration);
     this.observer = new Observer(host, guard, wal, archive, log, configuration);
     this.slots = new Slots(host);
@@ -115,6 +115,9 @@ final class ServerPoller {
     }
     Monitor monitor = last.server() instanceof Server.Running ? observer.monitor() : null;
     observeArchive(last, cluster);
+    if (sqlMaintenance != null && (monitor == null || !sqlMaintenance.belongsTo(monitor))) {
+      sqlMaintenance.close();
+    }
     if (monitor == null) {
       sqlMaintenance = null;
       sessionProbe = null;
@@ -235,7 +238,7 @@ final class ServerPoller {
         || !(shutDown || seen.server() instanceof Server.Primary)) {
       archived = Report.Archived.UNKNOWN;
     } else if (sqlMaintenance != null) {
-      archived = sqlMaintenance.archived(seen.data(), cluster);
+      archived = sqlMaintenance.archived(seen.data(), cluster, shutDown);
     }
   }
 

@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongFunction;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
@@ -49,6 +50,9 @@ final class SessionPriority implements Runnable {
       Pattern.compile(
           "(walsender|walreceiver|walwriter|startup|checkpointer|background writer|archiver|logger"
               + "|io worker)( |$)");
+
+  /** The reader itself is running, so 0 means that a sandbox does not count. */
+  private static final Pattern RUNNABLE = Pattern.compile(" ([1-9]\\d{0,8})/");
 
   private final Host host;
   private final Guard guard;
@@ -117,7 +121,8 @@ final class SessionPriority implements Runnable {
     crowding = children.size() / processors / CROWDING_STEP * CROWDING_STEP;
     if (outranksSessions
         || !host.settings().lowerSessionPriority()
-        || (lowered.isEmpty() && niceness(children.size(), processors) == 0)) {
+        || (lowered.isEmpty()
+            && niceness(Math.min(children.size(), runnable()), processors) == 0)) {
       return;
     }
     Set<Long> busy = new HashSet<>(children);
@@ -141,6 +146,14 @@ final class SessionPriority implements Runnable {
       due.forEach(pid -> lowered.put(pid, niceness));
       pendingGroups.addAll(due);
     }
+  }
+
+  /**
+   * Returns how many tasks of the whole machine are busy, which spares a look at each idle session.
+   */
+  private static int runnable() {
+    Matcher count = RUNNABLE.matcher(Disk.read(Path.of("/proc/loadavg")));
+    return count.find() ? Integer.parseInt(count.group(1)) : Integer.MAX_VALUE;
   }
 
   /** Returns those of the postmaster's children, given oldest first, that may be slowed down. */

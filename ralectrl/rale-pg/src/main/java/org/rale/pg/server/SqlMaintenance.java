@@ -15,14 +15,13 @@ import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.Interval;
 import org.rale.pg.host.OperationException;
-import org.rale.pg.host.Uptime;
 import org.rale.pg.host.WalDirectory;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Report;
 import org.rale.pg.rules.Server;
 import org.rale.pg.server.archive.Archive;
 import org.rale.pg.server.archive.ArchiveLag;
-import org.rale.pg.server.archive.Archiving;
+import org.rale.pg.server.archive.BackgroundArchiving;
 import org.rale.pg.server.configuration.Configuration;
 import org.rale.pg.server.session.Row;
 import org.rale.pg.server.session.SqlSession;
@@ -107,7 +106,7 @@ final class SqlMaintenance {
   private final Interval checkInterval = new Interval(5000);
   private final Interval reportInterval = new Interval(20_000);
   private final Map<String, Problem> warnings = new TreeMap<>();
-  private @Nullable Archiving archiving;
+  private @Nullable BackgroundArchiving archiving;
   private long unarchivedSeconds = Text.UNKNOWN;
   private ArchiveRetention retention = ArchiveRetention.UNKNOWN;
   private boolean hasRole;
@@ -145,10 +144,17 @@ final class SqlMaintenance {
   }
 
   /** Returns what is known of the archive, if the server is or was the primary in this run. */
-  Report.Archived archived(Data data, ClusterState cluster) {
+  Report.Archived archived(Data data, ClusterState cluster, boolean shutDown) {
     return archiving == null
         ? Report.Archived.UNKNOWN
-        : archiving.progress(data.wal(), cluster, unarchivedSeconds);
+        : archiving.progress(data.wal(), cluster, unarchivedSeconds, shutDown || !wal.isLarge());
+  }
+
+  /** Ends the work in the background, because the server has stopped. */
+  void close() {
+    if (archiving != null) {
+      archiving.close();
+    }
   }
 
   /** Returns the notes for a report, with these warnings added. */
@@ -325,10 +331,10 @@ final class SqlMaintenance {
       throws IOException, SQLException {
     if (archiving == null) {
       archiving =
-          new Archiving(
-              host, session, wal, monitor.postmaster()::reload, archive::restore, background);
+          BackgroundArchiving.of(
+              host, session, monitor.postmaster()::wakeArchiver, archive::restore, background);
     }
-    warn("archive gap", archiving.step(session, data, cluster, Uptime.now()));
+    warn("archive gap", archiving.advance(session, data, cluster));
   }
 
   private void checkRetention(Configuration configuration, @Nullable ArchiveBacklog backlog) {
@@ -352,8 +358,11 @@ final class SqlMaintenance {
     } else if (primary && configuration.archives()) {
       for (Row failed : session.query(ARCHIVE_FAILURE)) {
         if (Files.exists(wal.status(failed.text() + ".ready"))) {
+          List<String> ready = wal.recentlyReady();
           long waiting =
-              wal.ready().stream().mapToLong(name -> wal.file(name).toFile().length()).sum();
+              ready.isEmpty()
+                  ? 0
+                  : ready.size() * wal.file(ready.get(ready.size() - 1)).toFile().length();
           warning =
               Problem.of(
                   ProblemCode.ARCHIVE_FAILING,

@@ -53,9 +53,15 @@ final class Endpoint implements ConnectionSecurity, Closeable {
   private final AccessRequest.@Nullable Login login;
   private final ServerAddress address;
   private final SingleServerClient client;
+
+  /** Whether its last check could not connect, although it waited long enough for any distance. */
+  private volatile boolean unreachable;
+
   private boolean connected;
   private Deadline recent = Deadline.in(Duration.ZERO);
   private String loginRefusal = "";
+  private boolean hasConnected;
+  private boolean hasAnswered;
 
   /** Thrown if this endpoint can't serve a request, but another one might. */
   static final class Unusable extends Exception {
@@ -120,7 +126,7 @@ final class Endpoint implements ConnectionSecurity, Closeable {
 
   /** Like {@link #ask}, but gives up sooner on an unreachable host, in favor of other endpoints. */
   Response askIfReachable(Request request) throws Unusable {
-    connect(near.get() ? NEAR_CONNECT : TIMEOUT, TIMEOUT);
+    connect(near.get() || unreachable ? NEAR_CONNECT : TIMEOUT, TIMEOUT);
     return send(request, TIMEOUT);
   }
 
@@ -130,6 +136,15 @@ final class Endpoint implements ConnectionSecurity, Closeable {
    */
   void connectPatiently() throws Unusable {
     connect(TIMEOUT, PATIENT_HANDSHAKE);
+  }
+
+  /** Takes note of a check, so that exchanges lose little time on a machine that is gone. */
+  void checkedBy(Endpoint copy) {
+    unreachable = !copy.hasConnected;
+  }
+
+  boolean hasAnswered() {
+    return hasAnswered;
   }
 
   /** A new connection finds a lost host sooner than an old one does. */
@@ -148,6 +163,7 @@ final class Endpoint implements ConnectionSecurity, Closeable {
       Deadline soon = Deadline.in(NEAR);
       Response response = client.send(request, Deadline.in(timeout)).response();
       recent = Deadline.in(RECENT);
+      hasAnswered = true;
       // Other requests can be slow for reasons other than distance.
       if (!soon.isOver() || request instanceof Request.Ping) {
         near.set(!soon.isOver());
@@ -170,6 +186,7 @@ final class Endpoint implements ConnectionSecurity, Closeable {
       }
       client.connect(Deadline.in(reach), Deadline.in(handshake));
       connected = true;
+      hasConnected = true;
     } catch (IOException e) {
       throw unusable(e, /* uncertain= */ false);
     } catch (Failure e) {

@@ -24,7 +24,9 @@ public final class EndpointCheck {
   public static Map<String, Problem> unusable(StoreChannel channel, String cluster) {
     Map<String, Problem> warnings = new LinkedHashMap<>();
     for (Endpoint each : channel.endpoints()) {
-      problem(each.copy(), cluster).ifPresent(problem -> warnings.put(each.name(), problem));
+      Endpoint copy = each.copy();
+      problem(copy, cluster).ifPresent(problem -> warnings.put(each.name(), problem));
+      each.checkedBy(copy);
     }
     return warnings;
   }
@@ -55,8 +57,10 @@ public final class EndpointCheck {
           String.valueOf(e.getMessage()),
           e.misconfigured
               ? ""
-              : "start that machine and its raled or, if the address is wrong, correct the setting"
-                  + " \"rale\"");
+              : endpoint.hasAnswered()
+                  ? "it runs, but cannot serve: run ralectrl DOCTOR"
+                  : "start that machine and its raled or, if the address is wrong, correct the setting"
+                      + " \"rale\"");
     }
     return Optional.empty();
   }

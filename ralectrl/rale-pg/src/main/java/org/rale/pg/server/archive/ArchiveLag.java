@@ -25,7 +25,7 @@ public record ArchiveLag(int segments, long seconds) {
 
   /** The status files have the times, so a restart does not reset the age. */
   public static ArchiveLag of(WalDirectory wal, Instant now) {
-    List<String> ready = wal.ready().stream().filter(WalDirectory::isSegment).toList();
+    List<String> ready = wal.recentlyReady();
     long oldest =
         ready.stream()
             .limit(MAX_EXAMINED)

@@ -26,6 +26,9 @@ final class ArchiveQueue {
 
   private static final long REFUSED_AGAIN_MS = 60_000;
 
+  /** After so many failures in a row, the archive is down, and the archiver gets its usual rest. */
+  static final int MAX_HASTENED = 32;
+
   /** A row of pg_stat_archiver. */
   record Statistics(long archived, long failures, String lastFailed) {}
 
@@ -41,6 +44,8 @@ final class ArchiveQueue {
   private String retried = "";
   private long archivedAtDeferral;
   private long failuresAtRetry;
+  private int deferredInARow;
+  private volatile boolean closed;
 
   /**
    * @param wake wakes the archiver, which otherwise rests for a minute after a failure
@@ -110,19 +115,48 @@ final class ArchiveQueue {
 
   void submit(Collection<String> names) throws IOException {
     for (String name : names) {
-      setStatus(name, ".done", ".ready");
+      markReady(name);
     }
     if (!names.isEmpty()) {
       wake.run();
     }
   }
 
+  /** Keeps a file from being recycled until it is archived. {@link #wakeArchiver} should follow. */
+  void markReady(String name) throws IOException {
+    setStatus(name, ".done", ".ready");
+  }
+
+  void wakeArchiver() {
+    wake.run();
+  }
+
+  /** Forbids further changes. Any thread may call it. */
+  void close() {
+    closed = true;
+  }
+
+  void requireOpen() throws IOException {
+    if (closed) {
+      throw new IOException("PostgreSQL has stopped");
+    }
+  }
+
   /** Stops trying to archive a file. */
   void dismiss(String name) throws IOException {
-    setStatus(name, ".ready", ".done");
-    deferred.remove(name);
-    refused.remove(name);
-    wake.run();
+    dismiss(List.of(name));
+  }
+
+  void dismiss(Collection<String> names) throws IOException {
+    for (String name : names) {
+      setStatus(name, ".ready", ".done");
+      deferred.remove(name);
+      refused.remove(name);
+    }
+    if (!names.isEmpty()) {
+      deferredInARow = 0;
+      wake.run();
+    }
   }
 
   private static boolean mayBeArchived(String name, long timeline) {
@@ -144,10 +178,14 @@ final class ArchiveQueue {
   }
 
   private void defer(String name, Statistics archiver, long until) throws IOException {
+    requireOpen();
     Files.deleteIfExists(wal.status(name + ".ready"));
     deferred.put(name, until);
+    deferredInARow = archiver.archived() == archivedAtDeferral ? deferredInARow + 1 : 1;
     archivedAtDeferral = archiver.archived();
-    wake.run();
+    if (deferredInARow <= MAX_HASTENED) {
+      wake.run();
+    }
   }
 
   /** After an outage of the archive, there may be too many to try one at a time. */
@@ -181,6 +219,7 @@ final class ArchiveQueue {
 
   /** It needs no sync: after a crash, the store still says what the archive lacks. */
   private void setStatus(String name, String from, String to) throws IOException {
+    requireOpen();
     Files.deleteIfExists(wal.status(name + from));
     Files.write(wal.status(name + to), new byte[0]);
   }

@@ -3,7 +3,6 @@ package org.rale.pg.server.archive;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.sql.SQLException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -14,8 +13,6 @@ import org.rale.pg.host.WalDirectory;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Report;
 import org.rale.pg.rules.Wal;
-import org.rale.pg.server.session.Row;
-import org.rale.pg.server.session.SqlSession;
 import org.rale.postgres.ArchiveBacklog;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
@@ -25,7 +22,7 @@ import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Text;
 
-/** Looks after the WAL archive during one run of a primary. Only the poll thread uses it. */
+/** Looks after the WAL archive during one run of a primary. One thread at a time may use it. */
 public final class Archiving {
   private static final long SEARCH_AGAIN_MS = 30_000;
 
@@ -35,19 +32,23 @@ public final class Archiving {
     boolean restore(String name, Path target) throws IOException;
   }
 
+  /**
+   * The settings that can't change while the server runs.
+   *
+   * @param always whether archive_mode is always, so that each server may have an archive of its
+   *     own
+   */
+  record Mode(boolean enabled, boolean always, long segmentSize) {}
+
   private final Host host;
   private final Restorer restorer;
   private final Executor background;
-  private final boolean enabled;
-
-  /** Whether archive_mode is always, so that each server may have an archive of its own. */
-  private final boolean always;
-
-  private final long segmentSize;
+  private final Mode mode;
+  private final WalDirectory wal;
   private final ArchiveQueue queue;
   private final HistoryArchiver histories;
   private final SegmentArchiver archiver;
-  private final BackupWatch backups;
+  private @Nullable BackupWatch backups;
 
   private @Nullable CompletableFuture<List<String>> search;
   private List<Object> searchedWith = List.of();
@@ -59,45 +60,46 @@ public final class Archiving {
   /**
    * @param wake wakes PostgreSQL's archiver
    */
-  public Archiving(
-      Host host,
-      SqlSession session,
-      WalDirectory wal,
-      Runnable wake,
-      Restorer restorer,
-      Executor background)
-      throws SQLException {
+  Archiving(Host host, Mode mode, Runnable wake, Restorer restorer, Executor background) {
     this.host = host;
     this.restorer = restorer;
     this.background = background;
-    Row fixed =
-        session.row(
-            "select current_setting('archive_mode') <> 'off' as enabled,"
-                + " current_setting('archive_mode') = 'always' as always,"
-                + " pg_size_bytes(current_setting('wal_segment_size')) as segment_size");
-    enabled = fixed.isTrue("enabled");
-    always = fixed.isTrue("always");
-    segmentSize = fixed.number("segment_size");
+    this.mode = mode;
+    wal = new WalDirectory(host.data().file("pg_wal"));
     queue = new ArchiveQueue(wal, wake, host.log());
     histories =
         new HistoryArchiver(
             wal, queue, name -> CompletableFuture.supplyAsync(() -> isArchived(name), background));
     archiver = new SegmentArchiver(wal, queue);
-    backups = new BackupWatch(wal);
   }
 
-  /** Returns whether archive_mode is on. */
-  public boolean isEnabled() {
-    return enabled;
+  /** Returns whether a step needs the statistics of the archiver. */
+  boolean hasWork() {
+    return mode.enabled() && !queue.isIdle();
+  }
+
+  /** Returns how many files a step has to go through. */
+  int size() {
+    return mode.enabled() ? wal.names().size() : 0;
+  }
+
+  /** Returns whether there is nothing left to do but to report. */
+  boolean isFinished() {
+    return !mode.enabled() && histories.isDone();
+  }
+
+  /** Makes a step fail before it changes another file. Any thread may call it. */
+  void close() {
+    queue.close();
   }
 
   /** Returns what the store should say. It needs no session, and so works after a shutdown. */
-  public Report.Archived progress(Wal wal, ClusterState cluster, long unarchivedSeconds) {
+  Report.Archived progress(Wal wal, ClusterState cluster) {
     ArchiveBacklog recorded = ArchiveBacklog.of(cluster);
     String backlog = "";
-    if (enabled) {
+    if (mode.enabled()) {
       try {
-        backlog = archiver.backlog(new Segments(wal, segmentSize), recorded).encode();
+        backlog = archiver.backlog(new Segments(wal, mode.segmentSize()), recorded).encode();
       } catch (IOException e) {
         return Report.Archived.UNKNOWN; // The next step reports it.
       }
@@ -105,7 +107,7 @@ public final class Archiving {
       backlog = recorded.withoutRetention().encode();
     }
     return new Report.Archived(
-        histories.archivedTimeline(), backlog, cluster.has(Key.ARCHIVE_BACKLOG), unarchivedSeconds);
+        histories.archivedTimeline(), backlog, cluster.has(Key.ARCHIVE_BACKLOG), Text.UNKNOWN);
   }
 
   /**
@@ -113,31 +115,27 @@ public final class Archiving {
    *
    * @param now in milliseconds
    */
-  public @Nullable Problem step(SqlSession session, Data data, ClusterState cluster, long now)
-      throws IOException, SQLException {
+  @Nullable Problem step(
+      ArchiveQueue.@Nullable Statistics statistics, Data data, ClusterState cluster, long now)
+      throws IOException {
     long timeline = data.wal().end().timeline();
     ArchiveBacklog recorded = ArchiveBacklog.of(cluster);
-    histories.step(timeline, cluster.get(Key.ARCHIVED), enabled);
-    if (!enabled) {
+    histories.step(timeline, cluster.get(Key.ARCHIVED), mode.enabled());
+    if (!mode.enabled()) {
       return isInherited(recorded, data.wal()) ? archivingEnded() : null;
     }
-    Segments segments = new Segments(data.wal(), segmentSize);
+    if (backups == null) {
+      backups = new BackupWatch(wal);
+    }
+    Segments segments = new Segments(data.wal(), mode.segmentSize());
     finishSearch(segments, now);
     ArchiveBacklog backlog = archiver.backlog(segments, recorded);
-    if (!always) {
+    if (!mode.always()) {
       archiver.dismissArchived(segments, backlog);
     }
     LsnRanges absent = archiver.submit(segments, backlog, data.system());
-    if (!queue.isIdle()) {
-      Row row =
-          session.row("select archived_count, failed_count, last_failed_wal from pg_stat_archiver");
-      queue.step(
-          new ArchiveQueue.Statistics(
-              row.number("archived_count"),
-              row.number("failed_count"),
-              row.text("last_failed_wal")),
-          timeline,
-          now);
+    if (statistics != null) {
+      queue.step(statistics, timeline, now);
     }
     backedUp |= backups.poll(hasMemberIn(cluster, Member.State.CLONE));
     startSearch(new SegmentSearch(host, restorer, segments, data.system()), absent, cluster, now);

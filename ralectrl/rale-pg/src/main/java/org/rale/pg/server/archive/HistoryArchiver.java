@@ -26,6 +26,7 @@ final class HistoryArchiver {
   private final Set<String> submitted = new HashSet<>();
   private final Function<String, CompletableFuture<Boolean>> isArchived;
   private final Map<String, CompletableFuture<Boolean>> lookups = new HashMap<>();
+  private final Map<String, Boolean> keptFreeByName = new HashMap<>();
   private boolean done;
   private long archivedTimeline;
 
@@ -39,6 +40,10 @@ final class HistoryArchiver {
     this.isArchived = isArchived;
     this.wal = wal;
     this.queue = queue;
+  }
+
+  boolean isDone() {
+    return done;
   }
 
   /** See {@link Report.Archived#timeline}. */
@@ -65,6 +70,7 @@ final class HistoryArchiver {
         if (own.isEmpty()) {
           return;
         }
+        queue.requireOpen();
         Disk.replace(wal.file(name), TimelineHistory.derive(own, number));
       }
       if (!archiving) {
@@ -74,7 +80,9 @@ final class HistoryArchiver {
         return;
       }
       complete &= !queue.isDeferred(name);
-      boolean keptFree = TimelineHistory.parse(Disk.read(wal.file(name))).isEmpty();
+      boolean keptFree =
+          keptFreeByName.computeIfAbsent(
+              name, each -> TimelineHistory.isKeptFree(Disk.read(wal.file(each))));
       // Without a record, the earlier primaries are assumed to have archived their own files.
       boolean needed = number == timeline ? !queue.isDone(name) : recorded.exists() || keptFree;
       if (needed && keptFree) {

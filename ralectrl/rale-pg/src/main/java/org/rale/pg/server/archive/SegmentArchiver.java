@@ -2,7 +2,7 @@ package org.rale.pg.server.archive;
 
 import java.io.IOException;
 import java.nio.file.Files;
-import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -43,7 +43,10 @@ final class SegmentArchiver {
     if (recorded != null && recorded.begin() > 0 && segments.wal().forks().isEmpty()) {
       throw new IOException("could not read the history of the timeline");
     }
-    List.copyOf(submitted).stream().filter(queue::isDone).forEach(name -> settle(segments, name));
+    Set<String> waiting = new HashSet<>(ready);
+    List.copyOf(submitted).stream()
+        .filter(name -> !waiting.contains(name) && queue.isDone(name))
+        .forEach(name -> settle(segments, name));
     LsnRanges lacking = recorded == null ? LsnRanges.NONE : carriedOver(segments, recorded);
     long next = segments.end();
     for (String name : segments.select(ready, recorded == null ? LsnRanges.ALL : lacking)) {
@@ -52,7 +55,9 @@ final class SegmentArchiver {
         next = start;
         break;
       }
-      lacking = lacking.plus(start, start + segments.size());
+      if (recorded == null) {
+        lacking = lacking.plus(start, start + segments.size());
+      }
     }
     lacking = lacking.minus(settled).minus(segments.begin(), next).plus(next, LsnRanges.OPEN);
     long keepFrom =
@@ -94,13 +99,23 @@ final class SegmentArchiver {
     if (absent.isEmpty()) {
       return absent;
     }
-    List<String> found = new ArrayList<>(segments.select(wal.names(), absent));
-    found.removeIf(
-        name -> submitted.contains(name) || !segments.matches(wal.file(name), name, system));
-    queue.submit(
-        found.stream().filter(name -> !queue.isReady(name) && !queue.isDeferred(name)).toList());
-    // A checkpoint may have removed one just before.
-    found.stream().filter(name -> Files.exists(wal.file(name))).forEach(submitted::add);
+    boolean marked = false;
+    // The oldest would be recycled first, so none waits until the others have been read.
+    for (String name : segments.select(wal.names(), absent)) {
+      if (!submitted.contains(name) && segments.matches(wal.file(name), name, system)) {
+        if (!queue.isReady(name) && !queue.isDeferred(name)) {
+          queue.markReady(name);
+          marked = true;
+        }
+        // A checkpoint may have removed it just before.
+        if (Files.exists(wal.file(name))) {
+          submitted.add(name);
+        }
+      }
+    }
+    if (marked) {
+      queue.wakeArchiver();
+    }
     for (String name : submitted) {
       absent = absent.minus(segments.startOf(name), segments.startOf(name) + segments.size());
     }
@@ -112,12 +127,9 @@ final class SegmentArchiver {
    * successor has archived. A command that never overwrites would refuse them.
    */
   void dismissArchived(Segments segments, ArchiveBacklog backlog) throws IOException {
-    for (String name :
-        segments.select(wal.ready(), LsnRanges.ALL.minus(segments.begin(), LsnRanges.OPEN))) {
-      if (!backlog.lacking().contains(segments.startOf(name))) {
-        queue.dismiss(name);
-      }
-    }
+    LsnRanges archived =
+        LsnRanges.ALL.minus(segments.begin(), LsnRanges.OPEN).minus(backlog.lacking());
+    queue.dismiss(segments.select(wal.ready(), archived));
   }
 
   /** Returns the inherited segments that archive_command has failed for. */

@@ -40,15 +40,18 @@ public final class Lineage {
     backups =
         all.stream().filter(each -> wal.endOn(each.end().timeline()) >= each.end().lsn()).toList();
     segments = new Segments(wal, segmentSize);
+    Map<Long, Long> forks = new HashMap<>();
+    wal.forks().forEach(fork -> forks.putIfAbsent(fork.timeline(), fork.lsn()));
     for (String name : names) {
       long start = segments.startOf(name);
       long ancestor = WalDirectory.timelineOf(name);
-      if (segments.nameAt(start).equals(name)) {
+      long fork = forks.getOrDefault(ancestor, 0L);
+      if (segments.includes(name)) {
         add(start);
-      } else if (wal.endOn(ancestor) > start && segments.floor(wal.endOn(ancestor)) == start) {
+      } else if (fork > start && segments.floor(fork) == start) {
         substitutes.merge(
             start,
-            new Position(ancestor, wal.endOn(ancestor)),
+            new Position(ancestor, fork),
             (one, other) -> one.timeline() > other.timeline() ? one : other);
       }
     }

@@ -85,6 +85,10 @@ public record AccessRule(
         .toList();
   }
 
+  static boolean isName(String entry) {
+    return entry.startsWith(NAME);
+  }
+
   private static String unquoted(String token) {
     return token.replace("\"", "");
   }

@@ -15,8 +15,10 @@ public final class HiddenRules {
   /** Returns a warning for each such rule. */
   public static List<String> among(List<AccessRule> rules, String replicationUser) {
     List<String> warnings = new ArrayList<>();
-    for (int index = 0; index < rules.size(); index++) {
-      warning(rules.get(index), rules.subList(0, index), replicationUser).ifPresent(warnings::add);
+    RuleIndex earlier = new RuleIndex();
+    for (AccessRule rule : rules) {
+      warning(rule, earlier.near(rule), replicationUser).ifPresent(warnings::add);
+      earlier.add(rule);
     }
     return warnings;
   }

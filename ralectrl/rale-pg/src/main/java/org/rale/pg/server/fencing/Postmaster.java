@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -40,7 +41,7 @@ public final class Postmaster {
   private boolean reloadWanted;
   private long startup;
   private long checkpointer;
-  private long archiver;
+  private volatile long archiver;
   private String furthestSegment = "";
   private long recovered;
   private long activity;
@@ -142,6 +143,17 @@ public final class Postmaster {
     }
   }
 
+  /**
+   * Makes the archiver look for work. A reload would wake every session too. Any thread may call
+   * it.
+   */
+  public void wakeArchiver() {
+    long current = archiver();
+    if (current != 0) {
+      Processes.signal("USR1", List.of(current));
+    }
+  }
+
   /** Returns whether the archiver is in the middle of a file. */
   public boolean isArchiving() {
     return title(archiver()).startsWith("archiver archiving ");
@@ -172,10 +184,23 @@ public final class Postmaster {
 
   /** Returns whether a login to this database is waiting for the lock on a catalog. */
   public boolean hasLockedLogin(String database) {
-    String starting = host.settings().superuser() + " " + database + " [local] startup waiting";
-    return Processes.children(pid).stream()
-        .map(this::title)
-        .anyMatch(title -> title.endsWith(starting) || title.endsWith(" authentication waiting"));
+    return lockedLogins().test(database);
+  }
+
+  /**
+   * Answers {@link #hasLockedLogin} for any number of databases, from one look at the processes.
+   */
+  public Predicate<String> lockedLogins() {
+    List<String> waiting =
+        Processes.children(pid).stream()
+            .map(this::title)
+            .filter(title -> title.endsWith(" waiting"))
+            .toList();
+    return database -> {
+      String starting = host.settings().superuser() + " " + database + " [local] startup waiting";
+      return waiting.stream()
+          .anyMatch(title -> title.endsWith(starting) || title.endsWith(" authentication waiting"));
+    };
   }
 
   /**

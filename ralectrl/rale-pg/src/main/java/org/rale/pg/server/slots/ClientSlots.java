@@ -172,7 +172,9 @@ public final class ClientSlots {
     }
     long physical = rows.stream().filter(SlotRow::physical).count();
     long failover = rows.stream().filter(SlotRow::failover).count();
-    if (primary && Math.max(physical, failover) > Inventory.MAX_SLOTS) {
+    if (primary
+        && Math.max(physical, Math.max(failover, rows.size() - physical - failover))
+            > Inventory.MAX_SLOTS) {
       warnings.put(
           "too many",
           Problem.of(

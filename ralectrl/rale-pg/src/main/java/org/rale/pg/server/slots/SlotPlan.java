@@ -25,6 +25,9 @@ final class SlotPlan {
   /** Retains the WAL that is not archived yet. {@link #slotName} gives no server this name. */
   static final String ARCHIVE = PREFIX + "wal_archive";
 
+  /** Creating or dropping a slot syncs the disk, so further copies are left to the next poll. */
+  static final int MAX_SYNCED_STEPS = 16;
+
   /**
    * A physical slot.
    *
@@ -177,6 +180,9 @@ final class SlotPlan {
     List<Step> steps = new ArrayList<>();
     long kept = 0;
     for (Slot copy : copies) {
+      if (isEnough(steps)) {
+        return steps;
+      }
       if (primary.lacksPhysicalSlot(copy.name())) {
         steps.add(new Drop(copy.name(), "the primary no longer has it"));
       } else if (kept >= room) {
@@ -187,9 +193,21 @@ final class SlotPlan {
       }
     }
     for (String name : missing) {
+      if (isEnough(steps)) {
+        break;
+      }
       steps.add(kept++ < room ? createCopy(name, primary) : new NoRoom(name));
     }
     return steps;
+  }
+
+  private static boolean isEnough(List<Step> steps) {
+    return steps.stream()
+            .filter(
+                step ->
+                    step instanceof Create || step instanceof CreateUnused || step instanceof Drop)
+            .count()
+        >= MAX_SYNCED_STEPS;
   }
 
   /** A slot that nobody has used must not begin to fill the disk after a failover. */

@@ -41,7 +41,8 @@ record SlotRow(
 
   /** Returns whether PostgreSQL made it for itself, as for the first copy of a subscribed table. */
   boolean isInternal() {
-    return name.matches("pg_([0-9]+_sync_[0-9]+_[0-9]+|conflict_detection)");
+    return name.startsWith("pg_")
+        && name.matches("pg_([0-9]+_sync_[0-9]+_[0-9]+|conflict_detection)");
   }
 
   boolean isUsableBy(String node) {

@@ -267,7 +267,11 @@ public final class Slots {
             backlog == null ? 0 : held + local.freeBytes() / 2));
     warning = SlotSteps.takeAll(host, session, steps);
     if (!steps.stream().allMatch(SlotPlan.Advance.class::isInstance)) {
+      int before = rows.size();
       rows = SlotRow.list(session, host.version());
+      if (Math.abs(rows.size() - before) >= SlotPlan.MAX_SYNCED_STEPS) {
+        interval.reset();
+      }
     }
     clientWarnings = new ClientSlots(host, primary, facts, rows, own).warnings(copied);
 
