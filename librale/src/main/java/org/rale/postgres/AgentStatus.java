@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  *     primary now; {@link Text#UNKNOWN} if there is no estimate
  * @param unarchivedSeconds for how long the oldest completed WAL segment has waited for the
  *     archiver; {@link Text#UNKNOWN} unless this is a primary that archives
+ * @param nearMisses null before release 0.7
  */
 public record AgentStatus(
     String state,
@@ -26,7 +27,8 @@ public record AgentStatus(
     @Nullable Progress progress,
     long failoverSeconds,
     Inventory inventory,
-    long unarchivedSeconds) {
+    long unarchivedSeconds,
+    @Nullable NearMisses nearMisses) {
   static final int MAX_WARNINGS = 9;
 
   public AgentStatus {
@@ -60,7 +62,7 @@ public record AgentStatus(
       @Nullable Progress progress,
       long failoverSeconds,
       Inventory inventory) {
-    this(state, problem, warnings, progress, failoverSeconds, inventory, Text.UNKNOWN);
+    this(state, problem, warnings, progress, failoverSeconds, inventory, Text.UNKNOWN, null);
   }
 
   public AgentStatus(String state, @Nullable Problem problem, List<Problem> warnings) {

@@ -1,6 +1,8 @@
 package org.rale.postgres;
 
+import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,5 +55,28 @@ public record ArchiveBacklog(long timeline, long begin, long keepFrom, LsnRanges
   /** Returns the WAL that every server should retain if it has it. */
   public LsnRanges retained() {
     return lacking.minus(0, keepFrom);
+  }
+
+  /**
+   * Returns sentences for someone who is about to give up the last primary's commits; none unless
+   * that archived its WAL. The repository is not asked, because it may be out of reach.
+   */
+  public static List<String> adviceBeforeLoss(ClusterState state) {
+    long timeline = state.position().timeline();
+    if (state.get(Key.LAST_BACKUP).number() <= 0) {
+      return state.has(Key.ARCHIVE_BACKLOG)
+          ? List.of(
+              "The WAL archive may have later commits. To get them, restore a backup instead: see \"Restore by hand\" in OPERATIONS.md.")
+          : List.of();
+    }
+    String forget =
+        state.missing().stream()
+            .map(server -> "rale-pg forget --node " + server + ", then ")
+            .collect(Collectors.joining());
+    return List.of(
+        "The archive may have later commits; rale-pg backup list shows how far it reaches.",
+        "To get them, keep applications away, and after the failover run %srale-pg restore --to latest --timeline %s."
+            .formatted(
+                forget, timeline > 0 && !state.isRestored() ? Long.toString(timeline) : "NUMBER"));
   }
 }

@@ -67,6 +67,15 @@ record Causality(ClusterState state, List<Problem> problems, StoreNodes store) {
               .or(() -> first(this::blocksAgent));
       case NOT_SYNCHRONOUS, MISSING_WAL, NO_CLONE_SOURCE ->
           server.equals(state.lastHolder()) ? Optional.empty() : outage(state.lastHolder());
+      // A replacement has removed the member on that server's machine, and has added none.
+      case STORE_TOO_FEW_VOTERS ->
+          nodeBeside(state.holder())
+              .flatMap(
+                  node ->
+                      first(
+                          each ->
+                              each.code() == SERVER_MISSING
+                                  && nodeBeside(each.subject()).isEmpty()));
       case BLOCKED_BY_MAINTENANCE -> any(MAINTENANCE);
       case POOLERS_PAUSED -> any(CUTOVER_IN_PROGRESS);
       case NO_FAILOVER_CANDIDATE ->

@@ -95,7 +95,12 @@ public final class Causes {
             .toList();
     return new Cause(
         lost.isPresent() ? Cause.Kind.MACHINE : Cause.Kind.PROBLEM,
-        lost.map(node -> root.subject() + " " + silence(node) + ": its machine is down or cut off")
+        lost.map(
+                node ->
+                    root.subject()
+                        + " "
+                        + silence(node)
+                        + ": its machine is down or cut off, or neither raled nor its agent runs")
             .orElse(describe(root)),
         consequences,
         Causality.isAbsence(root)
@@ -148,6 +153,7 @@ public final class Causes {
     Member member = state.member(server);
     return switch (problem.code()) {
       case NO_PRIMARY -> "there is no primary, so applications cannot write";
+      case STORE_TOO_FEW_VOTERS -> problem.message();
       case MAINTENANCE -> "failover is paused for maintenance";
       case SERVER_MISSING ->
           causality.nodeBeside(server).isPresent()

@@ -56,6 +56,12 @@ final class Details {
     if (status.unarchivedSeconds() >= 0) {
       json.field("unarchived_seconds", status.unarchivedSeconds());
     }
+    NearMisses misses = status.nearMisses();
+    if (misses != null) {
+      json.field("freezes", misses.freezes())
+          .field("challenges", misses.challenges())
+          .field("last_near_miss", misses.lastSecond());
+    }
     if (!status.inventory().equals(Inventory.NONE)) {
       write(json.name("inventory").open('{'), status.inventory()).close('}');
     }
@@ -163,7 +169,11 @@ final class Details {
         progress == null ? null : readProgress(JsonObject.of(progress)),
         json.has("failover_seconds") ? json.number("failover_seconds") : Text.UNKNOWN,
         inventory == null ? Inventory.NONE : readInventory(JsonObject.of(inventory)),
-        json.has("unarchived_seconds") ? json.number("unarchived_seconds") : Text.UNKNOWN);
+        json.has("unarchived_seconds") ? json.number("unarchived_seconds") : Text.UNKNOWN,
+        json.has("freezes")
+            ? new NearMisses(
+                json.number("freezes"), json.number("challenges"), json.number("last_near_miss"))
+            : null);
   }
 
   private static Inventory readInventory(JsonObject json) throws MalformedException {

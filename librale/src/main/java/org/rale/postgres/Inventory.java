@@ -123,7 +123,7 @@ public record Inventory(
   /**
    * Returns whether {@link #ACCEPTED_WARNINGS} has this entry: {@code CODE} or {@code CODE:NAME}.
    */
-  boolean accepts(String entry) {
+  public boolean accepts(String entry) {
     return List.of(settings.getOrDefault(ACCEPTED_WARNINGS, "").split(", ")).contains(entry);
   }
 }

@@ -290,6 +290,11 @@ public record Member(
     return agent.warnings().stream().filter(each -> each.code().impairsPrimary()).toList();
   }
 
+  /** Returns whether it comes last among equal standbys; see {@link ProblemCode#isDamage}. */
+  public boolean isDamaged() {
+    return agent.warnings().stream().anyMatch(each -> each.code().isDamage());
+  }
+
   /** Returns why PostgreSQL last failed to start or exited, unless it has answered since. */
   public Optional<Problem> startFailure() {
     // Agents report that first among their failed tasks.

@@ -47,6 +47,8 @@ public enum ProblemCode {
   STORE_ENDPOINT_UNUSABLE,
   /** The setting {@code rale} names only one of several nodes. */
   STORE_SINGLE_ENDPOINT,
+  /** raled has two voters, so it survives the loss of neither. */
+  STORE_TOO_FEW_VOTERS,
   /** raled was restored or emptied, and the servers are choosing a primary. */
   STORE_RESTORED,
   /** That choice needs a missing server or an administrator. */
@@ -109,6 +111,8 @@ public enum ProblemCode {
   SLOT_HOLDS_BACK_VACUUM,
   /** {@code max_replication_slots} is too low. */
   SLOT_LIMIT_REACHED,
+  /** The slot of another client was invalidated, or did not survive a promotion. */
+  SLOT_LOST,
   /** {@code archive_command} fails. */
   ARCHIVE_FAILING,
   /** WAL has waited too long for the archive, whatever the cause. */
@@ -157,6 +161,8 @@ public enum ProblemCode {
   TABLESPACE_MISSING,
   /** A tablespace with permanent relations has no free space. */
   TABLESPACE_FULL,
+  /** PostgreSQL has read pages with a wrong checksum. */
+  BAD_PAGES,
 
   // PostgreSQL and its machine.
   /** PostgreSQL does not start, or keeps exiting. */
@@ -181,6 +187,10 @@ public enum ProblemCode {
   OTHER_MANAGER,
   /** A file of Debian's was edited that PostgreSQL no longer reads. */
   CONFIG_EDIT_IGNORED,
+  /** on_promote or on_demote has failed. */
+  HOOK_FAILED,
+  /** An address that on_promote has added is gone. */
+  VIRTUAL_ADDRESS_MISSING,
 
   // Found by testing what a failover or a restart would need.
   /** PostgreSQL would not start again with its files as they are. */
@@ -195,10 +205,7 @@ public enum ProblemCode {
   DATABASE_UNUSABLE,
   /** An extension's library is not installed. */
   LIBRARY_MISSING,
-  /**
-   * The system sorts differently than when a database's indexes were built (PostgreSQL 15 and
-   * later).
-   */
+  /** The system sorts differently than when a database's indexes were built. */
   COLLATION_CHANGED,
   /** A file in the data directory would make a rewind or a clone fail. */
   FILE_UNREADABLE,
@@ -255,6 +262,11 @@ public enum ProblemCode {
         || this == REINIT_PENDING;
   }
 
+  /** Returns whether queries may give wrong results or fail on a server that has such a problem. */
+  public boolean isDamage() {
+    return this == BAD_PAGES || this == COLLATION_CHANGED;
+  }
+
   /** Returns whether an administrator may intend such a state, and so accept its warning. */
   public boolean canBeIntended() {
     return switch (this) {
@@ -272,6 +284,12 @@ public enum ProblemCode {
           NO_ROOM_FOR_CLONE,
           REWIND_IMPOSSIBLE,
           HOT_STANDBY_PENDING,
+          BAD_PAGES,
+          COLLATION_CHANGED,
+          HOOK_FAILED,
+          VIRTUAL_ADDRESS_MISSING,
+          SLOT_LOST,
+          STORE_TOO_FEW_VOTERS,
           STANDBY_DELAYS_COMMITS,
           MINOR_VERSION_OLDER,
           SLOT_LOST_AT_FAILOVER,

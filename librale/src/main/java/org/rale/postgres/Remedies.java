@@ -26,6 +26,14 @@ record Remedies(ClusterState state, StoreNodes store) {
    */
   List<Step> forAbsence(String server, Optional<Node> lost, List<Problem> problems) {
     List<Step> steps = new ArrayList<>();
+    if (state.hasPrimary()
+        && problems.stream().anyMatch(each -> each.code() == ProblemCode.STORE_TOO_FEW_VOTERS)) {
+      steps.addAll(forAddition());
+      steps.add(
+          Step.of("If that machine replaces " + server + ", go on there with:", "rale-pg setup"));
+      steps.add(Step.of("If the server was removed for good:", "rale-pg forget --node " + server));
+      return steps;
+    }
     steps.add(
         lost.isPresent()
             ? Step.of("Start " + server + " or repair its network; it rejoins by itself.")
@@ -51,6 +59,9 @@ record Remedies(ClusterState state, StoreNodes store) {
                               + best.name()
                               + " lacks:",
                           "rale-pg failover --to " + best.name())));
+      if (steps.size() > 1) {
+        ArchiveBacklog.adviceBeforeLoss(state).forEach(text -> steps.add(Step.of(text)));
+      }
     } else if (lost.isPresent()) {
       steps.addAll(store.replacement().apply(lost.get().name()));
     } else if (state.member(server) == null) {
@@ -59,7 +70,15 @@ record Remedies(ClusterState state, StoreNodes store) {
     return steps;
   }
 
+  private List<Step> forAddition() {
+    List<Step> steps = store.replacement().apply("");
+    return steps.isEmpty() ? StoreNodes.UNKNOWN.replacement().apply("") : steps;
+  }
+
   List<Step> forProblem(Problem problem) {
+    if (problem.code() == ProblemCode.STORE_TOO_FEW_VOTERS) {
+      return forAddition();
+    }
     String there = problem.subject().isEmpty() ? "" : " on " + problem.subject();
     String hint =
         problem.hint().isEmpty()

@@ -12,6 +12,13 @@ public record ServerSummary(
 
   public static ServerSummary of(Member member, ClusterState cluster) {
     Member leader = cluster.leader();
+    Cutover cutover = Cutover.underWay(cluster);
+    if (cutover != null
+        && cutover.phase() == Cutover.Phase.CONVERTING
+        && cutover.node().equals(member.name())) {
+      String work = cutover.kind() == Cutover.Kind.RESTORE ? "restoring" : "upgrading";
+      return new ServerSummary("next primary", work, false, false, Text.UNKNOWN, Text.UNKNOWN);
+    }
     boolean chosen = member.equals(leader);
     boolean primary = chosen && (member.acceptsWrites() || member.state() == Member.State.BUSY);
     boolean standby = member.state() == Member.State.REPLICA;

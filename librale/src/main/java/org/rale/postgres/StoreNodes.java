@@ -11,7 +11,8 @@ import org.rale.request.NodeInfo;
 /**
  * The members of the store. They tell a machine that is down from an agent that was stopped.
  *
- * @param replacement says how to replace the lost machine of the member with a name
+ * @param replacement says how to replace the lost machine of the member with a name; with an empty
+ *     one, how to add a member
  */
 public record StoreNodes(List<Node> nodes, Function<String, List<Cause.Step>> replacement) {
   public static final StoreNodes UNKNOWN = seenBy(Map.of(), List.of());
@@ -46,11 +47,18 @@ public record StoreNodes(List<Node> nodes, Function<String, List<Cause.Step>> re
                 ? replacementByToken(status.getOrDefault("node_name", "a member"), lost)
                 : List.of(
                     Cause.Step.of(
-                        "If it is lost for good, this says how to replace it:",
+                        lost.isEmpty()
+                            ? "This says how to add a member:"
+                            : "If it is lost for good, this says how to replace it:",
                         "ralectrl DOCTOR")));
   }
 
   public static List<Cause.Step> replacementByToken(String issuer, String lost) {
+    if (lost.isEmpty()) {
+      return List.of(
+          Cause.Step.of("To add a member, get a token on " + issuer + ":", "ralectrl TOKEN"),
+          Cause.Step.of("Then run on the new machine:", "ralectrl JOIN TOKEN"));
+    }
     return List.of(
         Cause.Step.of("If it is lost for good, get a token on " + issuer + ":", "ralectrl TOKEN"),
         Cause.Step.of(
@@ -65,6 +73,17 @@ public record StoreNodes(List<Node> nodes, Function<String, List<Cause.Step>> re
 
   public List<Node> offline() {
     return nodes.stream().filter(node -> !node.online()).toList();
+  }
+
+  /** Two voters are what a half-finished replacement leaves. A single one is somebody's choice. */
+  public Optional<Problem> tooFewVoters() {
+    return voters().size() == 2
+        ? Optional.of(
+            Problem.of(
+                ProblemCode.STORE_TOO_FEW_VOTERS,
+                "the store has only two voters, and cannot lose either",
+                "add a third member; ralectrl DOCTOR says how"))
+        : Optional.empty();
   }
 
   /** Returns how many more voters may fail; negative if there is no majority. */

@@ -2,8 +2,11 @@ package org.rale.postgres;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class FailoverRisksTest {
@@ -33,6 +36,35 @@ class FailoverRisksTest {
         .containsExactly(
             "pg1: the physical slot barman would be missing after a failover to pg2",
             "pg1: the logical slot debezium would be missing after a failover");
+  }
+
+  @Test
+  void hundredSlotsAreGuardedAndTheShorterListOfRelease06RefusesNoSwitchover() {
+    List<String> slots =
+        IntStream.range(100, 200).mapToObj(number -> "x".repeat(60) + number).toList();
+    Inventory all = logical(slots, List.of());
+    String first32 = report("pg2", logical(slots.subList(0, 32), List.of()));
+    String ofRelease06 = first32.replaceFirst(",\"slot_limit\":\\d+", "");
+
+    assertThat(problems(report("pg1", all), report("pg2", all))).isEmpty();
+    assertThat(refusesSwitchover(all, first32)).isTrue();
+    assertThat(refusesSwitchover(all, ofRelease06)).isFalse();
+    assertThat(problems(report("pg1", all), ofRelease06))
+        .singleElement()
+        .asString()
+        .contains("some slots");
+  }
+
+  @Test
+  void manyWarningsOfOneKindHideNoOther() {
+    List<Problem> warnings =
+        new ArrayList<>(Collections.nCopies(20, Problem.of(ProblemCode.SLOT_LOST, "lost")));
+    warnings.add(Problem.of(ProblemCode.BAD_PAGES, "bad"));
+    assertThat(new AgentStatus("", null, warnings).warnings())
+        .hasSize(9)
+        .last()
+        .extracting(Problem::message)
+        .isEqualTo("bad (this agent's log has 12 more warnings)");
   }
 
   @Test

@@ -315,7 +315,8 @@ final class AgentLoop {
             notes.mayAwaitReplay(),
             notes.slots(),
             notes.crowding(),
-            notes.inventory().withSettings(settings.ofCluster().values())));
+            notes.inventory().withSettings(settings.ofCluster().values()),
+            notes.freezes()));
   }
 
   private void perform(Action action) {

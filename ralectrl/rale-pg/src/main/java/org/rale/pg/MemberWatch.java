@@ -2,35 +2,55 @@ package org.rale.pg;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
 import org.rale.pg.config.MembersFile;
 import org.rale.pg.config.Settings;
 import org.rale.pg.host.Disk;
+import org.rale.pg.host.Interval;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.store.ClusterStore;
 import org.rale.pg.store.StoreChannel;
+import org.rale.postgres.Problem;
+import org.rale.postgres.StoreNodes;
 import org.rale.ralectrl.output.Failure;
 import org.rale.request.NodeInfo;
 import org.rale.request.Request;
 import org.rale.request.Response;
 import org.slf4j.Logger;
 
-/** Keeps rale_members_file current. Only one thread may use it. */
+/**
+ * Follows the members of raled, and keeps rale_members_file current. Only one thread may update it.
+ */
 final class MemberWatch {
   private final Logger log;
   private @Nullable Settings used;
   private @Nullable StoreChannel channel;
   private String problem = "";
+  private final Interval withoutFile = new Interval(10_000);
+  private volatile Optional<Problem> warning = Optional.empty();
 
   MemberWatch(Logger log) {
     this.log = log;
   }
 
+  Optional<Problem> warning() {
+    return warning;
+  }
+
   /** Asks raled for its members, and returns whether the file has changed. */
   boolean update(Settings settings) {
     MembersFile file = settings.members();
-    List<NodeInfo> members = file == null ? List.of() : ask(settings);
+    List<NodeInfo> members = file != null || withoutFile.due() ? ask(settings) : List.of();
+    if (!members.isEmpty()) {
+      warning =
+          StoreNodes.seenBy(
+                  Map.of(),
+                  members.stream().map(node -> StoreNodes.Node.of(node, node.online())).toList())
+              .tooFewVoters();
+    }
     List<String> addresses = MembersFile.addresses(members);
     if (file == null || addresses.isEmpty() || addresses.equals(file.read())) {
       return false;

@@ -14,6 +14,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.config.Settings;
 import org.rale.pg.config.StoreSettings;
@@ -54,6 +55,7 @@ final class StoreThreads {
 
   private final String cluster;
   private final Logger log;
+  private final MemberWatch members;
   private final BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
   private final BlockingQueue<Work> questions = new LinkedBlockingQueue<>();
   private final Semaphore reconfigured = new Semaphore(0);
@@ -80,6 +82,7 @@ final class StoreThreads {
   StoreThreads(Settings settings, Logger log) {
     this.cluster = settings.cluster();
     this.log = log;
+    this.members = new MemberWatch(log);
     this.settings = settings;
     channel = new StoreChannel(settings.storeWithMembers(), log::warn);
     store = new ClusterStore(channel, cluster);
@@ -103,7 +106,7 @@ final class StoreThreads {
           }
         });
     repeat("endpoints", this::checkEndpoints);
-    MemberWatch members = new MemberWatch(log);
+
     repeat(
         "members",
         () -> {
@@ -250,9 +253,9 @@ final class StoreThreads {
     return history;
   }
 
-  /** Returns what is wrong with the setting rale. */
+  /** Returns what is wrong with the setting rale, and with the store. */
   List<Problem> warnings() {
-    return warnings;
+    return Stream.concat(warnings.stream(), members.warning().stream()).toList();
   }
 
   /** A raled may be restarting, so an endpoint is reported only if it fails twice in a row. */

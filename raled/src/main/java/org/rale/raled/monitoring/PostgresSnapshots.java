@@ -1,5 +1,6 @@
 package org.rale.raled.monitoring;
 
+import io.prometheus.metrics.model.snapshots.CounterSnapshot;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.Labels;
@@ -11,9 +12,13 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.ToLongFunction;
 import org.rale.postgres.Diagnosis;
+import org.rale.postgres.Member;
+import org.rale.postgres.NearMisses;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
 import org.rale.raled.io.CachedValue;
@@ -90,6 +95,37 @@ final class PostgresSnapshots {
           points.forEach(snapshot::dataPoint);
           all.metricSnapshot(snapshot.build());
         });
+    count(
+        all,
+        gauges,
+        "freezes",
+        "How often a primary was frozen, and went on.",
+        NearMisses::freezes);
+    count(
+        all,
+        gauges,
+        "challenges",
+        "How often a primary has rejected a standby's challenge.",
+        NearMisses::challenges);
+  }
+
+  private static void count(
+      MetricSnapshots.Builder all,
+      Gauges reading,
+      String name,
+      String help,
+      ToLongFunction<NearMisses> count) {
+    CounterSnapshot.Builder snapshot = CounterSnapshot.builder().name("rale_pg_" + name).help(help);
+    reading.nearMisses.forEach(
+        (labels, misses) ->
+            snapshot.dataPoint(
+                CounterSnapshot.CounterDataPointSnapshot.builder()
+                    .value((double) count.applyAsLong(misses))
+                    .labels(labels)
+                    .build()));
+    if (!reading.nearMisses.isEmpty()) {
+      all.metricSnapshot(snapshot.build());
+    }
   }
 
   private static Gauges read(MonitoredNode node) {
@@ -128,6 +164,7 @@ final class PostgresSnapshots {
   /** The series of one reading. */
   private static final class Gauges {
     final Map<Gauge, List<GaugeDataPointSnapshot>> points = new EnumMap<>(Gauge.class);
+    final Map<Labels, NearMisses> nearMisses = new HashMap<>();
 
     Gauges view(String state) {
       flag(Gauge.VIEW, Labels.of("state", state), true);
@@ -158,6 +195,10 @@ final class PostgresSnapshots {
       number(Gauge.UNARCHIVED_WAL_AGE_SECONDS, labels, cluster.diagnosis().unarchivedSeconds());
       if (cluster.agent() == Agent.RALE_PG) {
         number(Gauge.SERVERS_MISSING, labels, cluster.missing().size());
+        for (Member member : cluster.state().members()) {
+          Optional.ofNullable(member.agent().nearMisses())
+              .ifPresent(misses -> nearMisses.put(labels.add("server", member.name()), misses));
+        }
         if (cluster.primary().isPresent()) {
           flag(
               Gauge.ARCHIVE_FAILING,

@@ -3,6 +3,7 @@ package org.rale.pg.admin;
 import java.util.ArrayList;
 import java.util.List;
 import org.rale.pg.rules.Protocol;
+import org.rale.postgres.ArchiveBacklog;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
 import org.rale.postgres.KnownServer;
@@ -83,6 +84,7 @@ public record ForcedFailover(ClusterState state, Member target) {
               + " may still be running without the lock, with standbys that are missing here."
               + " Stop it first, or two servers will accept writes.");
     }
+    lines.addAll(ArchiveBacklog.adviceBeforeLoss(state));
     return lines;
   }
 

@@ -109,7 +109,10 @@ public record Arguments(
     for (String option : given) {
       List<String> verbs = CommandTable.commandsWith(option);
       if (!verbs.contains(verb)) {
-        throw usage(verb, option + " is for " + String.join(", ", verbs));
+        String message = option + " is for " + String.join(", ", verbs);
+        throw option.equals("--node") && List.of("reinit", "release", "adopt").contains(verb)
+            ? Failure.usage(message, "Run rale-pg " + verb + " on that server itself.")
+            : usage(verb, message);
       }
     }
   }

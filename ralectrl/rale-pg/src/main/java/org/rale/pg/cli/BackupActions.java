@@ -88,9 +88,16 @@ record BackupActions(
             List.of(
                 "Archive the WAL in the stanza %s of %s."
                     .formatted(policy.stanza(), policy.path())));
-    if (!admin.serverSettings(state).values().stream()
-            .allMatch(each -> "on".equals(each.get("archive_mode")))
-        || state.members().stream().anyMatch(each -> !each.pendingRestart().isEmpty())) {
+    // A server that is being cloned reports no settings, and starts with the new ones anyway.
+    boolean archives =
+        admin.serverSettings(state).values().stream()
+            .allMatch(each -> (inUse && each.isEmpty()) || "on".equals(each.get("archive_mode")));
+    boolean restarts =
+        !archives
+            || state.members().stream()
+                .flatMap(each -> each.pendingRestart().stream())
+                .anyMatch(setting -> !inUse || setting.equals("archive_mode"));
+    if (restarts) {
       plan.add(
           "Restart each server, the primary last. Its clients reconnect, or wait in PgBouncer.");
     }
@@ -110,7 +117,7 @@ record BackupActions(
       orders.run(new TypedOrder.CreateStanza(policy), primary);
       orders.run(new TypedOrder.CheckStanza(policy), servers);
     }
-    configure(change);
+    configure(change, restarts);
     try (Orders orders = new Orders(admin, dialog::warn)) {
       // The agent's timer waits while there is an order.
       orders.run(new TypedOrder.CheckStanza(policy), primary);
@@ -123,6 +130,12 @@ record BackupActions(
                 new TypedOrder.TakeBackup(policy, /* full= */ false),
                 Orders.primary(admin.state())));
       }
+    }
+    if (inUse) {
+      dialog.say(
+          policy.dailyAt() == null
+              ? "Backups are now taken only on request."
+              : "A backup is now taken every day at %s UTC.".formatted(policy.dailyAt()));
     }
     dialog.say("Backups are enabled. To prove one, run rale-pg backup verify.");
   }
@@ -183,20 +196,25 @@ record BackupActions(
         List.of(
             "Stop archiving WAL and taking backups. " + repository + " stays as it is.",
             "Restart each server, the primary last."))) {
-      configure(List.of("reset", "archive_mode", "archive_command", "restore_command"));
+      configure(
+          List.of("reset", "archive_mode", "archive_command", "restore_command"),
+          /* restart= */ true);
       admin.disableBackups();
       dialog.say("Backups are disabled.");
     }
   }
 
   /** Runs rale-pg config, whose output counts as progress here. */
-  private void configure(List<String> operands) throws Failure, InterruptedException {
+  private void configure(List<String> operands, boolean restart)
+      throws Failure, InterruptedException {
     Terminal terminal = dialog.terminal;
     Arguments arguments =
         new Arguments(
             "config",
             settings.file(),
-            Map.of(CommonOptions.YES.name(), "true", ConfigCommand.RESTART.name(), "true"),
+            restart
+                ? Map.of(CommonOptions.YES.name(), "true", ConfigCommand.RESTART.name(), "true")
+                : Map.of(CommonOptions.YES.name(), "true"),
             operands);
     new ConfigActions(
             arguments,

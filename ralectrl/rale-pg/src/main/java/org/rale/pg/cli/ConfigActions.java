@@ -75,7 +75,12 @@ final class ConfigActions {
     List<String> words = arguments.operands();
     this.action = words.isEmpty() ? "show" : words.get(0).toLowerCase(Locale.ROOT);
     this.operands = words.isEmpty() ? words : words.subList(1, words.size());
-    this.output = new ConfigOutput(settings.cluster(), terminal, arguments.json());
+    this.output =
+        new ConfigOutput(
+            settings.cluster(),
+            terminal,
+            arguments.json(),
+            /* partOfOther= */ overrides == ConfigCompletion.Overrides.FAIL);
   }
 
   void run(ClusterAdmin admin) throws Failure, InterruptedException {

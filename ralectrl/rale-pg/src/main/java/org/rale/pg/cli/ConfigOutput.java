@@ -22,13 +22,16 @@ import org.rale.ralectrl.output.Output;
 /**
  * The output of config. With JSON, standard output gets one object, and progress goes to standard
  * error.
+ *
+ * @param partOfOther whether another command uses config, and may change more than that does
  */
-record ConfigOutput(String cluster, Terminal terminal, boolean json, Set<String> warnings) {
+record ConfigOutput(
+    String cluster, Terminal terminal, boolean json, boolean partOfOther, Set<String> warnings) {
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ssxxx");
 
-  ConfigOutput(String cluster, Terminal terminal, boolean json) {
-    this(cluster, terminal, json, new LinkedHashSet<>());
+  ConfigOutput(String cluster, Terminal terminal, boolean json, boolean partOfOther) {
+    this(cluster, terminal, json, partOfOther, new LinkedHashSet<>());
   }
 
   void warn(String warning) {
@@ -123,7 +126,7 @@ record ConfigOutput(String cluster, Terminal terminal, boolean json, Set<String>
       return;
     }
     line(
-        (difference.isEmpty() ? "nothing was changed; " : "")
+        (difference.isEmpty() && !partOfOther ? "nothing was changed; " : "")
             + "version "
             + version.number()
             + (applied.isEmpty() ? " is stored" : " is applied on " + String.join(", ", applied)));

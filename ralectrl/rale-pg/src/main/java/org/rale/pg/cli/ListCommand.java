@@ -2,6 +2,7 @@ package org.rale.pg.cli;
 
 import java.time.Instant;
 import org.rale.pg.admin.ClusterAdmin;
+import org.rale.pg.admin.History;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.StoreNodes;
 import org.rale.ralectrl.output.ExitCode;
@@ -30,7 +31,7 @@ final class ListCommand extends ClusterCommand {
     ListOutput output = new ListOutput(screen, context.settings().cluster(), store, Instant.now());
     try {
       ClusterState state = admin.state();
-      output.show(state, admin.history());
+      output.show(state, History.read(admin));
       context.out().print(screen);
       return StatusCommand.exitCode(state);
     } catch (Failure e) {

@@ -1,15 +1,22 @@
 package org.rale.pg.cli;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.rale.pg.admin.History;
 import org.rale.pg.cli.Screen.Color;
 import org.rale.postgres.Address;
 import org.rale.postgres.Cause;
 import org.rale.postgres.Causes;
+import org.rale.postgres.ChangeCause;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Diagnosis;
+import org.rale.postgres.Incident;
 import org.rale.postgres.Key;
 import org.rale.postgres.KnownServer;
 import org.rale.postgres.Member;
@@ -27,12 +34,13 @@ record ListOutput(Screen screen, String cluster, StoreNodes store, Instant now) 
       List.of("Server", "Address", "Role", "State", "Version", "Timeline", "Lag");
   private static final int NUMBERS = 3;
 
+  private static final Duration RECENT = Duration.ofDays(7);
+
+  private record Outage(long endMs, long ms, ChangeCause cause) {}
+
   private record Row(List<String> cells, Color color) {}
 
-  /**
-   * @param history the oldest first
-   */
-  void show(ClusterState state, List<PrimaryChange> history) {
+  void show(ClusterState state, History history) {
     if (state.members().isEmpty() && state.servers().isEmpty() && !state.has(Key.SYSTEM)) {
       screen.paragraph(
           Color.YELLOW,
@@ -53,10 +61,11 @@ record ListOutput(Screen screen, String cluster, StoreNodes store, Instant now) 
     screen.skipLine();
     voters();
     screen.entry(Color.NONE, "Backups", backups(diagnosis));
-    history.stream()
+    history.changes().stream()
         .filter(each -> each.isRecentFailover(now))
         .reduce((earlier, later) -> later)
         .ifPresent(this::failover);
+    lastOutage(history).ifPresent(this::outage);
     causes.forEach(this::cause);
     notes(state, diagnosis);
   }
@@ -220,6 +229,31 @@ record ListOutput(Screen screen, String cluster, StoreNodes store, Instant now) 
                 : ", after " + HistoryOutput.seconds(last.outageMs()) + " without a primary"));
   }
 
+  /** Returns the latest unplanned time without writes after which the same server went on. */
+  private Optional<Outage> lastOutage(History history) {
+    return Stream.concat(
+            history.changes().stream()
+                .filter(each -> !each.isFailover())
+                .map(each -> new Outage(each.epochMs(), each.outageMs(), each.cause())),
+            history.incidents().stream()
+                .filter(Incident::stoppedWrites)
+                .map(each -> new Outage(each.endMs(), each.durationMs(), each.cause())))
+        .filter(
+            each ->
+                !each.cause().isRoutine() && now.toEpochMilli() - each.endMs() < RECENT.toMillis())
+        .max(Comparator.comparingLong(Outage::endMs));
+  }
+
+  private void outage(Outage last) {
+    screen.entry(
+        Color.NONE,
+        "Outage",
+        ago(last.endMs())
+            + (last.ms() < 0 ? "" : ", for " + HistoryOutput.seconds(last.ms()))
+            + ": "
+            + last.cause().message());
+  }
+
   private String ago(long epochMs) {
     return Phrases.duration(Math.max(0, now.toEpochMilli() - epochMs)) + " ago";
   }
@@ -246,6 +280,9 @@ record ListOutput(Screen screen, String cluster, StoreNodes store, Instant now) 
       if (progress != null && !state.isDeposed(member)) {
         notes.add(member.name() + ": " + progress.text());
       }
+      Optional.ofNullable(member.agent().nearMisses())
+          .flatMap(misses -> misses.note(now))
+          .ifPresent(note -> notes.add(member.name() + " " + note));
       if (!member.pendingRestart().isEmpty()) {
         notes.add(member.name() + ": " + member.pendingRestartNote());
       }

@@ -21,7 +21,7 @@ final class ReinitCommand extends ChangeCommand {
     return describe(
         "reinit",
         "replace this standby's data with a new clone",
-        "Its agent must be running. The standby stays in service unless the clone has room.",
+        "Its agent must be running. The standby stays in service unless the clone has room. Run it on that standby. With --in-place, it shows its plan and asks first.",
         CommonOptions.IN_PLACE,
         FORCE);
   }
@@ -29,7 +29,7 @@ final class ReinitCommand extends ChangeCommand {
   @Override
   void change(Dialog dialog, CommandContext context, ClusterAdmin admin)
       throws Failure, InterruptedException {
-    Settings local = Settings.read(context.settings().file());
+    Settings local = context.settings().ofServer();
     ClusterState state = admin.state();
     Reinit reinit = new Reinit(local, state, dialog::warn);
     if (dialog.arguments.has(CommonOptions.IN_PLACE)) {

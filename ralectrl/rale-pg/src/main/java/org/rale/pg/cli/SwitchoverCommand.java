@@ -3,8 +3,10 @@ package org.rale.pg.cli;
 import static org.rale.pg.cli.CommonOptions.FORCE;
 import static org.rale.pg.cli.CommonOptions.TO;
 
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.rale.pg.admin.ClusterAdmin;
+import org.rale.postgres.ClusterState;
 import org.rale.postgres.Diagnosis;
 import org.rale.postgres.ProblemCode;
 import org.rale.postgres.SwitchoverRequest;
@@ -37,12 +39,18 @@ final class SwitchoverCommand extends ChangeCommand {
 
   /** Even an accepted warning names something that is about to stop working. */
   static void warnOfRisks(Dialog dialog, ClusterAdmin admin) throws Failure {
-    Diagnosis diagnosis = Diagnosis.of(admin.state());
+    ClusterState state = admin.state();
+    Diagnosis diagnosis = Diagnosis.of(state);
+    String named = dialog.arguments.to();
+    Predicate<String> mayBeTarget =
+        server ->
+            state.member(named) == null ? !server.equals(state.holder()) : server.equals(named);
     Stream.concat(diagnosis.problems().stream(), diagnosis.accepted().stream())
         .filter(
             each ->
                 each.code() == ProblemCode.SLOT_LOST_AT_FAILOVER
-                    || each.code() == ProblemCode.AGENT_SETTING_DIFFERS)
+                    || each.code() == ProblemCode.AGENT_SETTING_DIFFERS
+                    || (each.code().isDamage() && mayBeTarget.test(each.subject())))
         .forEach(each -> dialog.warn(each.summary()));
   }
 }

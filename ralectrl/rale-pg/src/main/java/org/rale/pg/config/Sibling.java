@@ -48,6 +48,7 @@ public enum Sibling {
   CONF_TESTED(".conf-tested"),
   CONF_STARTED(".conf-started"),
   PROBE(".probe"),
+  BAD_PAGES(".bad-pages"),
   PATRONI_LEADER(".patroni-leader"),
 
   // Without systemd, and after leaving rale-pg.

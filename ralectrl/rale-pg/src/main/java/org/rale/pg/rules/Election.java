@@ -131,6 +131,12 @@ final class Election {
               || ReplayLag.isBehind(rival.replayed(), self.replayed()))) {
         return rival.replayed() > self.replayed();
       }
+      // An agent before release 0.7 would not agree, and each might wait for the other.
+      if (self.isDamaged() != rival.isDamaged()
+          && seen.cluster().members().stream()
+              .allMatch(each -> each.agent().nearMisses() != null)) {
+        return self.isDamaged();
+      }
       if (self.traits().priority() != rival.traits().priority()) {
         return rival.traits().priority() > self.traits().priority();
       }

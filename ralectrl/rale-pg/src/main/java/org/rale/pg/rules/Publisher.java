@@ -43,6 +43,7 @@ final class Publisher {
   private final Election election;
   private final Receivers receivers;
   private final PromotionHistory history;
+  private final ShortLease shortLease;
   private final Workload workload;
 
   private long lease;
@@ -66,6 +67,7 @@ final class Publisher {
     election = parts.election;
     receivers = parts.receivers;
     history = parts.history;
+    shortLease = parts.shortLease;
     workload = new Workload(jobs);
   }
 
@@ -280,7 +282,8 @@ final class Publisher {
             workload.progress(seen),
             workload.failoverSeconds(seen),
             seen.report().notes().inventory(),
-            seen.report().notes().archived().unarchivedSeconds()),
+            seen.report().notes().archived().unarchivedSeconds(),
+            shortLease.nearMisses(seen)),
         seen.report().notes().durabilityRisks(),
         seen.report().notes().slots(),
         seen.policy().traits());

@@ -8,6 +8,7 @@ import org.rale.postgres.Inventory;
 import org.rale.postgres.KeptSlots;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
+import org.rale.postgres.NearMisses;
 import org.rale.postgres.Problem;
 import org.rale.postgres.Text;
 import org.rale.postgres.Update;
@@ -85,7 +86,8 @@ public record Report(
       boolean mayAwaitReplay,
       KeptSlots slots,
       int crowding,
-      Inventory inventory) {
+      Inventory inventory,
+      NearMisses freezes) {
     public static final Notes NONE =
         new Notes(
             List.of(),
@@ -96,7 +98,8 @@ public record Report(
             true,
             KeptSlots.NONE,
             0,
-            Inventory.NONE);
+            Inventory.NONE,
+            NearMisses.NONE);
 
     private static final String ACCESS_RULES = "pg_hba.conf=#";
 

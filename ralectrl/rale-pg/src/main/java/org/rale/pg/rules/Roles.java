@@ -237,7 +237,11 @@ final class Roles {
       shutdown.fence(seen, "it has not answered for " + health.silentSeconds(seen) + " s");
     } else if (seen.isUnavailable(Server.Cause.STOPPING)
         || seen.isUnavailable(Server.Cause.ARCHIVING)) {
-      shutdown.begin(seen, "PostgreSQL has begun a shutdown that rale-pg did not request");
+      shutdown.begin(
+          seen,
+          health.mayBeFenced(seen)
+              ? "PostgreSQL has begun a shutdown while raled did not renew its short lease: see the messages of the guard"
+              : "PostgreSQL has begun a shutdown that rale-pg did not request");
     } else if (server instanceof Server.Standby standby
         && standby.replay() == Server.Replay.NEEDS_RESTART) {
       shutdown.begin(
@@ -248,7 +252,7 @@ final class Roles {
       out.report(
           ProblemCode.CONNECTION_REFUSED,
           "PostgreSQL refuses rale-pg's connection: " + refusing.detail(),
-          "check pg_hba.conf and the connection limits, the load and pg_locks");
+          "see the server log, and check pg_hba.conf, the limits of connections, processes and memory, the load and pg_locks");
     }
     return out.hasActed();
   }

@@ -181,6 +181,11 @@ final class ServerHealth {
     return seen.now() - Math.max(run.advancedAt, since);
   }
 
+  /** Returns whether the guard may have frozen or stopped the server. */
+  boolean mayBeFenced(Observation seen) {
+    return shortLease.mayHaveLapsed(seen);
+  }
+
   /** Returns whether the server has been silent for too long. */
   boolean hung(Observation seen) {
     long limit = run.hasAnswered ? seen.policy().healthTimeoutMs() : seen.policy().startTimeoutMs();

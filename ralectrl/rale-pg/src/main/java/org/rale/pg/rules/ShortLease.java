@@ -10,6 +10,7 @@ import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
 import org.rale.postgres.KnownServer;
 import org.rale.postgres.Member;
+import org.rale.postgres.NearMisses;
 import org.rale.postgres.Quorum;
 
 /**
@@ -39,6 +40,7 @@ final class ShortLease {
   private long surrendered = -1;
 
   private boolean active;
+  private NearMisses challenges = NearMisses.NONE;
 
   /** The quorum that is about to get the first term, and that the guard asks already. */
   private Quorum invited = Quorum.NONE;
@@ -96,6 +98,15 @@ final class ShortLease {
         && seen.fresh()
         && seen.cluster().has(Key.SUSPECT)
         && seen.token() != surrendered;
+  }
+
+  /** Notes that this primary has rejected a challenge that no stop of its own had caused. */
+  void countChallenge(Observation seen) {
+    challenges = challenges.plus(new NearMisses(0, 1, seen.epochMs() / 1000));
+  }
+
+  NearMisses nearMisses(Observation seen) {
+    return challenges.plus(seen.report().notes().freezes());
   }
 
   /** Stops objecting to challenges of this token. */

@@ -23,6 +23,8 @@ final class StoreExchanges {
   private final FastFailover failover;
   private final PrimaryLock lock;
   private final ShortLease shortLease;
+  private final ServerHealth health;
+  private final Shutdown shutdown;
 
   private boolean exchanging;
   private Outbox.@Nullable Write sent;
@@ -48,6 +50,8 @@ final class StoreExchanges {
     failover = parts.failover;
     lock = parts.lock;
     shortLease = parts.shortLease;
+    health = parts.health;
+    shutdown = parts.shutdown;
   }
 
   boolean isExchanging() {
@@ -130,7 +134,16 @@ final class StoreExchanges {
       out.warn(
           seen.cluster().challenger() + " does not hear this primary, which objects to a failover");
       witnesses.challenged(seen);
-      out.write(seen, seen.asHolder().ifUnchanged(seen.cluster(), Key.SUSPECT).delete(Key.SUSPECT));
+      boolean unprovoked =
+          health.isServing(seen) && !shutdown.isUnderWay() && seen.cluster().request() == null;
+      out.write(
+          seen,
+          seen.asHolder().ifUnchanged(seen.cluster(), Key.SUSPECT).delete(Key.SUSPECT),
+          later -> {
+            if (unprovoked) {
+              shortLease.countChallenge(later);
+            }
+          });
     } else if (!out.hasWrite() && shortLease.needsChallenge(seen)) {
       out.write(
           seen,

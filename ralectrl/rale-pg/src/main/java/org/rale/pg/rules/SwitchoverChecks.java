@@ -80,6 +80,17 @@ final class SwitchoverChecks {
       standbys.retainAll(fit);
     }
     StandbyChoice.dropImpaired(seen.cluster(), standbys);
+    // A sound standby that lags could get the switchover refused.
+    List<String> sound =
+        seen.cluster().members().stream()
+            .filter(member -> !member.isDamaged() && member.lagSeconds() * 1000 < MAX_LAG_MS)
+            .map(Member::name)
+            .toList();
+    if (standbys.stream().anyMatch(sound::contains)) {
+      seen.cluster().members().stream()
+          .filter(Member::isDamaged)
+          .forEach(member -> standbys.remove(member.name()));
+    }
     StandbyChoice.keepHighestPriority(seen.cluster(), standbys);
     if (standbys.contains(primary.syncNames())) {
       return primary.syncNames();

@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -20,6 +21,7 @@ import org.rale.pg.rules.Server;
 import org.rale.pg.server.archive.UnarchivedWal;
 import org.rale.pg.server.configuration.ConfigurationKeeper;
 import org.rale.pg.server.data.Replacement;
+import org.rale.pg.server.fencing.HookResults;
 import org.rale.pg.server.fencing.Postmaster;
 import org.rale.pg.server.poolers.PgBouncers;
 import org.rale.pg.server.session.Source;
@@ -59,6 +61,8 @@ final class BackgroundMaintenance {
   private volatile List<Problem> managerWarnings = List.of();
   private volatile List<Problem> debianWarnings = List.of();
   private volatile List<Problem> poolerWarnings = List.of();
+  private final Interval hookInterval = new Interval(2000);
+  private Optional<Problem> hookWarning = Optional.empty();
   private List<Address> testedPoolers = List.of();
   private List<Problem> warnings = List.of();
   private List<FileStamp> certificates = List.of();
@@ -86,6 +90,7 @@ final class BackgroundMaintenance {
   List<Problem> warnings() {
     List<Problem> all = new ArrayList<>(rehearsal.findings());
     all.addAll(configuration.warnings());
+    hookWarning.ifPresent(all::add);
     all.addAll(managerWarnings);
     all.addAll(debianWarnings);
     all.addAll(poolerWarnings);
@@ -107,6 +112,12 @@ final class BackgroundMaintenance {
    * @param complete see {@link SqlMaintenance#hasAllTablespaces}
    */
   void run(Server server, @Nullable Monitor monitor, boolean complete) {
+    if (hookInterval.due()) {
+      boolean primary =
+          server instanceof Server.Primary
+              || (server instanceof Server.Unavailable busy && busy.writable());
+      hookWarning = new HookResults(host).warning(primary);
+    }
     if (managersInterval.due()) {
       start(
           "look for other managers",
@@ -168,7 +179,7 @@ final class BackgroundMaintenance {
         || cluster.has(Key.SWITCHOVER)) {
       rehearsalInterval.postpone();
     } else if (rehearsalInterval.due()) {
-      start("rehearse a failover", () -> rehearsal.runIfDue(cluster, postmaster::hasLockedLogin));
+      start("rehearse a failover", () -> rehearsal.runIfDue(cluster, postmaster::lockedLogins));
     }
   }
 

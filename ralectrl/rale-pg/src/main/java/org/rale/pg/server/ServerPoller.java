@@ -164,8 +164,9 @@ final class ServerPoller {
                 true,
                 slots.kept(),
                 priority.crowding(),
-                Inventory.NONE)
-            : sqlMaintenance.notes(archived, warnings, priority.crowding());
+                Inventory.NONE,
+                guard.freezes())
+            : sqlMaintenance.notes(archived, warnings, priority.crowding(), guard.freezes());
 
     Sessions sessions =
         sessionProbe == null ? Sessions.UNTROUBLED : sessionProbe.poll(last.server());

@@ -32,6 +32,7 @@ import org.rale.postgres.ArchiveRetention;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Inventory;
 import org.rale.postgres.Key;
+import org.rale.postgres.NearMisses;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Text;
@@ -96,6 +97,7 @@ final class SqlMaintenance {
   private final Slots slots;
   private final Archive archive;
   private final Executor background;
+  private final DamageWatch damage;
   private final Interval roleInterval = new Interval(5000);
 
   /** DROP DATABASE waits for 5 s. */
@@ -132,6 +134,7 @@ final class SqlMaintenance {
       Archive archive,
       Executor background) {
     this.slots = slots;
+    this.damage = new DamageWatch(host.data());
     this.host = host;
     this.monitor = monitor;
     this.wal = wal;
@@ -158,7 +161,8 @@ final class SqlMaintenance {
   }
 
   /** Returns the notes for a report, with these warnings added. */
-  Report.Notes notes(Report.Archived archived, List<Problem> more, int crowding) {
+  Report.Notes notes(
+      Report.Archived archived, List<Problem> more, int crowding, NearMisses freezes) {
     Configuration configuration = monitor.configuration();
     List<Problem> all = new ArrayList<>(warnings.values());
     all.addAll(more);
@@ -171,7 +175,8 @@ final class SqlMaintenance {
         mayAwaitReplay,
         slots.kept().with(retention),
         crowding,
-        inventory);
+        inventory,
+        freezes);
   }
 
   /** Returns whether the last check found the directory of each tablespace in the catalog. */
@@ -184,6 +189,7 @@ final class SqlMaintenance {
     Configuration configuration = monitor.configuration();
     boolean primary = report.server() instanceof Server.Primary;
     boolean promoting = !primary && cluster.holder().equals(host.settings().node());
+    slots.observe(report, cluster);
     if (promoting) {
       attempt("end the slot sync worker", slots::endSynchronization);
     } else if (!primary && report.server() instanceof Server.Running running) {
@@ -220,6 +226,8 @@ final class SqlMaintenance {
       attempt("remove the name from postmaster.opts", session -> removeRecordedName());
       attempt("check the tablespaces", session -> checkTablespaces(session, primary));
       attempt("check the settings for durability", session -> checkDurability(session, primary));
+      int crashes = ((Server.Running) report.server()).vitals().crashes();
+      attempt("look for bad pages", session -> warn("bad pages", damage.check(session, crashes)));
     }
     if (retentionInterval.due()) {
       checkRetention(configuration, primary ? null : ArchiveBacklog.of(cluster));

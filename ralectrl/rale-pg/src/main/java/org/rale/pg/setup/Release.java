@@ -41,6 +41,7 @@ import org.rale.postgres.Update;
 import org.rale.ralectrl.client.Deadline;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.tls.TlsFiles;
+import org.rale.request.ErrorCode;
 import org.slf4j.helpers.NOPLogger;
 
 /**
@@ -60,6 +61,7 @@ public final class Release {
           Sibling.UNMANAGED,
           Sibling.COPIED,
           Sibling.PROBE,
+          Sibling.BAD_PAGES,
           Sibling.REINIT,
           Sibling.CONF_TESTED,
           Sibling.CONF_STARTED,
@@ -133,8 +135,23 @@ public final class Release {
     }
   }
 
+  private ClusterState readCluster() throws Failure {
+    try {
+      return store.read();
+    } catch (Failure e) {
+      throw e.code() != ErrorCode.NO_LEADER
+          ? e
+          : Failure.of(
+              e.exitCode(),
+              e.code(),
+              e.text(),
+              e.details(),
+              "Only the store can show that no other server will be promoted. If its machines cannot return, follow \"The majority is lost\" in OPERATIONS.md first.");
+    }
+  }
+
   private Result run(boolean confirmed) throws Failure, IOException, OperationException {
-    check(store.read());
+    check(readCluster());
     requireReadable();
     warnOfWhatEnds();
     if (!confirmed) {

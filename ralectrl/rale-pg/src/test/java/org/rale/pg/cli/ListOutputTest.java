@@ -13,6 +13,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.rale.pg.admin.History;
 import org.rale.postgres.Address;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Entry;
@@ -59,7 +60,8 @@ class ListOutputTest {
     ClusterState state = new ClusterState(keys, null);
     keys.keySet().removeIf(path -> !path.startsWith(ClusterState.HISTORY));
     StoreNodes store = new StoreNodes(nodes, lost -> StoreNodes.replacementByToken("pg2", lost));
-    new ListOutput(screen, "main", store, now).show(state, PrimaryChange.ordered(keys.values()));
+    new ListOutput(screen, "main", store, now)
+        .show(state, new History(PrimaryChange.ordered(keys.values()), List.of()));
     return screen.toString();
   }
 

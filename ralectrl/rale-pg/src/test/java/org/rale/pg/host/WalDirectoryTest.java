@@ -7,6 +7,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
@@ -124,13 +125,60 @@ class WalDirectoryTest {
     assertThat(TimelineHistory.derive(FOURTH, 3)).isEqualTo(TimelineHistory.KEPT_FREE);
   }
 
+  @Test
+  void pollReadsFewOfManyHistoriesAndRecycledSegments() throws IOException {
+    StringBuilder text = new StringBuilder();
+    for (int timeline = 2; timeline <= 300; timeline++) {
+      history(timeline, text.append(timeline - 1).append("\t0/A0\n").toString());
+    }
+    for (long number = 0; number < 2000; number++) {
+      segment(300, number * SEGMENT, number < 700 ? number * SEGMENT : 0, 0);
+    }
+    // Loading classes reads files too.
+    new WalDirectory(path).scanWhileRunning(CONTROL);
+
+    long before = readsOfThisThread();
+    long end = wal.scanWhileRunning(CONTROL).end().lsn();
+    long timeline = wal.highestTimelineWhileOn(wal.timelineWhileRunning(CONTROL));
+    long reads = readsOfThisThread() - before;
+
+    assertThat(List.of(timeline, end)).containsExactly(300L, 699L * SEGMENT);
+    assertThat(reads).isBetween(1L, 150L);
+  }
+
+  private static long readsOfThisThread() {
+    return Long.parseLong(
+        Disk.read(Path.of("/proc/thread-self/io")).replaceFirst("(?s).*syscr: (\\d+).*", "$1"));
+  }
+
+  @Test
+  void pollLeavesALargeListingToTheBackgroundButSeesANewTimelineAtOnce() throws IOException {
+    List<Runnable> background = new ArrayList<>();
+    wal = new WalDirectory(path, background::add);
+    for (long number = 0; number <= Listing.LARGE; number++) {
+      String name = WalDirectory.segmentAt(1, number * SEGMENT, SEGMENT);
+      Files.createFile(wal.file(name));
+      Files.createFile(wal.status(name + ".ready"));
+    }
+    assertThat(wal.timelineWhileRunning(CONTROL)).isOne();
+    Files.delete(wal.status(wal.recentlyReady().get(0) + ".ready"));
+    history(2, SECOND);
+    segment(2, 3 * SEGMENT, 3 * SEGMENT, 0);
+
+    assertThat(wal.timelineWhileRunning(CONTROL)).isEqualTo(2);
+    assertThat(wal.recentlyReady()).hasSize(Listing.LARGE + 1);
+    background.forEach(Runnable::run);
+    assertThat(wal.recentlyReady()).hasSize(Listing.LARGE);
+  }
+
   private void history(long timeline, String text) throws IOException {
     Files.writeString(wal.file(TimelineHistory.fileName(timeline)), text);
   }
 
   /** Writes the segment for one LSN, with these pages addressed as in the segment for another. */
   private void segment(long timeline, long named, long addressed, int... pages) throws IOException {
-    ByteBuffer bytes = ByteBuffer.allocate(SEGMENT).order(ByteOrder.nativeOrder());
+    ByteBuffer bytes =
+        ByteBuffer.allocate((pages[pages.length - 1] + 1) * PAGE).order(ByteOrder.nativeOrder());
     for (int page : pages) {
       bytes.putLong(page * PAGE + 8, addressed + (long) page * PAGE);
     }

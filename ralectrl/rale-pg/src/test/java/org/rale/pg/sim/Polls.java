@@ -15,6 +15,7 @@ import org.rale.postgres.Answer;
 import org.rale.postgres.ArchiveBacklog;
 import org.rale.postgres.KeptSlots;
 import org.rale.postgres.LsnRanges;
+import org.rale.postgres.NearMisses;
 import org.rale.postgres.Position;
 
 /** Carries out the commands of an agent, and reports on its server. */
@@ -274,7 +275,8 @@ final class Polls {
             machine.has(Trouble.REMOTE_APPLY),
             new KeptSlots(List.of(), false, true, machine.retention),
             machine.crowding,
-            machine.inventory);
+            machine.inventory,
+            NearMisses.NONE);
     return new Report(
         server,
         data,

@@ -18,10 +18,13 @@ import java.util.stream.Stream;
  * Work} and {@link Trait} that their versions allow.
  *
  * @param firstFaults those that were asked for, to precede the random ones
+ * @param timeline that of a database with {@link Trait#OLD_AGE}
  */
 public record Database(
-    long seed, Set<Work> work, Set<Trait> traits, List<StandardFault> firstFaults) {
-  public static final Database TIDY = new Database(0, Set.of(), Set.of(), List.of());
+    long seed, Set<Work> work, Set<Trait> traits, List<StandardFault> firstFaults, int timeline) {
+  public static final Database TIDY = new Database(0, Set.of(), Set.of(), List.of(), 1);
+
+  private static final int HIGH_TIMELINE = 46;
 
   /**
    * @param forced names of work, traits and faults, separated by commas; "only" among them omits
@@ -52,7 +55,7 @@ public record Database(
     if (traits.contains(Trait.ICU) && !supportsIcu(programs)) {
       traits.remove(Trait.ICU);
     }
-    return new Database(seed, work, traits, faults);
+    return new Database(seed, work, traits, faults, HIGH_TIMELINE);
   }
 
   private static boolean supportsIcu(Path programs) {

@@ -15,7 +15,6 @@ final class DatabaseFiles {
 
   private static final String ORIGINAL = Machine.SHARED + "/original";
   private static final String WAL = Server.VOLUME + "/wal";
-  private static final int HIGH_TIMELINE = 46;
 
   private DatabaseFiles() {}
 
@@ -44,10 +43,10 @@ final class DatabaseFiles {
       // The position is about to pass a multiple of 4 GB.
       server.shell(
           "pg_resetwal -e 7 -l %08X00000ABC%08X %s"
-              .formatted(HIGH_TIMELINE, 4096 / megabytes - 1, ORIGINAL));
+              .formatted(database.timeline(), 4096 / megabytes - 1, ORIGINAL));
       server.write(
-          "%s/pg_wal/%08X.history".formatted(ORIGINAL, HIGH_TIMELINE),
-          IntStream.range(1, HIGH_TIMELINE)
+          "%s/pg_wal/%08X.history".formatted(ORIGINAL, database.timeline()),
+          IntStream.range(1, database.timeline())
               .mapToObj("%1$d\t%1$X/A0\tno recovery target specified\n"::formatted)
               .collect(Collectors.joining()));
     }

@@ -47,6 +47,7 @@ public sealed class Machine permits Server {
   private final Map<String, String> archives = new java.util.concurrent.ConcurrentHashMap<>();
   private Release release;
   private boolean optimizing;
+  private String preloaded = "";
   private Duration earlierBoots = Duration.ZERO;
   private volatile @Nullable Namespace namespace;
   @Nullable Job raled;
@@ -293,7 +294,16 @@ public sealed class Machine permits Server {
   }
 
   public Result runAsRoot(String... command) {
-    return launch("root", List.of(), "", command).await();
+    return startAsRoot(command).await();
+  }
+
+  public Job startAsRoot(String... command) {
+    return launch("root", List.of(), "", command);
+  }
+
+  /** Makes the daemons load a shared library from their next start on. */
+  public void preload(String library) {
+    preloaded = ":" + library;
   }
 
   /** Runs a bash script as postgres, and returns its output. Throws if any command fails. */
@@ -344,7 +354,7 @@ public sealed class Machine permits Server {
                 + javaOptions(startsRaled ? "raled" : "ralectrl")
                 + (startsRaled && optimizing ? " -XX:TieredStopAtLevel=4" : ""),
             "RALE_PG_JAVA_OPTS=" + javaOptions("ralectrl")));
-    words.addAll(variables);
+    variables.forEach(each -> words.add(each.startsWith("LD_PRELOAD=") ? each + preloaded : each));
     String line =
         Stream.of(concat(words, command)).map(Namespace::quote).collect(Collectors.joining(" "));
     return new Job(site, namespace(), this + ": " + String.join(" ", command), line + redirection);

@@ -343,7 +343,7 @@ public final class Server extends Machine {
   }
 
   public long cloneCount() {
-    return agentLog().count("cloned from the primary");
+    return agentLog().count("cloned from the ");
   }
 
   public long rewindCount() {

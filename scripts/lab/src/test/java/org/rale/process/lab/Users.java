@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
 import org.rale.process.Until;
 
 /**
@@ -16,6 +19,9 @@ public final class Users {
   private static final Duration REHEARSAL = Duration.ofSeconds(30);
 
   private static final int MOST_PREPARED = 3;
+
+  private static final Pattern FALSE_ALARM =
+      Pattern.compile("counted bad pages|collation|invalidated the slot");
 
   /** The {@link Load} has a judge of its own. */
   private static final String CONTENTS =
@@ -112,6 +118,17 @@ public final class Users {
     // Its snapshot opens the standbys that have waited for the work.
     cluster.primary().sql("checkpoint");
     Server primary = cluster.awaitHealthy();
+    assertThat(cluster.servers())
+        .as("false alarms of damage")
+        .noneMatch(server -> FALSE_ALARM.matcher(server.agentLog().text()).find());
+    assertThat(cluster.store().diagnosis().problems())
+        .map(Problem::code)
+        .doesNotContain(
+            ProblemCode.BAD_PAGES,
+            ProblemCode.COLLATION_CHANGED,
+            ProblemCode.SLOT_LOST,
+            ProblemCode.STORE_TOO_FEW_VOTERS,
+            ProblemCode.VIRTUAL_ADDRESS_MISSING);
     for (Server server : cluster.servers()) {
       Until.holds(
           server + " has the same tables as " + primary,

@@ -6,9 +6,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
+import org.rale.pg.host.Processes;
 import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.TypedOrder.PlanExpiry.After;
 
@@ -21,6 +23,8 @@ import org.rale.postgres.TypedOrder.PlanExpiry.After;
 record BackupRun(
     Host host, Repository repository, BackupPolicy policy, long timeline, Consumer<String> warn) {
   private static final int MAX_LABELS = 500;
+
+  private static final ReentrantLock TAKING = new ReentrantLock();
 
   /** Returns the retention in force and what it will delete, as sentences. It changes nothing. */
   List<String> plan(After after) throws IOException, OperationException {
@@ -57,6 +61,23 @@ record BackupRun(
    * backup. Nothing is deleted before the result is known.
    */
   Catalog.Backup take(boolean full, Consumer<String> progress)
+      throws IOException, OperationException {
+    // pgBackRest would refuse a second backup, and check advises one just while the agent makes up
+    // for it.
+    if (!TAKING.tryLock()) {
+      progress.accept("waiting for the agent's own backup");
+      while (!Processes.await(1000, 200, TAKING::tryLock)) {
+        repository.requireNotCancelled();
+      }
+    }
+    try {
+      return takeAlone(full, progress);
+    } finally {
+      TAKING.unlock();
+    }
+  }
+
+  private Catalog.Backup takeAlone(boolean full, Consumer<String> progress)
       throws IOException, OperationException {
     Retention retention = repository.retention(policy.keep());
     Catalog before = repository.catalog();

@@ -69,6 +69,12 @@ public final class Repository implements ArchivedWal.Reader {
     return new Repository(tools, base, other);
   }
 
+  void requireNotCancelled() throws OperationException {
+    if (tools.runner().cancelled()) {
+      throw new OperationException("it was cancelled");
+    }
+  }
+
   boolean isFirst() {
     return number == 1;
   }
@@ -447,7 +453,10 @@ public final class Repository implements ArchivedWal.Reader {
       return new OperationException("pgBackRest is not installed: install the package pgbackrest");
     }
     String reason = output.error();
-    if (output.code() == NO_SERVER) {
+    if (output.code() == LOCK_HELD) {
+      reason +=
+          ": another pgBackRest command, such as a backup, may be running; try again when it has ended";
+    } else if (output.code() == NO_SERVER) {
       // Only the last warning says why pgBackRest has passed over the server.
       reason +=
           WARNING

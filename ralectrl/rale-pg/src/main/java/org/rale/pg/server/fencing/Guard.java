@@ -21,6 +21,7 @@ import org.rale.pg.host.Runner;
 import org.rale.pg.host.Uptime;
 import org.rale.pg.rules.Action;
 import org.rale.pg.rules.Agent;
+import org.rale.postgres.NearMisses;
 import org.rale.postgres.Problem;
 import org.rale.postgres.Text;
 import org.rale.proc.ProcessStatus;
@@ -126,7 +127,7 @@ public final class Guard {
     write("armed", pad("none") + " " + pad("0"));
     write("lease", "0");
     leaseFiles.reset();
-    hooks.demoted();
+    hooks.started();
     return null;
   }
 
@@ -216,6 +217,10 @@ public final class Guard {
           .error("could not write the guard's short lease: " + OperationException.of(e).text());
       return leaseFiles.isCurrent() || lease.equals(Action.ShortLease.NONE);
     }
+  }
+
+  public NearMisses freezes() {
+    return leaseFiles.freezes();
   }
 
   public boolean isFrozen() {

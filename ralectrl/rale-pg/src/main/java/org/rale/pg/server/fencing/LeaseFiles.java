@@ -9,6 +9,7 @@ import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.rules.Action;
 import org.rale.postgres.Address;
+import org.rale.postgres.NearMisses;
 import org.rale.postgres.Text;
 
 /** The files that the agent shares with scripts/postgresql/guard-lease, which documents them. */
@@ -50,6 +51,13 @@ public final class LeaseFiles {
 
   boolean isFrozen() {
     return Disk.read(host.state("frozen")).startsWith("1");
+  }
+
+  NearMisses freezes() {
+    String[] words = Disk.read(host.state("thawed")).strip().split(" +");
+    return words.length == 2
+        ? new NearMisses(Text.number(words[0]), 0, Text.number(words[1]))
+        : NearMisses.NONE;
   }
 
   void clearFrozen() throws IOException {

@@ -3,6 +3,8 @@ package org.rale.pg.server.fencing;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.function.IntConsumer;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.Processes;
@@ -11,21 +13,48 @@ import org.rale.pg.host.Processes;
 public final class RoleHooks {
   private static final long WAIT_MS = 11_500;
 
+  /** The status of a shell that cannot run its command. */
+  private static final int NOT_STARTED = 126;
+
   private final Host host;
+  private final HookResults results;
   private final List<Process> running = new ArrayList<>();
   private long token;
 
   public RoleHooks(Host host) {
     this.host = host;
+    this.results = new HookResults(host);
   }
 
   public synchronized void promoted(long newToken) {
     token = newToken;
-    run("on_promote", host.settings().onPromote());
+    Set<String> before = host.settings().onPromote().isEmpty() ? Set.of() : HookResults.addresses();
+    run(
+        HookResults.PROMOTE,
+        host.settings().onPromote(),
+        status -> {
+          results.record(HookResults.PROMOTE, status);
+          results.recordAddresses(before);
+        });
   }
 
   synchronized void demoted() {
-    run("on_demote", host.settings().onDemote());
+    run(
+        HookResults.DEMOTE,
+        host.settings().onDemote(),
+        status -> results.record(HookResults.DEMOTE, status));
+  }
+
+  /** Runs on_demote as a precaution. It may fail just because there is nothing to undo. */
+  synchronized void started() {
+    run(
+        HookResults.DEMOTE,
+        host.settings().onDemote(),
+        status -> {
+          if (status == 0) {
+            results.record(HookResults.DEMOTE, status);
+          }
+        });
   }
 
   /** Tells the guard which on_demote to run. */
@@ -44,7 +73,7 @@ public final class RoleHooks {
                 && !Guard.isGuard(host.settings(), guards));
   }
 
-  private void run(String name, String command) {
+  private void run(String name, String command, IntConsumer ended) {
     if (command.isEmpty()) {
       return;
     }
@@ -60,12 +89,14 @@ public final class RoleHooks {
               .onExit()
               .thenRun(
                   () -> {
+                    ended.accept(process.exitValue());
                     if (process.exitValue() != 0) {
                       host.log().warn(name + " exited with status " + process.exitValue());
                     }
                   });
     } catch (IOException e) {
       host.log().warn(name + " could not be started: " + e.getMessage());
+      ended.accept(NOT_STARTED);
     }
   }
 }

@@ -56,6 +56,7 @@ public final class Clone {
   private final Consumer<Progress> progress;
   private final boolean requested;
   private Locations locations;
+  private String origin = "the primary";
 
   public Clone(
       Host host,
@@ -181,7 +182,7 @@ public final class Clone {
     }
     own.discard();
     new ReinitRequest(host.settings()).complete();
-    host.log().info("cloned from the primary");
+    host.log().info("cloned from " + origin);
     return new Job.Result.Done();
   }
 
@@ -238,6 +239,7 @@ public final class Clone {
       discardCopy();
       return false;
     }
+    origin = "the backup " + backup.label();
     Optional<Path> wal = claimWal();
     if (wal.isPresent()) {
       Disk.delete(target.resolve("pg_wal"));

@@ -1,6 +1,8 @@
 package org.rale.pg.server.session;
 
 import java.io.IOException;
+import java.net.ConnectException;
+import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.sql.Connection;
@@ -203,6 +205,13 @@ public final class SqlSession implements AutoCloseable {
   public static String describe(SQLException e) {
     ServerErrorMessage server = e instanceof PSQLException p ? p.getServerErrorMessage() : null;
     Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
+    if (server == null
+        && cause instanceof SocketException
+        && !(cause instanceof ConnectException)
+        && "08001".equals(e.getSQLState())) {
+      return cause.getMessage()
+          + ", without a message from PostgreSQL, as when it is stopping or cannot start another process";
+    }
     return String.valueOf(server != null ? server.getMessage() : cause.getMessage());
   }
 

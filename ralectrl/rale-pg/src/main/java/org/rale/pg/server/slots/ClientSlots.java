@@ -152,7 +152,14 @@ public final class ClientSlots {
       String name = row.name();
       String drop = "run select pg_drop_replication_slot('" + name + "')";
       boolean pinsRows = !primary && row.physical() && !row.active() && row.holdsRows();
-      if (primary && retainsExtraWal(row)) {
+      if (row.invalidated() && (primary || !row.synced())) {
+        warnings.put(
+            name + " lost",
+            Problem.of(
+                ProblemCode.SLOT_LOST,
+                "PostgreSQL has invalidated the slot " + name + ", so its client cannot continue",
+                drop + ", create it again if it is needed, and resynchronize its client"));
+      } else if (primary && retainsExtraWal(row)) {
         warnings.put(
             name,
             Problem.of(

@@ -17,14 +17,15 @@ record SlotRow(
     boolean synced,
     long activePid,
     String clientHost,
-    boolean hasWalSender) {
+    boolean hasWalSender,
+    boolean invalidated) {
   private static final String QUERY =
       """
       select slot_name as name, slot_type = 'physical' as physical,
         case when wal_status <> 'lost' then restart_lsn - '0/0' end as restart, active,
         coalesce(s.xmin, catalog_xmin) is not null as holds_rows, application_name, %s,
         active_pid, coalesce(host(client_addr), 'localhost') as client_host,
-        backend_type = 'walsender' as has_wal_sender
+        backend_type = 'walsender' as has_wal_sender, wal_status = 'lost' as invalidated
       from pg_replication_slots s left join pg_stat_get_activity(null) a on a.pid = active_pid
       where not temporary order by slot_name
       """;

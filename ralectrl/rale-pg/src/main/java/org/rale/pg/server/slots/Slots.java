@@ -51,6 +51,7 @@ public final class Slots {
 
   private final Host host;
   private final SlotSettings settings;
+  private final LostSlots lost;
   private final Interval interval = new Interval(2000);
   private Map<String, Long> absentSince = Map.of();
   private final Map<String, Long> firstSeen = new HashMap<>();
@@ -73,6 +74,7 @@ public final class Slots {
   public Slots(Host host) {
     this.host = host;
     this.settings = new SlotSettings(host);
+    this.lost = new LostSlots(host);
     forget();
   }
 
@@ -164,6 +166,11 @@ public final class Slots {
             && leader.timeline() == report.data().wal().end().timeline()
         ? leader.agent().inventory()
         : Inventory.NONE;
+  }
+
+  /** Takes note of the primary's slots. It costs little, so call it with each poll. */
+  public void observe(Report report, ClusterState cluster) {
+    lost.follow(originals(report, cluster));
   }
 
   /** Starts from the data directory, so that a primary's first report names its slots. */
@@ -274,6 +281,9 @@ public final class Slots {
       }
     }
     clientWarnings = new ClientSlots(host, primary, facts, rows, own).warnings(copied);
+    if (primary) {
+      lost.check(rows).ifPresent(found -> clientWarnings.put("left behind", found));
+    }
 
     List<String> usable = new ArrayList<>();
     for (SlotRow row : rows) {

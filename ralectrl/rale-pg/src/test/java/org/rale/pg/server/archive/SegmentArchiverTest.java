@@ -8,19 +8,29 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.rale.pg.host.Host;
+import org.rale.pg.host.PlainFiles;
 import org.rale.pg.host.Segments;
 import org.rale.pg.host.WalDirectory;
+import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Wal;
 import org.rale.postgres.ArchiveBacklog;
+import org.rale.postgres.ClusterState;
 import org.rale.postgres.Entry;
+import org.rale.postgres.Key;
 import org.rale.postgres.LsnRanges;
 import org.rale.postgres.Position;
 import org.slf4j.helpers.NOPLogger;
@@ -221,6 +231,51 @@ final class SegmentArchiverTest {
     histories().step(4, new Entry(1, "1"), true);
 
     assertThat(wal.ready()).contains("00000002.history").doesNotContain("00000003.history");
+  }
+
+  @Test
+  void archiverIsWokenOnlySoOftenWhileTheArchiveIsDown() throws IOException {
+    AtomicInteger wakes = new AtomicInteger();
+    queue = new ArchiveQueue(wal, wakes::incrementAndGet, NOPLogger.NOP_LOGGER);
+    for (int number = 0; number < 100; number++) {
+      String name = WalDirectory.segmentAt(1, at(number), SIZE);
+      queue.markReady(name);
+      queue.step(new ArchiveQueue.Statistics(0, number + 1, name), 3, now);
+    }
+    assertThat(wakes).hasValue(ArchiveQueue.MAX_HASTENED);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void onlyTheBackgroundSubmitsSegmentsAndOnlyWhileTheServerRuns(boolean stops, @TempDir Path home)
+      throws Exception {
+    Host host = PlainFiles.host(home);
+    wal = new WalDirectory(host.data().file("pg_wal"));
+    Files.createDirectories(wal.status(""));
+    create(5, ".done");
+    List<Runnable> background = new ArrayList<>();
+    Archiving steps =
+        new Archiving(
+            host,
+            new Archiving.Mode(true, false, SIZE),
+            () -> {},
+            (name, target) -> false,
+            task -> {});
+    BackgroundArchiving archiving = new BackgroundArchiving(steps, true, background::add);
+    ClusterState cluster =
+        new ClusterState(Map.of(Key.ARCHIVE_BACKLOG.path(), new Entry(1, stored.encode())), null);
+
+    archiving.begin(null, new Data("42", SEGMENTS.wal(), 3, Data.Role.PRIMARY), cluster);
+    assertThat(archiving.progress(SEGMENTS.wal(), cluster, 0, true).backlog()).isNull();
+    assertThat(wal.ready()).isEmpty();
+    if (stops) {
+      archiving.close();
+    }
+    background.get(0).run();
+
+    assertThat(wal.ready()).hasSize(stops ? 0 : 1);
+    assertThat(archiving.progress(SEGMENTS.wal(), cluster, 0, false).backlog())
+        .isEqualTo(new ArchiveBacklog(3, at(8), 0, from(5).minus(at(8), at(10))).encode());
   }
 
   private HistoryArchiver histories() {

@@ -190,6 +190,13 @@ class SlotPlanTest {
   }
 
   @Test
+  void onePollCreatesOnlySomeOfManyCopies() {
+    List<String> missing = IntStream.range(0, 100).mapToObj(number -> "client" + number).toList();
+    assertThat(SlotPlan.planForCopies(STANDBY, List.of(), missing, original("a", 1), 100, LIMITS))
+        .hasSize(SlotPlan.MAX_SYNCED_STEPS);
+  }
+
+  @Test
   void copyAdvancesNoFurtherThanItsOriginalAndLocalReplay() {
     assertThat(planCopy(idle(100), original("a", 4200))).containsExactly(new Advance("a", 4200));
     assertThat(planCopy(idle(100), original("a", 6000))).containsExactly(new Advance("a", 5000));

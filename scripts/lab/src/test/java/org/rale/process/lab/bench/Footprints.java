@@ -55,7 +55,7 @@ final class Footprints {
     add(title, Resource.DESCRIPTORS, machine.path(directory + "/fd").toFile().list().length);
   }
 
-  private static long field(String status, String name) {
+  static long field(String status, String name) {
     return Long.parseLong(status.replaceFirst("(?s).*\n" + name + ":\\s*(\\d+).*", "$1"));
   }
 

@@ -2,6 +2,7 @@ package org.rale.process.lab.bench;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import org.rale.process.lab.ClusterSpec;
@@ -18,6 +19,11 @@ final class Options {
   static final List<String> CLIENTS = list("clients").stream().distinct().toList();
   static final List<HarmlessEvent> EVENTS =
       list("events").stream().map(HarmlessEvent::named).toList();
+  static final List<Dimension> DIMENSIONS =
+      list("dimensions").stream()
+          .filter(name -> !name.isEmpty())
+          .map(name -> Dimension.valueOf(name.toUpperCase(Locale.ROOT)))
+          .toList();
   static final long SEED = Long.parseLong(text("seed"));
   static final Duration PAUSE = Duration.ofSeconds(Long.parseLong(text("pause")));
   static final Duration AGE = Duration.ofSeconds(Long.parseLong(text("age")));

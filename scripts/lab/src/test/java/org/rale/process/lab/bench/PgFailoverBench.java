@@ -8,7 +8,9 @@ import java.util.Locale;
 import java.util.function.Predicate;
 import org.rale.process.lab.PgCluster;
 
-/** Runs the soak, the comparison of throughput, or the trials, and prints the results. */
+/**
+ * Runs the soak, the comparison of throughput, the sizes, or the trials, and prints the results.
+ */
 public final class PgFailoverBench {
   private static final String ROW = "%-8s %-17s %-10s %8s %8s %10s %12s %12s%n";
   private static final int ATTEMPTS = 3;
@@ -31,12 +33,28 @@ public final class PgFailoverBench {
               new Throughput(cluster).compare();
               return true;
             });
+      } else if (!Options.DIMENSIONS.isEmpty()) {
+        printSizes();
       } else if (!printTable()) {
         System.exit(1);
       }
     } catch (AssertionError | IllegalStateException e) {
       System.err.println("postgresql-failover: " + e.getMessage());
       System.exit(1);
+    }
+  }
+
+  private static void printSizes() {
+    Sizes.printHeader();
+    for (Dimension dimension : Options.DIMENSIONS) {
+      for (int size : dimension.sizes) {
+        withCluster(
+            dimension.newCluster(size),
+            cluster -> {
+              Sizes.measure(cluster, dimension, size);
+              return true;
+            });
+      }
     }
   }
 
@@ -104,7 +122,11 @@ public final class PgFailoverBench {
 
   /** Keeps the logs unless the action returns true. */
   private static void withCluster(int servers, Predicate<PgCluster> action) {
-    try (PgCluster cluster = Options.newCluster(servers)) {
+    withCluster(Options.newCluster(servers), action);
+  }
+
+  private static void withCluster(PgCluster cluster, Predicate<PgCluster> action) {
+    try (cluster) {
       boolean passed = false;
       try {
         cluster.start();
@@ -122,7 +144,7 @@ public final class PgFailoverBench {
     return sorted.get((sorted.size() - 1) / 2).plus(sorted.get(sorted.size() / 2)).dividedBy(2);
   }
 
-  private static String seconds(Duration duration) {
+  static String seconds(Duration duration) {
     return String.format(Locale.ROOT, "%.2f", duration.toMillis() / 1000.0);
   }
 }

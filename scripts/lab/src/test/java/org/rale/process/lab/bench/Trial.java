@@ -70,6 +70,7 @@ final class Trial {
   }
 
   private final PgCluster cluster;
+  private final String name;
   private final StandardFault fault;
   private final List<Client> clients;
 
@@ -80,9 +81,10 @@ final class Trial {
 
   Trial(PgCluster cluster, String name) {
     this.cluster = cluster;
+    this.name = name;
     fault =
         switch (name) {
-          case "lost" -> StandardFault.POWER_OFF;
+          case "lost", "diverged", "undiverged" -> StandardFault.POWER_OFF;
           case "killed" -> StandardFault.KILL_POSTGRES;
           default -> StandardFault.valueOf(name.toUpperCase(Locale.ROOT).replace('-', '_'));
         };
@@ -148,7 +150,7 @@ final class Trial {
   private Outcome measure() {
     String former = lastStart(cluster.load().commits());
     long began = System.nanoTime();
-    Fault injected = fault.inject(cluster);
+    Fault injected = inject();
     if (KEEP_PRIMARY.contains(fault) || fault == StandardFault.LINK_CUT) {
       // A needless failover takes time to show.
       observe(Duration.ofSeconds(5));
@@ -180,6 +182,23 @@ final class Trial {
     boolean replaced = !lastStart(cluster.load().commits()).equals(former);
     return new Outcome(
         seen, cluster.load().staleAnswers(), replaced && KEEP_PRIMARY.contains(fault), unprotected);
+  }
+
+  /** Otherwise chance decides whether a lost primary has WAL that it has not sent. */
+  private Fault inject() {
+    Server primary = cluster.primary();
+    Fault quiet = Fault.SELF_HEALING;
+    if (name.equals("diverged")) {
+      primary.processes("walsender").signal("STOP");
+      primary.sql("set synchronous_commit = local", "create table unsent ()");
+    } else if (name.equals("undiverged")) {
+      quiet = cluster.load().rest();
+      primary.awaitSql(
+          "select bool_or(flush_lsn = pg_current_wal_insert_lsn()) from pg_stat_replication", "t");
+    }
+    Fault injected = fault.inject(cluster);
+    quiet.heal();
+    return injected;
   }
 
   private Duration outage(List<History.Commit> commits, long from, long to) {

@@ -6,8 +6,10 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.EnumSet;
+import java.util.stream.Stream;
 import org.rale.postgres.ProblemCode;
 import org.rale.process.Until;
+import org.rale.process.lab.Advice;
 import org.rale.process.lab.ClusterTest;
 import org.rale.process.lab.Fault;
 import org.rale.process.lab.Job;
@@ -109,7 +111,14 @@ class BackupRestoreIT {
     Server primary = Interruption.COMMITTED.strike(cluster, target.restore());
     cluster.load().requireRestored(primary, target.before, target.after);
     cluster.store().awaitProblem(ProblemCode.CUTOVER_UNFINISHED);
-    assertThat(primary.ralePg(target.restore()).require()).contains("not replaced a second time");
+    assertThat(
+            primary
+                .ralePg(
+                    Stream.concat(Stream.of(target.restore()), Stream.of("--dry-run"))
+                        .toArray(String[]::new))
+                .require())
+        .contains("not replaced a second time");
+    Advice.on(primary, "has not finished").follow("rale-pg restore");
     cluster.store().awaitNoProblem(ProblemCode.CUTOVER_UNFINISHED);
   }
 

@@ -5,6 +5,7 @@ import static org.rale.process.lab.Server.DATA;
 
 import org.rale.postgres.ProblemCode;
 import org.rale.process.Until;
+import org.rale.process.lab.Advice;
 import org.rale.process.lab.ClusterTest;
 import org.rale.process.lab.Fault;
 import org.rale.process.lab.PgCluster;
@@ -39,6 +40,31 @@ class ForcedFailoverIT {
     assertThat(standby.ralePg("history").require())
         .containsPattern(former + " .*" + standby + " .*forced");
     assertLostRowIsKept(former);
+  }
+
+  /** The survivor has diverged, so it can't replay what its successor has archived. */
+  @ClusterTest
+  void adviceBeforeAForcedFailoverBringsTheArchivedCommitsBack(PgCluster cluster) {
+    Server survivor = BackupRestoreIT.enableBackups(cluster, "never");
+    Fault crash = survivor.divergeAndKill();
+    Server lost = cluster.awaitNewPrimary(survivor);
+    Fault unjudged = Fault.all(cluster.servers().stream().map(cluster.load()::detach).toList());
+    String segment =
+        lost.sql(
+            "create table orders as select 'archived'",
+            "select pg_walfile_name(pg_switch_wal() - 1)");
+    lost.awaitSql("select last_archived_wal >= '" + segment + "' from pg_stat_archiver", "t");
+    lost.killAgentAndPostgres();
+    crash.heal();
+
+    Advice advice = Advice.on(survivor, "The archive may have later commits");
+    assertThat(failOver(survivor, "no").requireExit(1)).contains("rale-pg restore --to latest");
+    new Advice(survivor, "", advice.text().substring(advice.text().indexOf("Only if")))
+        .run("rale-pg failover")
+        .run("rale-pg forget")
+        .run("rale-pg restore");
+    assertThat(survivor.sql("table orders")).isEqualTo("archived");
+    unjudged.heal();
   }
 
   /** Both servers begin a timeline of the same number at the same position. */

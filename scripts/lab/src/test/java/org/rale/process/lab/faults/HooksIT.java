@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import org.rale.postgres.Key;
 import org.rale.process.Until;
+import org.rale.process.lab.Advice;
 import org.rale.process.lab.Baseline;
 import org.rale.process.lab.ClusterTest;
 import org.rale.process.lab.Machine;
@@ -50,6 +51,10 @@ class HooksIT {
   void failingHooksPreventNeitherFailoverNorSwitchover(PgCluster cluster) {
     changeRoles(cluster, () -> StandardFault.CUT.survive(cluster, PgCluster.TTL.plusSeconds(2)));
     changeRoles(cluster, () -> StandardFault.SWITCHOVER.survive(cluster, Duration.ZERO));
+
+    Server primary = cluster.primary();
+    Advice.on(primary, "on_promote exited with status 1").follow("rm ");
+    Advice.on(primary, "on_demote exited with status 1").follow("rm ");
   }
 
   private static void changeRoles(PgCluster cluster, Runnable cause) {

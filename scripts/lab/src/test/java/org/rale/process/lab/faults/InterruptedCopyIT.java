@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import org.rale.process.Until;
+import org.rale.process.lab.Advice;
 import org.rale.process.lab.ClusterTest;
 import org.rale.process.lab.Fault;
 import org.rale.process.lab.Job;
 import org.rale.process.lab.PgCluster;
+import org.rale.process.lab.Processes;
 import org.rale.process.lab.Server;
 
 /** The primary is lost while another server copies from it. */
@@ -33,6 +35,43 @@ class InterruptedCopyIT {
   @ClusterTest
   void halfRewoundServerIsClonedAfterItsSourceIsKilled(PgCluster cluster) {
     Server former = cluster.primary();
+    Fault halt = suspendWritingRewind(cluster, former);
+    killSource(cluster, cluster.primary(), former);
+    halt.heal();
+    cluster.recover();
+    assertThat(former.cloneCount()).isOne();
+  }
+
+  @ClusterTest
+  void interruptedReinitIsCompletedByFollowingTheAdvice(PgCluster cluster) {
+    Server source = cluster.primary();
+    Server standby = cluster.standby();
+    Fault slow = source.disk().limitPageReads(400);
+    standby.ralePg("reinit", "--in-place", "--yes").require();
+    Until.holds("the copy has begun", () -> standby.exists(Server.DATA + ".new/base"));
+    standby.endAgent("KILL");
+    slow.heal();
+
+    Advice.on(source, "does not report").follow("systemctl start");
+    Until.holds("check passes", () -> source.ralePg("check").succeeded());
+    assertThat(standby.cloneCount()).isOne();
+  }
+
+  @ClusterTest
+  void restartOfTheAgentWaitsForARewindThatWrites(PgCluster cluster) {
+    Server former = cluster.primary();
+    Fault halt = suspendWritingRewind(cluster, former);
+    Processes agent = former.agent().signal("USR1");
+    former.agentLog().await("waits for pg_rewind");
+    halt.heal();
+    agent.awaitExit();
+
+    former.startAgent();
+    cluster.recover();
+    assertThat(former.cloneCount()).isZero();
+  }
+
+  private static Fault suspendWritingRewind(PgCluster cluster, Server former) {
     Fault crash = former.divergeAndKill();
     Server source = cluster.awaitNewPrimary(former);
     // More than the connection buffers, so that pg_rewind can't finish without its source.
@@ -46,11 +85,7 @@ class InterruptedCopyIT {
     Until.holds("pg_rewind has changed files", () -> former.exists(table));
     Fault halt = former.processes("^[^ ]*pg_rewind -D").suspend();
     slow.heal();
-
-    killSource(cluster, source, former);
-    halt.heal();
-    cluster.recover();
-    assertThat(former.cloneCount()).isOne();
+    return halt;
   }
 
   private static void killSource(PgCluster cluster, Server source, Server copying) {

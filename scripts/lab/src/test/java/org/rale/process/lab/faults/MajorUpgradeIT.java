@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.util.EnumSet;
 import org.rale.postgres.ProblemCode;
 import org.rale.process.Until;
+import org.rale.process.lab.Advice;
 import org.rale.process.lab.ClusterTest;
 import org.rale.process.lab.Examples;
 import org.rale.process.lab.Fault;
@@ -152,7 +153,8 @@ class MajorUpgradeIT {
     Server primary = Interruption.COMMITTED.strike(cluster, upgrade(cluster));
     assertThat(cluster.servers()).allMatch(server -> server.majorVersion() > version);
     // The programs are the same, although the words are not.
-    primary.ralePg("upgrade", "--to", cluster.spec().upgradeTarget() + "/", "--yes").require();
+    primary.ralePg("upgrade", "--to", cluster.spec().upgradeTarget() + "/", "--dry-run").require();
+    Advice.on(primary, "has not finished").follow("rale-pg upgrade");
     cluster.store().awaitNoProblem(ProblemCode.CUTOVER_UNFINISHED);
   }
 

@@ -6,14 +6,18 @@ import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
+import java.util.Random;
 import java.util.function.Supplier;
 import org.rale.postgres.Key;
+import org.rale.postgres.ProblemCode;
 import org.rale.process.Until;
 import org.rale.process.lab.Alone;
 import org.rale.process.lab.Baseline;
 import org.rale.process.lab.ClusterTest;
 import org.rale.process.lab.Fault;
+import org.rale.process.lab.Machine;
 import org.rale.process.lab.PgCluster;
+import org.rale.process.lab.Processes;
 import org.rale.process.lab.Server;
 import org.rale.process.lab.WithCluster;
 
@@ -83,6 +87,40 @@ class PauseToleranceIT {
     older.install(newer.release());
     older.restartAgent();
     Until.holds("the lease is extended", () -> isExtended(cluster));
+  }
+
+  /** Each pause costs the store its majority, and the lock must be renewed between two of them. */
+  @ClusterTest
+  @WithCluster(servers = 2, mode = "on", failover = "fast", agentSettings = "pause_tolerance = 5s")
+  @Alone
+  void repeatedPausesWithOneMachineGoneDoNotStopThePrimary(PgCluster cluster) {
+    Server primary = cluster.primary();
+    Machine witness = cluster.witness();
+    cluster.standby().powerOff();
+    cluster.awaitAlone();
+    primary.awaitProblem(ProblemCode.STORE_ENDPOINT_UNUSABLE);
+    Processes first = primary.raled();
+    Processes second = witness.raled();
+    List<Supplier<Fault>> pauses =
+        List.of(
+            first::suspend,
+            second::suspend,
+            first::suspend,
+            second::suspend,
+            primary.storeDisk()::hang,
+            witness.storeDisk()::hang);
+
+    Baseline before = cluster.baseline();
+    Random random = new Random(Long.getLong("rale.lab.seed", 1));
+    for (int round = 0; round < 24; round++) {
+      // Pauses under a second raise the store's timeouts, and longer ones depose its leader.
+      pauses
+          .get(random.nextInt(pauses.size()))
+          .get()
+          .healAfter(round % 2 == 0 ? Duration.ofMillis(750) : PAUSE);
+      Fault.SELF_HEALING.healAfter(Duration.ofMillis(500));
+    }
+    before.assertSamePrimary();
   }
 
   private static boolean isExtended(PgCluster cluster) {

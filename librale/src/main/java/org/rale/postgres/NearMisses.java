@@ -1,0 +1,44 @@
+package org.rale.postgres;
+
+import java.time.Instant;
+import java.util.Optional;
+
+/**
+ * How often a server has come close to a failover, and has remained the primary.
+ *
+ * @param freezes how often its guard has frozen and thawed it, since the machine started
+ * @param challenges how many challenges by standbys it has rejected, since its agent started
+ * @param lastSecond when the latest ended, in epoch seconds; 0 if there was none
+ */
+public record NearMisses(long freezes, long challenges, long lastSecond) {
+  public static final NearMisses NONE = new NearMisses(0, 0, 0);
+
+  private static final long RECENT_SECONDS = 24 * 3600;
+
+  public NearMisses {
+    freezes = Math.max(0, freezes);
+    challenges = Math.max(0, challenges);
+    lastSecond = Math.max(0, lastSecond);
+  }
+
+  public NearMisses plus(NearMisses other) {
+    return new NearMisses(
+        freezes + other.freezes,
+        challenges + other.challenges,
+        Math.max(lastSecond, other.lastSecond));
+  }
+
+  /** Returns a phrase with the remedy, if the latest was within a day. */
+  public Optional<String> note(Instant now) {
+    long age = Math.max(0, now.getEpochSecond() - lastSecond);
+    return lastSecond == 0 || age >= RECENT_SECONDS
+        ? Optional.empty()
+        : Optional.of(
+            "was frozen %s and challenged %s as the primary, last %s ago; if machines or links are slow at times, raise pause_tolerance in every rale-pg.conf, and run rale-pg reload --all"
+                .formatted(times(freezes), times(challenges), Phrases.duration(age * 1000)));
+  }
+
+  private static String times(long count) {
+    return count == 1 ? "once" : count + " times";
+  }
+}

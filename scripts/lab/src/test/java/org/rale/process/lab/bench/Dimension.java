@@ -1,0 +1,139 @@
+package org.rale.process.lab.bench;
+
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.rale.postgres.ArchiveBacklog;
+import org.rale.postgres.Key;
+import org.rale.process.Until;
+import org.rale.process.lab.ClusterSpec;
+import org.rale.process.lab.Database;
+import org.rale.process.lab.Machine;
+import org.rale.process.lab.PgCluster;
+import org.rale.process.lab.Release;
+import org.rale.process.lab.Server;
+import org.rale.process.lab.Trait;
+
+/** A way in which a cluster grows. Files that nobody reads in full are forged. */
+enum Dimension {
+  EMPTY(0),
+  SESSIONS(200, 2000),
+  DATABASES(30, 300),
+  FILES(20_000, 200_000),
+  TIMELINES(100, 1000),
+  UNARCHIVED(3000, 30_000),
+  /** Each comes with a hundred archived segments. */
+  BACKUPS(100, 1000),
+  SLOTS(10, 100),
+  RULES(100, 1000),
+  SERVERS(2, 5);
+
+  private static final String REPOSITORY = Machine.SHARED + "/backups";
+
+  final List<Integer> sizes;
+
+  Dimension(Integer... sizes) {
+    this.sizes = List.of(sizes);
+  }
+
+  PgCluster newCluster(int size) {
+    ClusterSpec standard = ClusterSpec.fromProperties();
+    int servers = this == SERVERS ? size : 2;
+    List<String> settings =
+        switch (this) {
+          case SESSIONS -> List.of("max_connections = " + (size + 100));
+          case UNARCHIVED ->
+              List.of("archive_mode = on", "archive_command = false", "wal_keep_size = 1500GB");
+          case BACKUPS -> List.of("archive_mode = on");
+          case SLOTS -> List.of("max_replication_slots = " + (size + 10));
+          default -> List.of();
+        };
+    boolean old = this == TIMELINES || this == UNARCHIVED || this == BACKUPS;
+    return new PgCluster(
+        new ClusterSpec(
+            servers,
+            "on",
+            "fast",
+            standard.postgresql(),
+            null,
+            Collections.nCopies(Math.max(3, servers), Release.CURRENT),
+            settings,
+            List.of(),
+            old
+                ? new Database(
+                    0, Set.of(), Set.of(Trait.OLD_AGE), List.of(), this == TIMELINES ? size : 2)
+                : Database.TIDY));
+  }
+
+  void grow(PgCluster cluster, int size) {
+    Server primary = cluster.primary();
+    Forgery forgery = new Forgery(primary, cluster.spec().database().timeline());
+    switch (this) {
+      case SESSIONS -> {
+        primary.start(
+            "bash",
+            "-c",
+            "ulimit -n hard; exec pgbench -n -t 1 -c "
+                + size
+                + " -f - postgres <<<'\\sleep 1000 s'");
+        primary.awaitSql(
+            "select count(*) from pg_stat_activity where application_name = 'pgbench'",
+            Integer.toString(size));
+      }
+      case DATABASES -> {
+        String strategy = primary.majorVersion() >= 15 ? " strategy file_copy" : "";
+        IntStream.range(0, size)
+            .forEach(number -> primary.sql("create database shop" + number + strategy));
+      }
+      case FILES ->
+          cluster
+              .servers()
+              .forEach(
+                  server ->
+                      server.shell(
+                          "cd %s/base/1; seq 1000001 %d | xargs touch"
+                              .formatted(Server.DATA, 1_000_000 + size)));
+      case TIMELINES -> cluster.servers().forEach(forgery::histories);
+      case UNARCHIVED -> {
+        cluster
+            .servers()
+            .forEach(
+                server -> forgery.segments(server, size, server == primary ? ".ready" : ".done"));
+        // The agent derives it from the files again.
+        cluster.store().delete(Key.ARCHIVE_BACKLOG.path());
+        Until.holds(
+            "the backlog is recorded", () -> ArchiveBacklog.of(cluster.store().state()) != null);
+      }
+      case BACKUPS -> {
+        primary.shell("mkdir " + REPOSITORY);
+        primary
+            .ralePg("backup", "enable", "--repository", REPOSITORY, "--at", "never", "--yes")
+            .require();
+        forgery.repository(REPOSITORY, size, 100 * size);
+      }
+      case SLOTS -> {
+        primary.sql(
+            "select count(pg_create_physical_replication_slot('client' || n, true)) from generate_series(1, %d) n"
+                .formatted(size));
+        cluster
+            .standby()
+            .awaitSql(
+                "select count(*) from pg_replication_slots where slot_name ^@ 'client'",
+                Integer.toString(size));
+      }
+      case RULES -> {
+        String[] rules =
+            IntStream.range(0, size)
+                .mapToObj(
+                    n ->
+                        "host shop%1$d user%1$d 172.16.%2$d.%3$d/32 scram-sha-256"
+                            .formatted(n, n / 256, n % 256))
+                .toArray(String[]::new);
+        cluster.servers().forEach(server -> server.append(Server.DATA + "/pg_hba.conf", rules));
+        primary.ralePg("reload", "--all").require();
+      }
+      case EMPTY, SERVERS -> {}
+    }
+  }
+}
