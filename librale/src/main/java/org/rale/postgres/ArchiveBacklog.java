@@ -1,8 +1,8 @@
 package org.rale.postgres;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,25 +58,29 @@ public record ArchiveBacklog(long timeline, long begin, long keepFrom, LsnRanges
   }
 
   /**
-   * Returns sentences for someone who is about to give up the last primary's commits; none unless
-   * that archived its WAL. The repository is not asked, because it may be out of reach.
+   * Returns advice for someone who is about to give up the last primary's commits; none unless that
+   * archived its WAL. The repository is not asked, because it may be out of reach.
    */
-  public static List<String> adviceBeforeLoss(ClusterState state) {
-    long timeline = state.position().timeline();
+  public static List<Cause.Step> adviceBeforeLoss(ClusterState state) {
     if (state.get(Key.LAST_BACKUP).number() <= 0) {
       return state.has(Key.ARCHIVE_BACKLOG)
           ? List.of(
-              "The WAL archive may have later commits. To get them, restore a backup instead: see \"Restore by hand\" in OPERATIONS.md.")
+              Cause.Step.of(
+                  "The WAL archive may have later commits. If it has, restore a backup instead: see \"Restore by hand\" in OPERATIONS.md."))
           : List.of();
     }
-    String forget =
-        state.missing().stream()
-            .map(server -> "rale-pg forget --node " + server + ", then ")
-            .collect(Collectors.joining());
+    long timeline = state.isRestored() ? 0 : state.position().timeline();
+    List<String> commands = new ArrayList<>();
+    state.missing().forEach(server -> commands.add("rale-pg forget --node " + server));
+    commands.add(
+        "rale-pg restore --to latest --timeline "
+            + (timeline > 0 ? Long.toString(timeline) : "NUMBER"));
     return List.of(
-        "The archive may have later commits; rale-pg backup list shows how far it reaches.",
-        "To get them, keep applications away, and after the failover run %srale-pg restore --to latest --timeline %s."
-            .formatted(
-                forget, timeline > 0 && !state.isRestored() ? Long.toString(timeline) : "NUMBER"));
+        Cause.Step.of(
+            "The archive may have later commits. To see how far it reaches:",
+            "rale-pg backup list"),
+        new Cause.Step(
+            "Only if that is beyond the last commit of the new primary, keep applications away, and run after the failover:",
+            commands));
   }
 }

@@ -10,6 +10,7 @@ import org.rale.postgres.StoreNodes.Node;
 
 /** Says what to do about a {@link Cause}, with the commands and paths of the package. */
 record Remedies(ClusterState state, StoreNodes store) {
+  private static final int USUAL_PORT = 5432;
   private static final String AGENT_LOG = "journalctl -u rale-pg -n 50";
   private static final String SERVER_LOG = "tail -n 50 /var/log/rale-pg/postgresql.log";
 
@@ -31,6 +32,10 @@ record Remedies(ClusterState state, StoreNodes store) {
       steps.addAll(forAddition());
       steps.add(
           Step.of("If that machine replaces " + server + ", go on there with:", "rale-pg setup"));
+      steps.add(
+          Step.of(
+              "If it is set up, and only its agent is stopped, run on " + server + ":",
+              "systemctl start rale-pg"));
       steps.add(Step.of("If the server was removed for good:", "rale-pg forget --node " + server));
       return steps;
     }
@@ -60,7 +65,7 @@ record Remedies(ClusterState state, StoreNodes store) {
                               + " lacks:",
                           "rale-pg failover --to " + best.name())));
       if (steps.size() > 1) {
-        ArchiveBacklog.adviceBeforeLoss(state).forEach(text -> steps.add(Step.of(text)));
+        steps.addAll(ArchiveBacklog.adviceBeforeLoss(state));
       }
     } else if (lost.isPresent()) {
       steps.addAll(store.replacement().apply(lost.get().name()));
@@ -94,7 +99,7 @@ record Remedies(ClusterState state, StoreNodes store) {
           case REPLAY_PAUSED ->
               Step.of(
                   "To resume it, run" + there + ":",
-                  "runuser -u postgres -- psql -c 'select pg_wal_replay_resume()'");
+                  psql(problem, "select pg_wal_replay_resume()"));
           case DISK_FAILING ->
               Step.of(
                   "Free some space"
@@ -109,7 +114,7 @@ record Remedies(ClusterState state, StoreNodes store) {
                   "Check the disk and the network"
                       + there
                       + ", and whether a long query holds up replay:",
-                  "runuser -u postgres -- psql -c 'table pg_stat_activity'");
+                  psql(problem, "table pg_stat_activity"));
           case STANDBY_NOT_STREAMING ->
               Step.of("PostgreSQL's log" + there + " has the reason:", SERVER_LOG);
           case STANDBY_NOT_RUNNING,
@@ -144,6 +149,13 @@ record Remedies(ClusterState state, StoreNodes store) {
                   ? Step.of("The agent's log" + there + " has more:", AGENT_LOG)
                   : Step.of(hint);
         });
+  }
+
+  private String psql(Problem problem, String statement) {
+    Member member = state.member(problem.subject().split(",", 2)[0]);
+    Address address = member == null ? null : member.address();
+    String port = address == null || address.port() == USUAL_PORT ? "" : " -p " + address.port();
+    return "runuser -u postgres -- psql" + port + " -c '" + statement + "'";
   }
 
   private Step withoutCandidate() {

@@ -402,6 +402,11 @@ public final class Raft {
     }
   }
 
+  /** Lets a test choose which node times out first. */
+  void restartElectionTimer() {
+    core.timer.slept(core.now);
+  }
+
   /** Whether this node leads, and no other has a vote. */
   public boolean leadsAlone() {
     return roles.leading() != null && core.membership().voters().equals(List.of(core.self()));

@@ -361,7 +361,7 @@ final class ManualCluster {
             .toList();
     patient.addAll(hosts.keySet());
     patient.remove(first);
-    waiting.forEach(id -> step(id, new Input.Woke(0)));
+    waiting.forEach(id -> raft(id).restartElectionTimer());
     waiting.stream().filter(id -> id != first).forEach(id -> tick(id, Node.TIMEOUT));
     tick(first, Node.TIMEOUT);
     settle();
@@ -372,6 +372,9 @@ final class ManualCluster {
     for (int other : hosts.keySet()) {
       if (other != id && host(other).up && raft(other).role() == Role.LEADER) {
         step(other, new Input.Woke(Node.TIMEOUT_MAX));
+        // One that could not have been replaced campaigns at once.
+        network.removeIf(
+            packet -> packet.from() == other && packet.is(Message.PreVoteRequest.class));
       }
     }
     for (int i = 0; i < 10 && raft(id).role() != Role.LEADER; i++) {

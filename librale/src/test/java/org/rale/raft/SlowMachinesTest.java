@@ -206,6 +206,7 @@ class SlowMachinesTest {
     node.receive(3, new Message.Paused(1, 400));
     node.step(new Input.Woke(40), new Input.Tick());
     assertThat(node.raft().role()).isEqualTo(Role.LEADER);
+    acknowledge(node, 3);
     acknowledge(node, 2);
     node.step(new Input.Woke(Node.TIMEOUT_MAX + 40));
     assertThat(node.raft().role()).isEqualTo(Role.FOLLOWER);

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.rale.pg.rules.Protocol;
 import org.rale.postgres.ArchiveBacklog;
+import org.rale.postgres.Cause;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
 import org.rale.postgres.KnownServer;
@@ -84,7 +85,10 @@ public record ForcedFailover(ClusterState state, Member target) {
               + " may still be running without the lock, with standbys that are missing here."
               + " Stop it first, or two servers will accept writes.");
     }
-    lines.addAll(ArchiveBacklog.adviceBeforeLoss(state));
+    for (Cause.Step step : ArchiveBacklog.adviceBeforeLoss(state)) {
+      lines.add(step.text());
+      step.commands().forEach(command -> lines.add("    " + command));
+    }
     return lines;
   }
 

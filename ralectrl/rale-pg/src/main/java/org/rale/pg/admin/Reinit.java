@@ -65,11 +65,11 @@ public final class Reinit {
   }
 
   /**
-   * Asks for a clone beside the data, unless that is known to fail.
+   * Fails if a clone beside the data is known to fail.
    *
    * @param force whether to do without a trial copy of a primary that has counted bad pages
    */
-  public void request(boolean force) throws Failure {
+  public void checkBeside(boolean force) throws Failure {
     try {
       if (state.hasPrimary()) {
         CloneCheck check = check(Job.Clone.Method.BESIDE);
@@ -79,6 +79,11 @@ public final class Reinit {
     } catch (IOException | OperationException e) {
       warn.accept("could not tell whether a clone fits: " + e.getMessage());
     }
+  }
+
+  /** Asks for a clone beside the data, after {@link #checkBeside}. */
+  public void request(boolean force) throws Failure {
+    checkBeside(force);
     try {
       new ReinitRequest(local).submit();
     } catch (IOException e) {

@@ -22,7 +22,7 @@ public record SystemAdoption(ClusterState state, Path dataDirectory, String syst
 
   /** Checks that the local data could be adopted. Nothing is changed yet. */
   public static SystemAdoption plan(ClusterAdmin admin) throws Failure {
-    Settings settings = Settings.read(admin.settings.file());
+    Settings settings = Settings.read(admin.settings.serverFile());
     String system = systemIdentifier(settings.dataDirectory());
     ClusterState state = admin.store.read();
     if (state.has(Key.PRIMARY)) {

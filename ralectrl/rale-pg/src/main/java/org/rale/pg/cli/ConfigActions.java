@@ -311,7 +311,7 @@ final class ConfigActions {
       }
       case "import" -> {
         requireAlike(admin);
-        return ConfigurationText.ofServer(Settings.read(settings.file()), base);
+        return ConfigurationText.ofServer(Settings.read(settings.serverFile()), base);
       }
       default -> {
         String file = action.equals("edit") ? edit(base).toString() : operands.get(0);

@@ -21,21 +21,31 @@ final class ReinitCommand extends ChangeCommand {
     return describe(
         "reinit",
         "replace this standby's data with a new clone",
-        "Its agent must be running. The standby stays in service unless the clone has room. Run it on that standby. With --in-place, it shows its plan and asks first.",
+        "Its agent must be running. The standby stays in service unless the clone has room. Run it on that standby. ",
         CommonOptions.IN_PLACE,
+        CommonOptions.DRY_RUN,
         FORCE);
   }
 
   @Override
   void change(Dialog dialog, CommandContext context, ClusterAdmin admin)
       throws Failure, InterruptedException {
-    Settings local = context.settings().ofServer();
+    Settings local = Settings.read(context.settings().serverFile());
     ClusterState state = admin.state();
     Reinit reinit = new Reinit(local, state, dialog::warn);
     if (dialog.arguments.has(CommonOptions.IN_PLACE)) {
       Reinit.Plan plan = reinit.planInPlace(dialog.arguments.has(FORCE));
-      dialog.agree("Overwrite the data?", steps(local, state, plan));
+      if (!dialog.agree("Overwrite the data?", steps(local, state, plan))) {
+        return;
+      }
       reinit.request(plan, admin.state());
+    } else if (dialog.arguments.has(CommonOptions.DRY_RUN)) {
+      reinit.checkBeside(dialog.arguments.has(FORCE));
+      dialog.show(
+          List.of(
+              "Stop %s, and clone the primary beside its data, which stay until the clone works."
+                  .formatted(local.node())));
+      return;
     } else {
       reinit.request(dialog.arguments.has(FORCE));
     }

@@ -74,9 +74,14 @@ public record ClientSettings(Path file, String cluster, String node, StoreSettin
    * @throws Failure with exit code 2 if the machine has none
    */
   public Settings ofServer() throws Failure {
+    return Settings.of(SettingsFile.read(serverFile()));
+  }
+
+  /** Returns {@link #file}, and fails on a witness. */
+  public Path serverFile() throws Failure {
     if (node.isEmpty()) {
       throw Failure.usage(file + " names no node", "Run this on a database server.");
     }
-    return Settings.of(SettingsFile.read(file));
+    return file;
   }
 }

@@ -350,10 +350,11 @@ public final class WalDirectory {
    * reused, and so can miss WAL behind a gap, which recovery would not reach either.
    */
   public Wal scanWhileRunning(ControlFile control) {
-    long timeline = timeline(control);
+    Contents contents = files.current();
+    long timeline = timeline(contents, control);
     String first = segmentAt(timeline, control.checkpoint(), control.segmentSize());
     List<String> candidates =
-        names().stream()
+        contents.names().stream()
             .filter(
                 name ->
                     name.compareTo(first) >= 0 && isSegment(name) && timelineOf(name) == timeline)

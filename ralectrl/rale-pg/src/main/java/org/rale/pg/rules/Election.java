@@ -2,6 +2,7 @@ package org.rale.pg.rules;
 
 import static org.rale.pg.rules.Observation.LONG_AGO;
 
+import org.rale.postgres.ClusterState;
 import org.rale.postgres.DiskState;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
@@ -115,6 +116,11 @@ final class Election {
     return true;
   }
 
+  /** An agent before release 0.7 would not agree, and each might wait for the other. */
+  static boolean allWeighDamage(ClusterState cluster) {
+    return cluster.members().stream().allMatch(each -> each.agent().nearMisses() != null);
+  }
+
   private static boolean winsTie(Observation seen, Member rival) {
     Member self = seen.cluster().member(seen.node());
     // Agents that report no disk go by the name alone.
@@ -131,10 +137,7 @@ final class Election {
               || ReplayLag.isBehind(rival.replayed(), self.replayed()))) {
         return rival.replayed() > self.replayed();
       }
-      // An agent before release 0.7 would not agree, and each might wait for the other.
-      if (self.isDamaged() != rival.isDamaged()
-          && seen.cluster().members().stream()
-              .allMatch(each -> each.agent().nearMisses() != null)) {
+      if (self.isDamaged() != rival.isDamaged() && allWeighDamage(seen.cluster())) {
         return self.isDamaged();
       }
       if (self.traits().priority() != rival.traits().priority()) {

@@ -260,19 +260,40 @@ final class FastFailover {
                         && other.lsn() >= own);
   }
 
-  /** Returns whether a healthy standby with a higher priority has, or may have, as much WAL. */
+  /**
+   * Returns whether a healthy standby that {@link #outranks} this one has, or may have, as much
+   * WAL.
+   */
   private static boolean yieldsToPriority(Observation seen, Challenge challenge) {
     long own = seen.data().wal().endOn(seen.cluster().position().timeline());
     return seen.since(challenge.dueAt()) < PRIORITY_MS
         && seen.cluster().members().stream()
             .anyMatch(
                 other ->
-                    other.traits().priority() > seen.policy().traits().priority()
+                    outranks(seen, other, challenge)
                         && seen.cluster().quorum().contains(other.name())
                         && other.state() == Member.State.REPLICA
                         && other.disk() == DiskState.OK
                         && other.mayLead()
                         && (other.revoked() != challenge.revision() || other.lsn() >= own));
+  }
+
+  /**
+   * Damage counts before the priority, but never makes this standby wait for a report or for
+   * replay.
+   */
+  private static boolean outranks(Observation seen, Member other, Challenge challenge) {
+    Member self = seen.cluster().member(seen.node());
+    boolean preferred = other.traits().priority() > seen.policy().traits().priority();
+    if (self == null
+        || self.isDamaged() == other.isDamaged()
+        || !Election.allWeighDamage(seen.cluster())) {
+      return preferred;
+    }
+    boolean ready =
+        other.revoked() == challenge.revision()
+            && !ReplayLag.isBehind(other.replayed(), self.replayed());
+    return self.isDamaged() && (preferred || ready);
   }
 
   private static boolean yieldsToQuicker(

@@ -1,6 +1,7 @@
 package org.rale.pg.rules;
 
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.rale.postgres.Cutover;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
@@ -163,9 +164,12 @@ final class Roles {
       return;
     }
     boolean ownsLock = lock.isOwned(seen);
-    if (Cutover.underWay(seen.cluster()) != null
-        || (ownsLock && role.get() instanceof CuttingOver)) {
-      become(CuttingOver.class, () -> new CuttingOver(parts));
+    Cutover cutover = Cutover.underWay(seen.cluster());
+    if (cutover != null || (ownsLock && role.get() instanceof CuttingOver)) {
+      become(
+          CuttingOver.class,
+          () -> new CuttingOver(parts),
+          cutover == null ? null : "the " + cutover.describe() + " is replacing the database");
       return;
     }
     if (role.get() instanceof Restoring
@@ -182,8 +186,12 @@ final class Roles {
   }
 
   private <R extends Role> void become(Class<R> type, Supplier<R> next) {
+    become(type, next, null);
+  }
+
+  private <R extends Role> void become(Class<R> type, Supplier<R> next, @Nullable String reason) {
     if (!type.isInstance(role.get())) {
-      role.enter(next.get());
+      role.enter(next.get(), reason);
       repair.forgetPrimary();
       if (role.get() instanceof Leader) {
         health.resetFailures();

@@ -80,11 +80,12 @@ final class SwitchoverChecks {
       standbys.retainAll(fit);
     }
     StandbyChoice.dropImpaired(seen.cluster(), standbys);
-    // A sound standby that lags could get the switchover refused.
+    // A sound standby that lags, or is not synchronous, could get the switchover refused.
     List<String> sound =
         seen.cluster().members().stream()
             .filter(member -> !member.isDamaged() && member.lagSeconds() * 1000 < MAX_LAG_MS)
             .map(Member::name)
+            .filter(seen.cluster()::syncAllows)
             .toList();
     if (standbys.stream().anyMatch(sound::contains)) {
       seen.cluster().members().stream()

@@ -48,8 +48,8 @@ final class DamageWatch {
     Optional<BadPages> found = BadPages.parse(row.text("counted"));
     Path mark = data.beside(Sibling.BAD_PAGES);
     if (found.isPresent()) {
-      if (countedAt < 0) {
-        Disk.overwrite(mark, identity());
+      if (!Disk.read(mark).equals(identity())) {
+        Disk.replace(mark, identity());
       }
       countedAt = crashes;
       String database = row.text("database");

@@ -77,7 +77,7 @@ final class DatabaseCheck {
       """;
 
   private static final String COLLATION_REMEDY =
-      "install the same C and ICU libraries on all servers; if they have changed, reindex it and run ";
+      "install the same C and ICU libraries on all servers (see \"Upgrade the operating system\" in OPERATIONS.md); if they have changed on the primary, reindex it there and run ";
 
   private final Host host;
   private final Map<String, List<Problem>> findings = new TreeMap<>();
@@ -164,13 +164,14 @@ final class DatabaseCheck {
         return false;
       }
       // pg_hba.conf may keep the superuser out of an application's database.
-      if (!String.valueOf(e.getSQLState()).startsWith("28")) {
-        problems.add(
-            Problem.of(
-                ProblemCode.DATABASE_UNUSABLE,
-                "the database %s cannot be opened (%s)".formatted(database, SqlSession.describe(e)),
-                "install what it needs here, such as its locale, and run rale-pg restart"));
+      if (String.valueOf(e.getSQLState()).startsWith("28")) {
+        return true;
       }
+      problems.add(
+          Problem.of(
+              ProblemCode.DATABASE_UNUSABLE,
+              "the database %s cannot be opened (%s)".formatted(database, SqlSession.describe(e)),
+              "install what it needs here, such as its locale, and run rale-pg restart"));
     }
     findings.put(database, problems);
     return true;
@@ -193,17 +194,17 @@ final class DatabaseCheck {
       return names.isEmpty()
           ? Optional.empty()
           : changed(
-              "indexes of the database %s were built with another version of the collation %s"
+              "indexes of the database %s may have been built with another version of the collation %s"
                   .formatted(database, String.join(", ", names)),
               COLLATION_REMEDY + "ALTER COLLATION %s REFRESH VERSION".formatted(names.get(0)));
     } catch (SQLException e) {
       if (isPassing(e)) {
         throw e;
       }
-      return changed(
-          "could not check the collations of the indexes in the database %s (%s)"
-              .formatted(database, SqlSession.describe(e)),
-          "install the same C and ICU libraries on all servers");
+      return Optional.of(
+          Problem.taskFailed(
+              "check the collations of the indexes in the database " + database,
+              SqlSession.describe(e)));
     }
   }
 

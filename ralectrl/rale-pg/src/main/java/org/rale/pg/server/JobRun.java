@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.sql.SQLException;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.rale.pg.host.ControlFile;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
@@ -32,7 +33,6 @@ import org.rale.pg.server.session.SqlSession;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Cutover;
 import org.rale.postgres.Progress;
-import org.rale.postgres.Text;
 
 /**
  * One run of a job. A {@link OperationException} refuses the job; only the failure of the work
@@ -48,7 +48,7 @@ public final class JobRun {
   private final ConfigurationKeeper configuration;
   private final Runner runner;
   private final Consumer<Progress> progress;
-  private volatile boolean rewriting;
+  private volatile @Nullable Rewind rewinding;
 
   /**
    * @param progress is called on any thread
@@ -58,9 +58,7 @@ public final class JobRun {
       Replacement replacement,
       ConfigurationKeeper configuration,
       Consumer<Progress> progress) {
-    this.progress =
-        progress.andThen(
-            now -> rewriting = now.task() == Progress.Task.REWIND && now.total() != Text.UNKNOWN);
+    this.progress = progress;
     this.configuration = configuration;
     this.host = host;
     this.replacement = replacement;
@@ -94,7 +92,8 @@ public final class JobRun {
 
   /** Returns whether pg_rewind has begun to write, so that a cancellation would cost a clone. */
   public boolean isRewriting() {
-    return rewriting;
+    Rewind work = rewinding;
+    return work != null && work.isChanging();
   }
 
   /** Ends the job early. Any thread may call it. */
@@ -122,8 +121,9 @@ public final class JobRun {
     } else if (job instanceof Job.Rewind rewind) {
       // Its crash recovery reads the configuration.
       configuration.ensureLoadable();
-      return new Rewind(host, runner, rewind, progress)
-          .run(local, divergence, new UnarchivedWal(host, local, cluster));
+      Rewind work = new Rewind(host, runner, rewind, progress);
+      rewinding = work;
+      return work.run(local, divergence, new UnarchivedWal(host, local, cluster));
     } else if (job instanceof Job.CheckClone check) {
       return new CloneCheck(host, runner, check.job(), cluster).run(divergence);
     } else if (job instanceof Job.Clone clone) {

@@ -99,7 +99,7 @@ final class WarmStandby {
   }
 
   private WalReader readerFor(ControlFile control) throws IOException, OperationException {
-    long timeline = wal.timeline(control);
+    long timeline = wal.timelineWhileRunning(control);
     if (reader == null
         || reader.end().timeline() != timeline
         || reader.end().lsn() < control.checkpoint()) {

@@ -16,6 +16,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.rale.owner.Owner;
 import org.rale.owner.Root;
+import org.rale.pg.config.ClientSettings;
 import org.rale.pg.config.Settings;
 import org.rale.pg.config.SettingsFile;
 import org.rale.pg.config.Sibling;
@@ -124,7 +125,7 @@ public final class Release {
         Settings.read(
             (Files.notExists(config) || DraftSettings.isTemplate(config)) && Files.exists(retired)
                 ? retired
-                : config);
+                : ClientSettings.read(config).serverFile());
     try (StoreChannel channel = new StoreChannel(settings.storeWithMembers(), listener::warn)) {
       return new Release(config, settings, channel, listener).run(confirmed);
     } catch (IOException e) {

@@ -28,9 +28,9 @@ public record ArchiveLag(int segments, long seconds) {
     List<String> ready = wal.recentlyReady();
     long oldest =
         ready.stream()
-            .limit(MAX_EXAMINED)
             .mapToLong(name -> wal.status(name + ".ready").toFile().lastModified())
             .filter(time -> time > 0)
+            .limit(MAX_EXAMINED)
             .reduce(now.toEpochMilli(), Math::min);
     return new ArchiveLag(ready.size(), (now.toEpochMilli() - oldest) / 1000);
   }

@@ -26,8 +26,10 @@ final class ArchiveQueue {
 
   private static final long REFUSED_AGAIN_MS = 60_000;
 
-  /** After so many failures in a row, the archive is down, and the archiver gets its usual rest. */
-  static final int MAX_HASTENED = 32;
+  /**
+   * So many failures in a row suggest that the archive is down, rather than that it has the files.
+   */
+  private static final int LIKELY_DUPLICATES = 64;
 
   /** A row of pg_stat_archiver. */
   record Statistics(long archived, long failures, String lastFailed) {}
@@ -88,6 +90,11 @@ final class ArchiveQueue {
     } else if (retried.isEmpty() && archiver.archived() != archivedAtDeferral) {
       retryNewest(archiver, now);
     }
+  }
+
+  /** Returns whether new WAL may be waiting behind files that the next steps will set aside. */
+  boolean isSortingOut() {
+    return !deferred.isEmpty() && deferredInARow <= LIKELY_DUPLICATES;
   }
 
   boolean isReady(String name) {
@@ -183,9 +190,7 @@ final class ArchiveQueue {
     deferred.put(name, until);
     deferredInARow = archiver.archived() == archivedAtDeferral ? deferredInARow + 1 : 1;
     archivedAtDeferral = archiver.archived();
-    if (deferredInARow <= MAX_HASTENED) {
-      wake.run();
-    }
+    wake.run();
   }
 
   /** After an outage of the archive, there may be too many to try one at a time. */

@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.Segments;
@@ -53,6 +54,7 @@ public final class Archiving {
   private @Nullable CompletableFuture<List<String>> search;
   private List<Object> searchedWith = List.of();
   private long searchAgainAt;
+  private final AtomicBoolean cloned = new AtomicBoolean();
 
   /** Whether a base backup was taken that needs no inherited WAL. */
   private boolean backedUp;
@@ -81,6 +83,17 @@ public final class Archiving {
   /** Returns how many files a step has to go through. */
   int size() {
     return mode.enabled() ? wal.names().size() : 0;
+  }
+
+  boolean isSortingOut() {
+    return queue.isSortingOut();
+  }
+
+  /** Notes a clone, whose backup closes no gap, even if no step sees it. Any thread may call it. */
+  void observe(ClusterState cluster) {
+    if (hasMemberIn(cluster, Member.State.CLONE)) {
+      cloned.set(true);
+    }
   }
 
   /** Returns whether there is nothing left to do but to report. */
@@ -137,7 +150,7 @@ public final class Archiving {
     if (statistics != null) {
       queue.step(statistics, timeline, now);
     }
-    backedUp |= backups.poll(hasMemberIn(cluster, Member.State.CLONE));
+    backedUp |= backups.poll(cloned.getAndSet(false));
     startSearch(new SegmentSearch(host, restorer, segments, data.system()), absent, cluster, now);
     // WAL that can still be found is archived even after a backup, for recovery to an earlier time.
     if (backedUp

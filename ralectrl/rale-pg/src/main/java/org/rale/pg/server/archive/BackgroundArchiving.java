@@ -31,7 +31,7 @@ public final class BackgroundArchiving {
   private static final String STATISTICS =
       "select archived_count as archived, failed_count as failures, last_failed_wal as last_failed from pg_stat_archiver";
 
-  /** The pause after a step grows with its cost. */
+  /** The pause after a step that has found nothing new grows with its cost. */
   private static final int FILES_PER_MS = 3;
 
   private static final long LONGEST_PAUSE_MS = 10_000;
@@ -88,6 +88,7 @@ public final class BackgroundArchiving {
   /** Begins a step if one is due, and returns the warning of the last one, if any. */
   public @Nullable Problem advance(SqlSession session, Data data, ClusterState cluster)
       throws SQLException {
+    archiving.observe(cluster);
     if (!isStepping() && Uptime.now() >= last.nextAt()) {
       begin(
           last.hasWork() ? session.row(STATISTICS).as(ArchiveQueue.Statistics.class) : null,
@@ -126,10 +127,9 @@ public final class BackgroundArchiving {
     } catch (IOException e) {
       warning = Problem.taskFailed("complete the archive", OperationException.of(e).text());
     }
-    return new Outcome(
-        warning,
-        archiving.progress(data.wal(), cluster),
-        archiving.hasWork(),
-        Uptime.now() + Math.min(LONGEST_PAUSE_MS, archiving.size() / FILES_PER_MS));
+    Report.Archived reached = archiving.progress(data.wal(), cluster);
+    boolean quiet = reached.equals(last.progress()) && !archiving.isSortingOut();
+    long pauseMs = quiet ? Math.min(LONGEST_PAUSE_MS, archiving.size() / FILES_PER_MS) : 0;
+    return new Outcome(warning, reached, archiving.hasWork(), Uptime.now() + pauseMs);
   }
 }

@@ -2,6 +2,7 @@ package org.rale.pg.server.backup;
 
 import java.io.IOException;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -159,7 +160,27 @@ public final class ArchivedWal {
   }
 
   Lineage lineage(long timeline, String history) {
-    return new Lineage(timeline, history, segmentSize, backups, () -> names().iterator());
+    return new Lineage(timeline, history, segmentSize, backups, runs());
+  }
+
+  private List<Lineage.Run> runs() {
+    List<Lineage.Run> runs = new ArrayList<>();
+    segments.forEach(
+        (directory, all) -> {
+          // Higher numbers are from a time with smaller segments.
+          BitSet numbers = all.get(0, (int) ((1L << 32) / segmentSize));
+          long base = Long.parseLong(directory, 8, 16, 16) << 32;
+          for (int from = numbers.nextSetBit(0); from >= 0; ) {
+            int to = numbers.nextClearBit(from);
+            runs.add(
+                new Lineage.Run(
+                    WalDirectory.timelineOf(directory),
+                    base + from * segmentSize,
+                    base + to * segmentSize));
+            from = numbers.nextSetBit(to);
+          }
+        });
+    return runs;
   }
 
   private Stream<String> names() {

@@ -8,6 +8,7 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.rale.pg.host.Segments;
 import org.rale.pg.host.TimelineHistory;
 import org.rale.pg.host.WalDirectory;
@@ -25,45 +26,52 @@ public final class Lineage {
   /** By segment, the last fork in it up to which the archive has an ancestor's file. */
   private final Map<Long, Position> substitutes = new HashMap<>();
 
+  /** Consecutive archived segments of one timeline, by the LSNs at which they begin and end. */
+  record Run(long timeline, long from, long to) {}
+
   /**
    * @param history the timeline's history file
    * @param all the backups of the database, the oldest first
-   * @param names the archived segments of all its timelines
+   * @param runs the archived segments of all its timelines
    */
   Lineage(
-      long timeline,
-      String history,
-      long segmentSize,
-      List<Catalog.Backup> all,
-      Iterable<String> names) {
+      long timeline, String history, long segmentSize, List<Catalog.Backup> all, List<Run> runs) {
     Wal wal = new Wal(new Position(timeline, Long.MAX_VALUE), TimelineHistory.parse(history));
-    backups =
-        all.stream().filter(each -> wal.endOn(each.end().timeline()) >= each.end().lsn()).toList();
     segments = new Segments(wal, segmentSize);
-    Map<Long, Long> forks = new HashMap<>();
-    wal.forks().forEach(fork -> forks.putIfAbsent(fork.timeline(), fork.lsn()));
-    for (String name : names) {
-      long start = segments.startOf(name);
-      long ancestor = WalDirectory.timelineOf(name);
-      long fork = forks.getOrDefault(ancestor, 0L);
-      if (segments.includes(name)) {
-        add(start);
-      } else if (fork > start && segments.floor(fork) == start) {
+    Map<Long, Run> ancestry = new HashMap<>();
+    long begin = 0;
+    for (Position end : Stream.concat(wal.forks().stream(), Stream.of(wal.end())).toList()) {
+      ancestry.put(end.timeline(), new Run(end.timeline(), begin, end.lsn()));
+      begin = segments.floor(end.lsn());
+    }
+    Run unrelated = new Run(0, 0, 0);
+    backups =
+        all.stream()
+            .filter(
+                each ->
+                    ancestry.getOrDefault(each.end().timeline(), unrelated).to()
+                        >= each.end().lsn())
+            .toList();
+    for (Run run : runs) {
+      Run needed = ancestry.getOrDefault(run.timeline(), unrelated);
+      long last = segments.floor(needed.to());
+      add(Math.max(run.from(), needed.from()), Math.min(run.to(), last));
+      if (last < needed.to() && run.from() <= last && last < run.to()) {
         substitutes.merge(
-            start,
-            new Position(ancestor, fork),
+            last,
+            new Position(run.timeline(), needed.to()),
             (one, other) -> one.timeline() > other.timeline() ? one : other);
       }
     }
   }
 
-  private void add(long start) {
-    Map.Entry<Long, Long> before = archived.floorEntry(start);
-    long end =
-        Objects.requireNonNullElse(
-            archived.remove(start + segments.size()), start + segments.size());
-    archived.merge(
-        before != null && before.getValue() >= start ? before.getKey() : start, end, Math::max);
+  private void add(long from, long to) {
+    if (from < to) {
+      Map.Entry<Long, Long> before = archived.floorEntry(from);
+      long end = Objects.requireNonNullElse(archived.remove(to), to);
+      archived.merge(
+          before != null && before.getValue() >= from ? before.getKey() : from, end, Math::max);
+    }
   }
 
   /** Returns where the first missing segment begins, from that of this LSN on. */

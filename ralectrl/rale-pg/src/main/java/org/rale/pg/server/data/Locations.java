@@ -40,8 +40,8 @@ public final class Locations {
     if (isInDataDirectory(Disk.real(location))) {
       wanted =
           link.equals("pg_wal")
-              ? host.data().beside(Sibling.WAL)
-              : Sibling.TABLESPACE.of(host.data().path(), link);
+              ? Sibling.WAL.of(host.data().place())
+              : Sibling.TABLESPACE.of(host.data().place(), link);
     } else if (isInDataDirectory(location)) {
       wanted = Disk.real(location);
     }

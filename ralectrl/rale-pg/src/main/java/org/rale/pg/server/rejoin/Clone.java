@@ -250,7 +250,7 @@ public final class Clone {
 
   /** Returns the directory for the copy's WAL, if the server's is behind a link. */
   private Optional<Path> claimWal() throws IOException, OperationException {
-    Path wal = host.data().file("pg_wal");
+    Path wal = host.data().place().resolve("pg_wal");
     return Files.isSymbolicLink(wal)
         ? Optional.of(
             claim("pg_wal", Disk.real(wal.resolveSibling(Files.readSymbolicLink(wal)).normalize())))

@@ -38,6 +38,7 @@ import org.rale.pg.server.session.Source;
 import org.rale.pg.server.session.Tools;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Member;
+import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Text;
 
 /**
@@ -137,6 +138,15 @@ public final class CloneCheck {
       return;
     }
     Optional<String> found = source.badPages().map(pages -> pages.describe(primaryName()));
+    Member leader = cluster.leader();
+    if (found.isEmpty() && leader != null) {
+      // Its agent remembers what a crash has made PostgreSQL forget.
+      found =
+          leader.agent().warnings().stream()
+              .filter(each -> each.code() == ProblemCode.BAD_PAGES)
+              .findAny()
+              .map(each -> primaryName() + " has reported bad pages");
+    }
     if (found.isEmpty()) {
       // PostgreSQL does not count what pgBackRest reads.
       found =

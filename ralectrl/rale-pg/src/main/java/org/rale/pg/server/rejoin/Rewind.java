@@ -47,7 +47,7 @@ public final class Rewind {
   /** Whether pg_rewind has found all the WAL that it needs. */
   private boolean foundCheckpoint;
 
-  private boolean changing;
+  private volatile boolean changing;
 
   public Rewind(Host host, Runner runner, Job.Rewind job, Consumer<Progress> progress) {
     this.progress = progress;
@@ -122,6 +122,11 @@ public final class Rewind {
     own.discard();
     host.log().info("rewound to the primary");
     return new Job.Result.Done();
+  }
+
+  /** Returns whether pg_rewind may have begun to write. Any thread may call it. */
+  public boolean isChanging() {
+    return changing;
   }
 
   /** pg_rewind deletes each file that the primary lacks at that path, even one of a tablespace. */

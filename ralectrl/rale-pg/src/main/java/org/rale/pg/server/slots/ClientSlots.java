@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.rale.pg.config.SlotLimits;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
@@ -92,19 +93,26 @@ public final class ClientSlots {
     return known;
   }
 
-  /**
-   * Returns the primary's slots that should get a copy here. This standby's own slot would have no
-   * client after its promotion, nor would those that Patroni has named after the servers.
-   */
+  /** Returns the primary's slots that should get a copy here. */
   List<String> missing(Inventory originals, ClusterState cluster) {
     if (!host.settings().slots().enabled() || !host.settings().policy().mayLead()) {
       return List.of();
     }
     List<String> names = new ArrayList<>(originals.physicalSlots());
     names.removeIf(name -> originals.position(name) < 0 || own.contains(name) || has(name));
-    names.remove(facts.primarySlotName());
-    cluster.servers().forEach(server -> names.remove(server.name().replace('-', '_')));
+    names.removeAll(ofServers(cluster));
     return names;
+  }
+
+  /**
+   * This standby's own slot has no client after its promotion, nor have those that Patroni has
+   * named after the servers.
+   */
+  List<String> ofServers(ClusterState cluster) {
+    return Stream.concat(
+            Stream.of(facts.primarySlotName()),
+            cluster.servers().stream().map(server -> server.name().replace('-', '_')))
+        .toList();
   }
 
   /**

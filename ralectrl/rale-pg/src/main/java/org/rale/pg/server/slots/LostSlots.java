@@ -14,8 +14,8 @@ import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
 
 /**
- * Keeps the warning about a logical slot from ending at the very promotion that loses it. Only the
- * poll thread uses it.
+ * Keeps the warning about a slot from ending at the very promotion that loses it. Only the poll
+ * thread uses it.
  */
 final class LostSlots {
   private final Host host;
@@ -29,26 +29,48 @@ final class LostSlots {
     this.file = host.state("lost-slots");
   }
 
+  private static Stream<String> slotsOf(Inventory server) {
+    Inventory.SlotStates states = server.slotStates();
+    return Stream.of(
+            server.physicalSlots(),
+            server.logicalSlots(),
+            server.failoverSlots(),
+            states == null ? List.<String>of() : states.invalid())
+        .flatMap(List::stream);
+  }
+
   void follow(Inventory primary) {
     if (primary.version() > 0) {
       former = primary;
     }
   }
 
-  /** Returns the warning of a primary that has these slots. */
-  Optional<Problem> check(List<SlotRow> rows) {
+  /**
+   * Returns the warning. It outlasts this server's time as the primary.
+   *
+   * @param unneeded the slots whose clients are servers of the cluster
+   */
+  Optional<Problem> check(boolean primary, List<SlotRow> rows, List<String> unneeded) {
     List<String> recorded = Disk.read(file).lines().toList();
     Set<String> lost = new TreeSet<>(recorded);
-    String code = ProblemCode.SLOT_LOST_AT_FAILOVER.word();
-    Stream.concat(former.logicalSlots().stream(), former.failoverSlots().stream())
-        .filter(slot -> !former.accepts(code) && !former.accepts(code + ":" + slot))
-        .forEach(lost::add);
-    rows.forEach(row -> lost.remove(row.name()));
+    if (primary) {
+      String code = ProblemCode.SLOT_LOST_AT_FAILOVER.word();
+      slotsOf(former)
+          .filter(
+              slot ->
+                  !unneeded.contains(slot)
+                      && !former.accepts(code)
+                      && !former.accepts(code + ":" + slot))
+          .forEach(lost::add);
+      rows.forEach(row -> lost.remove(row.name()));
+    } else {
+      slotsOf(former).forEach(lost::remove);
+    }
     try {
       if (!List.copyOf(lost).equals(recorded)) {
         Disk.overwrite(file, String.join("\n", lost));
       }
-      former = Inventory.NONE;
+      former = primary ? Inventory.NONE : former;
     } catch (IOException e) {
       // The next check tries again.
     }
@@ -57,10 +79,8 @@ final class LostSlots {
         : Optional.of(
             Problem.of(
                 ProblemCode.SLOT_LOST,
-                "the former primary's logical slot "
-                    + String.join(", ", lost)
-                    + " does not exist here",
-                "create it again and resynchronize its client or, if it is no longer needed, run rm "
+                "the slot " + String.join(", ", lost) + " was lost when this server was promoted",
+                "create it on the primary and resynchronize its client or, if it is no longer needed, run rm "
                     + file));
   }
 }

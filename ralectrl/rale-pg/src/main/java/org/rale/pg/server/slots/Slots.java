@@ -281,9 +281,8 @@ public final class Slots {
       }
     }
     clientWarnings = new ClientSlots(host, primary, facts, rows, own).warnings(copied);
-    if (primary) {
-      lost.check(rows).ifPresent(found -> clientWarnings.put("left behind", found));
-    }
+    lost.check(primary, rows, clients.ofServers(cluster))
+        .ifPresent(found -> clientWarnings.put("left behind", found));
 
     List<String> usable = new ArrayList<>();
     for (SlotRow row : rows) {

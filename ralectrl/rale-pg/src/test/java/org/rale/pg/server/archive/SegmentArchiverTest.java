@@ -14,7 +14,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -231,18 +230,6 @@ final class SegmentArchiverTest {
     histories().step(4, new Entry(1, "1"), true);
 
     assertThat(wal.ready()).contains("00000002.history").doesNotContain("00000003.history");
-  }
-
-  @Test
-  void archiverIsWokenOnlySoOftenWhileTheArchiveIsDown() throws IOException {
-    AtomicInteger wakes = new AtomicInteger();
-    queue = new ArchiveQueue(wal, wakes::incrementAndGet, NOPLogger.NOP_LOGGER);
-    for (int number = 0; number < 100; number++) {
-      String name = WalDirectory.segmentAt(1, at(number), SIZE);
-      queue.markReady(name);
-      queue.step(new ArchiveQueue.Statistics(0, number + 1, name), 3, now);
-    }
-    assertThat(wakes).hasValue(ArchiveQueue.MAX_HASTENED);
   }
 
   @ParameterizedTest

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -154,7 +155,22 @@ final class ArchiveModel implements ArchivedWal.Reader, WalEvents {
 
   Lineage lineage() {
     return new Lineage(
-        timeline, histories.getOrDefault(timeline, ""), SEGMENT, backups, archived.keySet());
+        timeline,
+        histories.getOrDefault(timeline, ""),
+        SEGMENT,
+        backups,
+        runs(archived.keySet(), SEGMENT));
+  }
+
+  static List<Lineage.Run> runs(Collection<String> names, long size) {
+    return names.stream()
+        .map(
+            name ->
+                new Lineage.Run(
+                    WalDirectory.timelineOf(name),
+                    WalDirectory.startOf(name, size),
+                    WalDirectory.startOf(name, size) + size))
+        .toList();
   }
 
   @Override

@@ -62,7 +62,12 @@ final class LineageTest {
   }
 
   private Lineage lineage(String... archived) {
-    return new Lineage(3, HISTORY, SEGMENT, List.of(beforeFork, afterFork), List.of(archived));
+    return new Lineage(
+        3,
+        HISTORY,
+        SEGMENT,
+        List.of(beforeFork, afterFork),
+        ArchiveModel.runs(List.of(archived), SEGMENT));
   }
 
   private static String name(long timeline, long segment) {

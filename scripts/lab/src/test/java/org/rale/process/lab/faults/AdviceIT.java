@@ -8,6 +8,7 @@ import org.rale.process.lab.Advice;
 import org.rale.process.lab.ClusterTest;
 import org.rale.process.lab.Fault;
 import org.rale.process.lab.Log;
+import org.rale.process.lab.Machine;
 import org.rale.process.lab.PgCluster;
 import org.rale.process.lab.Server;
 import org.rale.process.lab.Versions;
@@ -77,7 +78,7 @@ class AdviceIT {
     former.sql("select pg_create_logical_replication_slot('cdc', 'pgoutput')");
     Advice.on(former, "cdc would be missing");
     cluster.switchOver();
-    Advice.on(former, "cdc does not exist here").follow("rm ");
+    Advice.on(former, "cdc was lost").follow("rm ");
   }
 
   @ClusterTest
@@ -104,7 +105,8 @@ class AdviceIT {
     assertThat(Advice.on(primary, "only two voters").text())
         .contains("ralectrl TOKEN", "ralectrl JOIN TOKEN");
     primary.ralePg("check").requireExit(1);
-    primary.reconfigureAgent("accepted_warnings = store_too_few_voters");
+    Machine witness = cluster.witness();
+    primary.ralectrl("ADD", "3", witness.name(), witness.address(), "7400", "7401").require();
     cluster.store().awaitNoProblem(ProblemCode.STORE_TOO_FEW_VOTERS);
   }
 }

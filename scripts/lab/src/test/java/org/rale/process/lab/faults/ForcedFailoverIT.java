@@ -60,6 +60,7 @@ class ForcedFailoverIT {
     Advice advice = Advice.on(survivor, "The archive may have later commits");
     assertThat(failOver(survivor, "no").requireExit(1)).contains("rale-pg restore --to latest");
     new Advice(survivor, "", advice.text().substring(advice.text().indexOf("Only if")))
+        .run("rale-pg backup")
         .run("rale-pg failover")
         .run("rale-pg forget")
         .run("rale-pg restore");

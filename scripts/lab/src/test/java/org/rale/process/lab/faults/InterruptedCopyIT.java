@@ -46,6 +46,9 @@ class InterruptedCopyIT {
   void interruptedReinitIsCompletedByFollowingTheAdvice(PgCluster cluster) {
     Server source = cluster.primary();
     Server standby = cluster.standby();
+    standby.ralePg("reinit", "--dry-run").require();
+    standby.ralePg("reinit", "--dry-run", "--in-place", "--yes").require();
+    assertThat(standby.exists(Server.DATA + ".reinit")).isFalse();
     Fault slow = source.disk().limitPageReads(400);
     standby.ralePg("reinit", "--in-place", "--yes").require();
     Until.holds("the copy has begun", () -> standby.exists(Server.DATA + ".new/base"));
