@@ -110,6 +110,10 @@ final class ArchitectureTest {
               "org.rale.postgres",
               Set.of("protocol", "request", "bytes"),
               PURE_AND_JSON.or(resideInAnyPackage("java.util.regex")).or(TIME_VALUES)),
+          new Layer(
+              "org.rale.diagnosis",
+              Set.of("postgres", "request"),
+              PURE.or(resideInAnyPackage("java.util.regex"))),
           new Layer("org.rale.dstore", Set.of("bytes"), PURE),
           new Layer("org.rale.raft", Set.of("bytes"), PURE),
           new Layer("org.rale.request", Set.of("dstore", "raft", "bytes"), PURE),

@@ -2,6 +2,9 @@ package org.rale.ralectrl.doctor;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.rale.diagnosis.ExaminedNode;
+import org.rale.diagnosis.StoreFinding;
+import org.rale.postgres.Cause;
 import org.rale.ralectrl.doctor.Finding.Level;
 
 /** Collects the findings of one check. */
@@ -21,9 +24,20 @@ final class Check {
     findings.add(new Finding(Level.PROBLEM, name, message, hint));
   }
 
-  void silent(ExaminedNode node, String message, String hint) {
-    findings.add(
-        new Finding(Level.PROBLEM, name, message, hint, "", new Finding.SilentNode(node.name())));
+  /** Adds what the store's diagnosis has found. */
+  Check with(List<StoreFinding> found) {
+    for (StoreFinding each : found) {
+      Level level =
+          switch (each.level()) {
+            case OUTAGE, FAULT, SYMPTOM -> Level.PROBLEM;
+            case WARNING, HINT -> Level.WARNING;
+          };
+      Cause cause = each.cause();
+      Finding.Origin origin =
+          cause.offlineNode().isEmpty() ? null : new Finding.SilentNode(cause.offlineNode());
+      findings.add(new Finding(level, name, cause.message(), cause.remedyText(), "", origin));
+    }
+    return this;
   }
 
   /** Adds one warning for all these nodes, if there are any. Their names replace {@code %s}. */

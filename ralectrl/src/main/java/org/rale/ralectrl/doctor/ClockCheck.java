@@ -3,6 +3,8 @@ package org.rale.ralectrl.doctor;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import org.rale.diagnosis.Cluster;
+import org.rale.diagnosis.ExaminedNode;
 
 /** Compares the nodes' clocks with this machine's. Certificates and tokens depend on them. */
 final class ClockCheck {

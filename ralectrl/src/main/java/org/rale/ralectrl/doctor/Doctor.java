@@ -11,6 +11,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.rale.diagnosis.Cluster;
+import org.rale.diagnosis.ExaminedNode;
 import org.rale.ralectrl.client.ConnectionSecurity;
 import org.rale.ralectrl.client.ServerAddress;
 import org.rale.ralectrl.client.SingleServerClient;
@@ -32,13 +34,25 @@ public record Doctor(ConnectionSecurity access, Duration timeout) {
   private static final long NETWORK_PAUSE_MS = 1_000;
   private static final Executor THREAD_EACH = task -> new Thread(task, "doctor").start();
 
+  /** The node that was asked first, perhaps through its socket. */
+  private record Contact(ServerAddress server, ExaminedNode node) {
+    ServerAddress addressOf(ExaminedNode other) {
+      return other.id() == node.id() ? server : address(other.member());
+    }
+  }
+
+  private static ServerAddress address(NodeInfo member) {
+    return new ServerAddress.Tcp(member.host(), member.dstorePort());
+  }
+
   /**
    * Examines the cluster of the first server that answers.
    *
    * @throws Failure if none does, or the login is refused
    */
   public DoctorReport examine(List<ServerAddress> servers) throws Failure, InterruptedException {
-    ExaminedNode first = first(servers);
+    Contact contact = first(servers);
+    ExaminedNode first = contact.node();
     if (!first.serves()) {
       return new DoctorReport(NodeChecks.nodes(new Cluster(List.of(first))));
     }
@@ -52,10 +66,10 @@ public record Doctor(ConnectionSecurity access, Duration timeout) {
           new Cluster(
               inParallel(
                   cluster.nodes(),
-                  node -> node.answers() ? ask(node.member(), node.server(), id) : node));
+                  node -> node.answers() ? ask(node.member(), contact.addressOf(node), id) : node));
     }
     List<Finding> findings = new ArrayList<>(checkNodes(cluster, Instant.now()));
-    if (first.server() instanceof ServerAddress.Unix socket
+    if (contact.server() instanceof ServerAddress.Unix socket
         && socket.path().startsWith("/run/rale")) {
       findings.addAll(GroupCheck.ofThisMachine());
     }
@@ -63,7 +77,8 @@ public record Doctor(ConnectionSecurity access, Duration timeout) {
       findings.addAll(PostgresCheck.withoutLeader());
     } else {
       try (SingleServerClient client =
-          new SingleServerClient(cluster.leader().orElse(first).server(), access, timeout)) {
+          new SingleServerClient(
+              contact.addressOf(cluster.leader().orElse(first)), access, timeout)) {
         findings.addAll(
             PostgresCheck.of(request -> client.ask(request).response(), cluster.storeNodes()));
       }
@@ -95,16 +110,16 @@ public record Doctor(ConnectionSecurity access, Duration timeout) {
   }
 
   /** Returns the first server that is in a cluster, or else the first that answers. */
-  private ExaminedNode first(List<ServerAddress> servers) throws Failure {
-    ExaminedNode outsider = null;
+  private Contact first(List<ServerAddress> servers) throws Failure {
+    Contact outsider = null;
     Failure failure = null;
     for (ServerAddress server : servers) {
       try {
         ExaminedNode node = ask(server);
         if (node.serves()) {
-          return node;
+          return new Contact(server, node);
         }
-        outsider = outsider == null ? node : outsider;
+        outsider = outsider == null ? new Contact(server, node) : outsider;
       } catch (Failure e) {
         failure = failure == null ? e : failure.with(e.details());
       }
@@ -136,12 +151,7 @@ public record Doctor(ConnectionSecurity access, Duration timeout) {
                 asked.stream()
                     .filter(node -> node.id() == member.id())
                     .findFirst()
-                    .orElseGet(
-                        () ->
-                            ask(
-                                member,
-                                new ServerAddress.Tcp(member.host(), member.dstorePort()),
-                                source.text("cluster_id")))));
+                    .orElseGet(() -> ask(member, address(member), source.text("cluster_id")))));
   }
 
   private static <T> List<ExaminedNode> inParallel(List<T> all, Function<T, ExaminedNode> ask) {
@@ -158,8 +168,7 @@ public record Doctor(ConnectionSecurity access, Duration timeout) {
       ExaminedNode node = ask(server);
       if (node.id() == member.id()
           && (!node.serves() || node.text("cluster_id").equals(clusterId))) {
-        return new ExaminedNode(
-            member, server, node.status(), node.members(), "", node.clockAheadMs());
+        return new ExaminedNode(member, node.status(), node.members(), "", node.clockAheadMs());
       }
       failure = "%s is node %d of cluster %s".formatted(server, node.id(), node.text("cluster_id"));
     } catch (Failure e) {
@@ -168,7 +177,7 @@ public record Doctor(ConnectionSecurity access, Duration timeout) {
               ? e.text()
               : String.join("; ", e.details().stream().distinct().toList());
     }
-    return new ExaminedNode(member, server, Map.of(), List.of(), failure, 0);
+    return new ExaminedNode(member, Map.of(), List.of(), failure, 0);
   }
 
   private ExaminedNode ask(ServerAddress server) throws Failure {
@@ -203,7 +212,7 @@ public record Doctor(ConnectionSecurity access, Duration timeout) {
               .filter(member -> member.id() == outsider.id())
               .findFirst()
               .orElse(outsider);
-      return new ExaminedNode(self, server, status, members, "", clockAheadMs);
+      return new ExaminedNode(self, status, members, "", clockAheadMs);
     }
   }
 }

@@ -2,6 +2,8 @@ package org.rale.ralectrl.doctor;
 
 import java.util.List;
 import java.util.Set;
+import org.rale.diagnosis.Cluster;
+import org.rale.diagnosis.ExaminedNode;
 import org.rale.request.NodeInfo;
 import org.rale.request.PathInfo;
 

@@ -7,6 +7,7 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.rale.bytes.Bytes;
+import org.rale.diagnosis.StoreDiagnosis;
 import org.rale.pg.store.ClusterStore;
 import org.rale.postgres.Cause;
 import org.rale.postgres.Causes;
@@ -33,8 +34,8 @@ final class PostgresCheck {
   static List<Finding> withoutLeader() {
     Check check = new Check(NAME);
     check.warning(
-        "not checked: without a leader, no failover is possible and a primary stops",
-        "Repair the nodes first.");
+        "not checked: without a leader, no failover is possible",
+        "Repair the nodes first. " + StoreDiagnosis.NO_PROMOTION);
     return check.findings();
   }
 

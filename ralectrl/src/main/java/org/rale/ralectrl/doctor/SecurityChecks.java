@@ -5,6 +5,8 @@ import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.List;
 import java.util.Set;
+import org.rale.diagnosis.Cluster;
+import org.rale.diagnosis.ExaminedNode;
 
 /** Checks the protections, the certificates, and the clients that do without them. */
 final class SecurityChecks {

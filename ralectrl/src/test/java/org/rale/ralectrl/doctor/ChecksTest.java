@@ -14,10 +14,13 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.rale.diagnosis.Cluster;
+import org.rale.diagnosis.ExaminedNode;
+import org.rale.diagnosis.SampleStore;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Entry;
 import org.rale.postgres.StoreNodes;
-import org.rale.ralectrl.client.ServerAddress;
 import org.rale.ralectrl.doctor.Finding.Level;
 import org.rale.request.NodeInfo;
 import org.rale.request.PathInfo;
@@ -69,7 +72,6 @@ class ChecksTest {
             .toList();
     return new ExaminedNode(
         members.get(id - 1),
-        new ServerAddress.Tcp("n" + id, 7401),
         status,
         members,
         "connection refused",
@@ -319,5 +321,25 @@ class ChecksTest {
     assertThat(withoutThirdMachine("last=n3", "server/n3=", "node/n1=state=replica").text())
         .contains("- There is no primary", "Start n3")
         .doesNotContain("TOKEN");
+  }
+
+  @ParameterizedTest
+  @MethodSource("org.rale.diagnosis.SampleStore#all")
+  void remedyIsTheSameAsOnTheStatusPage(SampleStore sample) {
+    Finding first =
+        Doctor.checkNodes(sample.cluster(), NOW).stream()
+            .filter(each -> Set.of("nodes", "voters", "room").contains(each.check()))
+            .filter(each -> each.level() != Level.OK)
+            .findFirst()
+            .orElseThrow();
+    assertThat(complaints(List.of(first))).containsExactly(sample.doctor());
+    assertThat(first.hint()).isEqualTo(sample.remedy());
+  }
+
+  @Test
+  void primaryIsNotSaidToStopWithoutALeader() {
+    assertThat(new DoctorReport(PostgresCheck.withoutLeader()).text())
+        .contains("no PostgreSQL server can be promoted", "keeps running")
+        .doesNotContain("stops");
   }
 }

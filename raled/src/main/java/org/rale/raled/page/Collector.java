@@ -5,12 +5,10 @@ import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.rale.bytes.Bytes;
-import org.rale.postgres.Phrases;
+import org.rale.diagnosis.Cluster;
 import org.rale.postgres.StoreNodes;
 import org.rale.raled.config.NodeConfig;
 import org.rale.raled.io.Blocking;
@@ -61,15 +59,20 @@ final class Collector {
     }
     Blocking.await(others.refresh(), OTHERS_MS);
     RaleCluster cluster =
-        new Members(known, own, others.current(), others::latest)
-            .cluster(committed -> writes.at(System.nanoTime(), committed));
+        RaleCluster.of(
+            known,
+            own,
+            others.current(),
+            others::latest,
+            committed -> writes.at(System.nanoTime(), committed));
     boolean inCluster = known.self().inCluster();
     boolean old = own.leaderId() < 0 || !PostgresKeys.confirmCurrent(requests);
     PostgresKeys.Found postgres =
         inCluster
             ? PostgresKeys.find(requests)
             : new PostgresKeys.Found(List.of(), PostgresKeys.Extent.ALL);
-    StoreNodes store = storeNodes(own, cluster);
+    Cluster examined = cluster.examined();
+    StoreNodes store = examined.storeNodes();
     Set<String> explained = new HashSet<>();
     if (!old) {
       postgres
@@ -80,18 +83,13 @@ final class Collector {
                       .forEach(cause -> explained.add(cause.offlineNode())));
     }
     List<Finding> findings =
-        new ArrayList<>(
-            RaleDiagnosis.of(
-                cluster,
-                own,
-                !postgres.clusters().isEmpty(),
-                add(),
-                inCluster ? "" : founding(),
-                explained));
-    findings.addAll(StoreDiagnosis.of(cluster.bytes(), config.maxSizeBytes(), postgres.extent()));
+        new ArrayList<>(StoreFindings.of(examined, !postgres.clusters().isEmpty(), explained));
+    if (postgres.extent() != PostgresKeys.Extent.ALL) {
+      findings.add(PostgresDiagnosis.incomplete(postgres.extent()));
+    }
     if (!old) {
       postgres.clusters().forEach(each -> findings.addAll(PostgresDiagnosis.of(each, store)));
-    } else if (cluster.leaderId() >= 0 && !postgres.clusters().isEmpty()) {
+    } else if (cluster.members().leaderId() >= 0 && !postgres.clusters().isEmpty()) {
       findings.add(PostgresDiagnosis.outdated(config.nodeName()));
     }
     return new Overview(
@@ -101,42 +99,6 @@ final class Collector {
         cluster,
         postgres.clusters(),
         old);
-  }
-
-  private static StoreNodes storeNodes(NodeReport own, RaleCluster cluster) {
-    return StoreNodes.seenBy(
-        own.fields(),
-        cluster.members().stream()
-            .flatMap(
-                member ->
-                    own
-                        .member(member.id())
-                        .map(info -> StoreNodes.Node.of(info, member.present()))
-                        .stream())
-            .toList());
-  }
-
-  /** The command that founds a cluster with this node, or adds it to one. */
-  private String add() {
-    return "ralectrl ADD %s %s %s %s %s"
-        .formatted(
-            config.nodeId(),
-            config.nodeName(),
-            config.nodeIp(),
-            config.ralePort(),
-            config.dstorePort());
-  }
-
-  /**
-   * Why the nodes of {@code cluster_members} have not founded their cluster; empty without them.
-   */
-  private String founding() {
-    Request anyRead = new Request.Get(Bytes.utf8("any"), /* local= */ true);
-    return !config.founders().isEmpty() && ask(anyRead) instanceof Response.Failed refused
-        ? Phrases.sentence(Objects.requireNonNullElse(refused.detail(), ""))
-            + " "
-            + Phrases.sentence(Objects.requireNonNullElse(refused.hint(), ""))
-        : "";
   }
 
   private @Nullable Response ask(Request request) {

@@ -4,16 +4,17 @@ import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.stream.Collectors;
+import org.rale.diagnosis.Cluster;
+import org.rale.diagnosis.ExaminedNode;
 import org.rale.postgres.Cause;
 import org.rale.postgres.Phrases;
 import org.rale.postgres.ServerSummary;
 import org.rale.postgres.StoreNodes;
 import org.rale.raled.page.Finding.Level;
-import org.rale.raled.page.RaleCluster.Member;
 import org.rale.raled.postgres.PostgresCluster;
 import org.rale.raled.postgres.PostgresCluster.Server;
+import org.rale.request.NodeInfo;
 
 /** Renders an {@link Overview}. */
 final class OverviewHtml {
@@ -29,10 +30,12 @@ final class OverviewHtml {
   private static final int MAX_CHARS = 512 << 10;
 
   private final Overview overview;
+  private final Cluster store;
   private final Html html = new Html();
 
   private OverviewHtml(Overview overview) {
     this.overview = overview;
+    this.store = overview.raleCluster().members();
   }
 
   /**
@@ -127,12 +130,11 @@ final class OverviewHtml {
   }
 
   private String summary() {
-    RaleCluster cluster = overview.raleCluster();
     String nodes =
-        cluster.leader().map(leader -> leader.name() + " leads").orElse("")
-            + (cluster.members().size() == 1
+        store.leaderName().map(leader -> leader + " leads").orElse("")
+            + (store.nodes().size() == 1
                 ? "."
-                : ", and all " + cluster.members().size() + " nodes are online.");
+                : ", and all " + store.nodes().size() + " nodes are online.");
     String primaries =
         overview.postgres().stream()
             .map(each -> each.chosen() + " is primary of " + each.name())
@@ -189,21 +191,28 @@ final class OverviewHtml {
 
   private void figures() {
     RaleCluster cluster = overview.raleCluster();
-    if (cluster.members().isEmpty()) {
+    if (store.nodes().isEmpty()) {
       return;
     }
-    Optional<Member> leader = cluster.leader();
+    List<ExaminedNode> voters =
+        store.nodes().stream().filter(node -> !node.member().role().equals("learner")).toList();
     html.add("<dl class=\"figures\">");
     figure(
         overview.postgres().isEmpty() ? "Leader" : "Store's leader",
-        leader.map(Member::name).orElse("none"),
-        cluster.leaderKnownMs() < 0 ? "" : "for " + Phrases.duration(cluster.leaderKnownMs()));
-    figure("Voters", cluster.votersPresent() + " of " + cluster.voters(), "online");
+        store.leaderName().orElse("none"),
+        store.leaderKnownMs() < 0 ? "" : "for " + Phrases.duration(store.leaderKnownMs()));
+    figure(
+        "Voters",
+        voters.stream().filter(store::isOnline).count() + " of " + voters.size(),
+        "online");
     figure(
         "Writes",
         cluster.writesPerSecond() < 0 ? "–" : Numbers.count(cluster.writesPerSecond()),
         "a second");
-    figure("Keys", Numbers.count(cluster.keys()), Phrases.bytes(Math.max(0, cluster.bytes())));
+    figure(
+        "Keys",
+        Numbers.count(cluster.self().number("keys")),
+        Phrases.bytes(Math.max(0, cluster.self().number("live_bytes"))));
     html.add("</dl>\n");
   }
 
@@ -212,7 +221,7 @@ final class OverviewHtml {
   }
 
   private void nodes() {
-    List<Member> members = overview.raleCluster().members();
+    List<ExaminedNode> members = store.nodes();
     if (members.isEmpty()) {
       return;
     }
@@ -221,45 +230,46 @@ final class OverviewHtml {
             + "<th scope=\"col\">Node</th><th scope=\"col\">State</th>"
             + "<th scope=\"col\" class=\"number\">Writes behind</th>"
             + "<th scope=\"col\" class=\"number\">Round trip</th></tr></thead><tbody>\n");
-    for (Member member : members) {
+    for (ExaminedNode member : members) {
       html.add("<tr><th scope=\"row\">");
-      if (member.page().isEmpty()) {
+      NodeInfo seen = store.seen(member);
+      boolean leads = member.id() == store.leaderId();
+      String page = overview.raleCluster().pages().get(member.id());
+      if (page == null) {
         html.add("{}", member.name());
       } else {
-        html.add("<a href=\"{}\">{}</a>", member.page(), member.name());
+        html.add("<a href=\"{}\">{}</a>", page, member.name());
       }
       html.add(
           " <small>{}</small></th><td class=\"{}\">{}</td>",
-          member.host(),
+          member.member().host(),
           isWell(member) ? "" : "wrong",
           state(member));
-      number(
-          member.lag() < 0 || member.id() == overview.raleCluster().leaderId()
-              ? "–"
-              : Numbers.count(member.lag()));
-      number(member.rttMicros() < 0 ? "–" : Numbers.micros(member.rttMicros()));
+      number(seen.lag() < 0 || leads ? "–" : Numbers.count(seen.lag()));
+      number(leads || seen.path().rttMicros() < 0 ? "–" : Numbers.micros(seen.path().rttMicros()));
       html.add("</tr>\n");
     }
     html.add("</tbody></table></section>\n");
   }
 
-  private static boolean isWell(Member member) {
-    return member.present() && (member.state().isEmpty() || member.state().equals("ok"));
+  private boolean isWell(ExaminedNode member) {
+    return store.isOnline(member)
+        && !store.seen(member).lost()
+        && (!member.answers() || member.text("state").equals("ok"));
   }
 
-  private String state(Member member) {
-    if (!member.present()) {
-      return member.silentMs() < 0
-          ? "offline"
-          : "offline for " + Phrases.duration(member.silentMs());
+  private String state(ExaminedNode member) {
+    if (!store.isOnline(member)) {
+      long silentMs = store.seen(member).path().lastContactMs();
+      return silentMs < 0 ? "offline" : "offline for " + Phrases.duration(silentMs);
     }
     if (!isWell(member)) {
-      return member.state().replace('_', ' ');
+      return store.seen(member).lost() ? "ignored" : member.text("state").replace('_', ' ');
     }
-    if (member.id() == overview.raleCluster().leaderId()) {
+    if (member.id() == store.leaderId()) {
       return "leader";
     }
-    return member.voter() ? "follower" : "learner";
+    return member.member().role();
   }
 
   private void number(String text) {

@@ -14,6 +14,7 @@ import org.rale.postgres.Severity;
 import org.rale.postgres.StoreNodes;
 import org.rale.raled.postgres.PostgresCluster;
 import org.rale.raled.postgres.PostgresCluster.Server;
+import org.rale.raled.postgres.PostgresKeys.Extent;
 
 /** Presents the diagnosis of a PostgreSQL cluster as findings of the page. */
 final class PostgresDiagnosis {
@@ -44,7 +45,7 @@ final class PostgresDiagnosis {
   }
 
   /**
-   * Returns the causes for a cluster of rale-pg, except those that {@link RaleDiagnosis} reports.
+   * Returns the causes for a cluster of rale-pg, except those that {@link StoreFindings} reports.
    */
   static List<Cause> causes(PostgresCluster cluster, StoreNodes store) {
     return cluster.agent() == PostgresCluster.Agent.PATRONI
@@ -133,5 +134,14 @@ final class PostgresDiagnosis {
         WARNING,
         node + " may show an outdated state of PostgreSQL",
         "It is catching up, or can't reach the leader. See another node's page.");
+  }
+
+  /** The finding of a node that could not search all keys. */
+  static Finding incomplete(Extent searched) {
+    return new Finding(
+        searched == Extent.PART ? WARNING : Finding.Level.HINT,
+        "PostgreSQL clusters may be missing on this page",
+        "The store has more keys than this page can search, or this node is too busy."
+            + " \"rale-pg list\" and \"patronictl list\" show each cluster.");
   }
 }

@@ -6,7 +6,10 @@ import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.rale.diagnosis.Cluster;
+import org.rale.diagnosis.ExaminedNode;
 import org.rale.postgres.Cause;
 import org.rale.postgres.ChangeCause;
 import org.rale.postgres.ClusterState;
@@ -16,17 +19,23 @@ import org.rale.postgres.PrimaryChange;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
 import org.rale.raled.page.Finding.Level;
-import org.rale.raled.page.RaleCluster.Member;
 import org.rale.raled.postgres.FakeTable;
 import org.rale.raled.postgres.PostgresCluster;
 import org.rale.raled.postgres.PostgresCluster.Agent;
 import org.rale.raled.postgres.PostgresCluster.Server;
+import org.rale.request.NodeInfo;
 
 class OverviewHtmlTest {
   private static final String EVIL = "\"'><img src=x onerror=alert(1)>&{}\u202E\u0001";
 
   private static String render(List<PostgresCluster> postgres, String text) {
-    Member member = new Member(1, text, text, true, true, text, text, 0, 0, 0, "http://" + text);
+    ExaminedNode member =
+        new ExaminedNode(
+            new NodeInfo(1, text, text, 7400, 7401, "follower", true),
+            Map.of("state", text, "leader_id", "1"),
+            List.of(),
+            "",
+            0);
     Finding finding =
         new Finding(Level.BROKEN, text, text, List.of(text), List.of(Cause.Step.of(text, text)));
     Overview overview =
@@ -34,7 +43,7 @@ class OverviewHtmlTest {
             ZonedDateTime.parse("2026-01-02T03:04:05Z"),
             text,
             Collections.nCopies(3, finding),
-            new RaleCluster(1, 0, 0, 0, 0, List.of(member)),
+            new RaleCluster(new Cluster(List.of(member)), member, Map.of(1, "http://" + text), 0),
             postgres,
             false);
     return OverviewHtml.render(overview).body();

@@ -3,10 +3,12 @@ package org.rale.raled.page;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.rale.postgres.StoreNodes;
 import org.rale.raled.postgres.FakeTable;
+import org.rale.raled.postgres.PostgresKeys.Extent;
 
 class PostgresDiagnosisTest {
   @ParameterizedTest
@@ -35,5 +37,12 @@ class PostgresDiagnosisTest {
                 .map(finding -> finding.what().replace("PostgreSQL main", finding.level().name()))
                 .collect(Collectors.joining(", ")))
         .isEqualTo(findings);
+  }
+
+  @Test
+  void incompleteSearchForClustersIsAWarningOrAHint() {
+    assertThat(PostgresDiagnosis.incomplete(Extent.PART).level()).isEqualTo(Finding.Level.WARNING);
+    assertThat(PostgresDiagnosis.incomplete(Extent.USUAL_PLACES).level())
+        .isEqualTo(Finding.Level.HINT);
   }
 }

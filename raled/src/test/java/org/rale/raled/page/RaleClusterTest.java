@@ -17,7 +17,7 @@ import org.rale.request.PathInfo;
 import org.rale.wire.Identity;
 
 /** Node 1 is asked, in a cluster of three. */
-class MembersTest {
+class RaleClusterTest {
   private final Map<Integer, NodeReport> latest = new HashMap<>();
 
   private static NodeReport report(int leader, int term, String... more) {
@@ -42,8 +42,8 @@ class MembersTest {
     ClusterView view =
         new ClusterView(new Identity(7, 1, 1), new Membership(members), List.of(), -1, 1);
     latest.putAll(others);
-    return new Members(view, own, others, id -> Optional.ofNullable(latest.get(id)))
-        .cluster(committed -> committed);
+    return RaleCluster.of(
+        view, own, others, id -> Optional.ofNullable(latest.get(id)), committed -> committed);
   }
 
   @Test
@@ -65,35 +65,37 @@ class MembersTest {
     NodeReport leader =
         report(2, 5, List.of(away), "commit_index", "90", "leader_known_ms", "7000");
     RaleCluster cluster = cluster(report(2, 5, "leader_known_ms", "10"), Map.of(2, leader));
-    assertThat(cluster.leader()).map(RaleCluster.Member::name).hasValue("n2");
-    assertThat(cluster.leaderKnownMs()).isEqualTo(7_000);
+    assertThat(cluster.members().leaderName()).hasValue("n2");
+    assertThat(cluster.members().leaderKnownMs()).isEqualTo(7_000);
     assertThat(cluster.writesPerSecond()).isEqualTo(90);
-    RaleCluster.Member third = cluster.members().get(2);
-    assertThat(third.present()).isFalse();
+    NodeInfo third = cluster.members().seen(cluster.members().nodes().get(2));
+    assertThat(third.online()).isFalse();
     assertThat(third.lag()).isEqualTo(17);
-    assertThat(third.rttMicros()).isEqualTo(250);
-    assertThat(third.silentMs()).isEqualTo(9_000);
+    assertThat(third.path().rttMicros()).isEqualTo(250);
+    assertThat(third.path().lastContactMs()).isEqualTo(9_000);
   }
 
   @Test
   void theLeaderOfTheHighestTermIsShown() {
-    assertThat(cluster(report(-1, 4), Map.of(3, report(2, 5))).leaderId()).isEqualTo(2);
-    assertThat(cluster(report(3, 4), Map.of(3, report(2, 5))).leaderId()).isEqualTo(2);
+    assertThat(cluster(report(-1, 4), Map.of(3, report(2, 5))).members().leaderId()).isEqualTo(2);
+    assertThat(cluster(report(3, 4), Map.of(3, report(2, 5))).members().leaderId()).isEqualTo(2);
   }
 
   @Test
   void timeWithoutLeaderIsTheShortestThatAnyNodeReports() {
     NodeReport cutOff = report(-1, 5, "leader_known_ms", "3600000");
-    assertThat(cluster(cutOff, Map.of(3, report(-1, 5, "leader_known_ms", "200"))).leaderKnownMs())
+    assertThat(
+            cluster(cutOff, Map.of(3, report(-1, 5, "leader_known_ms", "200")))
+                .members()
+                .leaderKnownMs())
         .isEqualTo(200);
   }
 
   @Test
   void pageUrlOfOfflineNodeIsRememberedUnlessItListensOnLoopback() {
     cluster(report(1, 1), Map.of(2, report(1, 1, "http_port", "2379")));
-    assertThat(cluster(report(1, 1), Map.of()).members().get(1).page())
-        .isEqualTo("//10.0.0.2:2379/");
+    assertThat(cluster(report(1, 1), Map.of()).pages().get(2)).isEqualTo("//10.0.0.2:2379/");
     cluster(report(1, 1), Map.of(2, report(1, 1, "http_port", "2379", "http_ip", "127.0.0.1")));
-    assertThat(cluster(report(1, 1), Map.of()).members().get(1).page()).isEmpty();
+    assertThat(cluster(report(1, 1), Map.of()).pages()).isEmpty();
   }
 }

@@ -1,4 +1,4 @@
-package org.rale.ralectrl.doctor;
+package org.rale.diagnosis;
 
 import java.util.List;
 import org.rale.postgres.Cause;
@@ -7,6 +7,9 @@ import org.rale.request.Enrollment;
 
 /** Says how to add or replace a node, in a way that this cluster accepts. */
 record MembershipAdvice(Cluster cluster) {
+  static final String MAJORITY_LOST =
+      "If too few machines can return, see \"The majority is lost\" in OPERATIONS.md.";
+
   private static final String KEY =
       "put the authority's key (tls_ca_key_file) back on a node, and follow \"%s\" in"
           + " OPERATIONS.md.";
@@ -23,6 +26,39 @@ record MembershipAdvice(Cluster cluster) {
         };
   }
 
+  /** JOIN --replace removes a member before it adds one, so an interruption leaves two voters. */
+  String addThird() {
+    return cluster.leaderId() >= 0 && enrollment() == Enrollment.BY_TOKEN
+        ? add()
+            + " If a ralectrl JOIN was interrupted, repeat that instead. A database server"
+            + " then needs rale-pg setup."
+        : add();
+  }
+
+  /** Says how a node gets into a cluster, if none of the members is known. */
+  static Cause.Step enter(ExaminedNode node) {
+    boolean removed = node.text("state").equals("removed");
+    String rejoin = "If it belongs to a cluster, start it with raled --rejoin. ";
+    if (Enrollment.of(node.status()) != Enrollment.BY_HAND) {
+      return Cause.Step.of(
+          (removed ? "" : "If ralectrl INIT or JOIN was interrupted there, repeat it. " + rejoin)
+              + "To add it to a cluster, run ralectrl TOKEN on a member, which prints the"
+              + " command.");
+    }
+    return Cause.Step.of(
+        removed
+            ? "To add it again, run on a member:"
+            : rejoin
+                + "Otherwise run this on a member, or on the node itself to create a new cluster:",
+        "ralectrl ADD %d %s %s %s %s"
+            .formatted(
+                node.id(),
+                node.name(),
+                node.status().getOrDefault("node_ip", "IP"),
+                node.status().getOrDefault("rale_port", "RALE_PORT"),
+                node.status().getOrDefault("dstore_port", "DSTORE_PORT")));
+  }
+
   /** Like {@link #replace}, for a machine that is also a database server. */
   List<Cause.Step> replaceServer(String name) {
     if (enrollment() == Enrollment.BY_TOKEN) {
@@ -36,7 +72,7 @@ record MembershipAdvice(Cluster cluster) {
 
   String replace(ExaminedNode lost) {
     if (cluster.leaderId() < 0) {
-      return "If too few machines can return, see \"The majority is lost\" in OPERATIONS.md.";
+      return MAJORITY_LOST;
     }
     return "If the machine is lost, "
         + switch (enrollment()) {

@@ -1,4 +1,4 @@
-package org.rale.ralectrl.doctor;
+package org.rale.diagnosis;
 
 import java.util.List;
 import java.util.Map;
@@ -6,58 +6,55 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import org.rale.ralectrl.client.ServerAddress;
 import org.rale.request.NodeInfo;
 
 /**
  * A member of the cluster, and what it says.
  *
- * @param server where it was asked
  * @param status the fields of its STATUS; empty if it gave none
  * @param members its LIST; empty if it gave none
- * @param failure why it gave no STATUS; empty if it did
+ * @param failure why it gave no STATUS; empty if it did, or if its answer was not awaited
  * @param clockAheadMs how far its clock is at least ahead of this machine's, or behind if negative;
  *     0 if unknown
  */
-record ExaminedNode(
+public record ExaminedNode(
     NodeInfo member,
-    ServerAddress server,
     Map<String, String> status,
     List<NodeInfo> members,
     String failure,
     long clockAheadMs) {
   private static final Pattern NUMBER = Pattern.compile("[0-9]{1,18}(\\.[0-9]{1,9})?");
 
-  ExaminedNode {
+  public ExaminedNode {
     status = Map.copyOf(status);
     members = List.copyOf(members);
   }
 
-  static String names(List<ExaminedNode> nodes) {
+  public static String names(List<ExaminedNode> nodes) {
     return nodes.stream().map(ExaminedNode::name).collect(Collectors.joining(", "));
   }
 
-  int id() {
+  public int id() {
     return member.id();
   }
 
-  String name() {
+  public String name() {
     return member.name();
   }
 
-  boolean answers() {
+  public boolean answers() {
     return !status.isEmpty();
   }
 
   /** Whether it has read its data and belongs to a cluster, so that its figures count. */
-  boolean serves() {
+  public boolean serves() {
     return answers()
         && !Set.of("starting", "no_cluster", "removed", "contested", "superseded")
             .contains(text("state"));
   }
 
   /** Whether it is configured with an address that the cluster has yet to record. */
-  boolean isMoving() {
+  public boolean isMoving() {
     return !text("address_warning").isEmpty()
         && !(text("node_ip").equals(member.host())
             && number("rale_port") == member.ralePort()
@@ -65,12 +62,12 @@ record ExaminedNode(
   }
 
   /** Whether its release reports versions, links, disk and security settings. */
-  boolean isRecent() {
+  public boolean isRecent() {
     return status.containsKey("version");
   }
 
   /** Describes the programs of a node that {@link #isRecent}. */
-  String build() {
+  public String build() {
     // Of the three releases with this version, only the last reports it in STATUS.
     String release = text("version").equals("0.1.0-SNAPSHOT") ? "0.3" : text("version");
     String commit = text("commit").isEmpty() ? "" : " commit " + text("commit");
@@ -78,25 +75,25 @@ record ExaminedNode(
   }
 
   /** Returns a field of STATUS; empty if it is missing. */
-  String text(String field) {
+  public String text(String field) {
     return status.getOrDefault(field, "");
   }
 
-  boolean is(String field) {
+  public boolean is(String field) {
     return text(field).equals("true");
   }
 
   /** Returns a field of STATUS; -1 if it is missing or no number. */
-  double decimal(String field) {
+  public double decimal(String field) {
     return NUMBER.matcher(text(field)).matches() ? Double.parseDouble(text(field)) : -1;
   }
 
-  long number(String field) {
+  public long number(String field) {
     return (long) decimal(field);
   }
 
   /** Returns this node's entry for a member. */
-  Optional<NodeInfo> sees(int id) {
+  public Optional<NodeInfo> sees(int id) {
     return members.stream().filter(each -> each.id() == id).findFirst();
   }
 }

@@ -1,0 +1,67 @@
+package org.rale.raled.page;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.rale.diagnosis.Cluster;
+import org.rale.diagnosis.StoreDiagnosis;
+import org.rale.diagnosis.StoreFinding;
+import org.rale.postgres.Cause;
+import org.rale.postgres.Phrases;
+
+/** Presents the diagnosis of the store as findings of the page. */
+final class StoreFindings {
+  private StoreFindings() {}
+
+  /**
+   * @param postgres whether PostgreSQL depends on the cluster
+   * @param explained the offline members that a finding on PostgreSQL reports
+   */
+  static List<Finding> of(Cluster cluster, boolean postgres, Set<String> explained) {
+    List<StoreFinding> found = new ArrayList<>(new StoreDiagnosis(cluster).all());
+    found.removeIf(each -> each.level() == StoreFinding.Level.SYMPTOM);
+    List<StoreFinding> offline = new ArrayList<>(found);
+    offline.removeIf(each -> each.cause().offlineNode().isEmpty());
+    found.removeAll(offline);
+    offline.removeIf(each -> explained.contains(each.cause().offlineNode()));
+
+    List<Finding> findings = new ArrayList<>();
+    if (!offline.isEmpty()) {
+      findings.add(finding(offline, postgres));
+    }
+    found.forEach(each -> findings.add(finding(List.of(each), postgres)));
+    return findings;
+  }
+
+  /** Presents one finding, or all offline members under one headline. */
+  private static Finding finding(List<StoreFinding> group, boolean postgres) {
+    StoreFinding first = group.get(0);
+    return new Finding(
+        switch (first.level()) {
+          case OUTAGE -> Finding.Level.BROKEN;
+          case FAULT, SYMPTOM, WARNING -> Finding.Level.WARNING;
+          case HINT -> Finding.Level.HINT;
+        },
+        group.size() == 1
+            ? first.headline()
+            : group.stream()
+                .map(each -> each.cause().offlineNode())
+                .collect(Collectors.joining(" and ", "", " are offline")),
+        first.cause().consequences().stream()
+            .filter(each -> postgres || !each.equals(StoreDiagnosis.NO_PROMOTION))
+            .collect(Collectors.joining(" ")),
+        List.of(),
+        group.stream()
+            .flatMap(each -> each.cause().remedy().stream())
+            .map(StoreFindings::asSentence)
+            .toList());
+  }
+
+  /** A remedy in a node's own words is a phrase in lower case. */
+  private static Cause.Step asSentence(Cause.Step step) {
+    return step.commands().isEmpty() && step.text().matches("[a-z].*")
+        ? Cause.Step.of(Phrases.sentence(step.text()))
+        : step;
+  }
+}
