@@ -164,6 +164,21 @@ class TlsAndLoginTest {
   }
 
   @Test
+  void certificatesAreNotBlamedForAnInternalErrorOfTheServer() throws IOException {
+    FakeServer.Conduct aborting =
+        peer -> {
+          // The alert internal_error.
+          peer.write("\25\3\3\0\2\2\120");
+          FakeServer.silent().serve(peer);
+        };
+    try (FakeServer server = FakeServer.tcp(aborting)) {
+      assertThat(new Program().run("PING", "-s", server.address(), "--tls-ca-file", CA).err())
+          .contains("aborted the TLS handshake: internal_error", "see raled's log")
+          .doesNotContain("certificates");
+    }
+  }
+
+  @Test
   void stalledTlsHandshakeTimesOut() throws IOException {
     CountDownLatch over = new CountDownLatch(1);
     try (FakeServer server = FakeServer.tcp(peer -> await(over))) {

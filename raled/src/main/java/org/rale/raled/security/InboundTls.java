@@ -1,12 +1,15 @@
 package org.rale.raled.security;
 
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.handler.ssl.SslHandler;
+import java.util.List;
 import java.util.concurrent.Executor;
 import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,6 +17,11 @@ import org.jspecify.annotations.Nullable;
  * input from unauthenticated clients does not pile up.
  */
 final class InboundTls extends SslHandler {
+  private static final byte ALERT_RECORD = 21;
+
+  /** The record's type, version and length, then the alert's level and code. */
+  private static final int PLAIN_ALERT_BYTES = 7;
+
   private final Steps steps;
 
   /**
@@ -68,6 +76,28 @@ final class InboundTls extends SslHandler {
       steps.waiting = false;
     }
     super.channelRead(ctx, message);
+  }
+
+  /**
+   * Keeps the code of an alert that is in plain text where Java expects it encrypted. OpenSSL sends
+   * one to reject a certificate, and other clients when they give up waiting. Java's exception is
+   * the same for both.
+   */
+  @Override
+  protected void decode(ChannelHandlerContext ctx, ByteBuf in, List<Object> out)
+      throws SSLException {
+    int at = in.readerIndex();
+    boolean plainAlert =
+        !handshakeFuture().isDone()
+            && in.readableBytes() >= PLAIN_ALERT_BYTES
+            && in.getByte(at) == ALERT_RECORD
+            && in.getShort(at + 3) == 2;
+    int code = plainAlert ? in.getUnsignedByte(at + PLAIN_ALERT_BYTES - 1) : -1;
+    try {
+      super.decode(ctx, in, out);
+    } catch (SSLException e) {
+      throw plainAlert ? new TlsFailure.PlainAlertException(code, e) : e;
+    }
   }
 
   /** Netty would continue reading here, as it also does after each step. */

@@ -20,6 +20,29 @@ public final class TlsFailure {
 
   private TlsFailure() {}
 
+  /** A client has ended the handshake with an alert in plain text. */
+  static final class PlainAlertException extends SSLException {
+    private final int code;
+
+    PlainAlertException(int code, SSLException cause) {
+      super(cause);
+      this.code = code;
+    }
+
+    /** The codes are those of RFC 8446, section 6. */
+    private String reason() {
+      return switch (code) {
+        // close_notify and user_canceled
+        case 0, 90 -> "it gave up before the TLS handshake was complete";
+        // bad_certificate to certificate_unknown, and unknown_ca
+        case 42, 43, 44, 45, 46, 48 ->
+            "it aborted the handshake: check that it trusts the authority of this node's"
+                + " certificate, and uses a name in that certificate";
+        default -> "it aborted the TLS handshake with alert " + code;
+      };
+    }
+  }
+
   /**
    * Describes the failure in terms of the other side: "its certificate has expired". Empty if it
    * was not TLS that failed.
@@ -70,15 +93,9 @@ public final class TlsFailure {
         return known;
       }
     }
-    String message = String.valueOf(last.getMessage());
-    if (message.contains("AEAD cipher fragment (2)")
-        || message.contains("Unexpected plaintext alert")) {
-      // OpenSSL sends this alert of two bytes in plain text, where Java expects it encrypted.
-      // Java 17 and 25 complain in different words.
-      return "it aborted the handshake: check that it trusts the authority of this node's"
-          + " certificate, and uses a name in that certificate";
-    }
-    return "TLS failed: " + message;
+    return failure instanceof PlainAlertException alert
+        ? alert.reason()
+        : "TLS failed: " + last.getMessage();
   }
 
   private static @Nullable String known(Throwable cause) {

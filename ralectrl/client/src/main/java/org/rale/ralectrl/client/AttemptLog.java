@@ -60,8 +60,12 @@ final class AttemptLog {
       advice =
           "Run as raled's user or as a member of the socket's group, or specify a server with"
               + " --server.";
-    } else if (error instanceof TlsException) {
-      advice = "Check the certificates and TLS settings of both client and server.";
+    } else if (error instanceof TlsException tls) {
+      // A server that is busy or stopping also ends a handshake.
+      advice =
+          tls.fault() == TlsException.Fault.OTHER
+              ? "Try again. If the handshake keeps failing, see raled's log on that server."
+              : "Check the certificates and TLS settings of both client and server.";
     } else if (error instanceof Protocol.HttpReplyException) {
       advice = "Specify the node's dstore_port, usually 7401, instead of its http_port.";
     } else if (error instanceof UnknownHostException
