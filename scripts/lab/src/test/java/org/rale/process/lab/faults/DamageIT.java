@@ -78,7 +78,7 @@ class DamageIT {
         "insert into users select case i % 2 when 0 then upper(md5(i::text)) else md5(i::text) end from generate_series(1, 1000) i");
     upgradeSystem(cluster, upgraded);
     assertThat(upgraded.awaitProblem(ProblemCode.COLLATION_CHANGED).message())
-        .endsWith("the collation english");
+        .endsWith("the collation public.english");
 
     Runbook runbook =
         new Runbook("OPERATIONS.md", Map.of("node", upgraded.name(), "database", "postgres"));
@@ -89,7 +89,7 @@ class DamageIT {
                     + Server.AGENT_CONF
                     + "\n"
                     + runbook.commands(RUNBOOK, "an upgraded standby")))
-        .contains("the collation english");
+        .contains("the collation public.english");
     upgraded.awaitNoProblem(ProblemCode.COLLATION_CHANGED);
     assertThat(
             upgraded.sql(
