@@ -10,8 +10,10 @@
     node: "{{ rale_name | default(inventory_hostname_short) }}"
     is_server: "{{ not rale_witness | default(false) | bool }}"
     is_replaced: "{{ inventory_hostname == rale_replace | default('') }}"
-    node_options: --name {{ node | quote }} {{ '--address ' ~ rale_address | quote if rale_address is defined else '' }}
-    ralectrl: ralectrl --config /etc/rale/raled.conf --timeout 30
+    node_options: >-
+      --name {{ node | quote }} {{ '--address ' ~ rale_address | quote if rale_address is defined else '' }}
+      --timeout {{ rale_timeout | default(60) }}
+    ralectrl: ralectrl --config /etc/rale/raled.conf --timeout {{ rale_timeout | default(30) }}
     # The machines by the survey's exit code. One that is in none of these lists may be a member.
     answers: "{{ survey.results | selectattr('rc', 'defined') | list }}"
     serving: "{{ answers | selectattr('rc', 'eq', 0) | map(attribute='item') | list }}"
@@ -28,10 +30,17 @@
         that:
           - rale_package is defined and rale_package is abs and rale_package is file
           - rale_replace is undefined or rale_replace in ansible_play_hosts_all
-        fail_msg: rale_package must be the absolute path of the .deb, and rale_replace, if set, a machine of this run.
+          - rale_timeout is undefined or rale_timeout | string is match('[1-9][0-9]*$')
+          - >-
+            rale_postgresql_version is undefined
+            or (rale_postgresql_version | string is match('[1-9][0-9]*$') and rale_postgresql_version | int >= 14)
+        fail_msg: >-
+          rale_package must be the absolute path of the .deb, and rale_replace, if set, a machine of this run.
+          rale_timeout must be a whole number of seconds, and rale_postgresql_version a major version, 14 or later.
         quiet: true
 
-    # Delegation reaches the machines that --limit leaves out, and "raw" those without Python.
+    # Delegation reaches the machines that --limit leaves out, and "raw" those without Python. Since "raw" uses a
+    # terminal, its standard output also has the command's errors, and whatever sudo prints.
     - name: Survey all machines of the group
       ansible.builtin.raw: |
         if test -s /etc/rale/raled.conf.pending; then exit 20; fi
@@ -75,7 +84,7 @@
       when: serving | length > 0 and inventory_hostname in bare and not is_replaced
       block:
         - name: List the members
-          ansible.builtin.command: "{{ ralectrl }} LIST --output json"
+          ansible.builtin.raw: "{{ ralectrl }} LIST --output json"
           delegate_to: "{{ first }}"
           register: members
           check_mode: false
@@ -83,7 +92,7 @@
 
         - name: Refuse to replace a member unasked
           ansible.builtin.assert:
-            that: node not in (members.stdout | from_json).nodes | map(attribute='name')
+            that: node not in (members.stdout | regex_search('{.*}') | from_json).nodes | map(attribute='name')
             fail_msg: >-
               {{ node }} is a member, but this machine has none of its data. If the old machine is gone for good, add
               -e rale_replace={{ inventory_hostname }}.
@@ -106,7 +115,8 @@
         name: "{{ ['openssl'] + (server_packages if is_server else []) }}"
         cache_valid_time: 3600
       vars:
-        server_packages: "{{ ['postgresql'] + (['pgbackrest'] if rale_backup_repository is defined else []) }}"
+        postgresql: postgresql{{ '-' ~ rale_postgresql_version if rale_postgresql_version is defined else '' }}
+        server_packages: "{{ [postgresql] + (['pgbackrest'] if rale_backup_repository is defined else []) }}"
 
     - name: Copy RALE's package
       ansible.builtin.copy:
@@ -118,7 +128,7 @@
       ansible.builtin.apt:
         deb: /var/cache/rale.deb
 
-    # These results are hidden because they have tokens. Standard error has none, and is shown after a failure.
+    # These results are hidden because they have tokens. After a failure, only the error is shown.
     - name: Form the cluster
       block:
         - name: Found the cluster
@@ -129,7 +139,7 @@
           no_log: true
 
         - name: Get a token
-          ansible.builtin.command: "{{ ralectrl }} TOKEN --ttl 600"
+          ansible.builtin.raw: "{{ ralectrl }} TOKEN --ttl 600 --output json"
           delegate_to: "{{ first }}"
           when: joins
           register: token
@@ -139,7 +149,7 @@
         - name: Join the cluster
           ansible.builtin.command:
             cmd: ralectrl JOIN - {{ node_options }} {{ '--replace ' ~ node | quote if is_replaced else '' }} --output json
-            stdin: "{{ token.stdout }}"
+            stdin: "{{ (token.stdout | regex_search('{.*}') | from_json).token }}"
           when: joins
           register: join
           changed_when: join.rc == 0 and (join.stdout | from_json).changed
@@ -147,11 +157,24 @@
       rescue:
         - name: Show why the cluster was not formed
           ansible.builtin.fail:
-            msg: "{{ ansible_failed_result.stderr | default(ansible_failed_result.msg, true) }}"
+            msg: "{{ (token_error ~ error) | regex_replace('rale1[a-z0-9]{40,}', 'TOKEN') | trim }}"
+          vars:
+            token_error: "{{ token.stdout if token.rc | default(0) != 0 else '' }}"
+            error: "{{ ansible_failed_result.stderr | default(ansible_failed_result.msg, true) }}"
+
+    # Such a server keeps its programs, which "rale-pg upgrade" may have changed.
+    - name: Find the servers that are already set up
+      ansible.builtin.command: grep -qsi '^ *node *= *[^ ]' /etc/rale/rale-pg.conf
+      when: is_server and rale_postgresql_version is defined
+      register: configured
+      changed_when: false
+      failed_when: false
 
     # One at a time, so that the inventory's first server creates or adopts the database.
     - name: Start PostgreSQL
-      ansible.builtin.command: rale-pg setup --yes --output json
+      ansible.builtin.command: rale-pg setup --yes --output json {{ programs if configured.rc | default(0) != 0 else '' }}
+      vars:
+        programs: --bin-directory /usr/lib/postgresql/{{ rale_postgresql_version | default('') }}/bin
       when: is_server
       throttle: 1
       register: server

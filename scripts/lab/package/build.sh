@@ -37,7 +37,7 @@ debian() {
     --include='apt,systemd-sysv,procps,tzdata,netbase,ucf,locales,perl,libjson-perl,libreadline8,libpq5' \
     --customize-hook='mkdir -p "$1/srv/debs/partial" && APT_CONFIG=$MMDEBSTRAP_APT_CONFIG apt-get install -q -y \
       --download-only -o "Dir::Cache::archives=$1/srv/debs" postgresql openssl netcat-openbsd pgbackrest rpm \
-      patroni python3-etcd python3-idna etcd-server haproxy pgbouncer prometheus python3-apt' \
+      patroni python3-etcd python3-idna etcd-server haproxy pgbouncer prometheus python3-apt openssh-server sudo' \
     "$(codename)" "$root" "$root.list" || return
 
   cd "$root/srv/debs" || return
