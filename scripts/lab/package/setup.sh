@@ -91,6 +91,51 @@ page_opens() {
     $(printf dba:page-secret | base64) | timeout 60 openssl s_client -quiet -connect 127.0.0.1:2379 | grep 'Last failover'"
 }
 
+is_held() { [[ $(at "$1" systemctl show --value -p SubState "$2") == start-pre ]]; }
+
+# interrupt MACHINE UNIT COMMAND...: sends SIGINT to the command while it waits for the unit, which never starts.
+interrupt() {
+  local machine=$1 unit=$2 hold=/etc/systemd/system/$2.service.d/hold.conf job code=0
+  install -D -m 644 /dev/stdin "$work/machines/$machine$hold" <<<$'[Service]\nExecStartPre=sleep infinity'
+  at "$machine" systemctl daemon-reload
+  # A command in the background would ignore the signal.
+  at "$machine" env --default-signal=INT sh -c 'echo $$ >interrupted.pid && exec "$@"' sh "${@:3}" >"$work/output.$machine" 2>&1 &
+  job=$!
+  (within 180 is_held "$machine" "$unit") || fail "$3 did not start $unit: $(<"$work/output.$machine")"
+  at "$machine" kill -INT "$(<"$work/machines/$machine/root/interrupted.pid")"
+  wait $job || code=$?
+  cat "$work/output.$machine"
+  ((code == 130)) || fail "the interrupted $3 has ended with exit code $code"
+  at "$machine" sh -c "systemctl stop $unit && rm $hold && systemctl daemon-reload"
+}
+
+# follow_advice MACHINE: runs the command that the interrupted one has printed.
+follow_advice() {
+  local advice
+  said "$1" 'on this machine: '
+  advice=$(sed -n 's/.*on this machine: //p' "$work/output.$1")
+  run_script "$1" "${advice/TOKEN/<token>}"
+}
+
+# The part "more-runbooks" has a replacement that is not interrupted.
+replace_with_interruptions() {
+  apt_get pg1 install "$package" postgresql
+  interrupt pg1 raled ralectrl JOIN "${value[token@pg1]}" --replace pg1
+  ! tokens pg1 || fail 'JOIN has printed its token'
+  logged pg2 ralectrl STATUS
+  said pg2 'cluster_size=2'
+  capture pg2 ralectrl DOCTOR
+  inserts_go_on
+  follow_advice pg1
+  said pg1 'The cluster has 3 members'
+
+  interrupt pg1 rale-pg rale-pg setup --yes
+  follow_advice pg1
+  logged pg1 systemctl is-enabled rale-pg
+  healthy
+  within 60 at pg2 rale-pg check
+}
+
 failover() {
   [[ $(primary) == pg1 ]] || fail 'pg1 is not the primary'
   keep_keys pg1
@@ -109,6 +154,7 @@ failover() {
   boot pg1
   follow $page 'Replace the machine' 1
   value[token@pg1]=$(tokens pg2)
+  replace_with_interruptions
   follow $page 'Replace the machine' 2
   healthy
   page_opens

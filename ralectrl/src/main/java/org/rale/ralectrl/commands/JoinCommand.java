@@ -11,6 +11,9 @@ import org.rale.protocol.JsonLine;
 import org.rale.ralectrl.client.ConnectionSecurity;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.output.Output;
+import org.rale.ralectrl.output.Shell;
+import org.rale.ralectrl.output.ShutdownAction;
 import org.rale.ralectrl.setup.JoinClient;
 import org.rale.ralectrl.setup.Machine;
 import org.rale.ralectrl.setup.NodeFile;
@@ -68,7 +71,45 @@ final class JoinCommand implements Subcommand {
         arguments.has(REPLACE)
             ? SetupOptions.name(REPLACE.name(), arguments.text(REPLACE, ""))
             : null;
-    NodeSetup.run("JOIN", arguments, context, setup -> join(setup, token, replace));
+    NodeSetup.run(
+        "JOIN",
+        arguments,
+        context,
+        setup -> {
+          ShutdownAction onSignal = new ShutdownAction(() -> reportInterruption(setup, replace));
+          try {
+            join(setup, token, replace);
+          } finally {
+            onSignal.cancel();
+          }
+        });
+  }
+
+  private void reportInterruption(NodeSetup setup, @Nullable String replace) {
+    Output output = setup.context().output();
+    if (output.isJson()) {
+      return;
+    }
+    // The token is a secret, and standard error may be a log.
+    StringBuilder command = new StringBuilder("ralectrl JOIN TOKEN" + setup.configOption());
+    for (Option option : syntax().options()) {
+      String value = setup.options().arguments().text(option);
+      if (value != null) {
+        command.append(' ').append(option.name()).append(' ').append(Shell.word(value));
+      }
+    }
+    try {
+      output.warning(
+          replace == null
+              ? "interrupted; this machine may not be a member yet"
+              : "interrupted; "
+                  + replace
+                  + " may have been removed already, leaving the cluster one voter short");
+      output.hint("To finish, run on this machine: " + command);
+      output.hint("TOKEN is the same token, or a new one from ralectrl TOKEN on any member.");
+    } catch (IOException e) {
+      // After SIGHUP, there is no terminal to write to.
+    }
   }
 
   private static JoinToken token(String argument, CommandContext context)
@@ -107,7 +148,9 @@ final class JoinCommand implements Subcommand {
     Machine machine = setup.machine();
     Path authority = machine.tls("ca.crt");
     boolean hasAuthority = Files.exists(authority);
-    if (hasAuthority && !pins(token, authority) && !pins(token, machine.tls("ca.chain"))) {
+    boolean otherKeys =
+        hasAuthority && !pins(token, authority) && !pins(token, machine.tls("ca.chain"));
+    if (otherKeys && !wasNeverAdded(setup)) {
       throw NodeSetup.refusal(
           "this machine has the certificates of another cluster than the token's, or of a former"
               + " member",
@@ -115,7 +158,10 @@ final class JoinCommand implements Subcommand {
     }
     JoinClient members = new JoinClient(token, machine.timeout());
     String replaced = null;
-    if (setup.progress().step() != Step.ENTER || !setup.isConfigured() || !hasAuthority) {
+    if (setup.progress().step() != Step.ENTER
+        || !setup.isConfigured()
+        || !hasAuthority
+        || otherKeys) {
       if (setup.hasData()) {
         boolean started = setup.start();
         if (!setup.state().equals("no_cluster")) {
@@ -123,7 +169,7 @@ final class JoinCommand implements Subcommand {
           return;
         }
       }
-      replaced = writeFiles(setup, members, token, replace);
+      replaced = writeFiles(setup, members, token, replace, otherKeys);
     }
     NodeFile node = setup.startUnfinished();
     members.add(node, new NodeSecurity(machine.credentials(), machine.secrets()));
@@ -135,6 +181,21 @@ final class JoinCommand implements Subcommand {
     }
   }
 
+  /**
+   * Whether the machine's keys come from a JOIN that was interrupted before the node was added. The
+   * members may have rotated theirs since, and nothing depends on the old ones.
+   */
+  private static boolean wasNeverAdded(NodeSetup setup) throws Failure, IOException {
+    if (setup.progress().step() != (setup.isConfigured() ? Step.ENTER : Step.CLAIM)) {
+      return false;
+    }
+    if (!setup.hasData()) {
+      return true;
+    }
+    setup.start();
+    return setup.state().equals("no_cluster");
+  }
+
   private static boolean pins(JoinToken token, Path certificates) throws Failure {
     return Files.exists(certificates)
         && TlsContext.certificates(certificates).stream().anyMatch(token::pins);
@@ -142,7 +203,11 @@ final class JoinCommand implements Subcommand {
 
   /** Returns the name of the member that was removed, or null. */
   private static @Nullable String writeFiles(
-      NodeSetup setup, JoinClient members, JoinToken token, @Nullable String replace)
+      NodeSetup setup,
+      JoinClient members,
+      JoinToken token,
+      @Nullable String replace,
+      boolean otherKeys)
       throws Failure, IOException {
     Machine machine = setup.machine();
     setup.requireUnedited();
@@ -182,6 +247,10 @@ final class JoinCommand implements Subcommand {
       machine.setAside(setup.dataFile());
     }
     machine.makeDirectories(node.data());
+    if (otherKeys) {
+      machine.setAside(machine.tls("ca.chain"));
+      machine.setAside(machine.tls("ca.crt"));
+    }
     if (Files.notExists(machine.tls("ca.crt"))) {
       // Without its certificate, nothing shows that this key is the cluster's.
       machine.setAside(machine.tls("ca.key"));

@@ -2,6 +2,7 @@ package org.rale.process;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.rale.process.Machines.advice;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -172,6 +173,60 @@ class JoinIT {
     Files.move(directory.resolve("b"), directory.resolve("b.old"));
     String token = done("a", "TOKEN").text("token");
     assertThat(done("b", "JOIN", token, "--name=b").number("members")).isEqualTo(2);
+  }
+
+  @Test
+  @Tag("release")
+  void joinWithANewTokenFinishesAnInterruptedReplacement() throws Exception {
+    List<String> tokens = done("a", "INIT", "--address=127.0.0.1", "--name=a").texts("tokens");
+    done("b", "JOIN", tokens.get(0), "--name=b");
+    done("c", "JOIN", tokens.get(1), "--name=c");
+    done("a", "PUT", "k", "v");
+
+    kill("c");
+    interruptReplacement("same");
+    joinAsThird("same");
+    rotateAsAdvised();
+
+    // DOCTOR gives that advice at once, which makes the keys of the interrupted JOIN useless.
+    kill("same");
+    interruptReplacement("late");
+    rotateAsAdvised();
+    joinAsThird("late");
+    assertThat(directory.resolve("late/tls/ca.crt"))
+        .hasSameTextualContentAs(directory.resolve("a/tls/ca.crt"));
+
+    kill("late");
+    interruptReplacement("abandoned");
+    joinAsThird("fresh", "--name=c");
+    rotateAsAdvised();
+
+    // Although it finds nothing to remove, --replace still rotates the keys.
+    kill("fresh");
+    interruptReplacement("abandoned-too");
+    joinAsThird("last", "--name=c", "--replace=c");
+    assertThat(done("a", "STATUS").text("cluster_keys")).isEqualTo("current");
+  }
+
+  /** Leaves two voters: c is removed, but its successor cannot start. */
+  private void interruptReplacement(String node) throws Exception {
+    Path obstacle = Files.createDirectories(directory.resolve(node + "/raled.pid"));
+    String token = done("a", "TOKEN").text("token");
+    assertThat(at(node, "JOIN", token, "--name=c", "--replace=c").exitCode()).isEqualTo(1);
+    Files.delete(obstacle);
+    assertThat(done("a", "STATUS").number("cluster_size")).isEqualTo(2);
+  }
+
+  private void joinAsThird(String node, String... options) throws Exception {
+    List<String> words = new ArrayList<>(List.of("JOIN", done("a", "TOKEN").text("token")));
+    words.addAll(List.of(options));
+    assertThat(done(node, words.toArray(String[]::new)).number("members")).isEqualTo(3);
+    assertThat(done(node, "STATUS").text("node_name")).isEqualTo("c");
+    assertThat(done(node, "GET", "k").text("value")).isEqualTo("v");
+  }
+
+  private void rotateAsAdvised() throws Exception {
+    done("a", advice(at("a", "DOCTOR").out(), "ralectrl (ROTATE)"));
   }
 
   private void issue(String node) throws Exception {

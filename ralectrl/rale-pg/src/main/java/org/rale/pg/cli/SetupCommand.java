@@ -10,8 +10,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.rale.pg.config.Setting;
+import org.rale.pg.config.Settings;
 import org.rale.pg.setup.Setup;
 import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.output.Shell;
+import org.rale.ralectrl.output.ShutdownAction;
 import org.rale.ralectrl.syntax.Option;
 import org.rale.ralectrl.syntax.Syntax;
 import org.rale.ralectrl.syntax.ValueParser;
@@ -111,12 +114,34 @@ public final class SetupCommand implements Subcommand {
       if (arguments.has(DRY_RUN)) {
         output.print(Setup.planTakeover(arguments.config(), options(arguments), output, scripts));
       } else {
-        output.print(Setup.run(arguments.config(), options(arguments), output, scripts));
+        ShutdownAction onSignal = new ShutdownAction(() -> reportInterruption(arguments, terminal));
+        try {
+          output.print(Setup.run(arguments.config(), options(arguments), output, scripts));
+        } finally {
+          onSignal.cancel();
+        }
       }
     } catch (Failure e) {
       output.print(e);
       throw e;
     }
+  }
+
+  /** A running agent is no proof of a complete set-up: its unit may not be enabled yet. */
+  private void reportInterruption(Arguments arguments, Terminal terminal) {
+    StringBuilder command = new StringBuilder("rale-pg setup");
+    if (!arguments.config().equals(Path.of(Settings.DEFAULT_FILE))) {
+      command.append(" --config ").append(Shell.word(arguments.config().toString()));
+    }
+    for (Option option : syntax().options()) {
+      String value = arguments.options().get(option.name());
+      if (value != null) {
+        command.append(' ').append(option.name());
+        command.append(option.isFlag() ? "" : " " + Shell.word(value));
+      }
+    }
+    terminal.note("interrupted; nothing is undone, and an agent that was started keeps running");
+    terminal.note("to finish the set-up, run on this machine: " + command);
   }
 
   /** Returns the options with absolute paths, and with other values in their standard spelling. */
