@@ -1,8 +1,13 @@
 # shellcheck shell=bash
-# Follows the runbooks of docs/OPERATIONS.md on the cluster of docs/SETUP.md, while a client inserts rows.
+# Follows the manual's runbooks on the cluster of docs/SETUP.md, while a client inserts rows.
 # shellcheck disable=SC2034,SC2154 # variables of scripts/package-trial
 
-runbook() { follow docs/OPERATIONS.md "$@"; }
+# OPERATIONS.md repeats some headings of the other page as pointers, so it comes second.
+runbook() {
+  local book=docs/POSTGRESQL_RUNBOOKS.md
+  grep -qxF -e "## $1" -e "### $1" "$book" || book=docs/OPERATIONS.md
+  follow "$book" "$@"
+}
 
 # Names the machines as the page does.
 assign_roles() {
@@ -32,7 +37,7 @@ runbooks() {
   assign_roles
   logged witness ralectrl PUT runbook before
   logged witness ralectrl USER add reader --no-password
-  runbook 'Back up and restore'
+  runbook 'Back up the store'
   logged witness ralectrl PUT runbook after
 
   runbook Switchover
@@ -176,7 +181,7 @@ lose_the_majority() {
 restore_onto_bare_machines() {
   local machine
   assign_roles
-  runbook 'Back up and restore'
+  runbook 'Back up the store'
   for machine in "${machines[@]}"; do
     [[ $machine == witness ]] || at "$machine" systemctl stop rale-pg
     apt_get "$machine" purge rale

@@ -81,7 +81,8 @@ class DamageIT {
         .endsWith("the collation public.english");
 
     Runbook runbook =
-        new Runbook("OPERATIONS.md", Map.of("node", upgraded.name(), "database", "postgres"));
+        new Runbook(
+            "POSTGRESQL_RUNBOOKS.md", Map.of("node", upgraded.name(), "database", "postgres"));
     cluster.expectDisruption("switchover");
     assertThat(
             upgraded.shellAsRoot(
