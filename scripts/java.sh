@@ -58,3 +58,12 @@ sizes_heap() {
     *) return 1 ;;
   esac
 }
+
+# Sets resting to options for a daemon: without them, two of Java's threads wake five times a second for nothing.
+# Later releases may drop such diagnostic options.
+choose_resting() {
+  resting=
+  case ${java_version-} in
+    17 | 21) resting='-XX:+UnlockDiagnosticVMOptions -XX:AsyncDeflationInterval=10000 -XX:GuaranteedSafepointInterval=10000' ;;
+  esac
+}

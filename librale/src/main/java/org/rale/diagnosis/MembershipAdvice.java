@@ -20,7 +20,10 @@ record MembershipAdvice(Cluster cluster) {
     }
     return "Add a node: "
         + switch (enrollment()) {
-          case BY_TOKEN -> "ralectrl TOKEN" + where("") + " prints the command for it.";
+          case BY_TOKEN ->
+              "ralectrl TOKEN"
+                  + where("")
+                  + " prints a token for ralectrl JOIN on the new machine.";
           case KEY_NEEDED -> KEY.formatted("Add a node");
           case BY_HAND -> "configure and start raled on another machine, and run ralectrl ADD.";
         };
@@ -42,8 +45,8 @@ record MembershipAdvice(Cluster cluster) {
     if (Enrollment.of(node.status()) != Enrollment.BY_HAND) {
       return Cause.Step.of(
           (removed ? "" : "If ralectrl INIT or JOIN was interrupted there, repeat it. " + rejoin)
-              + "To add it to a cluster, run ralectrl TOKEN on a member, which prints the"
-              + " command.");
+              + "To add it to a cluster, run ralectrl TOKEN on a member, and ralectrl JOIN with"
+              + " that token on the node.");
     }
     return Cause.Step.of(
         removed
@@ -63,6 +66,8 @@ record MembershipAdvice(Cluster cluster) {
   List<Cause.Step> replaceServer(String name) {
     if (enrollment() == Enrollment.BY_TOKEN) {
       return StoreNodes.replacementByToken(nodes(Enrollment.BY_TOKEN).get(0).name(), name);
+    } else if (name.isEmpty()) {
+      return List.of(Cause.Step.of(add()));
     }
     return cluster.nodes().stream()
         .filter(node -> node.name().equals(name))

@@ -66,7 +66,8 @@ public record ArchiveBacklog(long timeline, long begin, long keepFrom, LsnRanges
       return state.has(Key.ARCHIVE_BACKLOG)
           ? List.of(
               Cause.Step.of(
-                  "The WAL archive may have later commits. If it has, restore a backup instead: see \"Restore by hand\" in OPERATIONS.md."))
+                  "The WAL archive may have later commits. If it has, restore a backup instead: see"
+                      + " \"Restore by hand\" in POSTGRESQL_RUNBOOKS.md."))
           : List.of();
     }
     long timeline = state.isRestored() ? 0 : state.position().timeline();
@@ -80,7 +81,8 @@ public record ArchiveBacklog(long timeline, long begin, long keepFrom, LsnRanges
             "The archive may have later commits. To see how far it reaches:",
             "rale-pg backup list"),
         new Cause.Step(
-            "Only if that is beyond the last commit of the new primary, keep applications away, and run after the failover:",
+            "Only if that is beyond the last commit of the new primary, keep applications away, and"
+                + " run after the failover:",
             commands));
   }
 }

@@ -29,9 +29,10 @@ record Remedies(ClusterState state, StoreNodes store) {
     List<Step> steps = new ArrayList<>();
     if (state.hasPrimary()
         && problems.stream().anyMatch(each -> each.code() == ProblemCode.STORE_TOO_FEW_VOTERS)) {
-      steps.addAll(forAddition());
+      steps.addAll(forAddition(" --name " + server + " --replace " + server));
       steps.add(
-          Step.of("If that machine replaces " + server + ", go on there with:", "rale-pg setup"));
+          Step.of(
+              "To make it the server " + server + " again, go on there with:", "rale-pg setup"));
       steps.add(
           Step.of(
               "If it is set up, and only its agent is stopped, run on " + server + ":",
@@ -75,14 +76,27 @@ record Remedies(ClusterState state, StoreNodes store) {
     return steps;
   }
 
-  private List<Step> forAddition() {
-    List<Step> steps = store.replacement().apply("");
-    return steps.isEmpty() ? StoreNodes.UNKNOWN.replacement().apply("") : steps;
+  /**
+   * @param options for JOIN. With --replace, it revokes the lost machine's keys even if that is no
+   *     member
+   */
+  private List<Step> forAddition(String options) {
+    return store.replacement().apply("").stream()
+        .map(
+            step ->
+                new Step(
+                    step.text(),
+                    step.commands().stream()
+                        .map(
+                            command ->
+                                command.equals(StoreNodes.JOIN) ? command + options : command)
+                        .toList()))
+        .toList();
   }
 
   List<Step> forProblem(Problem problem) {
     if (problem.code() == ProblemCode.STORE_TOO_FEW_VOTERS) {
-      return forAddition();
+      return forAddition("");
     }
     String there = problem.subject().isEmpty() ? "" : " on " + problem.subject();
     String hint =

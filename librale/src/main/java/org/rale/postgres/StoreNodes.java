@@ -15,6 +15,8 @@ import org.rale.request.NodeInfo;
  *     one, how to add a member
  */
 public record StoreNodes(List<Node> nodes, Function<String, List<Cause.Step>> replacement) {
+  static final String JOIN = "ralectrl JOIN TOKEN";
+
   public static final StoreNodes UNKNOWN = seenBy(Map.of(), List.of());
 
   /**
@@ -57,14 +59,12 @@ public record StoreNodes(List<Node> nodes, Function<String, List<Cause.Step>> re
     if (lost.isEmpty()) {
       return List.of(
           Cause.Step.of("To add a member, get a token on " + issuer + ":", "ralectrl TOKEN"),
-          Cause.Step.of("Then run on the new machine:", "ralectrl JOIN TOKEN"));
+          Cause.Step.of("Then run on the new machine:", JOIN));
     }
     return List.of(
         Cause.Step.of("If it is lost for good, get a token on " + issuer + ":", "ralectrl TOKEN"),
         Cause.Step.of(
-            "Then run on the new machine:",
-            "ralectrl JOIN TOKEN --replace " + lost,
-            "rale-pg setup"));
+            "Then run on the new machine:", JOIN + " --replace " + lost, "rale-pg setup"));
   }
 
   public List<Node> voters() {

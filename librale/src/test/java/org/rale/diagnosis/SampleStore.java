@@ -24,7 +24,8 @@ public record SampleStore(Cluster cluster, String doctor, String page, String re
   private static final String START_N3 =
       "Start n3 (10.0.0.3) or, if it is up, check the firewall and run there: \"systemctl start"
           + " raled\". If the machine is lost, run ralectrl ";
-  private static final String BY_TOKEN = "Add a node: ralectrl TOKEN prints the command for it.";
+  private static final String BY_TOKEN =
+      "Add a node: ralectrl TOKEN prints a token for ralectrl JOIN on the new machine.";
   private static final String MAKE_ROOM =
       "Delete keys, or raise max_size on all nodes and run rale-restart on each.";
 
@@ -127,7 +128,8 @@ public record SampleStore(Cluster cluster, String doctor, String page, String re
             of(TOKENS + ",state=removed"),
             "problem: n1 is in state removed",
             "BROKEN: n1 was removed from its cluster",
-            "To add it to a cluster, run ralectrl TOKEN on a member, which prints the command."),
+            "To add it to a cluster, run ralectrl TOKEN on a member, and ralectrl JOIN with that"
+                + " token on the node."),
         new SampleStore(
             of("memory_bytes=92160,memory_limit_bytes=102400,memory_warning=Add heap.", "", ""),
             "warning: the data has nearly reached its memory limit (90 kB of 100 kB)",

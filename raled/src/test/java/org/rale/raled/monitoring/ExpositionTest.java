@@ -135,6 +135,13 @@ class ExpositionTest {
   }
 
   @Test
+  void countsNearMisses() throws Exception {
+    table.reporting(Problem.of(ProblemCode.DISK_SLOW, "slow"));
+    assertThat(postgres(true))
+        .contains("freezes_total{server=\"pg1\"} 13.0", "challenges_total{server=\"pg1\"} 3.0");
+  }
+
+  @Test
   void exportsPostgresClusterMetrics() throws Exception {
     table
         .put("pg/main/server/pg3", "")

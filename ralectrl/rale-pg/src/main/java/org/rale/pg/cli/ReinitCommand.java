@@ -21,7 +21,8 @@ final class ReinitCommand extends ChangeCommand {
     return describe(
         "reinit",
         "replace this standby's data with a new clone",
-        "Its agent must be running. The standby stays in service unless the clone has room. Run it on that standby. ",
+        "Its agent must be running. The standby stays in service unless the clone has room. Run it"
+            + " on that standby. ",
         CommonOptions.IN_PLACE,
         CommonOptions.DRY_RUN,
         FORCE);

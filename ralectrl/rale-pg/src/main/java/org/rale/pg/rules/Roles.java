@@ -248,7 +248,8 @@ final class Roles {
       shutdown.begin(
           seen,
           health.mayBeFenced(seen)
-              ? "PostgreSQL has begun a shutdown while raled did not renew its short lease: see the messages of the guard"
+              ? "PostgreSQL has begun a shutdown while raled did not renew its short lease: see the"
+                  + " messages of the guard"
               : "PostgreSQL has begun a shutdown that rale-pg did not request");
     } else if (server instanceof Server.Standby standby
         && standby.replay() == Server.Replay.NEEDS_RESTART) {
@@ -260,7 +261,8 @@ final class Roles {
       out.report(
           ProblemCode.CONNECTION_REFUSED,
           "PostgreSQL refuses rale-pg's connection: " + refusing.detail(),
-          "see the server log, and check pg_hba.conf, the limits of connections, processes and memory, the load and pg_locks");
+          "see the server log, and check pg_hba.conf, the limits of connections, processes and"
+              + " memory, the load and pg_locks");
     }
     return out.hasActed();
   }

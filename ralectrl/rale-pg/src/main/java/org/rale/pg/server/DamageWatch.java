@@ -29,7 +29,8 @@ final class DamageWatch {
           .formatted(BadPages.EXPRESSION);
 
   private static final String REPAIR =
-      "PostgreSQL's log names them; run rale-pg reinit while this server is a standby of a sound primary";
+      "PostgreSQL's log names them; run rale-pg reinit while this server is a standby of a sound"
+          + " primary";
 
   private final DataDirectory data;
 

@@ -215,7 +215,8 @@ record DatabaseAdoption(Database database) {
     }
     cluster.warning(agentSettings).ifPresent(listener::warn);
     for (String unit : cluster.backupUnits()) {
-      listener.warn(unit + " no longer works: disable it, and back up as OPERATIONS.md describes");
+      listener.warn(
+          unit + " no longer works: disable it, and back up as POSTGRESQL_RUNBOOKS.md describes");
     }
   }
 

@@ -147,7 +147,8 @@ public final class Release {
               e.code(),
               e.text(),
               e.details(),
-              "Only the store can show that no other server will be promoted. If its machines cannot return, follow \"The majority is lost\" in OPERATIONS.md first.");
+              "Only the store can show that no other server will be promoted. If its machines"
+                  + " cannot return, follow \"The majority is lost\" in OPERATIONS.md first.");
     }
   }
 

@@ -59,8 +59,8 @@ public final class EndpointCheck {
               ? ""
               : endpoint.hasAnswered()
                   ? "it runs, but cannot serve: run ralectrl DOCTOR"
-                  : "start that machine and its raled or, if the address is wrong, correct the setting"
-                      + " \"rale\"");
+                  : "start that machine and its raled or, if the address is wrong, correct the"
+                      + " setting \"rale\"");
     }
     return Optional.empty();
   }

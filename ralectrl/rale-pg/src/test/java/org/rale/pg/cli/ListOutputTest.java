@@ -10,14 +10,19 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.rale.pg.admin.History;
 import org.rale.postgres.Address;
+import org.rale.postgres.Cause;
+import org.rale.postgres.Causes;
 import org.rale.postgres.ClusterState;
+import org.rale.postgres.Diagnosis;
 import org.rale.postgres.Entry;
 import org.rale.postgres.PrimaryChange;
+import org.rale.postgres.Problem;
 import org.rale.postgres.StoreNodes;
 
 /**
@@ -88,6 +93,37 @@ class ListOutputTest {
         .allMatch(line -> line.length() <= 80)
         .filteredOn(line -> line.matches("(WARNING|CRITICAL) .*"))
         .hasSize(name.equals("healthy") ? 0 : 1);
+  }
+
+  @Test
+  void halfFinishedReplacementIsOneCauseWithTheCommandsThatFinishIt() {
+    StoreNodes store =
+        new StoreNodes(
+            Stream.of("pg1", "witness")
+                .map(name -> new StoreNodes.Node(name, new Address(name, 7401), true, true, 0))
+                .toList(),
+            lost -> StoreNodes.replacementByToken("pg1", lost));
+    ClusterState state =
+        new ClusterState(
+            Map.of(
+                "primary",
+                new Entry(1, "pg1 a 1"),
+                "node/pg1",
+                new Entry(1, "id=a state=primary tl=1 lsn=9"),
+                "server/pg2",
+                new Entry(1, "conn=pg2:5432")),
+            null);
+    List<Problem> problems = new ArrayList<>(Diagnosis.of(state).problems());
+    problems.add(store.tooFewVoters().orElseThrow().about("pg1"));
+
+    List<Cause> causes = Causes.of(state, problems, store);
+    assertThat(causes).hasSize(1);
+    assertThat(causes.get(0).consequences())
+        .contains("The store has only two voters, and cannot lose either.");
+    assertThat(causes.get(0).remedy())
+        .flatMap(Cause.Step::commands)
+        .startsWith(
+            "ralectrl TOKEN", "ralectrl JOIN TOKEN --name pg2 --replace pg2", "rale-pg setup");
   }
 
   @Test

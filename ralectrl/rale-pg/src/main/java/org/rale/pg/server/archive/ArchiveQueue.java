@@ -29,7 +29,7 @@ final class ArchiveQueue {
   /**
    * So many failures in a row suggest that the archive is down, rather than that it has the files.
    */
-  private static final int LIKELY_DUPLICATES = 64;
+  private static final int LIKELY_DUPLICATES = 4;
 
   /** A row of pg_stat_archiver. */
   record Statistics(long archived, long failures, String lastFailed) {}

@@ -29,7 +29,8 @@ public final class BackgroundArchiving {
       """;
 
   private static final String STATISTICS =
-      "select archived_count as archived, failed_count as failures, last_failed_wal as last_failed from pg_stat_archiver";
+      "select archived_count as archived, failed_count as failures, last_failed_wal as last_failed"
+          + " from pg_stat_archiver";
 
   /** The pause after a step that has found nothing new grows with its cost. */
   private static final int FILES_PER_MS = 3;

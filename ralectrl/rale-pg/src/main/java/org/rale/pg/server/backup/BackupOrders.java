@@ -41,7 +41,7 @@ public final class BackupOrders {
       throw new OperationException(
           path
               + " names a repository host, which takes the backups itself: see \"Backups by hand\""
-              + " in OPERATIONS.md");
+              + " in POSTGRESQL_RUNBOOKS.md");
     }
     Catalog catalog = Repository.of(tools, policy).catalog();
     if (!catalog.databases().isEmpty() && !catalog.belongsTo(cluster.system())) {

@@ -455,7 +455,8 @@ public final class Repository implements ArchivedWal.Reader {
     String reason = output.error();
     if (output.code() == LOCK_HELD) {
       reason +=
-          ": another pgBackRest command, such as a backup, may be running; try again when it has ended";
+          ": another pgBackRest command, such as a backup, may be running; try again when it has"
+              + " ended";
     } else if (output.code() == NO_SERVER) {
       // Only the last warning says why pgBackRest has passed over the server.
       reason +=

@@ -158,8 +158,8 @@ public final class CloneCheck {
     if (found.isPresent()) {
       throw new OperationException(
           ("%s, so %s may have the only sound copy, and is not overwritten: switch over to a sound"
-                  + " server or, if the pages have been repaired since, run rale-pg reinit --in-place"
-                  + " --force")
+               + " server or, if the pages have been repaired since, run rale-pg reinit --in-place"
+               + " --force")
               .formatted(found.get(), host.settings().node()));
     }
   }

@@ -76,7 +76,8 @@ record SettingsReview(Host host, ClusterState cluster) {
         .filter(failure -> tryStore(present).isEmpty())
         .map(
             failure ->
-                "the agent would lose raled, without which no failover is possible, and a primary may stop: "
+                "the agent would lose raled, without which no failover is possible, and a primary"
+                    + " may stop: "
                     + failure);
   }
 

@@ -210,7 +210,8 @@ public final class SqlSession implements AutoCloseable {
         && !(cause instanceof ConnectException)
         && "08001".equals(e.getSQLState())) {
       return cause.getMessage()
-          + ", without a message from PostgreSQL, as when it is stopping or cannot start another process";
+          + ", without a message from PostgreSQL, as when it is stopping or cannot start another"
+          + " process";
     }
     return String.valueOf(server != null ? server.getMessage() : cause.getMessage());
   }

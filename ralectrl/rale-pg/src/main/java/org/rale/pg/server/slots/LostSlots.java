@@ -18,14 +18,12 @@ import org.rale.postgres.ProblemCode;
  * thread uses it.
  */
 final class LostSlots {
-  private final Host host;
   private final Path file;
 
   /** The last report of this standby's primary. */
   private Inventory former = Inventory.NONE;
 
   LostSlots(Host host) {
-    this.host = host;
     this.file = host.state("lost-slots");
   }
 
@@ -80,7 +78,8 @@ final class LostSlots {
             Problem.of(
                 ProblemCode.SLOT_LOST,
                 "the slot " + String.join(", ", lost) + " was lost when this server was promoted",
-                "create it on the primary and resynchronize its client or, if it is no longer needed, run rm "
+                "create it on the primary and resynchronize its client or, if it is no longer"
+                    + " needed, run rm "
                     + file));
   }
 }

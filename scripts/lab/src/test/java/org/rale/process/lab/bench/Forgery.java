@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
+import org.rale.process.lab.Machine;
 import org.rale.process.lab.Server;
 import org.rale.process.lab.Trait;
 
@@ -60,8 +61,8 @@ record Forgery(Server primary, int timeline) {
    * Lists the only backup again under earlier labels, and adds empty segments before the real ones.
    */
   void repository(String path, int backups, int segments) {
-    primary.write(
-        "segments",
+    write(
+        Machine.HOME + "/segments",
         LongStream.rangeClosed(1, segments)
             .mapToObj(back -> name(FIRST - back * SEGMENT))
             .map(name -> name.substring(0, 16) + "/" + name + "-" + "0".repeat(40) + ".gz\n")
@@ -84,8 +85,8 @@ record Forgery(Server primary, int timeline) {
     }
     // The last section has the checksum of the others, as JSON.
     lines.subList(lines.size() - 2, lines.size()).clear();
-    primary.write(
-        "checked.json",
+    write(
+        Machine.HOME + "/checked.json",
         lines.stream()
             .map(
                 line ->
@@ -96,7 +97,16 @@ record Forgery(Server primary, int timeline) {
             .replaceFirst("^},", "{"));
     String checksum = primary.shell("sha1sum checked.json").substring(0, 40);
     lines.addAll(List.of("[backrest]", "backrest-checksum=\"" + checksum + "\"\n"));
-    List.of(file, file + ".copy").forEach(each -> primary.write(each, String.join("\n", lines)));
+    List.of(file, file + ".copy").forEach(each -> write(each, String.join("\n", lines)));
+  }
+
+  /** The text is too long for a command line. */
+  private void write(String file, String text) {
+    try {
+      Files.writeString(primary.path(file), text);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   private String name(long lsn) {

@@ -45,8 +45,8 @@ final class Sizes {
     cluster.moveStoreLeader(primary);
 
     Fault quiet = cluster.load().rest();
-    // Java compiles, and the agents examine what has changed.
-    Fault.SELF_HEALING.healAfter(PERIOD);
+    // Java compiles, and the agents examine what has changed. New databases take several rounds.
+    Fault.SELF_HEALING.healAfter(PERIOD.multipliedBy(dimension == Dimension.DATABASES ? 3 : 1));
     Processes first = primary.agent();
     Processes second = standbys.get(0).agent();
     Duration firstBefore = first.processorTime();

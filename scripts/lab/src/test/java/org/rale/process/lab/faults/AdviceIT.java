@@ -106,7 +106,10 @@ class AdviceIT {
         .contains("ralectrl TOKEN", "ralectrl JOIN TOKEN");
     primary.ralePg("check").requireExit(1);
     Machine witness = cluster.witness();
-    primary.ralectrl("ADD", "3", witness.name(), witness.address(), "7400", "7401").require();
+    witness.stopRaled();
+    witness.shell("rm -rf store store.* tls");
+    String token = primary.shell("ralectrl --config " + Machine.RALED_CONF + " TOKEN 2>/dev/null");
+    witness.ralectrl("JOIN", token, "--address", witness.address()).require();
     cluster.store().awaitNoProblem(ProblemCode.STORE_TOO_FEW_VOTERS);
   }
 }

@@ -75,7 +75,8 @@ class DamageIT {
         "create collation english (locale = 'en_US.utf8')",
         "create collation unindexed (locale = 'en_US.utf8')",
         "create table users (name text collate english primary key, note text collate unindexed)",
-        "insert into users select case i % 2 when 0 then upper(md5(i::text)) else md5(i::text) end from generate_series(1, 1000) i");
+        "insert into users select case i % 2 when 0 then upper(md5(i::text)) else md5(i::text) end"
+            + " from generate_series(1, 1000) i");
     upgradeSystem(cluster, upgraded);
     assertThat(upgraded.awaitProblem(ProblemCode.COLLATION_CHANGED).message())
         .endsWith("the collation public.english");
