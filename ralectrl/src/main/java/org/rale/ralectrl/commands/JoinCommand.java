@@ -216,7 +216,10 @@ final class JoinCommand implements Subcommand {
     }
     NodeFile node = setup.plan(token.servers());
     boolean first = setup.progress().step() == Step.NONE;
-    setup.progress().begin(Step.CLAIM);
+    // Until the outdated keys are set aside, the next attempt must find the same step.
+    if (!otherKeys) {
+      setup.progress().begin(Step.CLAIM);
+    }
     AccessResponse.Admitted admitted;
     try {
       admitted =
@@ -250,6 +253,8 @@ final class JoinCommand implements Subcommand {
     if (otherKeys) {
       machine.setAside(machine.tls("ca.chain"));
       machine.setAside(machine.tls("ca.crt"));
+      setup.progress().begin(Step.CLAIM);
+      machine.setAside(machine.tls("secret"));
     }
     if (Files.notExists(machine.tls("ca.crt"))) {
       // Without its certificate, nothing shows that this key is the cluster's.

@@ -22,7 +22,7 @@ final class ReinitCommand extends ChangeCommand {
         "reinit",
         "replace this standby's data with a new clone",
         "Its agent must be running. The standby stays in service unless the clone has room. Run it"
-            + " on that standby. ",
+            + " on that standby.",
         CommonOptions.IN_PLACE,
         CommonOptions.DRY_RUN,
         FORCE);
@@ -41,7 +41,8 @@ final class ReinitCommand extends ChangeCommand {
       }
       reinit.request(plan, admin.state());
     } else if (dialog.arguments.has(CommonOptions.DRY_RUN)) {
-      reinit.checkBeside(dialog.arguments.has(FORCE));
+      // A trial copy would cost the primary a checkpoint.
+      reinit.checkBeside(/* force= */ true);
       dialog.show(
           List.of(
               "Stop %s, and clone the primary beside its data, which stay until the clone works."

@@ -77,7 +77,9 @@ final class LostSlots {
         : Optional.of(
             Problem.of(
                 ProblemCode.SLOT_LOST,
-                "the slot " + String.join(", ", lost) + " was lost when this server was promoted",
+                "the slot "
+                    + String.join(", ", lost)
+                    + " was missing when this server was promoted",
                 "create it on the primary and resynchronize its client or, if it is no longer"
                     + " needed, run rm "
                     + file));

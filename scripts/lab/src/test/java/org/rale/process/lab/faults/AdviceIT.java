@@ -78,7 +78,7 @@ class AdviceIT {
     former.sql("select pg_create_logical_replication_slot('cdc', 'pgoutput')");
     Advice.on(former, "cdc would be missing");
     cluster.switchOver();
-    Advice.on(former, "cdc was lost").follow("rm ");
+    Advice.on(former, "cdc was missing").follow("rm ");
   }
 
   @ClusterTest
