@@ -186,7 +186,10 @@ class ClusterElectionTest {
     ManualCluster cluster = ManualCluster.of(1, 2, 3);
     cluster.cutOff(3);
     cluster.elect(1);
-    cluster.elect(2);
+    // After a pause it would be elected again, since nobody could replace it.
+    cluster.step(1, new Input.Transfer(1, 2));
+    cluster.run(HEARTBEAT);
+    assertThat(cluster.leader()).isEqualTo(2);
     assertThat(cluster.raft(3).term()).isZero();
     cluster.heal();
     cluster.stop(2);

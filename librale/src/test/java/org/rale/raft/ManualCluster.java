@@ -372,9 +372,6 @@ final class ManualCluster {
     for (int other : hosts.keySet()) {
       if (other != id && host(other).up && raft(other).role() == Role.LEADER) {
         step(other, new Input.Woke(Node.TIMEOUT_MAX));
-        // One that could not have been replaced campaigns at once.
-        network.removeIf(
-            packet -> packet.from() == other && packet.is(Message.PreVoteRequest.class));
       }
     }
     for (int i = 0; i < 10 && raft(id).role() != Role.LEADER; i++) {
