@@ -132,12 +132,6 @@
       <artifactId>prometheus-metrics-exposition-textformats</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.rale</groupId>
-      <artifactId>librale</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>
@@ -200,6 +194,17 @@
               <!-- Only when they have changed, not with every change of librale. -->
               <useIncrementalCompilation>false</useIncrementalCompilation>
               <compilerArgs combine.self="override" />
+            </configuration>
+          </execution>
+          <!-- The sample states that DOCTOR's tests use too. librale's test jar can't be a dependency: the
+               protobuf plugin would look for it even in "mvn compile". -->
+          <execution>
+            <id>default-testCompile</id>
+            <configuration>
+              <compileSourceRoots>
+                <compileSourceRoot>${project.build.testSourceDirectory}</compileSourceRoot>
+                <compileSourceRoot>${project.parent.basedir}/librale/src/test/java/org/rale/diagnosis</compileSourceRoot>
+              </compileSourceRoots>
             </configuration>
           </execution>
         </executions>
