@@ -27,13 +27,14 @@ final class ArchiveJobIT {
   void startPrimary(TestCluster cluster) throws Exception {
     archive = cluster.shared("archive");
     former = cluster.primary(Layout.PLAIN, "archive_mode = on");
-    former.await("it has recorded its backlog", () -> cluster.state().has(Key.ARCHIVE_BACKLOG));
+    former.awaitBackground(
+        "it has recorded its backlog", () -> cluster.state().has(Key.ARCHIVE_BACKLOG));
   }
 
   @Test
   void successorArchivesInheritedWalAndAHistoryForEachNumber(TestCluster cluster) throws Exception {
     TestServer successor = cluster.standbyOf(former);
-    successor.await(
+    successor.awaitBackground(
         "it retains WAL for the archive",
         () ->
             successor
@@ -59,7 +60,7 @@ final class ArchiveJobIT {
     byte[] content = Files.readAllBytes(former.data().file("pg_wal/" + segment));
     TestServer successor = cluster.standbyOf(former);
     failOverTo(successor, 2);
-    successor.await(
+    successor.awaitBackground(
         "it reports the gap", () -> successor.warnings().contains(ProblemCode.ARCHIVE_GAP));
 
     former.complete(
