@@ -17,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.rale.pg.host.DataDirectory;
 import org.rale.pg.host.DataLayout;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
@@ -103,6 +104,21 @@ final class ReplacementTest {
         .matches(kept -> kept.startsWith(real.getParent()));
     assertThat(home.resolve("volume/real.replaced/PG_VERSION")).exists();
     assertThatThrownBy(new Staging(host)::requireExchangeable).hasMessageContaining("is a link");
+  }
+
+  @Test
+  void linkedDataDirectoryReturnsAfterACrashBetweenTheRenames() throws Exception {
+    Path real = Files.move(data, Files.createDirectory(home.resolve("volume")).resolve("real"));
+    Files.createSymbolicLink(data, home.relativize(real));
+    Path file = write(data.resolve("rows"), "old");
+    database(replacement.begin(false));
+    write(data.resolve(DataDirectory.REPLACED_MARK), host.data().version());
+    Files.move(real, home.resolve("volume/real.replaced"));
+
+    new Replacement(host).recover();
+
+    assertThat(data.toRealPath()).isEqualTo(real);
+    assertThat(file).hasContent("old");
   }
 
   @Test
