@@ -2,7 +2,6 @@
 # Follows the manual's runbooks on the cluster of docs/SETUP.md, while a client inserts rows.
 # shellcheck disable=SC2034,SC2154 # variables of scripts/package-trial
 
-# OPERATIONS.md repeats some headings of the other page as pointers, so it comes second.
 runbook() {
   local book=docs/POSTGRESQL_RUNBOOKS.md
   grep -qxF -e "## $1" -e "### $1" "$book" || book=docs/OPERATIONS.md
