@@ -78,7 +78,7 @@ public record ForcedFailover(ClusterState state, Member target) {
     }
     if (state.isRestored()) {
       lines.add("Stop each missing server first: it may still be running as the primary.");
-    } else if (state.term() != 0) {
+    } else if (mayHaveShortLease(state)) {
       lines.add(
           "Failover is fast, so "
               + state.syncPrimary()
@@ -90,6 +90,14 @@ public record ForcedFailover(ClusterState state, Member target) {
       step.commands().forEach(command -> lines.add("    " + command));
     }
     return lines;
+  }
+
+  /** A standby grants it before the key has a term (P-09). */
+  private static boolean mayHaveShortLease(ClusterState state) {
+    return state.term() != 0
+        || (state.members().stream().anyMatch(Member::fast)
+            && state.missing().contains(state.syncPrimary())
+            && state.servers().size() > 2);
   }
 
   private static void addReports(List<String> lines, ClusterState state, Position has) {

@@ -170,18 +170,23 @@ final class FastFailover {
   private void trustPrimary(
       Observation seen, Server.Standby standby, @Nullable Challenge challenge) {
     if (challenge == null) {
-      grant.set(seen, standby, isTermOpen(seen) || mayBeNamed(seen, standby) ? seen.token() : 0);
+      grant.set(seen, standby, isTermOpen(seen) || mayGetTerm(seen, standby) ? seen.token() : 0);
     } else if (seen.cluster().challenger().equals(seen.node())) {
       out.write(seen, Update.NONE.ifUnchanged(seen.cluster(), Key.SUSPECT).delete(Key.SUSPECT));
     }
   }
 
-  /** A primary that is alone asks for the grant before it names a standby. */
-  private static boolean mayBeNamed(Observation seen, Server.Standby standby) {
+  /** The primary asks for the grant before it writes a term. */
+  private static boolean mayGetTerm(Observation seen, Server.Standby standby) {
+    Quorum named = seen.cluster().quorum();
+    // A grant for which no term will come would only delay this standby's promotion.
+    boolean awaitsTerm =
+        named.contains(seen.node()) && seen.cluster().members().stream().allMatch(Member::fast);
     return seen.policy().fast()
         && seen.policy().mayLead()
         && standby.streaming()
-        && seen.cluster().quorum().isEmpty()
+        && seen.cluster().term() == 0
+        && (named.isEmpty() || awaitsTerm)
         && seen.cluster().syncPrimary().equals(seen.cluster().holder());
   }
 

@@ -10,16 +10,32 @@ import org.rale.postgres.Quorum;
  * @param bridge what the key may promise under both the old and the new setting
  * @param fast whether failover is to be fast
  * @param term the term to record; 0 unless failover is fast
+ * @param bridgeTerm the term to record with the bridge
  */
 record QuorumChange(
-    Quorum recorded, boolean enforced, Quorum bridge, Quorum wanted, boolean fast, long term) {
+    Quorum recorded,
+    boolean enforced,
+    Quorum bridge,
+    Quorum wanted,
+    boolean fast,
+    long term,
+    long bridgeTerm) {
 
   static QuorumChange of(
       Observation seen, Quorum recorded, boolean enforced, Quorum wanted, boolean fast) {
     boolean wasFast = seen.cluster().term() != 0;
     boolean keepsPromise = enforced && fast == wasFast && (fast || wanted.equals(recorded));
     Quorum bridge = keepsPromise ? recorded.union(wanted) : Quorum.NONE;
-    return new QuorumChange(recorded, enforced, bridge, wanted, fast, fast ? seen.token() : 0);
+    long term = fast ? seen.token() : 0;
+    return new QuorumChange(recorded, enforced, bridge, wanted, fast, term, term);
+  }
+
+  /**
+   * Begins or ends fast failover while the key goes on naming its one standby, which can thus
+   * replace the primary at any moment. Other standbys join afterwards.
+   */
+  static QuorumChange ofTermOnly(Observation seen, Quorum enforced, boolean fast) {
+    return new QuorumChange(enforced, true, enforced, enforced, fast, fast ? seen.token() : 0, 0);
   }
 
   boolean altersQuorum() {
@@ -33,7 +49,7 @@ record QuorumChange(
 
   /** Returns whether the weakened key is the final one, so that no standby has to catch up. */
   boolean endsWithBridge() {
-    return wanted.equals(bridge);
+    return wanted.equals(bridge) && term == bridgeTerm;
   }
 
   /** Returns whether commits are going to wait for more standbys than the bridge promises. */
@@ -43,6 +59,6 @@ record QuorumChange(
 
   /** Returns whether any standby could grant the short lease, during the change or after it. */
   boolean hasGrantors() {
-    return !bridge.isEmpty() || (fast && !wanted.isEmpty());
+    return fast && !wanted.isEmpty();
   }
 }

@@ -45,7 +45,7 @@ public final class StandbyChoice {
       boolean fast) {
     List<String> standbys = standbys(seen.cluster(), primary);
     standbys.removeIf(name -> isBarredByZone(seen, name));
-    // The key is empty for a moment whenever fast failover begins or ends.
+    // The key can be empty for a moment when fast failover begins or ends.
     Quorum awaited = Quorum.parseNames(primary.syncNames());
     standbys.removeIf(
         name ->

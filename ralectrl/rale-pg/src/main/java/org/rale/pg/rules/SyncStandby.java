@@ -67,6 +67,7 @@ final class SyncStandby {
   private final Receivers receivers;
   private final StandbyProgress progress;
   private final SyncSetting setting;
+  private final Grantors grantors;
   private final StandIn standIn;
   private final CommitDeadline deadline;
   private final StateMachine<Phase> phase;
@@ -95,6 +96,7 @@ final class SyncStandby {
     health = parts.health;
     receivers = parts.receivers;
     setting = parts.syncSetting;
+    grantors = new Grantors(out, receivers, progress);
     standIn = new StandIn(out);
     deadline = new CommitDeadline(health);
     phase = new StateMachine<>(out, new Idle());
@@ -119,7 +121,7 @@ final class SyncStandby {
     Quorum bridge = change.bridge();
     if (mustWeakenKey(seen, primary, change, names)) {
       long acknowledged = AcknowledgedWal.end(seen, primary, bridge);
-      weakenKey(seen, change.recorded(), bridge, change.term(), acknowledged);
+      weakenKey(seen, change.recorded(), bridge, change.bridgeTerm(), acknowledged);
       return false;
     }
     if (blocksCommits(seen, change)) {
@@ -167,13 +169,15 @@ final class SyncStandby {
         enforces(primary.syncNames(), recorded)
             && enforces(primary.syncNamesInFile(), recorded)
             && recorded.standbys().stream().noneMatch(name -> receivers.isDisputed(seen, name));
-    boolean fast = isFast(seen) && !lacksGrantors(seen, primary, recorded);
+    boolean fast = grantors.suffice(seen, primary, recorded);
     if (enforced && !recorded.isEmpty()) {
       // The agent that named these standbys has made sure of it, whatever its release.
       setting.confirm(setting.mark());
     }
     Quorum wanted = StandbyChoice.pick(seen, primary, receivers, progress, recorded, fast);
-    return QuorumChange.of(seen, recorded, enforced, wanted, fast);
+    return enforced && Grantors.staysNamed(seen, primary, recorded, wanted, fast)
+        ? QuorumChange.ofTermOnly(seen, recorded, fast)
+        : QuorumChange.of(seen, recorded, enforced, wanted, fast);
   }
 
   private static Quorum recorded(Observation seen) {
@@ -219,7 +223,7 @@ final class SyncStandby {
       Observation seen, Server.Primary primary, QuorumChange change, String names) {
     Entry sync = seen.cluster().get(Key.SYNC);
     boolean keyIsOutdated =
-        !sync.value().equals(change.bridge().encode(seen.node(), change.term()))
+        !sync.value().equals(change.bridge().encode(seen.node(), change.bridgeTerm()))
             || seen.cluster().position().timeline() != seen.position().timeline();
     boolean earlierWriteMayArrive = sync.revision() != weakenedRevision;
     boolean settingMustChange = !isSettled(primary, names);
@@ -276,51 +280,6 @@ final class SyncStandby {
     return !out.hasWrite();
   }
 
-  /** Returns whether every running agent takes part in fast failover. */
-  private boolean isFast(Observation seen) {
-    if (!seen.policy().fast()) {
-      return false;
-    }
-    for (Member member : seen.cluster().members()) {
-      if (!member.fast() && !member.name().equals(seen.node())) {
-        out.report(
-            ProblemCode.FAST_FAILOVER_INACTIVE,
-            "fast failover is not in effect",
-            "set failover to fast on " + member.name() + ", or upgrade its agent");
-        return false;
-      }
-    }
-    return true;
-  }
-
-  /**
-   * Returns whether the standbys acknowledge commits, but could not renew the short lease. Every
-   * delay of the store would then freeze a healthy primary. A standby that has stalled is handled
-   * as such.
-   */
-  private boolean lacksGrantors(Observation seen, Server.Primary primary, Quorum recorded) {
-    if (primary.unreachable().isEmpty()
-        && seen.cluster().members().stream().noneMatch(SyncStandby::isWarm)) {
-      return false;
-    }
-    Quorum quorum = StandbyChoice.pick(seen, primary, receivers, progress, recorded, true);
-    int grantors = 0;
-    for (String name : quorum.standbys()) {
-      Member member = seen.cluster().member(name);
-      if (member == null
-          || member.address() == null
-          || !(isWarm(member) || primary.unreachable().contains(member.address()))
-          || (seen.cluster().term() != 0 && progress.isStalled(name))) {
-        grantors++;
-      }
-    }
-    return !quorum.isEmpty() && grantors < quorum.required();
-  }
-
-  private static boolean isWarm(Member member) {
-    return member.state() == Member.State.REPLICA && !member.isHotStandby();
-  }
-
   /** Returns whether enough standbys of the quorum stream, according to their agents. */
   private static boolean isStreaming(Observation seen, Quorum recorded) {
     int streaming = 0;
@@ -351,7 +310,7 @@ final class SyncStandby {
         AcknowledgedWal.withPosition(seen, Protocol.promise(seen, bridge, term), acknowledged),
         later -> {
           weakenedRevision = later.cluster().get(Key.SYNC).revision();
-          if (bridge.isEmpty() && later.cluster().term() == 0) {
+          if ((bridge.isEmpty() || term == 0) && later.cluster().term() == 0) {
             shortLease.end();
           }
           if (!recorded.equals(bridge)) {

@@ -28,7 +28,7 @@
  *   <li>P-06: {@code Eligibility}, {@code AcknowledgedWal}, {@code Switchover}
  *   <li>P-07: {@code Repair}
  *   <li>P-08: {@code Joining}, {@code PrimaryLock}
- *   <li>P-09: {@code ShortLease}, {@code FastFailover}
+ *   <li>P-09: {@code ShortLease}, {@code Grantors}, {@code FastFailover}
  *   <li>P-10: {@code FastFailover}, {@code Quorum}
  *   <li>P-11: {@code Restoring}, {@code PrimaryLock}
  *   <li>P-12: {@code StandbyProgress}, {@code Witnesses}, {@code DiskHealth}, {@code Resignation}

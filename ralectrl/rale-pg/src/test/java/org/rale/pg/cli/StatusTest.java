@@ -95,6 +95,19 @@ class StatusTest {
   }
 
   @Test
+  void forcedFailoverWarnsOfGrantThatPrecedesTheTerm() {
+    assertThat(consequencesOfForcingPg2(" fast=1", "server/pg3=")).contains("Stop it first");
+    assertThat(consequencesOfForcingPg2(" fast=1", "server/pg3")).doesNotContain("Stop it first");
+    assertThat(consequencesOfForcingPg2("", "server/pg3=")).doesNotContain("Stop it first");
+  }
+
+  private static String consequencesOfForcingPg2(String fields, String thirdServer) {
+    ClusterState state =
+        States.of("sync=pg1 -", "server/pg1=", "server/pg2=", thirdServer, STANDBY + fields);
+    return String.join(" ", new ForcedFailover(state, state.member("pg2")).consequences());
+  }
+
+  @Test
   void durabilityExceptionsAreShownInsteadOfClaimingThatEveryCommitIsSynchronous() {
     String sync = "sync=pg1 any1(pg2) term=7";
     StatusOutput status = status(healthy(sync, PRIMARY + " risks=role:batch"));
