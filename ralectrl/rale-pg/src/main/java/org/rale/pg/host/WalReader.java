@@ -20,13 +20,16 @@ import org.rale.postgres.Position;
  */
 public final class WalReader {
   // XLogPageHeaderData
+  private static final int PAGE_MAGIC = 0;
   private static final int PAGE_FLAGS = 2;
   private static final int PAGE_ADDRESS = 8;
   private static final int PAGE_REMAINDER = 16;
   private static final int SHORT_HEADER = 24;
   private static final int LONG_HEADER = 40;
   private static final int CONTINUES_RECORD = 1;
-  private static final int OVERWRITES_RECORD = 8;
+  private static final int OVERWRITES_RECORD_UNTIL_18 = 8;
+  private static final int OVERWRITES_RECORD = 4;
+  private static final int MAGIC_OF_18 = 0xD118;
 
   // XLogRecord
   private static final int RECORD_PREVIOUS = 8;
@@ -155,7 +158,7 @@ public final class WalReader {
       if (offset == 0) {
         int flags = page.getShort(PAGE_FLAGS);
         // After a crash, a primary abandons an incomplete record, and goes on in the next page.
-        left = (flags & OVERWRITES_RECORD) != 0 ? 0 : left;
+        left = (flags & overwriteFlag()) != 0 ? 0 : left;
         if (left != ((flags & CONTINUES_RECORD) != 0 ? page.getInt(PAGE_REMAINDER) : 0)) {
           return false;
         }
@@ -189,6 +192,11 @@ public final class WalReader {
     lastRecord = start;
     end = position + Math.floorMod(-position, endsSegment ? segments.size() : Long.BYTES);
     return true;
+  }
+
+  /** PostgreSQL 19 has moved it to a bit that earlier versions set on almost every page. */
+  private int overwriteFlag() {
+    return page.getChar(PAGE_MAGIC) > MAGIC_OF_18 ? OVERWRITES_RECORD : OVERWRITES_RECORD_UNTIL_18;
   }
 
   /** Returns false if the page is zero, or left over from the file's earlier use. */
