@@ -49,7 +49,7 @@ final class SessionPriority implements Runnable {
   private static final Pattern ESSENTIAL =
       Pattern.compile(
           "(walsender|walreceiver|walwriter|startup|checkpointer|background writer|archiver|logger"
-              + "|io worker)( |$)");
+              + "|syslogger|io worker)( |$)");
 
   /** The reader itself is running, so 0 means that a sandbox does not count. */
   private static final Pattern RUNNABLE = Pattern.compile(" ([1-9]\\d{0,8})/");

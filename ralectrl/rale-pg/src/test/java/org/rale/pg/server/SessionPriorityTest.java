@@ -32,6 +32,7 @@ class SessionPriorityTest {
     "postgres: a: parallel worker for PID 7, true",
     "postgres: a: walsender replicator 10.0.0.2(5) idle, false",
     "postgres: a: walwriter, false",
+    "postgres: a: syslogger, false",
     "/usr/bin/postgres -D data, false"
   })
   void onlyClientBackendsAndParallelWorkersAreChosenForRenicing(String title, boolean lowered) {

@@ -111,7 +111,7 @@ public final class Postmaster {
 
   /** These children have no shared memory, so pg_stat_activity omits them. */
   public boolean isLoggerOrCollector(long child) {
-    return title(child).strip().matches("logger|stats collector");
+    return title(child).strip().matches("(sys)?logger|stats collector");
   }
 
   /** Requests a promotion as pg_ctl does, without SQL. Returns false if no signal was sent. */
