@@ -262,12 +262,16 @@ public record Settings(
     return login.toString();
   }
 
-  /** Returns the settings that the agent passes to PostgreSQL, each as {@code name=value}. */
-  public List<String> serverOptions() {
+  /** Returns the settings that the agent passes to this version, each as {@code name=value}. */
+  public List<String> serverOptions(int version) {
     List<String> options = new ArrayList<>(sslOptions());
     // A standby learns from pg_stat_activity when the primary's guard last called.
     if (policy.fast()) {
       options.add("track_activities=on");
+    }
+    // A successor needs the shutdown record (P-06). The agent itself ends senders that lag.
+    if (version >= 19) {
+      options.add("wal_sender_shutdown_timeout=-1");
     }
     String ttl = policy.ttlMs() + "ms";
     options.addAll(

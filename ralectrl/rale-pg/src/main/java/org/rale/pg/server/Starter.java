@@ -225,7 +225,7 @@ final class Starter {
     }
     RecoveryTarget.SETTINGS.forEach(name -> options.add(name + "="));
     options.add(SIGNATURE);
-    options.addAll(settings.serverOptions());
+    options.addAll(settings.serverOptions(host.version()));
     List<String> command = new ArrayList<>();
     command.addAll(List.of(host.program("postgres"), "-D", data.path().toString()));
     options.forEach(option -> command.addAll(List.of("-c", option)));

@@ -75,7 +75,8 @@ record AdoptionReview(
       draft.chooseStrict();
     }
     Settings agent = draft.settings();
-    List<EffectiveSettings.Change> changes = before.changesAtStart(database, agent.serverOptions());
+    List<EffectiveSettings.Change> changes =
+        before.changesAtStart(database, agent.serverOptions(database.programs().version()));
     List<String> losses = new ArrayList<>(guarantee.weakenedBy(agent.policy().mode(), changes));
     if (guarantee.namesReceivers() && database.isRunning()) {
       for (String receiver : database.rows(RECEIVERS)) {

@@ -71,7 +71,7 @@ final class AgentSettingsFuzzTest {
                   settings.dataDirectory().toString(),
                   settings.stateDirectory().toString()))
           .allMatch(word -> word.matches(NEEDS_NO_QUOTING));
-      assertThat(settings.serverOptions()).noneMatch(option -> option.contains("\n"));
+      assertThat(settings.serverOptions(19)).noneMatch(option -> option.contains("\n"));
     } catch (Failure e) {
       assertThat(e.exitCode()).isEqualTo(2);
       assertThat(e.sentence()).as("the message with its detail or hint").isNotEqualTo(e.text());

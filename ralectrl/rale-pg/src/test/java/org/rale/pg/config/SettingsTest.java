@@ -69,6 +69,14 @@ class SettingsTest {
   }
 
   @Test
+  void P_06_shutdownTimeoutOfWalSendersIsDisabledInVersionsThatHaveIt() throws Exception {
+    Settings settings = Settings.read(file(""));
+
+    assertThat(settings.serverOptions(19)).contains("wal_sender_shutdown_timeout=-1");
+    assertThat(settings.serverOptions(18)).noneMatch(option -> option.contains("shutdown"));
+  }
+
+  @Test
   void codeThatCannotBeAcceptedIsIgnoredWithAWarning() throws Exception {
     ClusterSettings read =
         Settings.read(file("accepted_warnings = no_primary, replay_paused, of_tomorrow:x"))

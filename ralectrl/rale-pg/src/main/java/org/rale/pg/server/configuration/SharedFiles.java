@@ -174,7 +174,8 @@ public final class SharedFiles {
   private List<LocalValue> localValues(SharedConfiguration shared) throws IOException {
     ServerConfiguration files = keeper.settings();
     AutoConf altered = host.data().autoConf();
-    Map<String, String> commandLine = SharedEffect.byName(host.settings().serverOptions());
+    Map<String, String> commandLine =
+        SharedEffect.byName(host.settings().serverOptions(host.version()));
     List<LocalValue> found = new ArrayList<>();
     shared
         .settings()
