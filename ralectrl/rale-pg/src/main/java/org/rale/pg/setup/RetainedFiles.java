@@ -102,6 +102,7 @@ final class RetainedFiles {
     List<Path> files = new ArrayList<>(configuration.files());
     files.add(configuration.path("hba_file", data, "pg_hba.conf"));
     files.add(configuration.path("ident_file", data, "pg_ident.conf"));
+    files.add(configuration.path("hosts_file", data, "pg_hosts.conf"));
     for (Path entry : Stream.concat(Disk.list(data).stream(), files.stream()).toList()) {
       if (entry.startsWith(data) && Files.isSymbolicLink(entry) && belongsToRale(entry)) {
         if (files.contains(entry) || Files.isRegularFile(entry)) {

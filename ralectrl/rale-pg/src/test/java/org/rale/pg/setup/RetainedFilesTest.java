@@ -41,6 +41,7 @@ class RetainedFilesTest implements SetupListener {
     write("rale/conf.d/a.conf", "include '../more'\n");
     write("rale/more", "restore_command = '~/rale/fetch'\n");
     write("rale/fetch", "#!/bin/sh\ncat ~/rale/names\n");
+    write("data/pg_hosts.conf", "* ~/own/a.crt ~/rale/names\n");
     write("rale/rules", "local all @~/rale/names peer\n");
     for (String name : List.of("rale/names", "etc/pgpass", "own/a.crt")) {
       write(name, name);
@@ -58,6 +59,7 @@ class RetainedFilesTest implements SetupListener {
     assertThat(names).hasContent("rale/names");
     assertThat(after.path("restore_command", data, "")).content().contains("cat " + names);
     assertThat(data.resolve("pg_hba.conf")).content().contains("@" + names);
+    assertThat(data.resolve("pg_hosts.conf")).content().contains(" " + names);
     assertThat(Path.of(after.value("primary_conninfo").split("=")[1])).hasContent("etc/pgpass");
     assertThat(after.value("ssl_cert_file")).isEqualTo(home + "/own/a.crt");
     assertThat(warnings).isEmpty();
