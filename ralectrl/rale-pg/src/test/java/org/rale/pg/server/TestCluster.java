@@ -179,13 +179,14 @@ public final class TestCluster {
     }
     put(
         ClusterState.NODE + server.name(),
-        "%s conn=%s tl=%d lsn=%d slots=%s overwrites=1"
+        "%s conn=%s tl=%d lsn=%d slots=%s logical=%d overwrites=1"
             .formatted(
                 state,
                 server.address(),
                 end.timeline(),
                 end.lsn(),
-                String.join(",", report.notes().slots().names())));
+                String.join(",", report.notes().slots().names()),
+                report.notes().slots().failover() ? 1 : 0));
     put(
         ClusterState.DETAIL + ClusterState.NODE + server.name(),
         States.details(report.notes().inventory()));

@@ -22,7 +22,10 @@ record SlotFacts(
     long version,
     boolean feedback,
     String primarySlotName) {
-  /** From PostgreSQL 19 on, a logical slot raises the effective level above wal_level. */
+  /**
+   * From PostgreSQL 19 on, a logical slot raises the effective level above wal_level. The level
+   * falls with the last slot, but only a worker that still runs can drop the copy of that.
+   */
   private static final String QUERY =
       """
       select redo_lsn - '0/0' as redo,
@@ -32,7 +35,8 @@ record SlotFacts(
         current_setting('max_replication_slots') as max_slots,
         slot_keep_bytes, slot_keep_bytes < 0 as unlimited,
         coalesce(current_setting('effective_wal_level', true), current_setting('wal_level'))
-          = 'logical' as logical,
+          = 'logical' or exists (select from pg_stat_get_activity(null)
+            where backend_type = 'slotsync worker') as logical,
         current_setting('sync_replication_slots', true) = 'on' as synchronizing,
         pg_size_bytes(current_setting('max_wal_size')) as max_wal_bytes,
         pg_size_bytes(current_setting('wal_segment_size')) as segment_bytes,

@@ -411,7 +411,7 @@ public final class Slots {
   private void checkFailoverSlots(SqlSession session, List<SlotRow> rows) throws SQLException {
     for (SlotRow row : rows) {
       String name = row.name();
-      if (row.synced() && !synchronizing && !logical) {
+      if (row.synced() && !row.invalidated() && !synchronizing && !logical) {
         warning =
             Problem.of(
                 ProblemCode.SLOT_RETAINS_WAL,

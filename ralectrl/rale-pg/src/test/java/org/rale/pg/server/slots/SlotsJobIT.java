@@ -1,9 +1,13 @@
 package org.rale.pg.server.slots;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.rale.pg.host.Processes;
 import org.rale.pg.server.JobTests;
 import org.rale.pg.server.Layout;
 import org.rale.pg.server.TestCluster;
@@ -117,6 +121,74 @@ final class SlotsJobIT {
         () -> cluster.state().leader().agent().inventory().lacksPhysicalSlot("barman"));
     standby.follow(primary);
     awaitSlots(primary, standby, "true", "local", "rale_pg1", "rale_pg3", "unused");
+  }
+
+  @Test
+  void copyOfTheSlotThatEnabledLogicalDecodingIsDroppedWithIt(TestCluster cluster)
+      throws Exception {
+    TestServer primary = cluster.primary(Layout.PLAIN);
+    TestServer standby = standbyWithLogicalCopy(cluster, primary);
+    // The worker can sleep for 30 s, while replay goes on.
+    String asleep = "select pid from pg_stat_activity where wait_event = 'ReplicationSlotsyncMain'";
+    List<Long> worker = new ArrayList<>();
+    standby.await(
+        "its worker sleeps",
+        () -> worker.addAll(standby.sql(asleep).stream().map(Long::valueOf).toList()));
+    Processes.signal("STOP", worker);
+
+    primary.sql("select pg_drop_replication_slot('client')");
+    awaitEndOfDecoding(primary, standby);
+    Processes.signal("CONT", worker);
+
+    awaitSlots(primary, standby, "synced");
+    standby.await(
+        "its feedback ends", () -> standby.value("show hot_standby_feedback").equals("off"));
+  }
+
+  @Test
+  void copyThatOutlivesLogicalDecodingIsNotSaidToRetainWal(TestCluster cluster) throws Exception {
+    TestServer primary = cluster.primary(Layout.PLAIN);
+    TestServer standby = standbyWithLogicalCopy(cluster, primary);
+    standby.stop();
+    // Otherwise a worker might start before replay has disabled logical decoding.
+    standby.data().autoConf().manage(Map.of(SlotSettings.SYNCHRONIZE, ""));
+    standby.configure("sync_replication_slots = off");
+
+    primary.sql("select pg_drop_replication_slot('client')");
+    standby.follow(primary);
+    awaitEndOfDecoding(primary, standby);
+
+    assertThat(standby.warnings()).doesNotContain(ProblemCode.SLOT_RETAINS_WAL);
+  }
+
+  private static TestServer standbyWithLogicalCopy(TestCluster cluster, TestServer primary)
+      throws Exception {
+    assumeTrue(primary.host().version() >= 19, "it needs PostgreSQL 19 or later");
+    TestServer standby = cluster.standbyOf(primary);
+    primary.sql(
+        "select pg_create_logical_replication_slot('client', 'pgoutput', failover => true)");
+    primary.await(
+        "the standby uses its slot",
+        () -> {
+          standby.poll();
+          return primary.sql(SLOTS + " and active").contains("rale_pg2");
+        });
+    standby.await(
+        "it has a copy",
+        () -> {
+          primary.poll();
+          primary.sql("select pg_log_standby_snapshot()");
+          primary.sql("select pg_replication_slot_advance('client', pg_current_wal_flush_lsn())");
+          return standby.sql(SLOTS + " and synced").contains("client");
+        });
+    return standby;
+  }
+
+  /** The copy of a new slot proves that the agent has looked at its slots afterwards. */
+  private static void awaitEndOfDecoding(TestServer primary, TestServer standby) throws Exception {
+    awaitSlots(primary, standby, "wal_status = 'lost'", "client");
+    primary.sql("select pg_create_physical_replication_slot('later')");
+    awaitSlots(primary, standby, "slot_name = 'later'", "later");
   }
 
   private static void awaitSlots(

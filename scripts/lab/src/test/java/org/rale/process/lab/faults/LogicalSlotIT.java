@@ -18,6 +18,18 @@ class LogicalSlotIT {
   @ClusterTest
   @WithCluster(settings = "wal_level = logical", limitSeconds = 480)
   void unconsumedChangesSurviveSwitchoverAndFailover(PgCluster cluster) {
+    followSlotUntilDropped(cluster);
+  }
+
+  /** The slot itself enables logical decoding, which therefore ends before its copies are gone. */
+  @ClusterTest
+  @Versions(since = 19)
+  @WithCluster(limitSeconds = 480)
+  void slotAlsoFollowsWithWalLevelReplica(PgCluster cluster) {
+    followSlotUntilDropped(cluster);
+  }
+
+  private static void followSlotUntilDropped(PgCluster cluster) {
     Server first = cluster.primary();
     first.sql(
         "create table marks (event text)",
@@ -42,6 +54,10 @@ class LogicalSlotIT {
     awaitSynchronized(cluster);
     third.sql("select pg_drop_replication_slot('changes')");
     cluster.servers().forEach(server -> server.awaitSql("show hot_standby_feedback", "off"));
+    for (Server server : cluster.servers()) {
+      assertThat(server.sql("select slot_name from pg_replication_slots"))
+          .doesNotContain("changes");
+    }
   }
 
   private static String consume(Server primary) {
