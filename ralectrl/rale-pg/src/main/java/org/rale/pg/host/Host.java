@@ -16,7 +16,7 @@ import org.slf4j.Logger;
 /** The local installation of PostgreSQL, with the agent's settings and log. It is thread-safe. */
 public final class Host {
   /** The latest major version with which the tests have run. */
-  private static final int LATEST_TESTED = 18;
+  private static final int LATEST_TESTED = 19;
 
   private static final Pattern VERSION = Pattern.compile("\\(PostgreSQL\\) (\\d{1,4})");
 
