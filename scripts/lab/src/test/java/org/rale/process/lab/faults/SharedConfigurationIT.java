@@ -91,15 +91,16 @@ class SharedConfigurationIT {
   void maxLocksPerTransactionIsRaisedByRestartAndLoweredWithSwitchover(PgCluster cluster) {
     Server primary = cluster.primary();
     String name = "max_locks_per_transaction";
-    assertThat(config(primary, "set " + name + "=80 --yes").require())
+    String byDefault = primary.sql("show " + name);
+    assertThat(config(primary, "set " + name + "=180 --yes").require())
         .contains(cluster.standby() + ": a restart is pending");
-    assertEverywhere(cluster, name, "64");
+    assertEverywhere(cluster, name, byDefault);
 
     cluster.expectDisruption("restarts");
-    config(primary, "set " + name + "=90 --yes --restart").require();
-    assertEverywhere(cluster, name, "90");
+    config(primary, "set " + name + "=190 --yes --restart").require();
+    assertEverywhere(cluster, name, "190");
     config(primary, "reset " + name + " --yes --restart --switchover").require();
-    assertEverywhere(cluster, name, "64");
+    assertEverywhere(cluster, name, byDefault);
     assertThat(cluster.awaitHealthy()).isNotSameAs(primary);
   }
 
