@@ -107,11 +107,15 @@ public final class Server extends Machine {
    * rewind.
    */
   public Fault divergeAndKill() {
-    try (Session session = connect("postgres")) {
+    return divergeAndKill("postgres", "select pg_logical_emit_message(true, 'lab', '')");
+  }
+
+  /** The same, with the WAL of a change that is quick enough to end before the server is fenced. */
+  public Fault divergeAndKill(String database, String change) {
+    try (Session session = connect(database)) {
       // Otherwise the agent could go on alone, and then no standby could take over.
       agent().and(processes("^postgres: .*walsender")).signal("STOP");
-      session.sql(
-          "set synchronous_commit = local", "select pg_logical_emit_message(true, 'lab', '')");
+      session.sql("set synchronous_commit = local", change);
     }
     return killAgentAndPostgres();
   }
