@@ -3,8 +3,11 @@ package org.rale.pg.host;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -153,6 +156,26 @@ public record DataLayout(Path directory) {
     Path location = directory.resolve("pg_tblspc").resolve(oid);
     return Files.isDirectory(location)
         && Disk.list(location).stream().anyMatch(entry -> isTablespace(entry, version));
+  }
+
+  /**
+   * Returns when a tablespace was last created or dropped; empty if none was since this directory
+   * was initialized, cloned, rewound or restored.
+   */
+  public Optional<Instant> tablespacesChanged() {
+    // initdb writes the first file after pg_tblspc, and the first start of a copy renames the
+    // second.
+    return Optional.of(time("pg_tblspc", "lastModifiedTime"))
+        .filter(time("PG_VERSION", "lastModifiedTime")::isBefore)
+        .filter(time("backup_label.old", "unix:ctime")::isBefore);
+  }
+
+  private Instant time(String file, String attribute) {
+    try {
+      return ((FileTime) Files.getAttribute(directory.resolve(file), attribute)).toInstant();
+    } catch (IOException e) {
+      return Instant.MIN;
+    }
   }
 
   /** Returns the first part of the database that is missing, such as "pg_wal"; empty if none is. */

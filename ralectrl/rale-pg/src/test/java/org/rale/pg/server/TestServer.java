@@ -440,6 +440,12 @@ public final class TestServer {
     sql("alter table twin set tablespace space");
   }
 
+  /** Undoes {@link #addTablespace}. */
+  public void dropTablespace() throws SQLException {
+    sql("alter table twin set tablespace pg_default");
+    sql("drop tablespace space");
+  }
+
   public void insert(String word) throws SQLException {
     sql(
         "insert into ledger (word) values ('%1$s'); insert into twin values ('%1$s')"

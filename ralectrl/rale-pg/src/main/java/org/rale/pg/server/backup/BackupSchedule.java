@@ -88,8 +88,7 @@ final class BackupSchedule {
    * tablespace, so a backup must follow that too, in a later second, because pgBackRest rounds its
    * times down.
    *
-   * @param lastTablespace when the set of tablespaces changed; {@link Instant#MIN} if there are
-   *     none
+   * @param lastTablespace when the set of tablespaces changed; {@link Instant#MIN} if it never has
    */
   static Instant neededSince(BackupPolicy policy, Instant lastTablespace, Instant now) {
     Instant scheduled = policy.lastScheduled(now);

@@ -109,8 +109,9 @@ public final class BackupTimer {
   private Instant lastTablespace() {
     File links = host.data().file("pg_tblspc").toFile();
     String[] names = links.list();
+    // The creation of a tablespace stays in the WAL after it is dropped.
     return names == null || names.length == 0
-        ? Instant.MIN
+        ? host.data().layout().tablespacesChanged().orElse(Instant.MIN)
         : Instant.ofEpochMilli(links.lastModified());
   }
 

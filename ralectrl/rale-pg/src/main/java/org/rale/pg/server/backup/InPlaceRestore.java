@@ -107,6 +107,12 @@ public final class InPlaceRestore {
         throw new OperationException(
             "a tablespace is newer than the last backup: run rale-pg backup take");
       }
+      // It may also have been created since then. pgBackRest rounds its times down.
+      Instant began = plan.backups().get(0).began().plusSeconds(1);
+      if (run.host().data().layout().tablespacesChanged().filter(began::isBefore).isPresent()) {
+        throw new OperationException(
+            "a tablespace was dropped after the last backup: run rale-pg backup take");
+      }
       return plan;
     }
   }

@@ -163,6 +163,31 @@ final class BackupJobIT {
   }
 
   @Test
+  void timerTakesABackupAfterATablespaceThatIsAlreadyDropped(TestCluster cluster) throws Exception {
+    repository.backUp();
+    primary.addTablespace(primary.disk().resolve("space"));
+    primary.dropTablespace();
+    repository.archiveWal();
+    assertThat(primary.refusal(Order.Task.VERIFY_BACKUP, repository.argument()))
+        .contains("a backup after any CREATE TABLESPACE");
+
+    primary.await("a backup follows", () -> look(cluster).isEmpty() && labels().size() == 2);
+    primary.complete(Order.Task.VERIFY_BACKUP, repository.argument());
+  }
+
+  @Test
+  void newDataDirectoryIsNoChangeOfTablespaces(TestCluster cluster) throws Exception {
+    assertThat(primary.data().layout().tablespacesChanged()).as("by initdb").isEmpty();
+    repository.backUp();
+    primary.complete(Order.Task.PREPARE_RESTORE, repository.argument(), "reserved=2");
+    primary.cutOver();
+    assertThat(primary.data().layout().tablespacesChanged()).as("by a restore").isEmpty();
+    assertThat(cluster.standbyOf(primary).data().layout().tablespacesChanged())
+        .as("by a clone")
+        .isEmpty();
+  }
+
+  @Test
   void repositoryOfAnotherDatabaseOrInsideTheDataIsRefused(TestCluster cluster) throws Exception {
     assertThat(
             primary.complete(Order.Task.CHECK_REPOSITORY, repository.argument()).text("replaces"))

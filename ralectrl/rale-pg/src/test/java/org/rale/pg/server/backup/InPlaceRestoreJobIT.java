@@ -74,6 +74,22 @@ final class InPlaceRestoreJobIT {
   }
 
   @Test
+  void droppedTablespaceThatNoBackupHasKeepsTheDataFromBeingOverwritten(TestCluster cluster)
+      throws Exception {
+    backUp(cluster, Layout.PLAIN);
+    server.complete(
+        Order.Task.PREPARE_RESTORE,
+        repository.inPlace(/* alone= */ false, "reserved=2", TestRepository.now()));
+    server.addTablespace(server.disk().resolve("space"));
+    server.dropTablespace();
+    server.stop();
+
+    assertThat(server.run(new Job.Convert(TestServer.ORDER)).problem())
+        .contains("a tablespace was dropped");
+    assertThat(server.data().isOverwritten()).isFalse();
+  }
+
+  @Test
   void failedTrialStartDoesNotVetoTheWayBack(TestCluster cluster) throws Exception {
     backUp(cluster, Layout.PLAIN);
     server.complete(Order.Task.PREPARE_RESTORE, order(TestRepository.now()));
