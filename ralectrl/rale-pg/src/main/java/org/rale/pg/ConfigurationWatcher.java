@@ -31,7 +31,7 @@ final class ConfigurationWatcher {
   /** How often the files are compared with the current version. */
   private static final Duration INTERVAL = Duration.ofSeconds(5);
 
-  /** Most failures pass, as when the server is starting, and are no warning until they repeat. */
+  /** Most failures pass, and are no warning until they repeat. */
   private static final int TOLERATED_FAILURES = 2;
 
   /**
@@ -160,7 +160,7 @@ final class ConfigurationWatcher {
     } catch (Failure e) {
       current = new Result(0, e.sentence());
     }
-    failures = current.error().isEmpty() || files.areBeingReplaced() ? 0 : failures + 1;
+    failures = files.isFailure(current.error()) ? failures + 1 : 0;
     warn();
     return files.report(version, current, proposal);
   }

@@ -36,7 +36,6 @@ import org.rale.postgres.Text;
 /** Watches one run of PostgreSQL through a persistent session. Only the poll thread uses it. */
 final class Monitor {
   private static final long DEFERRAL_MS = 500;
-  private static final String CANNOT_CONNECT_NOW = "57P03";
 
   private static final String SHUTDOWN_CLASS = "57";
 
@@ -234,7 +233,8 @@ final class Monitor {
         return withoutSession(Server.Cause.REFUSING, "a system catalog is locked");
       }
       session.close();
-      if (CANNOT_CONNECT_NOW.equals(e.getSQLState()) && cause(e) == Server.Cause.STARTING) {
+      if (SqlSession.CANNOT_CONNECT_NOW.equals(e.getSQLState())
+          && cause(e) == Server.Cause.STARTING) {
         return withoutSession(Server.Cause.STARTING, SqlSession.describe(e));
       }
       return SqlSession.isTimeout(e) && postmaster.isOverloaded()
@@ -419,7 +419,7 @@ final class Monitor {
     }
     // During a crash, a session may also be cut off without a message.
     boolean restarting =
-        state.equals(CANNOT_CONNECT_NOW)
+        state.equals(SqlSession.CANNOT_CONNECT_NOW)
             || state.startsWith(SHUTDOWN_CLASS)
             || e.getCause() instanceof EOFException;
     if (restarting) {

@@ -4,13 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Predicate;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Server;
+import org.rale.pg.server.configuration.ConfigurationKeeper;
+import org.rale.pg.server.configuration.SharedFiles;
 import org.rale.pg.server.session.SqlSession;
 import org.rale.postgres.Position;
+import org.rale.postgres.SharedConfiguration;
 
 /** Servers that recover in the middle of a transaction that keeps sessions out. */
 @JobTests
@@ -62,6 +67,30 @@ final class WarmStandbyJobIT {
       assertThat(server.rows()).containsExactly("committed");
       server.kill();
     }
+  }
+
+  @Test
+  void sharedConfigurationThatWaitsForTheRecoveryHasNotFailed(TestCluster cluster)
+      throws Exception {
+    TestServer server = cluster.primary(Layout.PLAIN);
+    try (SqlSession batch = SqlSession.open(server.host(), SqlSession.DATABASE)) {
+      batch.setTimeout(0);
+      batch.query("begin read write; " + SAVEPOINTS);
+      batch.query("checkpoint");
+      server.kill();
+    }
+    server.poll(new Command.Start(null, ""));
+    awaitWarm(server, seen -> true);
+    var files = new SharedFiles(server.host(), new ConfigurationKeeper(server.host()), () -> false);
+    var valid = SharedConfiguration.NONE.with(Map.of("work_mem", "7MB"), List.of());
+    var invalid = valid.with(Map.of("work_mem", "much"), List.of());
+
+    assertThat(files.apply(invalid)).matches(files::isFailure);
+    assertThat(files.apply(valid)).isNotEmpty().matches(Predicate.not(files::isFailure));
+
+    server.promote(2);
+    server.await("the version is applied", () -> files.apply(valid).isEmpty());
+    assertThat(server.value("show work_mem")).isEqualTo("7MB");
   }
 
   private static Server.Standby awaitWarm(TestServer server, Predicate<Server.Standby> condition) {

@@ -37,6 +37,7 @@ import org.rale.postgres.SharedConfiguration;
  */
 public final class SharedFiles {
   private static final long RELOAD_MS = 5000;
+  private static final String NOT_READY = "PostgreSQL is starting up or shutting down";
 
   private final Host host;
   private final ConfigurationKeeper keeper;
@@ -202,9 +203,12 @@ public final class SharedFiles {
     return found;
   }
 
-  /** Returns whether a job such as a clone or pg_upgrade has the data directory. */
-  public boolean areBeingReplaced() {
-    return replacingData.getAsBoolean();
+  /**
+   * Returns whether a result of {@link #apply} needs an administrator. One that is due to a
+   * recovery, or to a job such as a clone, passes by itself, although that may take hours.
+   */
+  public boolean isFailure(String result) {
+    return !result.isEmpty() && !result.equals(NOT_READY) && !replacingData.getAsBoolean();
   }
 
   private Texts read() throws IOException, OperationException {
@@ -329,7 +333,9 @@ public final class SharedFiles {
               .formatted(String.join(", ", effect.rejected()))
           : "";
     } catch (SQLException e) {
-      return "could not reload PostgreSQL: " + SqlSession.describe(e);
+      return SqlSession.CANNOT_CONNECT_NOW.equals(e.getSQLState())
+          ? NOT_READY
+          : "could not reload PostgreSQL: " + SqlSession.describe(e);
     }
   }
 

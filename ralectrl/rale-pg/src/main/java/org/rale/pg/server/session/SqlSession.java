@@ -35,6 +35,8 @@ public final class SqlSession implements AutoCloseable {
 
   public static final String TOO_MANY_CONNECTIONS = "53300";
 
+  public static final String CANNOT_CONNECT_NOW = "57P03";
+
   /**
    * Lets pgaudit see the rest of the transaction. It sees nothing else, since polls would flood it.
    */
