@@ -13,9 +13,10 @@ jobs:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # The upgrade tests build the last release.
-      - run: xargs -n 1 echo --postgresql <<<"$POSTGRESQL" | xargs scripts/release-check
+      - run: xargs -n 1 echo --postgresql <<<"$POSTGRESQL" | xargs scripts/release-check --regress "$POSTGRESQL_SOURCE"
         env:
           POSTGRESQL: ${{ vars.POSTGRESQL }}
+          POSTGRESQL_SOURCE: ${{ vars.POSTGRESQL_SOURCE }}
       - run: scripts/package
       - uses: actions/upload-artifact@v4
         with:
