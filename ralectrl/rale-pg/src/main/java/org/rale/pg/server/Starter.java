@@ -26,6 +26,7 @@ import org.rale.pg.server.data.RecoveryTarget;
 import org.rale.pg.server.data.Replacement;
 import org.rale.pg.server.data.UnmanagedFiles;
 import org.rale.pg.server.fencing.Guard;
+import org.rale.pg.server.rejoin.Divergence;
 import org.rale.postgres.Address;
 import org.rale.postgres.Position;
 import org.rale.postgres.Text;
@@ -116,17 +117,21 @@ final class Starter {
         || (fork < lastPage.lsn() + control.pageSize() && hasRecordFrom(lastPage.timeline(), fork));
   }
 
-  /** A WAL receiver leaves old bytes in the rest of a page, so it takes a checksum to tell. */
+  /**
+   * A WAL receiver leaves old bytes in the rest of a page, so it takes a checksum to tell. Returns
+   * true if in doubt.
+   */
   private boolean hasRecordFrom(long timeline, long lsn) throws IOException {
-    return new Runner(host)
-        .run(
-            WAL_READ_SECONDS,
-            host.program("pg_waldump"),
-            "--path=" + wal.file(""),
-            "--timeline=" + timeline,
-            "--start=" + Position.format(lsn),
-            "--limit=1")
-        .succeeded();
+    Runner.Output dump =
+        new Runner(host)
+            .run(
+                WAL_READ_SECONDS,
+                host.program("pg_waldump"),
+                "--path=" + wal.file(""),
+                "--timeline=" + timeline,
+                "--start=" + Position.format(lsn),
+                "--limit=1");
+    return !Divergence.hasMetEndOfWal(dump);
   }
 
   void resume(Command.Resume resume, long fencesSeen) throws IOException, OperationException {
@@ -184,8 +189,8 @@ final class Starter {
     if (data.hasOtherVersion()) {
       throw new OperationException(
           ("the data directory is for PostgreSQL %s, but bin_directory has %s: correct"
-               + " bin_directory in %s; after pg_upgrade of the primary, run rale-pg reinit on each"
-               + " standby")
+                  + " bin_directory in %s; after pg_upgrade of the primary, run rale-pg reinit on each"
+                  + " standby")
               .formatted(data.version(), host.version(), settings.file()));
     }
     if (data.has(Sibling.INCOMPLETE)) {

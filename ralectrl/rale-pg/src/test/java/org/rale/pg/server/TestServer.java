@@ -147,6 +147,20 @@ public final class TestServer {
             });
   }
 
+  /** Restarts the agent with an installation in which one program always fails. */
+  public void breakProgram(String name) throws Exception {
+    Path programs = Files.createDirectory(home.resolve("bin"));
+    for (Path each : Disk.list(installation.programs())) {
+      Files.createSymbolicLink(
+          programs.resolve(Disk.name(each)), each.endsWith(name) ? Path.of("/bin/false") : each);
+    }
+    Path file = home.resolve("rale-pg.conf");
+    Files.writeString(
+        file,
+        Files.readString(file).replace(installation.programs().toString(), programs.toString()));
+    restartAgent();
+  }
+
   public String name() {
     return Disk.name(home);
   }

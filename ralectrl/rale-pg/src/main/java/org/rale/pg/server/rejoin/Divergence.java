@@ -37,6 +37,10 @@ public final class Divergence {
   private static final Pattern END_OF_WAL =
       Pattern.compile("error in WAL record at|could not find a valid record|could not find file");
 
+  private static final Pattern RECORD = Pattern.compile("rmgr:|desc:|COMMIT|PREPARE");
+  private static final Pattern HARMLESS_RECORD =
+      Pattern.compile("(?>.*?desc: )(?:ABORT|ABORT_PREPARED|ASSIGNMENT|INVALIDATION) ");
+
   private final Host host;
   private final Runner runner;
   private final Data local;
@@ -248,13 +252,21 @@ public final class Divergence {
             Duration.ofMinutes(2),
             Processes::activity,
             host.process(command),
-            line -> !isCommit(line));
-    return isCommit(output.last())
-        || !(output.succeeded()
-            || (output.code() == 1 && END_OF_WAL.matcher(output.error()).find()));
+            line -> !mayBeCommit(line));
+    return mayHaveCommits(output);
   }
 
-  private static boolean isCommit(String line) {
-    return line.contains("desc: COMMIT") || line.contains("desc: PREPARE");
+  static boolean mayHaveCommits(Runner.Output dump) {
+    return mayBeCommit(dump.last()) || !(dump.succeeded() || hasMetEndOfWal(dump));
+  }
+
+  /** Returns whether pg_waldump has failed only because no valid record follows. */
+  public static boolean hasMetEndOfWal(Runner.Output dump) {
+    return dump.code() == 1 && END_OF_WAL.matcher(dump.error()).find();
+  }
+
+  /** A record of an unknown type or format may be one. */
+  static boolean mayBeCommit(String line) {
+    return RECORD.matcher(line).find() && !HARMLESS_RECORD.matcher(line).lookingAt();
   }
 }

@@ -62,9 +62,10 @@ final class RewindJobIT {
     assertDivergenceIsSeenDespiteTheArchive(server, cluster.divergeFrom(server));
   }
 
-  @Test
-  void p07SuccessorsWalFromTheArchiveDoesNotHideTheDivergenceOfAStandby(TestCluster cluster)
-      throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void p07SuccessorsWalFromTheArchiveDoesNotHideTheDivergenceOfAStandby(
+      boolean walDumpFails, TestCluster cluster) throws Exception {
     TestServer former = cluster.primary(Layout.PLAIN);
     former.insert("shared");
     TestServer server = cluster.standbyOf(former);
@@ -76,6 +77,9 @@ final class RewindJobIT {
     // After a crash, the control file does not show how far the WAL goes.
     server.kill();
     former.kill();
+    if (walDumpFails) {
+      server.breakProgram("pg_waldump");
+    }
 
     assertDivergenceIsSeenDespiteTheArchive(server, primary);
   }
