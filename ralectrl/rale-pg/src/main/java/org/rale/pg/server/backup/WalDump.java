@@ -18,7 +18,6 @@ import org.rale.pg.host.Runner;
 import org.rale.pg.host.TimelineHistory;
 import org.rale.pg.server.session.Tools;
 import org.rale.postgres.Position;
-import org.rale.settings.Kind;
 
 /**
  * Reads {@link WalEvents} with pg_waldump. It keeps two segments in a temporary directory
@@ -26,11 +25,17 @@ import org.rale.settings.Kind;
  */
 public final class WalDump implements WalEvents, AutoCloseable {
   /** It skips nothing before "desc", because the name of a prepared transaction can follow it. */
+  private static final String HEADER =
+      "rmgr: [^,]*, tx: [^,]*, lsn: (\\p{XDigit}{1,8}/\\p{XDigit}{1,8}), prev \\S+ desc:";
+
+  private static final Pattern NAMED = Pattern.compile(HEADER + " (?:PREPARE|RESTORE_POINT) ");
   private static final Pattern RECORD =
       Pattern.compile(
-          "rmgr: [^,]*, tx: [^,]*, lsn: (\\p{XDigit}{1,8}/\\p{XDigit}{1,8}), prev \\S+ desc:"
+          HEADER
               + " (?:COMMIT|ABORT|END_OF_RECOVERY).*? (\\d{4}-\\d\\d-\\d\\d)"
               + " (\\d\\d:\\d\\d:\\d\\d\\.\\d{6})");
+
+  private static final Pattern EVENT = Pattern.compile("\\b(?:COMMIT|ABORT|END_OF_RECOVERY)");
 
   private final Tools tools;
   private final FetchedSegments fetched;
@@ -96,26 +101,47 @@ public final class WalDump implements WalEvents, AutoCloseable {
     command.addAll(files);
     ProcessBuilder process = tools.process(command);
     process.environment().put("TZ", "UTC0");
-    Found[] found = {Found.NOTHING};
-    Runner.Output output =
-        tools
-            .runner()
-            .run(
-                600,
-                process,
-                line -> {
-                  parse(line)
-                      .filter(event -> event.lsn() >= from && event.lsn() < to)
-                      .ifPresent(event -> found[0] = followedBy(found[0], event));
-                  return true;
-                });
-    return output.succeeded()
-        ? found[0]
-        : new Found(
-            found[0].first(),
-            found[0].last(),
-            "could not read the WAL after %s (%s)"
-                .formatted(Position.format(from), output.error()));
+    Listing listing = new Listing(from, to);
+    return listing.result(tools.runner().run(600, process, listing::add));
+  }
+
+  /** Collects the events from one LSN to before another, as pg_waldump prints them. */
+  static final class Listing {
+    private final long from;
+    private final long to;
+    private Found found = Found.NOTHING;
+    private boolean afterName;
+
+    Listing(long from, long to) {
+      this.from = from;
+      this.to = to;
+    }
+
+    /** Returns whether to read on. */
+    boolean add(String line) {
+      Optional<Event> event = parse(line);
+      // A user's name for a transaction or a restore point can have any words, and several lines.
+      afterName |= NAMED.matcher(line).lookingAt();
+      if (event.isEmpty() && !afterName && EVENT.matcher(line).find()) {
+        found = endedBy("pg_waldump has printed a record in an unknown format");
+        return false;
+      }
+      event
+          .filter(each -> each.lsn() >= from && each.lsn() < to)
+          .ifPresent(each -> found = followedBy(found, each));
+      return true;
+    }
+
+    Found result(Runner.Output output) {
+      return output.succeeded() || !found.fault().isEmpty() ? found : endedBy(output.error());
+    }
+
+    private Found endedBy(String cause) {
+      return new Found(
+          found.first(),
+          found.last(),
+          "could not read the WAL after %s (%s)".formatted(Position.format(from), cause));
+    }
   }
 
   /** Returns the event in a line of pg_waldump's output, which must have times in UTC. */
