@@ -39,6 +39,11 @@ public record JsonObject(Map<String, Object> members) {
     return members.containsKey(name);
   }
 
+  /** Returns false if the member is missing or null. */
+  public boolean hasValue(String name) {
+    return has(name) && !(members.get(name) instanceof JsonTree.Null);
+  }
+
   public String text(String name) throws MalformedException {
     return member(name, String.class);
   }
@@ -67,8 +72,13 @@ public record JsonObject(Map<String, Object> members) {
     return texts;
   }
 
+  /** Returns a number as it is written. */
+  public String numeral(String name) throws MalformedException {
+    return member(name, Numeral.class).text();
+  }
+
   public long number(String name) throws MalformedException {
-    String digits = member(name, Numeral.class).text();
+    String digits = numeral(name);
     try {
       return Long.parseLong(digits);
     } catch (NumberFormatException e) {
@@ -84,7 +94,7 @@ public record JsonObject(Map<String, Object> members) {
     if (!has(name)) {
       return PathInfo.UNKNOWN;
     }
-    String digits = member(name, Numeral.class).text();
+    String digits = numeral(name);
     double value = Double.parseDouble(digits);
     if (!(value >= 0 && value <= max)) {
       throw new MalformedException("a reply whose '" + name + "' is " + digits);

@@ -28,8 +28,9 @@ public final class Redaction {
   }
 
   public static String ofMessage(String message) {
-    String text = LINE_OF_FILE.matcher(message).replaceFirst("$1");
-    text = NAME_OR_VALUE.matcher(text).replaceFirst("$1'...'$2");
+    // This goes first, because the others may cut off the closing quote.
+    String text = NAME_OR_VALUE.matcher(message).replaceFirst("$1'...'$2");
+    text = LINE_OF_FILE.matcher(text).replaceFirst("$1");
     return ASSIGNMENT.matcher(text).replaceFirst("$1=...");
   }
 }

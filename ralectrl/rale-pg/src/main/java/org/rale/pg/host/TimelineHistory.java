@@ -107,7 +107,7 @@ public final class TimelineHistory {
    */
   public static long parseLsn(String text) {
     int slash = text.indexOf('/');
-    return Long.parseLong(text.substring(0, Math.max(0, slash)), 16) << 32
-        | Long.parseLong(text.substring(slash + 1), 16);
+    return (long) Integer.parseUnsignedInt(text.substring(0, Math.max(0, slash)), 16) << 32
+        | Integer.toUnsignedLong(Integer.parseUnsignedInt(text.substring(slash + 1), 16));
   }
 }

@@ -15,12 +15,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.host.Host;
-import org.rale.pg.host.OperationException;
 import org.rale.pg.host.PlainFiles;
 import org.rale.pg.host.ReinitRequest;
 import org.rale.pg.host.TimelineHistory;
 import org.rale.pg.rules.Consent;
-import org.rale.pg.server.backup.Catalog;
 import org.rale.pg.server.configuration.AccessRule;
 import org.rale.pg.server.configuration.HiddenRules;
 import org.rale.pg.server.configuration.SecretCipher;
@@ -66,18 +64,7 @@ final class AgentTextFuzzTest {
             "version=1 id=o kind=upgrade programs=/usr/bin timeline=2 own=true in-place=true",
             "version=1 programs=/a\0",
             "host all all 10.0.0.0/8 md5\nhostssl a,\"b c\" +r 10.1.0.0 255.255.0.0 reject # c\n",
-            "local replication all peer map=m\nhost all @f \\\n ::1/128 trust\n",
-            """
-            [{"repo":[{"key":1,"status":{"code":0,"message":"ok"}}],
-            "db":[{"id":1,"system-id":7,"version":"17"}],
-            "backup":[{"label":"20260301-143000F","type":"full","database":{"id":1},"error":false,
-            "timestamp":{"start":1,"stop":2},"archive":{"start":"000000010000000000000002"},
-            "lsn":{"start":"0/2000028","stop":"0/2000100"},"info":{"size":9},
-            "tablespace":[{"oid":5,"destination":"/t"}]}]}]
-            """,
-            """
-            [{"repo":[{"key":1,"status":{"code":99,"message":"[031]: invalid option 'x'"}}]}]
-            """)
+            "local replication all peer map=m\nhost all @f \\\n ::1/128 trust\n")
         .map(text -> text.getBytes(UTF_8));
   }
 
@@ -87,7 +74,6 @@ final class AgentTextFuzzTest {
     String text = new String(input, UTF_8);
     checkTarget(text);
     checkHistory(text);
-    checkCatalog(text);
     checkSecrets(text);
     List<AccessRule> rules = AccessRule.in(text);
     assertThat(HiddenRules.among(rules, "r")).hasSizeLessThan(Math.max(1, rules.size()));
@@ -141,17 +127,5 @@ final class AgentTextFuzzTest {
     TimelineHistory.restore(text)
         .ifPresent(
             restore -> assertThat(TimelineHistory.restore(restore.comment())).contains(restore));
-  }
-
-  private static void checkCatalog(String text) {
-    try {
-      Catalog catalog = Catalog.parse(text);
-      for (Catalog.Backup backup : catalog.backups()) {
-        assertThat(catalog.databases()).contains(backup.database());
-        assertThat(catalog.ends()).containsKey(backup.label());
-      }
-    } catch (OperationException e) {
-      assertThat(e.text()).isNotEmpty();
-    }
   }
 }

@@ -27,7 +27,7 @@ import org.rale.postgres.Position;
 public final class ArchivedWal {
   private static final Pattern FILE =
       Pattern.compile(
-          "([0-9A-F]{8})\\.history|[0-9A-F]{16}/([0-9A-F]{16})0{5}([0-9A-F]{3})-\\p{XDigit}{40}(\\.\\w+)?");
+          "([0-9A-F]{8})\\.history|([0-9A-F]{16})/(?:\\2)0{5}([0-9A-F]{3})-\\p{XDigit}{40}(\\.\\w+)?");
 
   /** A directory has up to 4 GB of WAL. */
   private static final int MAX_DIRECTORIES = 100_000;

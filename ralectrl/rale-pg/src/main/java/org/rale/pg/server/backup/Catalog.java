@@ -1,7 +1,6 @@
 package org.rale.pg.server.backup;
 
 import java.nio.file.Path;
-import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,6 +37,8 @@ public record Catalog(
     Map<String, Map<String, String>> annotations) {
   /** The status codes for a stanza that is in order, is missing, or has no backup. */
   private static final Set<Long> READABLE = Set.of(0L, 1L, 2L, 3L);
+
+  private static final Instant LATEST = Instant.parse("9999-12-31T00:00:00Z");
 
   /**
    * @param id its number in the stanza
@@ -107,6 +108,9 @@ public record Catalog(
       for (Object repository : stanza(output).list("repo")) {
         numbers.add(JsonObject.of(repository).number("key"));
       }
+      if (numbers.isEmpty()) {
+        throw new MalformedException("no repository");
+      }
       return numbers;
     } catch (MalformedException e) {
       throw notUnderstood(e);
@@ -128,19 +132,16 @@ public record Catalog(
       Map<Long, Database> databases = new TreeMap<>();
       for (Object each : stanza.list("db")) {
         JsonObject json = JsonObject.of(each);
+        String system = Long.toUnsignedString(Long.parseUnsignedLong(json.numeral("system-id")));
         databases.put(
-            json.number("id"),
-            new Database(
-                json.number("id"), Long.toString(json.number("system-id")), json.text("version")));
+            json.number("id"), new Database(json.number("id"), system, json.text("version")));
       }
       List<Backup> backups = new ArrayList<>();
       NavigableMap<String, Instant> ends = new TreeMap<>();
       Map<String, Map<String, String>> annotations = new TreeMap<>();
       for (Object each : stanza.list("backup")) {
         JsonObject json = JsonObject.of(each);
-        ends.put(
-            json.text("label"),
-            Instant.ofEpochSecond(member(json, "timestamp").number("stop") + 1));
+        ends.put(json.text("label"), time(json, "stop").plusSeconds(1));
         if (json.has("annotation")) {
           Map<String, String> texts = new TreeMap<>();
           member(json, "annotation")
@@ -156,7 +157,7 @@ public record Catalog(
         }
       }
       return new Catalog(List.copyOf(databases.values()), backups, ends, annotations);
-    } catch (MalformedException | IllegalArgumentException | DateTimeException e) {
+    } catch (MalformedException | IllegalArgumentException e) {
       throw notUnderstood(e);
     }
   }
@@ -182,6 +183,11 @@ public record Catalog(
       throw new MalformedException("an invalid name of a WAL segment");
     }
     long begin = TimelineHistory.parseLsn(member(json, "lsn").text("start"));
+    long end = TimelineHistory.parseLsn(member(json, "lsn").text("stop"));
+    long bytes = member(json, "info").number("size");
+    if (begin < 0 || end < begin || bytes < 0) {
+      throw new MalformedException("an impossible position or size");
+    }
     // Every size gives the same name to the first segment after a multiple of 4 GB.
     long[] sizes =
         IntStream.rangeClosed(20, 30)
@@ -193,29 +199,34 @@ public record Catalog(
     }
     OptionalLong segmentSize = sizes.length == 1 ? OptionalLong.of(sizes[0]) : OptionalLong.empty();
     Map<String, Path> tablespaces = new TreeMap<>();
-    if (json.members().get("tablespace") instanceof List<?> list) {
-      for (Object each : list) {
+    if (json.hasValue("tablespace")) {
+      for (Object each : json.list("tablespace")) {
         tablespaces.put(
             Long.toString(JsonObject.of(each).number("oid")),
             Path.of(JsonObject.of(each).text("destination")));
       }
     }
-    JsonObject times = member(json, "timestamp");
     // pgBackRest rounds its times down.
     return new Backup(
         json.text("label"),
         json.text("type"),
         database,
-        Instant.ofEpochSecond(times.number("start")),
-        Instant.ofEpochSecond(times.number("stop") + 1),
+        time(json, "start"),
+        time(json, "stop").plusSeconds(1),
         begin,
-        new Position(
-            WalDirectory.timelineOf(first),
-            TimelineHistory.parseLsn(member(json, "lsn").text("stop"))),
+        new Position(WalDirectory.timelineOf(first), end),
         segmentSize,
-        member(json, "info").number("size"),
+        bytes,
         tablespaces,
-        Boolean.TRUE.equals(json.members().get("error")));
+        json.hasValue("error") && json.flag("error"));
+  }
+
+  private static Instant time(JsonObject backup, String name) throws MalformedException {
+    long seconds = member(backup, "timestamp").number(name);
+    if (seconds < 0 || seconds > LATEST.getEpochSecond()) {
+      throw new MalformedException("an impossible time");
+    }
+    return Instant.ofEpochSecond(seconds);
   }
 
   private static JsonObject member(JsonObject json, String name) throws MalformedException {

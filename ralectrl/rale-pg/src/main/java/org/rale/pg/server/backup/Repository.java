@@ -34,7 +34,7 @@ public final class Repository implements ArchivedWal.Reader {
   private static final int MAX_PROCESSES = 16;
   private static final String ZSTD = "--compress-type=zst";
 
-  private static final Pattern PERCENT = Pattern.compile(", (\\d{1,3})(\\.\\d+)?%\\)");
+  private static final Pattern PERCENT = Pattern.compile(", (100|\\d{1,2})(\\.\\d+)?%\\)");
   private static final Pattern WARNING = Pattern.compile("WARN: (.*)");
 
   private final Tools tools;
@@ -209,11 +209,12 @@ public final class Repository implements ArchivedWal.Reader {
             "--log-level-file=off",
             "--log-level-console=info");
     Runner.Output output = attempt(QUERY_SECONDS, "backup", options, line -> {});
-    return output.lines().stream()
-        .filter(line -> line.contains(" --lock-path=/dev/null "))
-        .findFirst()
-        .map(line -> Retention.parse(line, keep))
-        .orElseThrow(() -> failure("backup", output));
+    String logged =
+        output.lines().stream()
+            .filter(line -> line.contains(" --lock-path=/dev/null "))
+            .findFirst()
+            .orElseThrow(() -> failure("backup", output));
+    return Retention.parse(logged, keep);
   }
 
   /** Returns whether pgBackRest can store annotations, as it does from release 2.41 on. */
@@ -366,21 +367,19 @@ public final class Repository implements ArchivedWal.Reader {
 
     options.add("--log-level-console=detail");
     List<String> warnings = new ArrayList<>();
-    run(
-        UNLIMITED,
-        command,
-        options,
-        line -> {
-          PERCENT
-              .matcher(line)
-              .results()
-              .forEach(found -> percent.accept(Integer.parseInt(found.group(1))));
-          Matcher warning = WARNING.matcher(line);
-          if (warnings.size() < MAX_WARNINGS && warning.find()) {
-            warnings.add("pgBackRest: " + warning.group(1));
-          }
-        });
+    run(UNLIMITED, command, options, line -> readLog(line, percent, warnings));
     return warnings;
+  }
+
+  static void readLog(String line, IntConsumer percent, List<String> warnings) {
+    PERCENT
+        .matcher(line)
+        .results()
+        .forEach(found -> percent.accept(Integer.parseInt(found.group(1))));
+    Matcher warning = WARNING.matcher(line);
+    if (warnings.size() < MAX_WARNINGS && warning.find()) {
+      warnings.add("pgBackRest: " + warning.group(1));
+    }
   }
 
   private List<String> local(Path directory) {

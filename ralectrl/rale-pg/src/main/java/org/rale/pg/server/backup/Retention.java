@@ -10,6 +10,7 @@ import java.util.TreeMap;
 import java.util.function.BinaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.rale.pg.host.OperationException;
 
 /**
  * What the first repository keeps. It follows the rules of {@code pgbackrest expire}, whose dry run
@@ -26,21 +27,41 @@ record Retention(Map<String, String> settings, boolean automatic) {
 
   private static final List<String> NAMES =
       List.of("full", "full-type", "diff", "archive", "archive-type", "history");
-  private static final Pattern OPTION = Pattern.compile(" --repo1-retention-([a-z-]+)=(\\S+)");
+  private static final Pattern OPTION = Pattern.compile(" --repo1-retention-([a-z-]+)=(\\S*)");
+  private static final Pattern QUOTED_OPTION =
+      Pattern.compile(" --(?!repo1-retention-)[\\w-]+=\"[^\"]*\"");
 
   /**
    * Reads the options that pgBackRest logs when a backup begins.
    *
    * @param keep see {@link org.rale.postgres.BackupPolicy#keep}
    */
-  static Retention parse(String options, long keep) {
+  static Retention parse(String line, long keep) throws OperationException {
+    String options = QUOTED_OPTION.matcher(line).replaceAll("");
     Map<String, String> settings = new TreeMap<>();
     OPTION.matcher(options).results().forEach(each -> settings.put(each.group(1), each.group(2)));
+    for (String name : NAMES) {
+      String value = settings.get(name);
+      if (value != null && !value.matches(values(name))) {
+        throw new OperationException(
+            "could not understand the option repo1-retention-%s: check pgBackRest's configuration"
+                .formatted(name));
+      }
+    }
     if (keep > 0) {
       // If the file counts days, so does this. Clusters of release 0.5 rely on that.
       settings.put("full", Long.toString(keep));
     }
     return new Retention(settings, !options.contains(" --no-expire-auto"));
+  }
+
+  private static String values(String name) {
+    return switch (name) {
+      case "full-type" -> "count|time";
+      case "archive-type" -> "full|diff|incr";
+      case "history" -> "\\S+"; // It is only passed on.
+      default -> "\\+?0*[1-9]\\d{0,6}";
+    };
   }
 
   /** Returns the options for exactly this retention, whatever a section for expire says. */
@@ -179,7 +200,6 @@ record Retention(Map<String, String> settings, boolean automatic) {
     return !settings.getOrDefault(name, FOREVER).equals(FOREVER);
   }
 
-  /** pgBackRest has checked that it is a positive number. */
   private long limit(String name) {
     return Long.parseLong(settings.getOrDefault(name, FOREVER));
   }

@@ -161,9 +161,10 @@ public final class StandbyBackup {
   /** Each label begins with that of its full backup, and any of that set may have lent it files. */
   static boolean mayBeOfStandby(String label, List<String> backupInfo) {
     String full = label.split("_", 2)[0];
-    return backupInfo.stream()
-        .anyMatch(
-            line -> line.startsWith(full) && !line.contains("\"option-backup-standby\":false"));
+    return backupInfo.stream().noneMatch(line -> line.startsWith(label + "="))
+        || backupInfo.stream()
+            .anyMatch(
+                line -> line.startsWith(full) && !line.contains("\"option-backup-standby\":false"));
   }
 
   /**

@@ -116,8 +116,12 @@ final class RetentionTest {
   }
 
   private static Retention retention(String options, long keep) {
-    return Retention.parse(
-        (" " + options).replace(" ", " --repo1-retention-") + " --repo2-retention-full=1", keep);
+    try {
+      return Retention.parse(
+          (" " + options).replace(" ", " --repo1-retention-") + " --repo2-retention-full=1", keep);
+    } catch (OperationException e) {
+      throw new AssertionError(e);
+    }
   }
 
   private static BackupSeries series(String events, boolean annotated) {

@@ -10,7 +10,8 @@ final class StandbyBackupTest {
   @CsvSource({
     "20260101-020000F, true",
     "20260101-020000F_20260102-020000D, true",
-    "20260108-020000F, false"
+    "20260108-020000F, false",
+    "20260115-020000F, true"
   })
   void backupMayHaveAStandbysFilesIfAnyOfItsSetWasReadThere(String label, boolean expected) {
     String info =
