@@ -189,8 +189,8 @@ final class Starter {
     if (data.hasOtherVersion()) {
       throw new OperationException(
           ("the data directory is for PostgreSQL %s, but bin_directory has %s: correct"
-                  + " bin_directory in %s; after pg_upgrade of the primary, run rale-pg reinit on each"
-                  + " standby")
+               + " bin_directory in %s; after pg_upgrade of the primary, run rale-pg reinit on each"
+               + " standby")
               .formatted(data.version(), host.version(), settings.file()));
     }
     if (data.has(Sibling.INCOMPLETE)) {

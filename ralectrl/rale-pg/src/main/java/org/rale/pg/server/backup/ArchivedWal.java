@@ -25,9 +25,10 @@ import org.rale.postgres.Position;
 
 /** What a repository has of one database's WAL. */
 public final class ArchivedWal {
+  /** pgBackRest finds a segment only in its own directory. Its LSN must fit into a signed long. */
   private static final Pattern FILE =
       Pattern.compile(
-          "([0-9A-F]{8})\\.history|([0-9A-F]{16})/(?:\\2)0{5}([0-9A-F]{3})-\\p{XDigit}{40}(\\.\\w+)?");
+          "([0-9A-F]{8})\\.history|([0-9A-F]{8}[0-7][0-9A-F]{7})/(?:\\2)0{5}([0-9A-F]{3})-\\p{XDigit}{40}(\\.\\w+)?");
 
   /** A directory has up to 4 GB of WAL. */
   private static final int MAX_DIRECTORIES = 100_000;
