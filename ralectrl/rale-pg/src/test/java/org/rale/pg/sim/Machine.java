@@ -238,9 +238,15 @@ final class Machine {
     return disk != null && disk.isUsable();
   }
 
-  /** Returns whether the data are usable, and no job is about to change them. */
+  /**
+   * Returns whether the data are usable without another server, and no job is about to change them.
+   * After a rewind, PostgreSQL may need one more record of the source to become consistent.
+   */
   boolean isSafeCopy() {
-    return hasUsableData() && postgres != null && disk.log.stint().managed;
+    return hasUsableData()
+        && postgres != null
+        && disk.log.stint().managed
+        && disk.consistentAt <= disk.log.end();
   }
 
   void tick() {
