@@ -122,6 +122,8 @@ public record DiskImage(NavigableMap<String, Node> nodes) {
       for (Map.Entry<String, Node> each : image.nodes.entrySet()) {
         if (each.getValue() instanceof Directory directory) {
           Files.setPosixFilePermissions(Path.of(each.getKey()), directory.permissions());
+          // A recent time would tell the agent that a tablespace has been created or dropped.
+          Files.setLastModifiedTime(Path.of(each.getKey()), FileTime.fromMillis(0));
         }
       }
     }
