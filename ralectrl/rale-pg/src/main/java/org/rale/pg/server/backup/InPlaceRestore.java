@@ -111,7 +111,7 @@ public final class InPlaceRestore {
       Instant began = plan.backups().get(0).began().plusSeconds(1);
       if (run.host().data().layout().tablespacesChanged().filter(began::isBefore).isPresent()) {
         throw new OperationException(
-            "a tablespace was dropped after the last backup: run rale-pg backup take");
+            "the tablespaces may have changed since the last backup: run rale-pg backup take");
       }
       return plan;
     }

@@ -85,7 +85,7 @@ final class InPlaceRestoreJobIT {
     server.stop();
 
     assertThat(server.run(new Job.Convert(TestServer.ORDER)).problem())
-        .contains("a tablespace was dropped");
+        .contains("tablespaces may have changed");
     assertThat(server.data().isOverwritten()).isFalse();
   }
 
