@@ -114,24 +114,18 @@ final class Starter {
     Position lastPage = wal.scan(control).end();
     long fork = archive.knownSharedUpTo(lastPage.timeline());
     return fork < lastPage.lsn()
-        || (fork < lastPage.lsn() + control.pageSize() && hasRecordFrom(lastPage.timeline(), fork));
+        || (fork < lastPage.lsn() + control.pageSize()
+            && hasRecordFrom(new Position(lastPage.timeline(), fork), control));
   }
 
   /**
    * A WAL receiver leaves old bytes in the rest of a page, so it takes a checksum to tell. Returns
    * true if in doubt.
    */
-  private boolean hasRecordFrom(long timeline, long lsn) throws IOException {
-    Runner.Output dump =
-        new Runner(host)
-            .run(
-                WAL_READ_SECONDS,
-                host.program("pg_waldump"),
-                "--path=" + wal.file(""),
-                "--timeline=" + timeline,
-                "--start=" + Position.format(lsn),
-                "--limit=1");
-    return !Divergence.hasMetEndOfWal(dump);
+  private boolean hasRecordFrom(Position start, ControlFile control) throws IOException {
+    List<String> command = Divergence.dumpCommand(host, start, control.segmentSize(), "--limit=1");
+    return !Divergence.hasMetEndOfWal(
+        new Runner(host).run(WAL_READ_SECONDS, command.toArray(String[]::new)));
   }
 
   void resume(Command.Resume resume, long fencesSeen) throws IOException, OperationException {

@@ -241,12 +241,7 @@ public final class Divergence {
       }
     }
     List<String> command =
-        List.of(
-            host.program("pg_waldump"),
-            "--path=" + wal.file(""),
-            "--timeline=" + timeline,
-            "--start=" + Position.format(from),
-            "--rmgr=Transaction");
+        dumpCommand(host, new Position(timeline, from), size, "--rmgr=Transaction");
     Runner.Output output =
         runner.runWhileAdvancing(
             Duration.ofMinutes(2),
@@ -254,6 +249,25 @@ public final class Divergence {
             host.process(command),
             line -> !mayBeCommit(line));
     return mayHaveCommits(output);
+  }
+
+  /**
+   * Returns the command that reads a timeline in pg_wal from a position on. Unless the files are
+   * named, pg_waldump takes the segment size from any one, and fails if that is still all zeros.
+   */
+  public static List<String> dumpCommand(Host host, Position from, long size, String option) {
+    Path wal = host.data().file("pg_wal");
+    long last = from.lsn();
+    while (Files.exists(wal.resolve(WalDirectory.segmentAt(from.timeline(), last + size, size)))) {
+      last += size;
+    }
+    return List.of(
+        host.program("pg_waldump"),
+        "--path=" + wal,
+        "--start=" + Position.format(from.lsn()),
+        option,
+        WalDirectory.segmentAt(from.timeline(), from.lsn(), size),
+        WalDirectory.segmentAt(from.timeline(), last, size));
   }
 
   static boolean mayHaveCommits(Runner.Output dump) {

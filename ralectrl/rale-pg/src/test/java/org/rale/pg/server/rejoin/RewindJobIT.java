@@ -84,6 +84,21 @@ final class RewindJobIT {
     assertDivergenceIsSeenDespiteTheArchive(server, primary);
   }
 
+  @Test
+  void preallocatedSegmentsAreNotTakenForCommits(TestCluster cluster) throws Exception {
+    TestServer server = cluster.primary(Layout.PLAIN);
+    TestServer primary = cluster.failOverFrom(server);
+    ControlFile control = server.data().control();
+    long size = control.segmentSize();
+    // Several, because the order in which the directory lists them matters.
+    for (int ahead = 1; ahead <= 10; ahead++) {
+      String name = WalDirectory.segmentAt(1, control.checkpoint() + ahead * size, size);
+      Files.write(server.data().file("pg_wal/" + name), new byte[(int) size]);
+    }
+
+    assertThat(server.inspect(primary).commits()).isFalse();
+  }
+
   private static void assertDivergenceIsSeenDespiteTheArchive(TestServer server, TestServer primary)
       throws Exception {
     String segment = primary.switchWal();
