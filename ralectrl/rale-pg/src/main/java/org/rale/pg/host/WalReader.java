@@ -99,7 +99,15 @@ public final class WalReader {
   }
 
   /**
-   * Returns whether reading has got into the last written segment. Otherwise it has met a gap or
+   * Reads on, and returns whether the WAL has no gap before an LSN, which may be within a record.
+   */
+  public boolean reaches(long lsn) throws IOException {
+    advance(lsn - end);
+    return Math.max(position, end) >= lsn;
+  }
+
+  /**
+   * Returns whether reading has reached the last written segment. Otherwise it has met a gap or
    * damage.
    */
   public boolean isInLastSegment() {

@@ -11,6 +11,7 @@ import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Segments;
 import org.rale.pg.host.WalDirectory;
+import org.rale.pg.host.WalReader;
 import org.rale.pg.rules.Job;
 import org.rale.pg.server.session.Source;
 import org.rale.postgres.Position;
@@ -44,7 +45,9 @@ public final class MissingWal {
       List<Position> together =
           ahead.stream().filter(fork -> segments.floor(fork.lsn()) == start).toList();
       // A segment behind a gap would overstate this server's position.
-      if (together.size() > 1 && segments.floor(lastPage.lsn()) + segments.size() >= start) {
+      if (together.size() > 1
+          && (lastPage.lsn() >= start
+              || new WalReader(wal, control, lastPage.timeline()).reaches(start))) {
         fetchUpTo(together.get(together.size() - 1), segments, primary);
       }
     }

@@ -183,6 +183,11 @@ final class RejoinJobIT {
     assertThat(server.inspect(primary).streamable())
         .isGreaterThan(server.poll().data().wal().end().lsn());
 
+    WalDirectory wal = new WalDirectory(server.data().file("pg_wal"));
+    List<String> files = wal.names();
+    server.complete(new Job.SupplyWal(primary.address()));
+    assertThat(wal.names()).as("while the preceding segment is incomplete").isEqualTo(files);
+
     server.poll(new Command.Start(primary.address(), ""));
     server.await(
         "it has passed the forks",
