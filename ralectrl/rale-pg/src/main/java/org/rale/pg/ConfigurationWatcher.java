@@ -141,6 +141,8 @@ final class ConfigurationWatcher {
 
   private ConfigurationReport follow(ConfigurationStore store) {
     SharedConfiguration version = SharedConfiguration.NONE;
+    // Between retries, the last failure stands.
+    boolean failed = true;
     try {
       ConfigurationStore.Stored stored = store.current();
       version = stored.version();
@@ -150,8 +152,11 @@ final class ConfigurationWatcher {
       if (stored.revision() == 0) {
         files.disown();
         current = Result.NONE;
+        failed = false;
       } else if (failures <= TOLERATED_FAILURES || failures % ROUNDS_PER_RETRY == 0) {
-        current = new Result(stored.revision(), files.apply(version));
+        SharedFiles.Outcome outcome = files.apply(version);
+        current = new Result(stored.revision(), outcome.reason());
+        failed = outcome instanceof SharedFiles.Outcome.Failed;
       }
       ConfigurationStore.Stored proposed = store.proposal();
       if (proposed.revision() != 0 && proposed.revision() != proposal.revision()) {
@@ -159,8 +164,9 @@ final class ConfigurationWatcher {
       }
     } catch (Failure e) {
       current = new Result(0, e.sentence());
+      failed = true;
     }
-    failures = files.isFailure(current.error()) ? failures + 1 : 0;
+    failures = failed ? failures + 1 : 0;
     warn();
     return files.report(version, current, proposal);
   }

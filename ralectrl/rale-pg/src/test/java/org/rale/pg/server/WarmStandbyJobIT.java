@@ -85,11 +85,12 @@ final class WarmStandbyJobIT {
     var valid = SharedConfiguration.NONE.with(Map.of("work_mem", "7MB"), List.of());
     var invalid = valid.with(Map.of("work_mem", "much"), List.of());
 
-    assertThat(files.apply(invalid)).matches(files::isFailure);
-    assertThat(files.apply(valid)).isNotEmpty().matches(Predicate.not(files::isFailure));
+    assertThat(files.apply(invalid)).isInstanceOf(SharedFiles.Outcome.Failed.class);
+    assertThat(files.apply(valid)).isInstanceOf(SharedFiles.Outcome.Deferred.class);
 
     server.promote(2);
-    server.await("the version is applied", () -> files.apply(valid).isEmpty());
+    server.await(
+        "the version is applied", () -> files.apply(valid) instanceof SharedFiles.Outcome.Applied);
     assertThat(server.value("show work_mem")).isEqualTo("7MB");
   }
 

@@ -37,7 +37,6 @@ import org.rale.postgres.SharedConfiguration;
  */
 public final class SharedFiles {
   private static final long RELOAD_MS = 5000;
-  private static final String NOT_READY = "PostgreSQL is starting up or shutting down";
 
   private final Host host;
   private final ConfigurationKeeper keeper;
@@ -60,6 +59,22 @@ public final class SharedFiles {
 
   /** Each look at the catalogs costs a login, so it is repeated only while they override. */
   private final Interval effectInterval = new Interval(30_000);
+
+  /** The result of {@link #apply}. */
+  public sealed interface Outcome {
+    /** Returns why the version is not in effect; empty if it is. */
+    default String reason() {
+      return "";
+    }
+
+    record Applied() implements Outcome {}
+
+    /** A recovery, or a job such as a clone, must finish first. That may take hours. */
+    record Deferred(String reason) implements Outcome {}
+
+    /** An administrator is needed, if this repeats. */
+    record Failed(String reason) implements Outcome {}
+  }
 
   /** The contents of both files, in Latin-1. */
   private record Texts(String settings, String rules) {
@@ -86,16 +101,14 @@ public final class SharedFiles {
     }
   }
 
-  /**
-   * Makes the files and the running server have this version. Returns why not; empty if they do.
-   */
-  public String apply(SharedConfiguration shared) {
+  /** Applies this version to the files and to the running server. */
+  public Outcome apply(SharedConfiguration shared) {
     try {
       Texts present = restrictArchiving();
       Texts wanted = with(present, shared);
       if (!wanted.equals(present)) {
         if (shared.equals(written) && keeper.hasReverted()) {
-          return "PostgreSQL did not work with it, so the agent has undone a part of it";
+          return failure("PostgreSQL did not work with it, so the agent has undone a part of it");
         }
         // A server that is about to start should get it now. If the start fails, it is reverted.
         if (Files.exists(host.socket()) || shared.equals(written)) {
@@ -107,11 +120,11 @@ public final class SharedFiles {
       reloadDue |= !wanted.equals(present) || !shared.equals(written);
       written = shared;
       boolean looks = reloadDue || (!effect.overrides().isEmpty() && effectInterval.due());
-      return looks ? bringIntoEffect(shared) : "";
+      return looks ? bringIntoEffect(shared) : new Outcome.Applied();
     } catch (IOException e) {
-      return OperationException.of(e).text();
+      return failure(OperationException.of(e).text());
     } catch (OperationException e) {
-      return e.text();
+      return failure(e.text());
     }
   }
 
@@ -133,7 +146,7 @@ public final class SharedFiles {
     }
   }
 
-  /** Returns the report of an agent that has got these results. */
+  /** Returns the report of an agent with these results. */
   public ConfigurationReport report(
       SharedConfiguration shared,
       ConfigurationReport.Result current,
@@ -203,12 +216,9 @@ public final class SharedFiles {
     return found;
   }
 
-  /**
-   * Returns whether a result of {@link #apply} needs an administrator. One that is due to a
-   * recovery, or to a job such as a clone, passes by itself, although that may take hours.
-   */
-  public boolean isFailure(String result) {
-    return !result.isEmpty() && !result.equals(NOT_READY) && !replacingData.getAsBoolean();
+  /** A job may begin to replace the files at any point of an attempt. */
+  private Outcome failure(String reason) {
+    return replacingData.getAsBoolean() ? new Outcome.Deferred(reason) : new Outcome.Failed(reason);
   }
 
   private Texts read() throws IOException, OperationException {
@@ -307,13 +317,12 @@ public final class SharedFiles {
   }
 
   /**
-   * Reloads if that is due, and returns why the settings are not in effect. A stopped server reads
-   * the files when it starts.
+   * Reloads if that is due, and checks the effect. A stopped server reads the files when it starts.
    */
-  private String bringIntoEffect(SharedConfiguration shared) {
+  private Outcome bringIntoEffect(SharedConfiguration shared) {
     if (!Files.exists(host.socket())) {
       effect = SharedEffect.UNKNOWN;
-      return "";
+      return new Outcome.Applied();
     }
     try (SqlSession session = SqlSession.open(host, SqlSession.DATABASE)) {
       if (reloadDue) {
@@ -323,19 +332,20 @@ public final class SharedFiles {
                 .get(0)
                 .text();
         if (!Processes.await(RELOAD_MS, 10, () -> hasReloaded(session, before))) {
-          return "PostgreSQL has not reloaded its files";
+          return failure("PostgreSQL has not reloaded its files");
         }
       }
       effect = SharedEffect.read(session, shared.settings().keySet());
       reloadDue = !effect.rejected().isEmpty();
       return reloadDue
-          ? "PostgreSQL has not applied %s; rale-pg reload shows why"
-              .formatted(String.join(", ", effect.rejected()))
-          : "";
+          ? failure(
+              "PostgreSQL has not applied %s; rale-pg reload shows why"
+                  .formatted(String.join(", ", effect.rejected())))
+          : new Outcome.Applied();
     } catch (SQLException e) {
       return SqlSession.CANNOT_CONNECT_NOW.equals(e.getSQLState())
-          ? NOT_READY
-          : "could not reload PostgreSQL: " + SqlSession.describe(e);
+          ? new Outcome.Deferred("PostgreSQL is starting up or shutting down")
+          : failure("could not reload PostgreSQL: " + SqlSession.describe(e));
     }
   }
 

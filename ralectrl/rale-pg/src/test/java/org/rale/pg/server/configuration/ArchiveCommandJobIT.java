@@ -42,7 +42,8 @@ final class ArchiveCommandJobIT {
     String reported = reportedSettings(server);
     var files = new SharedFiles(server.host(), new ConfigurationKeeper(server.host()), () -> false);
 
-    server.await("the version is applied", () -> files.apply(shared).isEmpty());
+    server.await(
+        "the version is applied", () -> files.apply(shared) instanceof SharedFiles.Outcome.Applied);
 
     assertThat(server.value("show archive_command")).contains(ArchiveCommand.AGENTS_DIRECTORY);
     assertThat(reportedSettings(server)).isEqualTo(reported);
