@@ -1,10 +1,12 @@
 package org.rale.pg.server.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -95,6 +97,22 @@ final class RetentionTest {
   void walIsKeptForTheWayBackAndForTheBackupsThatCount(String options, String backups, int count) {
     assertThat(retention(options, 0).allowingFor(series(backups, true), day(9)).options())
         .contains("--repo1-retention-archive=" + count);
+  }
+
+  @Test
+  void quotedValueOfAnotherOptionSetsNoRetention() throws OperationException {
+    String line =
+        " --repo1-retention-full=4 --stanza=\"a --repo1-retention-full=1 --no-expire-auto\"";
+
+    assertThat(Retention.parse(line, 0)).isEqualTo(new Retention(Map.of("full", "4"), true));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"full, 0", "full, 99999999", "diff, -1", "archive, two", "full-type, size"})
+  void unknownValueIsRefusedWithTheNameOfItsOption(String name, String value) {
+    assertThatThrownBy(() -> Retention.parse(" --repo1-retention-" + name + "=" + value, 0))
+        .isInstanceOf(OperationException.class)
+        .hasMessageContaining("repo1-retention-" + name + ":");
   }
 
   @Test
