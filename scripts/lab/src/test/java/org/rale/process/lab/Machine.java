@@ -347,7 +347,7 @@ public sealed class Machine permits Server {
                 + String.join(
                     ":",
                     cluster.spec().postgresql().toString(),
-                    Namespace.PATH,
+                    System.getProperty("rale.lab.path", Namespace.PATH),
                     release.script(""),
                     release.script("postgresql")),
             "RALE_JAVA_OPTS=-Xmx256m -Drale.skipWarmup=true "
