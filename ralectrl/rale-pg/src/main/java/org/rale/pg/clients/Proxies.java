@@ -71,8 +71,8 @@ public final class Proxies {
       ; cluster; run it on each server. PgBouncer does not know which server is the primary: HAProxy closes its
       ; connections to the old one, and it opens new ones.
       ;
-      ; So that rale-pg can hold clients back during a switchover or restart, run this once as root. Set PASSWORD to
-      ; the same letters and digits on all servers:
+      ; So that rale-pg can hold clients back during a switchover or restart, run this once in a root shell (sudo -i).
+      ; Set PASSWORD to the same letters and digits on all servers:
       ; $ echo "*:*:pgbouncer:%1$s:${PASSWORD:?}" | runuser -u postgres -- sh -c 'umask 077; cat >>%2$s'
       ; $ printf '\\npassfile = %2$s\\npgbouncers = %3$s\\n' >>%4$s
       ; $ rale-pg --config %4$s reload
