@@ -35,7 +35,7 @@ class RegressionSuiteIT {
         and name !~ '^(synchronous_standby_names|synchronized_standby_slots|ssl.*)$'
       """;
 
-  /** How far each logged sequence has got. One that cycles may skip to any value. */
+  /** The position of each logged sequence. One that cycles may skip to any value. */
   private static final String SEQUENCES =
       """
       select seqrelid::regclass,
