@@ -98,11 +98,8 @@ public final class WalReader {
     return true;
   }
 
-  /**
-   * Reads on, and returns whether the WAL has no gap before an LSN, which may be within a record.
-   */
-  public boolean reaches(long lsn) throws IOException {
-    advance(lsn - end);
+  /** Returns whether reading has reached an LSN, which may lie within an incomplete record. */
+  public boolean hasReached(long lsn) {
     return Math.max(position, end) >= lsn;
   }
 

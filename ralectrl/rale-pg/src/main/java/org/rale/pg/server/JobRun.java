@@ -114,7 +114,7 @@ public final class JobRun {
     } else if (job instanceof Job.Inspect inspect) {
       return inspect(new Source(host, runner, inspect.source()), divergence, local, cluster);
     } else if (job instanceof Job.SupplyWal supply) {
-      return new MissingWal(host, new Source(host, runner, supply.source())).supply();
+      return new MissingWal(host, runner, new Source(host, runner, supply.source())).supply();
     } else if (job instanceof Job.Recover recover) {
       configuration.ensureLoadable();
       return new CrashRecovery(host, runner, progress, local.wal().end()).run(recover.fork());

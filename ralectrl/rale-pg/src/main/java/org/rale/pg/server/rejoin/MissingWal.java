@@ -9,6 +9,7 @@ import org.rale.pg.host.ControlFile;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
+import org.rale.pg.host.Runner;
 import org.rale.pg.host.Segments;
 import org.rale.pg.host.WalDirectory;
 import org.rale.pg.host.WalReader;
@@ -19,11 +20,13 @@ import org.rale.postgres.Position;
 /** Carries out a {@link Job.SupplyWal}. */
 public final class MissingWal {
   private final Host host;
+  private final Runner runner;
   private final Source source;
   private final WalDirectory wal;
 
-  public MissingWal(Host host, Source source) {
+  public MissingWal(Host host, Runner runner, Source source) {
     this.host = host;
+    this.runner = runner;
     this.source = source;
     this.wal = new WalDirectory(host.data().file("pg_wal"));
   }
@@ -45,13 +48,23 @@ public final class MissingWal {
       List<Position> together =
           ahead.stream().filter(fork -> segments.floor(fork.lsn()) == start).toList();
       // A segment behind a gap would overstate this server's position.
-      if (together.size() > 1
-          && (lastPage.lsn() >= start
-              || new WalReader(wal, control, lastPage.timeline()).reaches(start))) {
+      if (together.size() > 1 && isCompleteUpTo(start, lastPage, control)) {
         fetchUpTo(together.get(together.size() - 1), segments, primary);
       }
     }
     return new Job.Result.Done();
+  }
+
+  /** Only the records show whether a partly filled segment has ended with a switch. */
+  private boolean isCompleteUpTo(long start, Position lastPage, ControlFile control)
+      throws IOException {
+    if (lastPage.lsn() >= start) {
+      return true;
+    } else if (lastPage.lsn() < start - control.segmentSize()) {
+      return false;
+    }
+    WalReader reader = new WalReader(wal, control, lastPage.timeline());
+    return reader.readToEnd(runner::cancelled) && reader.hasReached(start);
   }
 
   /**
