@@ -19,7 +19,8 @@ lifecycle() {
   assign_roles
   runbook Switchover
   whole
-  restore_to_a_time
+  note_restore_target
+  restore_to_target
   upgrade_to_debians_version
   say 'the primary loses power again'
   discard "$(primary)"
@@ -73,11 +74,14 @@ require_frozen_rows() {
   whole
 }
 
-restore_to_a_time() {
+note_restore_target() {
   freeze_rows
   value[time]=$(sql "$(primary)" 'select now()')
   sql "$(primary)" 'alter role app login'
   inserts_go_on
+}
+
+restore_to_target() {
   runbook 'Restore to a point in time'
   require_frozen_rows
   logged witness rale-pg history

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Upgrades a cluster that an older package runs, configured by hand, on all machines at once and under load.
+# Upgrades clusters that an older package runs, on all machines at once and under load.
 # shellcheck disable=SC2034,SC2154 # variables of scripts/package-trial
 
 install_older() {
@@ -85,8 +85,7 @@ leave_group() {
   logged "$1" sh -c 'rale-pg setup && systemctl stop rale-pg && systemctl start rale-pg'
 }
 
-# Release 0.3 leaves a replaced machine with valid keys.
-older_setup() {
+set_up_older() {
   local machine
   say "three machines are set up with the package of $from"
   boot "${machines[@]}"
@@ -95,8 +94,13 @@ older_setup() {
   place['any member']=pg1
   for machine in pg2 witness; do joins_raled $machine; done
   for machine in pg1 pg2; do logged $machine rale-pg setup --yes; done
-  sql pg1 "create role app login password 'secret'; grant create on schema public to app"
   copy pg1 /var/lib/rale/tls/ca.crt client /ca.crt
+}
+
+# Release 0.3 leaves a replaced machine with valid keys.
+older_setup() {
+  set_up_older
+  sql pg1 "create role app login password 'secret'; grant create on schema public to app"
   start_inserts "$(grep -A 2 '^host=' docs/SETUP.md) dbname=postgres"
   synchronous
   keep_keys pg2
@@ -127,4 +131,28 @@ older_setup() {
   healthy
   kept_keys_open_nothing
   no_row_lost
+}
+
+# The older release takes a backup and archives WAL, and this one restores from them.
+older_backups() {
+  local machine started
+  install -d -m 1777 "$work/machines/older-backups"
+  value[repository]=/mnt/older-backups value[password]=secret
+  set_up_older
+  follow "$page" 'Connect'
+  start_inserts "$(grep -A 2 '^host=' "$page")"
+  synchronous
+  assign_roles
+  runbook 'Back up PostgreSQL with pgBackRest'
+  whole
+  note_restore_target
+  started=$(start_time "$(primary)")
+
+  say 'all three are upgraded at once'
+  everywhere apt_get install "$package"
+  for machine in pg1 pg2; do current $machine rale-pg || fail "$machine still runs the older agent"; done
+  [[ $(start_time "$(primary)") == "$started" ]] || fail 'the upgrade restarted PostgreSQL'
+  whole
+  restore_to_target
+  logged "$(primary)" rale-pg backup verify --yes
 }
