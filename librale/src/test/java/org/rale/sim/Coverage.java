@@ -7,8 +7,6 @@ import java.util.stream.Collectors;
 
 /** Counts how often one or more runs reached each situation. */
 public final class Coverage {
-  /** With fewer seeds, the counts of rare situations are meaningless. */
-  static final long ENOUGH_SEEDS = 1_000;
 
   /** A situation that a run can reach. Implemented by enums. */
   public interface Situation {
@@ -19,6 +17,11 @@ public final class Coverage {
 
     /** Returns how often a thousand seeds must reach it. */
     double perThousandSeeds();
+
+    /** Returns how many consecutive seeds it takes for its count to be meaningful. */
+    default long enoughSeeds() {
+      return 1_000;
+    }
   }
 
   private final List<Situation> situations;
@@ -43,10 +46,8 @@ public final class Coverage {
 
   /** Describes each situation that was reached too rarely; empty if there were too few seeds. */
   List<String> missing(long seeds) {
-    if (seeds < ENOUGH_SEEDS) {
-      return List.of();
-    }
     return situations.stream()
+        .filter(what -> seeds >= what.enoughSeeds())
         .filter(what -> of(what) < what.perThousandSeeds() * seeds / 1_000)
         .map(
             what ->

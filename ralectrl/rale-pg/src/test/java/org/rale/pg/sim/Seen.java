@@ -97,4 +97,20 @@ enum Seen implements Coverage.Situation {
   public double perThousandSeeds() {
     return 1;
   }
+
+  /**
+   * {@link Plan} confines these to a part of every 4,000 seeds, and others to one of every 2,000.
+   */
+  @Override
+  public long enoughSeeds() {
+    return switch (this) {
+      case STANDBY_OVERWRITTEN,
+          PRIMARY_OVERWRITTEN,
+          DATABASE_RESTORED,
+          DATABASE_UPGRADED,
+          CUTOVER_CANCELED ->
+          4_000;
+      default -> 2_000;
+    };
+  }
 }
