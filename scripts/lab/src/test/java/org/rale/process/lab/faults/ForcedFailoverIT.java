@@ -80,7 +80,7 @@ class ForcedFailoverIT {
     second.stopAgent();
     first.shell(
         """
-        pg_ctl -D %1$s -l %2$s/by-hand.log -o '-c listen_addresses= -c synchronous_commit=local' start
+        pg_ctl -D %1$s -l %2$s/by-hand.log -o "-h '' -k $PGHOST -c synchronous_commit=local" start
         pg_ctl -D %1$s promote
         psql -Xc 'create table filler as select generate_series(1, 20000)'
         pg_ctl -D %1$s stop
