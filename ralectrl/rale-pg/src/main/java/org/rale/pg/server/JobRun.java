@@ -5,7 +5,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.sql.SQLException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.host.ControlFile;
 import org.rale.pg.host.Disk;
@@ -30,6 +32,7 @@ import org.rale.pg.server.rejoin.MissingWal;
 import org.rale.pg.server.rejoin.Rewind;
 import org.rale.pg.server.session.Source;
 import org.rale.pg.server.session.SqlSession;
+import org.rale.pg.server.slots.SlotSettings;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Cutover;
 import org.rale.postgres.Progress;
@@ -42,6 +45,9 @@ public final class JobRun {
 
   private static final String CHECKPOINTER =
       "select min(pid) from pg_stat_get_activity(null) where backend_type = 'checkpointer'";
+
+  /** The primary may keep no slots, or have no room for another. */
+  private static final long SLOT_WAIT_MS = 5000;
 
   private final Host host;
   private final Replacement replacement;
@@ -88,6 +94,20 @@ public final class JobRun {
     }
     boolean failed = result instanceof Job.Result.Refused || result instanceof Job.Result.Failed;
     return failed && runner.cancelled() ? new Job.Result.Refused("it was cancelled") : result;
+  }
+
+  /**
+   * Waits briefly until the primary has a slot for a new clone. A small database is copied sooner
+   * than that, and a standby that gets its slot later must reconnect, which leaves the primary
+   * unprotected for a moment.
+   */
+  void awaitSlot(Job.Clone clone, Supplier<ClusterState> cluster) {
+    BooleanSupplier over =
+        () ->
+            runner.cancelled() || !SlotSettings.isSlotPending(host, clone.source(), cluster.get());
+    if (!Processes.await(SLOT_WAIT_MS, 20, over)) {
+      host.log().info("the primary has no replication slot for this server: starting without one");
+    }
   }
 
   /** Returns whether pg_rewind has begun to write, so that a cancellation would cost a clone. */

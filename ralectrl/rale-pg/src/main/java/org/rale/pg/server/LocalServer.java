@@ -354,6 +354,9 @@ public final class LocalServer implements AutoCloseable {
           jobs.execute(
               () -> {
                 Job.Result result = run.run(wanted, data, state);
+                if (wanted instanceof Job.Clone clone && result instanceof Job.Result.Done) {
+                  run.awaitSlot(clone, () -> cluster);
+                }
                 polls.execute(() -> finishJob(result, changesData));
               });
         });

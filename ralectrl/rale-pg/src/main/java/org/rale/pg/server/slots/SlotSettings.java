@@ -203,6 +203,15 @@ public final class SlotSettings {
         && conf.manage(Map.of(AWAITED, String.join(",", awaited)));
   }
 
+  /** Returns whether a primary has yet to report this server's slot. Any thread may call it. */
+  public static boolean isSlotPending(Host host, Address source, ClusterState cluster) {
+    Member primary = memberAt(source, cluster);
+    return host.settings().slots().enabled()
+        && primary != null
+        && primary.acceptsWrites()
+        && !primary.slots().names().contains(SlotPlan.slotName(host.settings().node()));
+  }
+
   /** Returns the slot to use on a server; empty for none. */
   private String slotAt(@Nullable Member member) {
     String name = SlotPlan.slotName(host.settings().node());

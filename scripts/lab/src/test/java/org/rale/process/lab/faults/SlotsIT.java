@@ -5,6 +5,7 @@ import static org.rale.process.lab.Server.DATA;
 
 import org.rale.process.lab.ClusterTest;
 import org.rale.process.lab.Fault;
+import org.rale.process.lab.Log;
 import org.rale.process.lab.PgCluster;
 import org.rale.process.lab.Server;
 import org.rale.process.lab.Versions;
@@ -91,6 +92,45 @@ class SlotsIT {
     former.awaitSql(position, successor.sql(position));
     successor.sql("select pg_drop_replication_slot('backup')");
     former.awaitSql(position, "");
+  }
+
+  @ClusterTest
+  void newCloneWaitsForItsSlotButNotForever(PgCluster cluster) {
+    awaitSlotsInUse(cluster);
+    Server primary = cluster.primary();
+    Server standby = cluster.standby();
+    standby.stopAgent();
+    primary.awaitSql(countSlots(standby) + " and active", "0");
+    // With all slots taken, the agent drops the idle standby's to leave one for pg_basebackup.
+    primary.sql(
+        """
+        select pg_create_physical_replication_slot('filler_' || n)
+          from generate_series(1, current_setting('max_replication_slots')::int
+            - (select count(*) from pg_replication_slots)) n
+        """);
+    primary.awaitSql(countSlots(standby), "0");
+    cloneAfresh(standby);
+    standby.awaitStreaming();
+    assertThat(primary.sql(countSlots(standby))).isEqualTo("0");
+
+    standby.stopAgent();
+    Log serverLog = standby.log("postgresql").fromNow();
+    cloneAfresh(standby);
+    primary.sql(
+        "select pg_drop_replication_slot(slot_name) from pg_replication_slots where slot_name ~ '^filler'");
+    awaitSlotsInUse(cluster);
+    cluster.awaitHealthy();
+    assertThat(serverLog.text())
+        .containsOnlyOnce("started streaming WAL")
+        .doesNotContain("\"primary_slot_name\" changed");
+  }
+
+  /** Returns as soon as the copy is complete. */
+  private static void cloneAfresh(Server stopped) {
+    Log log = stopped.agentLog().fromNow();
+    stopped.shell("rm -rf " + DATA);
+    stopped.startAgent();
+    log.await("cloned from the primary");
   }
 
   private static String countSlots(Server owner) {
