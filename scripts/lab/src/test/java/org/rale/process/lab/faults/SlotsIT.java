@@ -117,7 +117,8 @@ class SlotsIT {
     Log serverLog = standby.log("postgresql").fromNow();
     cloneAfresh(standby);
     primary.sql(
-        "select pg_drop_replication_slot(slot_name) from pg_replication_slots where slot_name ~ '^filler'");
+        "select pg_drop_replication_slot(slot_name) from pg_replication_slots where slot_name ~"
+            + " '^filler'");
     awaitSlotsInUse(cluster);
     cluster.awaitHealthy();
     assertThat(serverLog.text())
