@@ -15,6 +15,9 @@ final class Restores {
   private boolean pending;
   private boolean chosen;
 
+  /** How many changes the store had while the first primary ran initdb. */
+  private int beforeDatabase;
+
   Restores(World world) {
     this.world = world;
   }
@@ -45,7 +48,9 @@ final class Restores {
           case 1 -> (int) world.dice.between(Math.max(0, all - 20), all);
           default -> (int) world.dice.between(0, all);
         };
-    restore(kept, downMs);
+    // Chance alone rarely lets a suspended primary find its first lock when it resumes.
+    boolean suspended = world.machines.stream().anyMatch(each -> each.has(Trouble.SUSPENDED));
+    restore(count == 0 && suspended ? beforeDatabase : kept, downMs);
   }
 
   /** Takes the store back to the state after so many changes. */
@@ -91,6 +96,9 @@ final class Restores {
   }
 
   void storeChanged(ClusterState before, ClusterState after) {
+    if (count == 0 && !after.has(Key.SYSTEM)) {
+      beforeDatabase = world.store.changes();
+    }
     if (!before.has(Key.RESTORED) || after.has(Key.RESTORED)) {
       return;
     }

@@ -68,7 +68,8 @@ enum Theme {
       Fault.POWER_LOST,
       Fault.STORE_FLAKY,
       Fault.POOLER_BUSY,
-      Fault.POOLER_CUT);
+      Fault.POOLER_CUT),
+  SUSPENSIONS(Policy.Mode.ON, false, Fault.SUSPENDED, Fault.SUSPENDED, Fault.STORE_RESTORED);
 
   final Policy.Mode mode;
   final boolean archive;
