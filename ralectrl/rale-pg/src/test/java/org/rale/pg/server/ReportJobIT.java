@@ -128,8 +128,14 @@ final class ReportJobIT {
   @Test
   void changedCollationIsReported(TestCluster cluster) throws Exception {
     TestServer server = cluster.primary(Layout.PLAIN);
-    server.sql("create database app template template0 locale_provider icu icu_locale 'en'");
-    server.sql("update pg_database set datcollversion = '1' where datname = 'app'");
+    if (server.host().version() >= 15) {
+      server.sql("create database app template template0 locale_provider icu icu_locale 'en'");
+      server.sql("update pg_database set datcollversion = '1' where datname = 'app'");
+    } else {
+      // Only named collations have a recorded version.
+      server.sql("create table words (word text collate \"en-x-icu\" primary key)");
+      server.sql("update pg_collation set collversion = '1' where collname = 'en-x-icu'");
+    }
 
     server.awaitBackground(
         "it warns", () -> server.warnings().contains(ProblemCode.COLLATION_CHANGED));

@@ -51,9 +51,12 @@ final class StagingJobIT {
     Path prepared = new Staging(primary.host()).database();
     assertThat(Disk.real(prepared.resolve("pg_wal")))
         .isNotEqualTo(Disk.real(primary.data().file("pg_wal")));
-    assertThat(new WalDirectory(prepared.resolve("pg_wal")).ready())
-        .contains("00000002.history")
-        .anyMatch(WalDirectory::isSegment);
+    WalDirectory wal = new WalDirectory(prepared.resolve("pg_wal"));
+    assertThat(wal.ready()).contains("00000002.history");
+    // Without an archive_command, PostgreSQL 14 does not complete its segment at shutdown.
+    if (primary.host().version() >= 15) {
+      assertThat(wal.ready()).anyMatch(WalDirectory::isSegment);
+    }
     assertThat(primary.rowsIn(prepared)).containsExactly("wanted");
   }
 
