@@ -19,6 +19,8 @@ lab_need_patroni() {
     return 1
   fi
   python=$(sed -n '1s/^#! *//p' "$python")
+  # A wrapper in another language does not reveal its Python.
+  [[ $python == *python* ]] || return 0
   # shellcheck disable=SC2086 # may be env and a name
   if ! said=$($python -c 'import patroni.dcs.etcd3' 2>&1); then
     printf '%s: this Patroni has no support for etcd (%s): apt-get install python3-etcd python3-idna\n' "$lab_name" "${said##*$'\n'}" >&2
