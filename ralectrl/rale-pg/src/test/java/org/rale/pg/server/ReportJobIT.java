@@ -132,9 +132,12 @@ final class ReportJobIT {
       server.sql("create database app template template0 locale_provider icu icu_locale 'en'");
       server.sql("update pg_database set datcollversion = '1' where datname = 'app'");
     } else {
-      // Only named collations have a recorded version.
-      server.sql("create table words (word text collate \"en-x-icu\" primary key)");
-      server.sql("update pg_collation set collversion = '1' where collname = 'en-x-icu'");
+      // Only named collations have a recorded version, and neither ICU nor a locale may be there.
+      server.sql("create collation english from \"C\"");
+      server.sql("create table words (word text collate english primary key)");
+      server.sql(
+          "update pg_collation set collcollate = 'en_US', collversion = '1'"
+              + " where collname = 'english'");
     }
 
     server.awaitBackground(
