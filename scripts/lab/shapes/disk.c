@@ -16,16 +16,21 @@ enum access { READ, WRITE, SYNC };
 
 /* In the order of Disk.Knob. */
 static volatile struct {
-  int64_t device, hung, failing, sync_us, page_us[2], busy_until[2];
+  int64_t device, hung, failing, wal_stalled, sync_us, page_us[2], busy_until[2];
 } *knobs;
 
 __attribute__((constructor)) static void attach(void) { knobs = map_knobs(getenv("RALE_LAB_DISK")); }
 
-static int is_relation(int fd) {
+static int is_below(int fd, const char *one, const char *other) {
   char link[32], name[512] = "";
   snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
-  return readlink(link, name, sizeof name - 1) > 0 && (strstr(name, "/base/") || strstr(name, "/PG_1"));
+  return readlink(link, name, sizeof name - 1) > 0 && (strstr(name, one) || strstr(name, other));
 }
+
+static int is_relation(int fd) { return is_below(fd, "/base/", "/PG_1"); }
+
+/* The name of a segment begins with its timeline. */
+static int is_wal(int fd) { return is_below(fd, "/pg_wal/0000", "/wal/0000"); }
 
 /* All processes share one queue. Returns how long this request has to wait. */
 static int64_t enqueue(enum access access, size_t bytes) {
@@ -39,8 +44,10 @@ static int admit(int fd, enum access access, size_t bytes) {
   if (!knobs) return 1;
   int64_t cost = access == SYNC ? knobs->sync_us : knobs->page_us[access];
   int changes = access != READ;
+  /* A sync goes through, so that the standbys get all the WAL that has been written. */
+  int stalls = access == WRITE && knobs->wal_stalled && is_wal(fd);
   struct stat file;
-  if (!cost && !(changes && (knobs->hung || knobs->failing))) return 1;
+  if (!cost && !stalls && !(changes && (knobs->hung || knobs->failing))) return 1;
   if (fstat(fd, &file) || (int64_t) file.st_dev != knobs->device) return 1;
   if (!S_ISREG(file.st_mode) && !S_ISDIR(file.st_mode)) return 1;
 
@@ -48,7 +55,7 @@ static int admit(int fd, enum access access, size_t bytes) {
   sigset_t all, before;
   sigfillset(&all);
   pthread_sigmask(SIG_BLOCK, &all, &before);
-  while (changes && knobs->hung) usleep(10000);
+  while ((changes && knobs->hung) || (stalls && knobs->wal_stalled)) usleep(10000);
   if (access == SYNC) {
     usleep(cost);
   } else if (cost && is_relation(fd)) {

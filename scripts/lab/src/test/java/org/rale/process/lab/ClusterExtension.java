@@ -78,6 +78,9 @@ final class ClusterExtension
 
     try (cluster) {
       try {
+        if (test(context).cluster().loopDevices()) {
+          cluster.useLoopDevices();
+        }
         cluster.start();
         org.junit.jupiter.api.Assertions.assertTimeoutPreemptively(
             Duration.ofSeconds(test(context).cluster().limitSeconds()),

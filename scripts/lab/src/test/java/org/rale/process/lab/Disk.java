@@ -5,11 +5,14 @@ import static org.rale.process.lab.Unchecked.unchecked;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.rale.process.Until;
 
 /**
- * A file system in memory. It can really be full. Its other faults and shapes come from
- * scripts/lab/shapes/disk.c, and affect the daemons and their children, but not a test's commands.
+ * A file system in memory. It can really be full and, on an {@link Image}, lose what was not
+ * synced. Its other faults and shapes come from scripts/lab/shapes/disk.c, and affect the daemons
+ * and their children, but not a test's commands.
  */
 public final class Disk {
   private static final String SIZE = "8g";
@@ -18,6 +21,7 @@ public final class Disk {
     DEVICE,
     HUNG,
     FAILING,
+    WAL_STALLED,
     SYNC_MICROS,
     READ_MICROS,
     WRITE_MICROS
@@ -26,18 +30,41 @@ public final class Disk {
   private final Site site;
   private final String mount;
   private final Knobs knobs;
+  private final @Nullable Image image;
 
-  Disk(Site site, String mount) {
+  Disk(Site site, String mount, boolean onImage) {
     this.site = site;
     this.mount = mount;
-    site.hub.script(
-        "mount -t tmpfs -o X-mount.mkdir,mode=755,uid=postgres,gid=postgres,size="
-            + SIZE
-            + " lab "
-            + mount);
+    image = onImage ? Image.create(site, mount, SIZE) : null;
+    if (!onImage) {
+      site.hub.script(
+          "mount -t tmpfs -o X-mount.mkdir,mode=755,uid=postgres,gid=postgres,size="
+              + SIZE
+              + " lab "
+              + mount);
+    }
     knobs = new Knobs(site, Site.ROOT + "/knobs" + site.nextNumber());
+    identifyDevice();
+  }
+
+  private void identifyDevice() {
     knobs.set(
         Knob.DEVICE, (long) unchecked(() -> Files.getAttribute(site.path(mount), "unix:dev")));
+  }
+
+  /** Discards what was not synced on the disks of one machine, if they are on images. */
+  static void cutPower(List<Disk> disks) {
+    List<Image> images = disks.stream().flatMap(disk -> Stream.ofNullable(disk.image)).toList();
+    if (!images.isEmpty()) {
+      Image.cutPower(images);
+      // Each may have got another loop device.
+      disks.forEach(Disk::identifyDevice);
+    }
+  }
+
+  /** Makes all writes so far outlast a loss of power. */
+  public void writeBack() {
+    site.hub.script("sync -f " + mount);
   }
 
   List<String> environment() {
@@ -59,20 +86,27 @@ public final class Disk {
     // The copy of the template has holes, where a real WAL segment has blocks.
     site.hub.evaluate(
         "find " + mount + " -path '*/pg_wal/*' -size 16M -exec fallocate -n -l 16M {} ';'");
-    Until.holds(
-        state,
-        () ->
-            site.hub
-                .evaluate(
-                    "mount -o remount,size=$(($(stat -f -c '(%%b - %%f) * %%S' %1$s) + %2$d)) %1$s"
-                        .formatted(mount, bytes))
-                .succeeded());
-    return site.fault(state, () -> site.hub.script("mount -o remount,size=" + SIZE + " " + mount));
+    String shrink =
+        image == null
+            ? "mount -o remount,size=$(($(stat -f -c '(%%b - %%f) * %%S' %1$s) + %2$d)) %1$s"
+            : "excess=$(($(stat -f -c '%%a * %%S' %1$s) - %2$d)); ((excess <= 0)) || fallocate -l"
+                + " $excess $(mktemp %1$s/filler.XXXXXX)";
+    String restore =
+        image == null
+            ? "mount -o remount,size=" + SIZE + " %1$s"
+            : "rm -f %1$s/filler.*; sync %1$s";
+    Until.holds(state, () -> site.hub.evaluate(shrink.formatted(mount, bytes)).succeeded());
+    return site.fault(state, () -> site.hub.script(restore.formatted(mount)));
   }
 
   /** Blocks writes and syncs. Unlike with a real disk, a waiting process can be killed. */
   public Fault hang() {
     return site.fault(mount + " hangs", knobs.set(Knob.HUNG, 1));
+  }
+
+  /** Blocks writes to the WAL, while other files can be written. */
+  public Fault stallWal() {
+    return site.fault(mount + " stalls the WAL", knobs.set(Knob.WAL_STALLED, 1));
   }
 
   /** Fails writes and syncs with EIO. */

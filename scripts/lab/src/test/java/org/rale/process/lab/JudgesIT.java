@@ -46,6 +46,34 @@ class JudgesIT {
   }
 
   @Test
+  void harnessDetectsStrayRowsAndStrayInitFork(ClusterSpec spec) {
+    try (PgCluster cluster = new PgCluster(spec)) {
+      cluster.start();
+      Users users = new Users(cluster);
+      Server primary = cluster.primary();
+      Server standby = cluster.standby();
+      primary.sql(
+          "create table rows_2_at_1 as select generate_series(1, 2) id",
+          "create table former as select generate_series(1, 500) id",
+          "checkpoint");
+      users.requireNoStrayFiles();
+
+      String stray = Machine.SHARED + "/stray";
+      primary.run("cp", fileOf("former", primary), stray).require();
+      Fault absence = standby.stopAgent();
+      // The first page stays, and the others keep their places, on which their checksums depend.
+      standby.shell(
+          "dd bs=8k skip=1 seek=1 if=%s of=%s; touch %s_init"
+              .formatted(stray, fileOf("rows_2_at_1", primary), fileOf("former", primary)));
+      absence.heal();
+      cluster.awaitHealthy();
+      assertThatThrownBy(users::requireNoStrayFiles)
+          .hasMessageContainingAll(
+              "on " + standby, "rows_2_at_1 has 276 rows", "former is logged, but has an init");
+    }
+  }
+
+  @Test
   void harnessDetectsSplitBrainWhenFencingIsPatchedOut(ClusterSpec spec, @TempDir Path scratch)
       throws IOException {
     assertVerdictAfterCut(spec, ProductCanary.NO_FENCE, scratch, "two writable servers");
@@ -56,6 +84,10 @@ class JudgesIT {
       ClusterSpec spec, @TempDir Path scratch) throws IOException {
     assumeTrue(spec.isSynchronous(), "mode off has no such wait");
     assertVerdictAfterCut(spec, ProductCanary.NO_SYNCHRONOUS_WAIT, scratch, "lost commits");
+  }
+
+  private static String fileOf(String table, Server server) {
+    return Server.DATA + "/" + server.sql("select pg_relation_filepath('" + table + "')");
   }
 
   /** LostPrimaryIT shows that the unpatched product survives this fault. */

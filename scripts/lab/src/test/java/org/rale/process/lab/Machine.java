@@ -59,7 +59,7 @@ public sealed class Machine permits Server {
     site = cluster.site;
     storage = Site.ROOT + "/" + name() + "/home";
     link = new Link(site, name(), number);
-    storeDisk = new Disk(site, storage);
+    storeDisk = new Disk(site, storage, cluster.hasLoopDevices());
     site.hub.script("install -d -o postgres " + logs());
   }
 
@@ -80,6 +80,11 @@ public sealed class Machine permits Server {
   /** Returns the disk with raled's files. */
   public Disk storeDisk() {
     return storeDisk;
+  }
+
+  /** Returns its disks, each before any that is mounted inside it. */
+  List<Disk> disks() {
+    return List.of(storeDisk);
   }
 
   public Release release() {
@@ -146,12 +151,16 @@ public sealed class Machine permits Server {
     startRaled();
   }
 
-  /** The machine falls silent, and closes no connection. Its disks keep even unsynced writes. */
+  /**
+   * The machine falls silent, and closes no connection. With {@link WithCluster#loopDevices}, its
+   * disks lose what was not synced.
+   */
   public Fault powerOff() {
     site.disrupt(this + " loses power");
     earlierBoots = processorTime();
     link.unplug();
     destroy();
+    Disk.cutPower(disks());
     return this::boot;
   }
 

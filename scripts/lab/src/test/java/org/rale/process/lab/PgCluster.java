@@ -42,10 +42,31 @@ public sealed class PgCluster implements AutoCloseable permits PatroniCluster {
   private final Load load = new Load(this);
   private final Map<Integer, Machine> clients = new ConcurrentHashMap<>();
   private @Nullable Baseline beginning;
+  private boolean loopDevices;
 
   /** Outside a test, call {@link #start}, {@link #judge} and {@link #close} yourself. */
   public PgCluster(ClusterSpec spec) {
     this.spec = spec;
+  }
+
+  /** See {@link WithCluster#loopDevices}. Call it before the start. */
+  void useLoopDevices() {
+    try {
+      Image.requireDevices(spec.releases().size() + spec.servers());
+      loopDevices = true;
+    } catch (IllegalStateException e) {
+      if (Boolean.getBoolean("rale.lab.needLoopDevices")) {
+        throw new IllegalStateException("this run needs loop devices and mkfs.ext4", e);
+      }
+      System.out.println(
+          "skipped: the loss of unsynced writes in a power cut, which needs loop devices and"
+              + " mkfs.ext4: "
+              + e.getMessage().lines().reduce("", (earlier, last) -> last));
+    }
+  }
+
+  boolean hasLoopDevices() {
+    return loopDevices;
   }
 
   void createMachines(@Nullable Template source) {
@@ -81,6 +102,8 @@ public sealed class PgCluster implements AutoCloseable permits PatroniCluster {
     servers().forEach(preparation);
     Until.holds("the store answers", Site.PATIENCE, () -> !store.get("system").isEmpty());
     DatabaseFiles.prepare(this);
+    // What the laboratory has written is not under test.
+    machines.forEach(machine -> machine.disks().forEach(Disk::writeBack));
     servers().forEach(Server::startAgent);
     servers().forEach(load::attach);
     load.awaitEnoughSamples(Site.PATIENCE);

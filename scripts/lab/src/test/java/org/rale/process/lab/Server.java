@@ -36,11 +36,16 @@ public final class Server extends Machine {
 
   Server(PgCluster cluster, int number, Release release) {
     super(cluster, number, release);
-    disk = new Disk(site, storage + "/rale");
+    disk = new Disk(site, storage + "/rale", cluster.hasLoopDevices());
   }
 
   public Disk disk() {
     return disk;
+  }
+
+  @Override
+  List<Disk> disks() {
+    return List.of(storeDisk(), disk);
   }
 
   @Override

@@ -59,7 +59,11 @@ final class Site implements AutoCloseable {
             Cache.fingerprint(sources),
             directory ->
                 hub.script(
-                    "cd %s; cc -O -shared -fPIC -o disk.so %2$s/disk.c -ldl; cc -O -o wire %2$s/wire.c"
+                    """
+                    cd %s
+                    cc -O -shared -fPIC -o disk.so %2$s/disk.c -ldl
+                    for program in wire shutdown; do cc -O -o $program %2$s/$program.c; done
+                    """
                         .formatted(Namespace.quote(directory), Namespace.quote(sources))));
     hub.script("cp " + Namespace.quote(built) + "/* " + ROOT);
   }

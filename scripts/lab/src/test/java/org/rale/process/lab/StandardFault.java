@@ -88,6 +88,12 @@ public enum StandardFault {
         return Fault.SELF_HEALING;
       }),
 
+  /**
+   * The WAL stalls while sessions create and rewrite tables, indexes and a database. Then the
+   * primary loses power, and its successor creates objects with the same numbers.
+   */
+  WAL_STALLED(StrayFiles::inject),
+
   /** All machines lose power, and boot again at once. */
   POWER_CUT(
       cluster -> {
@@ -100,7 +106,7 @@ public enum StandardFault {
       });
 
   private static final Set<StandardFault> LOSE_PRIMARY =
-      EnumSet.of(KILL_ALL, POWER_OFF, CUT, LOST_THEN_KILLED);
+      EnumSet.of(KILL_ALL, POWER_OFF, CUT, LOST_THEN_KILLED, WAL_STALLED);
 
   private final Function<PgCluster, Fault> injection;
 

@@ -67,7 +67,7 @@ public final class Users {
             for (String directory : directories.stream().filter(server::exists).toList()) {
               left = true;
               if (problems.contains(directory.substring(Server.VOLUME.length()))) {
-                server.shellAsRoot("rmdir " + directory);
+                server.shellAsRoot("rmdir %1$s; sync $(dirname %1$s)".formatted(directory));
               }
             }
           }
@@ -93,14 +93,41 @@ public final class Users {
     database.work().forEach(work -> work.resume(cluster));
     if (round % 2 == 1) {
       // As every five minutes. The next recovery then begins in the middle of the work.
-      String end = primary.sql("checkpoint", "select pg_current_wal_flush_lsn()");
-      primary.awaitSql(
-          "select bool_and(replay_lsn >= '"
-              + end
-              + "') from pg_stat_replication where state = 'streaming'",
-          "t");
+      primary.sql("checkpoint");
+      awaitReplay(primary);
       cluster.standbys().forEach(standby -> standby.yields("checkpoint", ""));
     }
+  }
+
+  private static void awaitReplay(Server primary) {
+    primary.awaitSql(
+        "select bool_and(replay_lsn >= '"
+            + primary.sql("select pg_current_wal_flush_lsn()")
+            + "') from pg_stat_replication where state = 'streaming'",
+        "t");
+  }
+
+  /**
+   * Requires that no stray file has falsified a table. The work may go on, and a standby that
+   * admits no session is left to {@link #judge}.
+   */
+  public void requireNoStrayFiles() {
+    awaitReplay(cluster.primary());
+    cluster.servers().stream()
+        .filter(server -> server.yields("select 1", "1"))
+        .forEach(Users::requireNoStrayFiles);
+  }
+
+  private static void requireNoStrayFiles(Server server) {
+    List<String> damage = new ArrayList<>();
+    // Replay can cancel a query.
+    Until.holds(
+        "the tables of " + server + " can be read",
+        () -> {
+          damage.addAll(StrayFiles.damageOn(server));
+          return true;
+        });
+    assertThat(damage).as("tables that stray files have falsified on " + server).isEmpty();
   }
 
   /** Ends the work, and requires that all servers have the same, sound data. */
@@ -129,7 +156,9 @@ public final class Users {
             ProblemCode.SLOT_LOST,
             ProblemCode.STORE_TOO_FEW_VOTERS,
             ProblemCode.VIRTUAL_ADDRESS_MISSING);
+    awaitReplay(primary);
     for (Server server : cluster.servers()) {
+      requireNoStrayFiles(server);
       Until.holds(
           server + " has the same tables as " + primary,
           () -> server.sql(CONTENTS).equals(primary.sql(CONTENTS)));

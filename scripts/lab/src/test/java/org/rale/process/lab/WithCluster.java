@@ -41,6 +41,13 @@ public @interface WithCluster {
   /** Whether {@code rale.lab.seed} and {@code rale.lab.with} choose a {@link Database}. */
   boolean randomDatabase() default false;
 
+  /**
+   * Whether the disks are on loop devices, so that a loss of power discards what was not synced,
+   * including a test's own changes of files. On a host without such devices the test says so, and
+   * runs on ordinary disks unless {@code rale.lab.needLoopDevices} is true.
+   */
+  boolean loopDevices() default false;
+
   /** The time limit of the test and its verdict, without the start of the cluster. */
   int limitSeconds() default 300;
 }

@@ -68,7 +68,7 @@
  *
  * <p>There is no systemd: nothing restarts a daemon or raises its priority, raled runs as postgres,
  * and the guard freezes with signals instead of a control group. The machines share one clock, and
- * a loss of power discards no unsynced write. To save time, Java uses only its quick compiler, and
- * raled skips its warm-up.
+ * a loss of power discards unsynced writes only with {@link WithCluster#loopDevices}. To save time,
+ * Java uses only its quick compiler, and raled skips its warm-up.
  */
 package org.rale.process.lab;

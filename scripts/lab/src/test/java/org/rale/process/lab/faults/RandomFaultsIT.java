@@ -15,6 +15,7 @@ import org.rale.process.lab.Database;
 import org.rale.process.lab.Fault;
 import org.rale.process.lab.Log;
 import org.rale.process.lab.PgCluster;
+import org.rale.process.lab.Release;
 import org.rale.process.lab.Server;
 import org.rale.process.lab.StandardFault;
 import org.rale.process.lab.Trait;
@@ -46,13 +47,15 @@ class RandomFaultsIT {
           StandardFault.CUT,
           StandardFault.CRASH_TWICE,
           StandardFault.RESTART_IN_REWIND,
-          StandardFault.POWER_OFF);
+          StandardFault.POWER_OFF,
+          StandardFault.WAL_STALLED);
 
   /** Each step has a time limit, so the whole needs none. */
   @ClusterTest
   @WithCluster(
       agentSettings = {"on_promote = " + HOOK, "on_demote = " + HOOK},
       randomDatabase = true,
+      loopDevices = true,
       limitSeconds = Integer.MAX_VALUE)
   void clusterSurvivesRandomFaults(PgCluster cluster) {
     Database database = cluster.spec().database();
@@ -64,20 +67,22 @@ class RandomFaultsIT {
     if (database.has(Trait.BACKUPS)) {
       BackupRestoreIT.enableBackups(cluster, "never");
     }
+    List<StandardFault> all = survivable(cluster, List.of(StandardFault.values()));
+    List<StandardFault> recoveries = survivable(cluster, RECOVERIES);
     List<StandardFault> first =
         database.firstFaults().isEmpty()
-            ? List.of(RECOVERIES.get((int) (database.seed() % RECOVERIES.size())))
+            ? List.of(recoveries.get((int) (database.seed() % recoveries.size())))
             : database.firstFaults();
 
     String wanted = System.getProperty("rale.lab.rounds", "4");
-    long rounds = wanted.equals("each") ? StandardFault.values().length : Long.parseLong(wanted);
+    long rounds = wanted.equals("each") ? all.size() : Long.parseLong(wanted);
     long budget = TimeUnit.MINUTES.toNanos(Long.getLong("rale.lab.minutes", Long.MAX_VALUE));
     long start = System.nanoTime();
 
     List<StandardFault> remaining = new ArrayList<>();
     for (int round = 1; round <= rounds && System.nanoTime() - start < budget; round++) {
       if (remaining.isEmpty()) {
-        remaining.addAll(List.of(StandardFault.values()));
+        remaining.addAll(all);
       }
       StandardFault fault =
           round <= first.size()
@@ -95,6 +100,10 @@ class RandomFaultsIT {
         Baseline before = cluster.baseline();
         Server primary = survive(cluster, fault, duration);
         assertThat(cluster.violations()).isEmpty();
+        if (fault == StandardFault.WAL_STALLED) {
+          // A later rewind or clone could hide them.
+          users.requireNoStrayFiles();
+        }
         System.out.printf(
             "%s, without writes for %5d ms, primary is %s%n",
             title, before.longestGap().toMillis(), primary);
@@ -103,6 +112,12 @@ class RandomFaultsIT {
       }
     }
     users.judge();
+  }
+
+  /** Releases before 0.8 keep the files that a stalled WAL leaves behind. */
+  private static List<StandardFault> survivable(PgCluster cluster, List<StandardFault> faults) {
+    boolean current = cluster.spec().releases().stream().allMatch(Release.CURRENT::equals);
+    return faults.stream().filter(fault -> current || fault != StandardFault.WAL_STALLED).toList();
   }
 
   private static Server survive(PgCluster cluster, StandardFault fault, Duration duration) {
