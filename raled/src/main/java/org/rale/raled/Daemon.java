@@ -199,7 +199,7 @@ final class Daemon {
     AuthoredConfig read = AuthoredConfig.read(file, environment);
     Loaded loaded = read.loaded();
     Consumer<Problem> problems = problem -> report.accept(level(problem), problem.render());
-    loaded.problems().forEach(problems);
+    loaded.shown().forEach(problems);
     if (loaded.config().isEmpty()) {
       report.accept(Level.ERROR, NOT_RELOADED);
       return false;

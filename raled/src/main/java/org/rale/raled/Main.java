@@ -178,7 +178,7 @@ public record Main(
     }
     AuthoredConfig read = AuthoredConfig.read(file.get(), environment);
     Loaded loaded = read.loaded();
-    loaded.problems().forEach(problem -> err.println(problem.render()));
+    loaded.shown().forEach(problem -> err.println(problem.render()));
     if (loaded.config().isEmpty()) {
       int errors = loaded.errors().size();
       err.println(

@@ -104,6 +104,16 @@ class MainTest {
     assertThat(dir.resolve("log/own.log")).content().contains("allow_plain = true accepts");
   }
 
+  @Test
+  void validateShowsTheFirstErrorsAndCountsTheRest() throws IOException {
+    assertThat(run("--validate", "--config", config("node_idd=1\n".repeat(90_000))))
+        .isEqualTo(ExitCode.USAGE);
+    assertThat(err())
+        .hasLineCount(43)
+        .contains("Did you mean node_id?", "n.conf:30: error: too many errors; 89980 more")
+        .endsWith("raled: 90000 errors in the configuration\n");
+  }
+
   private String out() {
     return out.toString(StandardCharsets.UTF_8);
   }

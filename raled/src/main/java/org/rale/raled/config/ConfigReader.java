@@ -52,6 +52,8 @@ public final class ConfigReader {
   /** The variables that the file's values refer to. */
   private final Set<String> expanded = new TreeSet<>();
 
+  private int unknownKeys;
+
   private ConfigReader(Map<String, String> environment) {
     this.environment = environment;
   }
@@ -185,8 +187,13 @@ public final class ConfigReader {
   }
 
   private void reportUnknown(Line line) {
+    // The search is slow, and its result would not be shown.
+    Optional<String> nearest =
+        ++unknownKeys > Loaded.MAX_SHOWN_ERRORS
+            ? Optional.empty()
+            : Nearest.to(ConfigKeys.spelled(line.key()), ConfigKeys.names());
     String hint =
-        Nearest.to(ConfigKeys.spelled(line.key()), ConfigKeys.names())
+        nearest
             .map(name -> "Did you mean " + name + "?")
             .orElse("docs/CONFIGURATION.md lists all keys.");
     fail(line.place(), "unknown key " + quote(line.key()), null, hint);

@@ -1,5 +1,6 @@
 package org.rale.raled.config;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.rale.settings.Problem;
@@ -12,11 +13,36 @@ import org.rale.settings.Problem;
  *     environment, then those between keys
  */
 public record Loaded(Optional<NodeConfig> config, List<Problem> problems) {
+  /** A file with more errors is hardly a configuration, and the first ones show that. */
+  static final int MAX_SHOWN_ERRORS = 20;
+
   public Loaded {
     problems = List.copyOf(problems);
   }
 
   public List<Problem> errors() {
     return problems.stream().filter(Problem::isError).toList();
+  }
+
+  /**
+   * Returns the problems to print: all warnings, the first errors, and the number of the others.
+   */
+  public List<Problem> shown() {
+    List<Problem> shown = new ArrayList<>();
+    int errors = 0;
+    for (Problem problem : problems) {
+      if (!problem.isError() || ++errors <= MAX_SHOWN_ERRORS) {
+        shown.add(problem);
+      }
+    }
+    if (errors > MAX_SHOWN_ERRORS) {
+      shown.add(
+          Problem.error(
+              errors().get(MAX_SHOWN_ERRORS).place(),
+              "too many errors; " + (errors - MAX_SHOWN_ERRORS) + " more from here on, not shown",
+              null,
+              "Check that this file is a configuration of raled."));
+    }
+    return shown;
   }
 }
