@@ -214,12 +214,13 @@ public record Main(
       // machine is not ready.
       return Preflight.check(config, pidFile, out) ? ExitCode.OK : ExitCode.FAILED;
     }
-    FreshStart fresh = new FreshStart(config, !options.exitWhenDone, terminal, err);
+    FreshStart fresh = new FreshStart(file.get(), config, !options.exitWhenDone, terminal, err);
+    Optional<String> skipped = Optional.empty();
     try {
       if (options.restore != null) {
-        fresh.restore(options.restore, backup, options.replace, options.daemon);
+        skipped = fresh.restore(options.restore, backup, options.replace);
       } else if (options.forceNewCluster) {
-        fresh.force(options.confirm);
+        skipped = fresh.force(options.confirm);
       } else if (!options.rejoin) {
         OneTimeOption.forget(config.dataDirectory());
       }
@@ -230,7 +231,7 @@ public record Main(
     if (options.exitWhenDone && !options.rejoin) {
       return ExitCode.OK;
     }
-    return serve(options, servers, file.get(), loaded, foreign, pidFile);
+    return serve(options, servers, file.get(), loaded, skipped, foreign, pidFile);
   }
 
   /** Opens standard input, or a backup that perhaps only root may read; otherwise returns null. */
@@ -281,11 +282,15 @@ public record Main(
     return null;
   }
 
+  /**
+   * @param skipped the warning of an option that was not repeated
+   */
   private int serve(
       Options options,
       List<MemberAddress> servers,
       Path file,
       Loaded loaded,
+      Optional<String> skipped,
       @Nullable ForeignConfig foreign,
       Path pidFile) {
     NodeConfig config = loaded.config().orElseThrow();
@@ -304,13 +309,15 @@ public record Main(
       if (!logs.isOnStandardError()) {
         loaded.problems().forEach(Daemon::log);
       }
+      skipped.ifPresent(warning -> warn(warning, logs));
       Rejoin rejoin =
           options.rejoin
               ? new Rejoin(config.raleConfig(), servers, Rejoin.Timeouts.DEFAULT, config.security())
               : null;
       Node node = nodeFactory.apply(config);
       if (rejoin != null && options.replace) {
-        allowOtherClusterOnce(rejoin, options, config.dataDirectory());
+        allowOtherClusterOnce(rejoin, options, file, config.dataDirectory())
+            .ifPresent(warning -> warn(warning, logs));
       }
       if (rejoin != null && options.exitWhenDone) {
         var unused = rejoin.done().thenRun(() -> node.requestStop(true));
@@ -338,20 +345,34 @@ public record Main(
     }
   }
 
+  /** An init script may discard standard error, and its user may never read the log. */
+  private void warn(String warning, Logs logs) {
+    err.println("raled: warning: " + warning);
+    if (!logs.isOnStandardError()) {
+      LoggerFactory.getLogger(Main.class).warn("{}", warning);
+    }
+  }
+
   /**
    * Left in a start command, {@code --replace} would keep the node from starting before the others,
    * and would give up its data for whichever cluster answers at {@code --server}.
+   *
+   * @return a warning if an earlier start had the option
    */
-  private void allowOtherClusterOnce(Rejoin rejoin, Options options, Path data) throws IOException {
-    OneTimeOption start = new OneTimeOption("--rejoin --replace --server " + options.server, "");
+  private static Optional<String> allowOtherClusterOnce(
+      Rejoin rejoin, Options options, Path file, Path data) throws IOException {
+    List<String> words =
+        List.of("--rejoin", "--replace", "--server", String.valueOf(options.server));
+    OneTimeOption start = new OneTimeOption(String.join(" ", words), "");
     if (options.exitWhenDone) {
       rejoin.allowOtherCluster();
     } else if (start.isRecordedIn(data)) {
-      err.println("raled: " + start.warning());
+      return Optional.of(start.warning(file, words));
     } else {
       rejoin.allowOtherCluster();
       var unused = rejoin.done().thenRun(() -> record(start, data));
     }
+    return Optional.empty();
   }
 
   private static void record(OneTimeOption start, Path data) {

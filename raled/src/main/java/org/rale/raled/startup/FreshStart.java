@@ -7,6 +7,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -33,11 +34,16 @@ import org.rale.wire.Identity;
  *
  * <p>Neither does harm if it stays in a start command: see {@link OneTimeOption}.
  *
+ * @param configFile the source of {@code config}
  * @param serves whether the node starts afterwards
  * @param terminal for questions to the operator, or null if there is no terminal
  */
 public record FreshStart(
-    NodeConfig config, boolean serves, @Nullable BufferedReader terminal, PrintStream err) {
+    Path configFile,
+    NodeConfig config,
+    boolean serves,
+    @Nullable BufferedReader terminal,
+    PrintStream err) {
 
   /**
    * Founds a cluster from a backup. The data directory is touched only when all of the backup has
@@ -45,9 +51,9 @@ public record FreshStart(
    *
    * @param opened the backup, if it is open already
    * @param replace whether an existing {@code cluster.db} is set aside
-   * @param daemon whether the caller gets only an exit code, which must not suggest a restore
+   * @return a warning if an earlier start has done this, and nothing was changed
    */
-  public void restore(Path backup, @Nullable FileChannel opened, boolean replace, boolean daemon)
+  public Optional<String> restore(Path backup, @Nullable FileChannel opened, boolean replace)
       throws StartException {
     Preflight.requireFreePorts(config);
     if (!replace
@@ -58,9 +64,9 @@ public record FreshStart(
               + " cluster_members from the configuration, restore, and then ADD the other nodes"
               + " with empty data directories.");
     }
-    String option =
-        "--restore "
-            + (backup.equals(StandardInput.NAME) ? backup : backup.toAbsolutePath().normalize());
+    Path name = backup.equals(StandardInput.NAME) ? backup : backup.toAbsolutePath().normalize();
+    String option = "--restore " + name;
+    List<String> again = List.of("--restore", name.toString(), "--replace");
     try {
       Optional<OneTimeOption> last =
           serves && replace ? OneTimeOption.read(config.dataDirectory()) : Optional.empty();
@@ -72,40 +78,28 @@ public record FreshStart(
         if (!sameName) {
           throw e;
         }
-        print(last.orElseThrow().warning());
-        return;
+        return Optional.of(last.orElseThrow().warning(configFile, again));
       }
       try (file) {
         OneTimeOption start = new OneTimeOption(option, NewCluster.hex(file.salt()));
-        if (last.filter(it -> it.backup().equals(start.backup())).isPresent()) {
-          print(start.warning());
-        } else if (sameName && isOfThisCluster(file).orElse(true)) {
-          // A daily BACKUP may have overwritten the file that was restored.
-          if (daemon && isOfThisCluster(file).isPresent()) {
-            throw refusal(
-                option
-                    + " was carried out at an earlier start, and the file is now a later backup of"
-                    + " the restored cluster. To restore it, run this command with --exit-when-done"
-                    + " instead of --daemon, and then start raled without --restore. To start with"
-                    + " the present data, leave out --restore and --replace, and remove them from"
-                    + " any init script. Nothing was changed.");
-          }
-          print(start.warning());
-        } else {
-          restoreFrom(backup, file, replace, start);
+        // A daily BACKUP may have overwritten the file that was restored.
+        if (last.filter(it -> it.backup().equals(start.backup())).isPresent()
+            || (sameName && mayBeOfThisCluster(file))) {
+          return Optional.of(start.warning(configFile, again));
         }
+        restoreFrom(backup, file, replace, start);
+        return Optional.empty();
       }
     } catch (ClusterDbException | IOException e) {
       throw failure(e);
     }
   }
 
-  /** Empty if this node's file can't be read. */
-  private Optional<Boolean> isOfThisCluster(ClusterDbFile backup) {
+  private boolean mayBeOfThisCluster(ClusterDbFile backup) {
     try (ClusterDbFile own = ClusterDbFile.open(config.dataDirectory().resolve("cluster.db"))) {
-      return Optional.of(own.identity().clusterId() == backup.identity().clusterId());
+      return own.identity().clusterId() == backup.identity().clusterId();
     } catch (ClusterDbException | IOException e) {
-      return Optional.empty();
+      return true;
     }
   }
 
@@ -130,13 +124,14 @@ public record FreshStart(
    *
    * @param confirm the id of the old cluster, given by an operator who accepts the possible loss of
    *     data; null to ask for it
+   * @return a warning if an earlier start has done this, and nothing was changed
    */
-  public void force(@Nullable String confirm) throws StartException {
+  public Optional<String> force(@Nullable String confirm) throws StartException {
     Preflight.requireFreePorts(config);
     try (FileStorage storage = FileStorage.open(config.dataDirectory())) {
       if (serves && confirm != null && forced(confirm).isRecordedIn(config.dataDirectory())) {
-        print(forced(confirm).warning());
-        return;
+        // The cluster that ID names is gone, so a repetition must ask for the present one.
+        return Optional.of(forced(confirm).warning(configFile, List.of("--force-new-cluster")));
       }
       NewCluster.Source source =
           NewCluster.ofLostMajority(storage, config.nodeId(), HeapBudget.ofProcess().opening());
@@ -155,6 +150,7 @@ public record FreshStart(
       if (serves && confirm != null) {
         forced(confirm).write(config.dataDirectory());
       }
+      return Optional.empty();
     } catch (ClusterDbException | IOException e) {
       throw failure(e);
     }

@@ -6,6 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import java.util.Optional;
 import org.rale.clusterdb.ClusterDbException;
 import org.rale.clusterdb.FileStorage;
@@ -77,11 +78,22 @@ public record OneTimeOption(String option, String backup) {
     }
   }
 
-  /** Tells the operator why the option does nothing. */
-  public String warning() {
-    return "warning: "
-        + option
+  /**
+   * Tells the operator why the option does nothing.
+   *
+   * @param again the options that repeat it, without {@code --exit-when-done}
+   */
+  public String warning(Path configFile, List<String> again) {
+    return option
         + " was carried out at an earlier start, and is not repeated. Remove it from the start"
-        + " command. To repeat it on purpose, stop raled and run it with --exit-when-done";
+        + " command. To repeat it on purpose, stop raled and run: raled --config "
+        + shellWord(configFile.toAbsolutePath().toString())
+        + " "
+        + String.join(" ", again.stream().map(OneTimeOption::shellWord).toList())
+        + " --exit-when-done";
+  }
+
+  private static String shellWord(String text) {
+    return text.matches("[A-Za-z0-9_./:,+@-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
   }
 }

@@ -1,5 +1,6 @@
 package org.rale.raled.startup;
 
+import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.BufferedReader;
@@ -434,29 +435,31 @@ class FreshStartTest {
   }
 
   @Test
-  void daemonRefusesOnlyALaterBackupOfTheRestoredCluster() throws Exception {
+  void daemonStartsDespiteALaterBackupAndPrintsTheCommandThatRestoresIt() throws Exception {
+    configure("raled_log_file = own.log\n");
     aNodeOfThree();
-    Path backup = backup();
+    Path backup = Files.move(backup(), dir.resolve("Monday's backup"));
     assertThat(replaces(backup)).isTrue();
     byte[] restored = bytes();
-    String[] command = {"--daemon", "--restore", backup.toString(), "--replace"};
+    try (ClusterDbFile own = ClusterDbFile.open(data.resolve("cluster.db"))) {
+      Files.move(backupOf(own.identity().clusterId(), 6), backup, REPLACE_EXISTING);
+    }
     System.setProperty("rale.detached", "true");
     try {
-      assertThat(run(null, command)).isZero();
-      try (ClusterDbFile own = ClusterDbFile.open(data.resolve("cluster.db"))) {
-        backupOf(own.identity().clusterId(), 6);
-      }
-      for (int attempt = 0; attempt < 2; attempt++) {
-        assertThat(run(null, command)).isEqualTo(ExitCode.USAGE);
-        assertThat(err())
-            .contains("--exit-when-done", "leave out --restore", "Nothing was changed");
-      }
-      Files.delete(backup);
-      assertThat(run(null, command)).isZero();
+      assertThat(run(null, "--daemon", "--restore", backup.toString(), "--replace")).isZero();
     } finally {
       System.clearProperty("rale.detached");
     }
+    assertThat(started()).isTrue();
     assertThat(bytes()).isEqualTo(restored);
+    assertThat(dir.resolve("log/own.log")).content().contains("is not repeated");
+
+    String command = err().replaceFirst("(?s).*stop raled and run: raled ([^\n]*).*", "$1");
+    Process shell = new ProcessBuilder("sh", "-c", "printf '%s\\n' " + command).start();
+    List<String> words = shell.inputReader(StandardCharsets.UTF_8).lines().toList();
+    assertThat(words).startsWith("--config", config.toString());
+    assertThat(run(null, words.stream().skip(2).toArray(String[]::new))).as(err()).isZero();
+    assertThat(bytes()).isNotEqualTo(restored);
   }
 
   @Test
