@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.rale.owner.Root;
@@ -21,6 +22,8 @@ public final class EditorText {
   /** A configuration file has a page or two, so a larger file is something else. */
   private static final int MAX_FILE_BYTES = 1 << 20;
 
+  private static final String NAME_THE_FILE = "Specify the configuration file with --config.";
+
   private EditorText() {}
 
   /**
@@ -30,7 +33,19 @@ public final class EditorText {
    * @param problems receives the reason if the result is empty
    */
   public static Optional<String> read(Path file, List<Problem> problems) {
-    return read(file, "Specify the configuration file with --config.", problems);
+    return read(file, NAME_THE_FILE, problems);
+  }
+
+  /** Like {@link #read(Path, List)}, but replaces bytes that are not text instead of failing. */
+  public static Optional<String> readLeniently(Path file, List<Problem> problems) {
+    Place place = new Place(file.toString(), 0);
+    return bytes(file, NAME_THE_FILE, problems)
+        .flatMap(
+            bytes ->
+                bytes.length > MAX_FILE_BYTES
+                    ? text(bytes, place, problems)
+                    : text(bytes, place, new ArrayList<>())
+                        .or(() -> Optional.of(unix(new String(bytes, StandardCharsets.UTF_8)))));
   }
 
   /**
@@ -76,8 +91,7 @@ public final class EditorText {
     }
     Charset charset = charset(bytes);
     try {
-      String text = charset.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
-      return Optional.of(text.replace("\r\n", "\n").replace('\r', '\n'));
+      return Optional.of(unix(charset.newDecoder().decode(ByteBuffer.wrap(bytes)).toString()));
     } catch (CharacterCodingException e) {
       String wrong =
           charset.equals(StandardCharsets.UTF_8)
@@ -86,6 +100,10 @@ public final class EditorText {
       problems.add(Problem.error(place, wrong, null, null));
       return Optional.empty();
     }
+  }
+
+  private static String unix(String text) {
+    return text.replace("\r\n", "\n").replace('\r', '\n');
   }
 
   /** Recognizes UTF-16 by its byte order mark, or by the zero byte in each ASCII character. */

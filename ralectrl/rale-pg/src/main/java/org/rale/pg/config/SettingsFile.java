@@ -1,8 +1,6 @@
 package org.rale.pg.config;
 
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -14,7 +12,6 @@ import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.rale.owner.Owner;
-import org.rale.owner.Root;
 import org.rale.ralectrl.config.ConfigFile;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.syntax.ProgramSyntax;
@@ -30,7 +27,6 @@ import org.rale.settings.Problem;
  * names the line at fault.
  */
 public final class SettingsFile {
-  private static final int MAX_BYTES = 1 << 20;
   private static final String MANUAL = "POSTGRESQL.md lists all settings.";
 
   private final Path file;
@@ -83,21 +79,9 @@ public final class SettingsFile {
 
   private static String content(Path file) throws Failure {
     List<Problem> problems = new ArrayList<>();
-    Optional<String> text = EditorText.read(file, problems);
-    if (text.isPresent()) {
-      return text.get();
-    }
-    try (InputStream in = Root.read(file)) {
-      if (Files.size(file) > MAX_BYTES) {
-        throw ConfigFile.invalid(problems.get(0));
-      }
-      // A comment in a legacy encoding, such as Latin-1, must not keep the agent from starting.
-      return new String(in.readAllBytes(), StandardCharsets.UTF_8)
-          .replace("\r\n", "\n")
-          .replace('\r', '\n');
-    } catch (IOException e) {
-      throw ConfigFile.invalid(problems.get(0));
-    }
+    // A comment in a legacy encoding, such as Latin-1, must not keep the agent from starting.
+    return EditorText.readLeniently(file, problems)
+        .orElseThrow(() -> ConfigFile.invalid(problems.get(0)));
   }
 
   /** Returns a copy in which the setting has this text. */

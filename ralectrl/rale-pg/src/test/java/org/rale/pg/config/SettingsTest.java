@@ -13,6 +13,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -190,6 +191,23 @@ class SettingsTest {
     Path file = Files.write(home.resolve("conf"), text.getBytes(charset));
 
     assertThat(Settings.read(file).address().port()).isEqualTo(6000);
+  }
+
+  @Test
+  void endlessSettingsFileIsRefused() {
+    assertThatThrownBy(() -> Settings.read(Path.of("/dev/zero")))
+        .hasMessageContaining("larger than 1 MiB");
+  }
+
+  @Test
+  @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void pipeWithALatin1CommentIsReadOnce() throws Exception {
+    Files.write(home.resolve("text"), (least + "# für später\nport = 6000\n").getBytes(ISO_8859_1));
+    Path pipe = home.resolve("pipe");
+    assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor()).isZero();
+    new ProcessBuilder("sh", "-c", "cat text >pipe").directory(home.toFile()).start();
+
+    assertThat(SettingsFile.read(pipe).values()).containsEntry("port", "6000");
   }
 
   @ParameterizedTest
