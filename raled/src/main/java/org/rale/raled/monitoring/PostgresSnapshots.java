@@ -143,7 +143,7 @@ final class PostgresSnapshots {
               "agent",
               cluster.agent().title.toLowerCase(Locale.ROOT),
               "pg_cluster",
-              cluster.name());
+              label(cluster.name()));
       if (fits(cluster) && seen.add(labels)) {
         gauges.cluster(cluster, labels);
       } else {
@@ -158,7 +158,17 @@ final class PostgresSnapshots {
     return cluster.leftOut() == 0
         && cluster.chosen().length() <= MAX_NAME_CHARS
         && cluster.name().length() <= MAX_NAME_CHARS
-        && cluster.servers().stream().allMatch(server -> server.name().length() <= MAX_NAME_CHARS);
+        && cluster.servers().stream().allMatch(server -> server.name().length() <= MAX_NAME_CHARS)
+        && cluster.servers().stream().map(server -> label(server.name())).distinct().count()
+            == cluster.servers().size();
+  }
+
+  /**
+   * The formats escape a line feed, but no other control character. Those would act on the terminal
+   * of whoever reads the metrics.
+   */
+  private static String label(String name) {
+    return name.replaceAll("[\\p{Cc}&&[^\\n]]", "\uFFFD");
   }
 
   /** The series of one reading. */
@@ -197,7 +207,8 @@ final class PostgresSnapshots {
         number(Gauge.SERVERS_MISSING, labels, cluster.missing().size());
         for (Member member : cluster.state().members()) {
           Optional.ofNullable(member.agent().nearMisses())
-              .ifPresent(misses -> nearMisses.put(labels.add("server", member.name()), misses));
+              .ifPresent(
+                  misses -> nearMisses.put(labels.add("server", label(member.name())), misses));
         }
         if (cluster.primary().isPresent()) {
           flag(
@@ -213,7 +224,7 @@ final class PostgresSnapshots {
       // Without a primary, there is nothing to stream from or to lag behind.
       for (Server server : cluster.servers()) {
         if (cluster.hasPrimary() && !server.primary()) {
-          Labels standby = labels.add("server", server.name());
+          Labels standby = labels.add("server", label(server.name()));
           flag(Gauge.STANDBY_STREAMING, standby, server.well());
           number(Gauge.STANDBY_LAG_BYTES, standby, server.lagBytes());
           number(Gauge.STANDBY_LAG_SECONDS, standby, server.lagSeconds());
@@ -226,7 +237,7 @@ final class PostgresSnapshots {
       for (Problem problem : diagnosis.problems()) {
         Labels labels =
             cluster.add("code", problem.code().word()).add("severity", problem.severity().word());
-        counts.merge(labels.add("server", problem.subject()), 1, Integer::sum);
+        counts.merge(labels.add("server", label(problem.subject())), 1, Integer::sum);
       }
       counts.forEach((labels, count) -> number(Gauge.PROBLEMS, labels, count));
     }

@@ -224,6 +224,25 @@ class ExpositionTest {
             "has_primary{agent=\"patroni\",pg_cluster=\"\\\"\\n\\\\\"} 0.0");
   }
 
+  @Test
+  void controlCharactersInNamesAreReplacedWithoutDuplicatingASeries() throws Exception {
+    String replica = "{\"state\":\"running\",\"role\":\"replica\"}";
+    for (String cluster : List.of("a\033[2J", "a\r[2J", "twins")) {
+      table.put("/service/" + cluster + "/leader", "p");
+      table.put("/service/" + cluster + "/members/p", "{\"state\":\"running\"}");
+      table.put("/service/" + cluster + "/members/s\u009b", replica);
+      table.put("/service/" + cluster + "/members/t\177", "{\"state\":\"stopped\"}");
+    }
+    table.put("/service/twins/members/s\t", replica);
+
+    assertThat(write(null)).doesNotContainPattern("[\\p{Cc}&&[^\\n]]").doesNotContain("twins");
+    assertThat(postgres(true))
+        .containsOnlyOnce(
+            "view{state=\"partial\"} 1.0",
+            "standby_streaming{agent=\"patroni\",pg_cluster=\"a\uFFFD[2J\",server=\"s\uFFFD\"}"
+                + " 1.0");
+  }
+
   @ParameterizedTest
   @EnumSource(ProblemCode.class)
   void problemMetricsDependOnTheProblemCodeNotTheMessageText(ProblemCode code) throws Exception {
