@@ -34,8 +34,6 @@ public record StoreDiagnosis(Cluster cluster) {
   /** With less than this beyond the data, the next rewrite of cluster.db can't succeed. */
   private static final long MIN_FREE_BYTES = 16 << 20;
 
-  private static final String START = "systemctl start raled";
-
   public List<StoreFinding> all() {
     return Stream.of(nodes(), room(), voters()).flatMap(List::stream).toList();
   }
@@ -84,7 +82,7 @@ public record StoreDiagnosis(Cluster cluster) {
           message,
           List.of(
               Step.of("Bring the missing nodes back. Do not stop or restart one that runs."),
-              Step.of("Run on " + missing + ":", START),
+              Step.of("Run on " + missing + ":", ServiceAdvice.of(cluster).start()),
               Step.of(
                   "If they are running, " + observer.name() + " is cut off: repair its network."),
               Step.of(MembershipAdvice.MAJORITY_LOST)),
@@ -99,14 +97,13 @@ public record StoreDiagnosis(Cluster cluster) {
           "Wait for the election, which normally takes less than a second.");
     }
     String reason = Phrases.sentence(observer.text("problem"));
+    String advice = (reason + " Do not stop or restart a node that runs. See their logs").strip();
+    List<String> showLog = ServiceAdvice.of(cluster).showLog();
     return new StoreFinding(
         OUTAGE,
         "No leader, although enough nodes are online",
         message,
-        List.of(
-            Step.of(
-                (reason + " Do not stop or restart a node that runs. See their logs:").strip(),
-                "journalctl -u raled -n 50")),
+        List.of(new Step(advice + (showLog.isEmpty() ? "." : ":"), showLog)),
         NO_PROMOTION);
   }
 
@@ -114,7 +111,7 @@ public record StoreDiagnosis(Cluster cluster) {
     String name = node.name();
     NodeInfo seen = cluster.seen(node);
     if (seen.lost()) {
-      findings.add(lost(name));
+      findings.add(lost(name, ServiceAdvice.of(node, cluster)));
     } else if (!cluster.isOnline(node)) {
       findings.add(offline(node));
     } else if (!node.answers() && !node.failure().isEmpty()) {
@@ -145,7 +142,7 @@ public record StoreDiagnosis(Cluster cluster) {
     }
   }
 
-  private StoreFinding lost(String name) {
+  private StoreFinding lost(String name, ServiceAdvice service) {
     NodeInfo source = cluster.observer().orElseThrow().member();
     return new StoreFinding(
         FAULT,
@@ -154,10 +151,10 @@ public record StoreDiagnosis(Cluster cluster) {
         List.of(
             Step.of(
                 "To copy the data from the other nodes, run on " + name + ":",
-                "systemctl stop raled",
-                "raled --rejoin --server %s --exit-when-done"
-                    .formatted(new Address(source.host(), source.dstorePort())),
-                START)));
+                service.stop(),
+                "%s --rejoin --server %s --exit-when-done"
+                    .formatted(service.raled(), new Address(source.host(), source.dstorePort())),
+                service.start())));
   }
 
   private StoreFinding offline(ExaminedNode node) {
@@ -171,7 +168,7 @@ public record StoreDiagnosis(Cluster cluster) {
             List.of(
                 Step.of(
                     "Start " + place(node) + " or, if it is up, check the firewall and run there:",
-                    START),
+                    ServiceAdvice.of(cluster).start()),
                 Step.of(new MembershipAdvice(cluster).replace(node))),
             List.of(),
             node.name()));
@@ -281,7 +278,8 @@ public record StoreDiagnosis(Cluster cluster) {
                     node.number("max_size_bytes"),
                     "max_size",
                     " on " + node.name(),
-                    "Delete keys, or raise max_size on all nodes and run rale-restart on each."))
+                    "Delete keys, or raise max_size on all nodes and "
+                        + ServiceAdvice.of(cluster).restartEach()))
         .ifPresent(findings::add);
     cluster.serving().forEach(node -> disk(node).ifPresent(findings::add));
     return findings;

@@ -19,6 +19,7 @@ public record SampleStore(Cluster cluster, String doctor, String page, String re
   public static final String OFFLINE = "offline";
   private static final String TOKENS =
       "has_secret=true,require_auth=true,certificate_renewal=automatic";
+  private static final String BY_HAND = "systemd=false";
   private static final String NO_LEADER = "state=no_leader,leader_id=-1,problem=a reason";
   private static final String NO_WRITES = "problem: there is no leader, so nothing can be written";
   private static final String START_N3 =
@@ -92,6 +93,30 @@ public record SampleStore(Cluster cluster, String doctor, String page, String re
             "To copy the data from the other nodes, run on n2: \"systemctl stop raled\", then"
                 + " \"raled --rejoin --server 10.0.0.1:7401 --exit-when-done\", then"
                 + " \"systemctl start raled\"."),
+        new SampleStore(
+            of(BY_HAND, BY_HAND, OFFLINE),
+            "problem: n3 does not answer: refused",
+            "WARNING: n3 is offline",
+            START_N3.replace("systemctl start raled", "ralectrl START --config FILE")
+                + "REMOVE 3, configure and start raled on its replacement, and run ralectrl ADD."),
+        new SampleStore(
+            of(BY_HAND, "systemd=true", OFFLINE),
+            "problem: n3 does not answer: refused",
+            "WARNING: n3 is offline",
+            START_N3
+                + "REMOVE 3, configure and start raled on its replacement, and run ralectrl ADD."),
+        new SampleStore(
+            of(NO_LEADER + "," + BY_HAND, NO_LEADER + "," + BY_HAND, OFFLINE),
+            NO_WRITES,
+            "BROKEN: No leader, although enough nodes are online",
+            "A reason. Do not stop or restart a node that runs. See their logs."),
+        new SampleStore(
+            of("", "lost," + BY_HAND, ""),
+            "problem: n2 has lost acknowledged data, and the leader ignores it",
+            "WARNING: n2 has lost data, and the leader ignores it",
+            "To copy the data from the other nodes, run on n2: \"ralectrl STOP --config FILE\","
+                + " then \"raled --config FILE --rejoin --server 10.0.0.1:7401 --exit-when-done\","
+                + " then \"ralectrl START --config FILE\"."),
         new SampleStore(
             of("", "behind", ""),
             "warning: n2 lacks 60000 log entries",
@@ -169,7 +194,7 @@ public record SampleStore(Cluster cluster, String doctor, String page, String re
         "follower",
         !fields.equals(OFFLINE),
         id,
-        fields.equals("lost"),
+        fields.startsWith("lost"),
         PathInfo.NOTHING,
         0,
         fields.equals("behind") ? 60_000 : 0);

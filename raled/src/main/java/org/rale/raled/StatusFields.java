@@ -18,6 +18,7 @@ import org.rale.raled.authority.Renewal;
 import org.rale.raled.authority.Rotations;
 import org.rale.raled.config.NodeConfig;
 import org.rale.raled.listen.Network;
+import org.rale.raled.process.ServiceManager;
 import org.rale.raled.security.SecurityContext;
 import org.rale.raled.security.SecuritySettings;
 import org.rale.raled.security.TlsCredentials;
@@ -39,6 +40,7 @@ final class StatusFields implements AutoCloseable {
   private final NodeConfig config;
 
   private final Build build = Build.CURRENT;
+  private final boolean systemd = ServiceManager.runsThisProcess();
   private final SecurityContext security;
   private final Access access;
   private final Renewal renewal;
@@ -108,6 +110,7 @@ final class StatusFields implements AutoCloseable {
     if (security.settings().tls().filter(TlsCredentials::isLimitedByAuthority).isPresent()) {
       fields.add(Field.of("authority_expires_first", "true"));
     }
+    fields.add(flag("systemd", systemd));
     fields.add(Field.of("clock_ms", System.currentTimeMillis()));
     // Scripts may rely on how the line ends, so new fields go above.
     fields.add(Field.of("leader_known_ms", leaderAge.ms()));

@@ -4,9 +4,12 @@ import com.sun.jna.LastErrorException;
 import com.sun.jna.Library;
 import com.sun.jna.Native;
 import com.sun.jna.NativeLong;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
@@ -70,6 +73,26 @@ public final class ServiceManager {
     boolean meant = watched.isEmpty() || watched.equals(Long.toString(pid));
     return new ServiceManager(
         address(socket), meant ? nanos(environment.getOrDefault("WATCHDOG_USEC", "")) : 0);
+  }
+
+  /** Whether systemd runs this process as a service, so that systemctl starts and stops it. */
+  public static boolean runsThisProcess() {
+    String groups;
+    try {
+      groups = Files.readString(Path.of("/proc/self/cgroup"));
+    } catch (IOException e) {
+      groups = "";
+    }
+    return isService(System.getenv(), groups);
+  }
+
+  /**
+   * A unit of Type=simple has no socket, and is known by its control group. The name counts,
+   * because a login shell or a cron job is in some service's group too.
+   */
+  static boolean isService(Map<String, String> environment, String controlGroups) {
+    return environment.containsKey("NOTIFY_SOCKET")
+        || controlGroups.lines().anyMatch(line -> line.matches(".*/raled[^/]*\\.service"));
   }
 
   /** The {@code struct sockaddr_un}. An at sign stands for the zero byte of an abstract address. */

@@ -144,4 +144,12 @@ class ServiceManagerTest {
       assertThat(receiver.next()).isEqualTo("READY=1");
     }
   }
+
+  @Test
+  void onlyANotifySocketOrAUnitOfRaledMakesAService() {
+    assertThat(ServiceManager.isService(Map.of("NOTIFY_SOCKET", "/run/notify"), "")).isTrue();
+    assertThat(ServiceManager.isService(Map.of(), "0::/system.slice/raled.service\n")).isTrue();
+    assertThat(ServiceManager.isService(Map.of(), "0::/system.slice/cron.service\n")).isFalse();
+    assertThat(ServiceManager.isService(Map.of(), "0::/\n")).isFalse();
+  }
 }
