@@ -10,7 +10,7 @@ package org.rale.raft;
 public record Location(String host, int ralePort, int dstorePort) {
   /** Whether only the same machine can reach this location. A host name is not resolved. */
   public boolean isLoopback() {
-    return host.matches("(?i)127(\\.[0-9]+){3}|::1|localhost");
+    return host.matches("(?i)127(\\.[0-9]+){3}|localhost") || Hosts.same(host, "::1");
   }
 
   /** Returns the same ports on another host. */

@@ -32,8 +32,10 @@ public record Member(
     return new Member(id, name, to.host(), to.ralePort(), to.dstorePort(), incarnation, voter);
   }
 
-  /** Whether both members have the same host and ports. */
+  /** Whether both members have the same host, in any spelling, and the same ports. */
   public boolean sameAddress(Member other) {
-    return host.equals(other.host) && ralePort == other.ralePort && dstorePort == other.dstorePort;
+    return Hosts.same(host, other.host)
+        && ralePort == other.ralePort
+        && dstorePort == other.dstorePort;
   }
 }

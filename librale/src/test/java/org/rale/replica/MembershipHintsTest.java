@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.rale.raft.Location;
 import org.rale.raft.Member;
 import org.rale.raft.Membership;
 import org.rale.request.Request;
@@ -60,6 +61,19 @@ final class MembershipHintsTest {
     node.link(next, 0);
     commit(node, add(next));
     assertThat(node.replica().raftStatus().membership().contains(next)).isTrue();
+  }
+
+  @Test
+  void addRecognizesAMembersAddressInAnotherSpelling() {
+    Member two = ManualReplica.member(2).at(new Location("2001:db8::2", 7400, 7401));
+    ManualReplica node =
+        ManualReplica.inCluster(new Membership(List.of(ManualReplica.member(1), two))).leading();
+    String other = "2001:DB8:0:0:0:0:0:2";
+
+    assertThat(node.answer(commit(node, new Request.Add(2, two.name(), other, 7400, 7401))))
+        .isEqualTo(new Response.Added(2, true, false));
+    assertThat(hint(node, commit(node, new Request.Add(3, "three", other, 7400, 7401))))
+        .contains("ports of its own");
   }
 
   @Test

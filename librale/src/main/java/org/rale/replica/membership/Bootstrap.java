@@ -13,6 +13,7 @@ import org.rale.clusterdb.Founding;
 import org.rale.raft.Entry;
 import org.rale.raft.Event;
 import org.rale.raft.HardState;
+import org.rale.raft.Hosts;
 import org.rale.raft.Member;
 import org.rale.raft.Membership;
 import org.rale.raft.Payload;
@@ -292,7 +293,9 @@ public final class Bootstrap {
     List<String> differences = new ArrayList<>();
     compare(differences, "id", add.id(), self.id());
     compare(differences, "name", add.name(), self.name());
-    compare(differences, "ip", add.host(), self.host());
+    if (!Hosts.same(add.host(), self.host())) {
+      compare(differences, "ip", add.host(), self.host());
+    }
     compare(differences, "rale_port", add.ralePort(), self.ralePort());
     compare(differences, "dstore_port", add.dstorePort(), self.dstorePort());
     if (differences.isEmpty() && !others().isEmpty()) {

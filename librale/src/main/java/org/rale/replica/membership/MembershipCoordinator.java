@@ -4,6 +4,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.rale.raft.Hosts;
 import org.rale.raft.Member;
 import org.rale.raft.Membership;
 import org.rale.raft.Refusal;
@@ -168,7 +169,7 @@ public final class MembershipCoordinator {
   }
 
   private static boolean clashes(Member known, Member added) {
-    return known.host().equals(added.host())
+    return Hosts.same(known.host(), added.host())
         && (known.ralePort() == added.ralePort() || known.dstorePort() == added.dstorePort());
   }
 

@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import org.rale.bytes.Bytes;
+import org.rale.raft.Hosts;
 import org.rale.raft.Location;
 import org.rale.raled.members.MemberAddress;
 import org.rale.raled.members.MemberClient;
@@ -151,7 +152,7 @@ record MembershipCheck(
    */
   private boolean isSelf(NodeInfo known) {
     return known.name().equals(self.name())
-        && known.host().equals(self.host())
+        && Hosts.same(known.host(), self.host())
         && known.ralePort() == self.ralePort()
         && known.dstorePort() == self.dstorePort();
   }
