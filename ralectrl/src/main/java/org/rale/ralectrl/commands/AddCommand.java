@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import org.rale.raft.Hosts;
 import org.rale.ralectrl.client.ClusterClient;
 import org.rale.ralectrl.client.ServerAddress;
 import org.rale.ralectrl.config.NodeDescription;
@@ -73,15 +74,28 @@ final class AddCommand implements Subcommand {
     if (fromFile) {
       servers = fitServers(servers, request.id(), arguments.has(NEW_CLUSTER), command, context);
     }
+    send(request, servers, command, context);
+    AddedNodeCheck.run(request, context);
+  }
+
+  private static void send(
+      Request.Add request, List<ServerAddress> servers, String command, CommandContext context)
+      throws Failure, IOException {
     try {
       add(request, servers, context);
     } catch (Failure e) {
-      throw e.code() == ErrorCode.MEMBERSHIP_REFUSED
-          ? AddedNodeCheck.explained(
-              withRemedy(e, request, servers, context), request, servers, context)
-          : Members.redirected(e, command, context);
+      if (e.code() == ErrorCode.MEMBERSHIP_REFUSED) {
+        throw AddedNodeCheck.explained(
+            withRemedy(e, request, servers, context), request, servers, context);
+      }
+      if (e.code() != ErrorCode.NOT_MEMBER) {
+        throw e;
+      }
+      ServerAddress member =
+          RemovedNode.formerPeer(e, request.id(), servers, command, context)
+              .orElseThrow(() -> Members.redirected(e, command, context));
+      send(request, List.of(member), command, context);
     }
-    AddedNodeCheck.run(request, context);
   }
 
   /**
@@ -97,7 +111,7 @@ final class AddCommand implements Subcommand {
       if (members.stream().noneMatch(node -> node.id() == add.id())) {
         return refusal.with(
             members.stream()
-                .filter(node -> !node.online() && node.host().equalsIgnoreCase(add.host()))
+                .filter(node -> !node.online() && Hosts.same(node.host(), add.host()))
                 .filter(
                     node ->
                         node.ralePort() == add.ralePort() || node.dstorePort() == add.dstorePort())
@@ -108,7 +122,7 @@ final class AddCommand implements Subcommand {
                 .toList());
       }
       return members.stream()
-              .anyMatch(node -> node.id() == add.id() && !node.host().equals(add.host()))
+              .anyMatch(node -> node.id() == add.id() && !Hosts.same(node.host(), add.host()))
           ? refusal.with(
               List.of(
                   "If it has only moved, run on its machine instead: ralectrl MOVE --address "
