@@ -205,6 +205,8 @@ final class Engine {
 
   private boolean turnAndUnlock() {
     boolean behind = false;
+    // A pending interrupt would close the transport's channels, and make callbacks drop replies.
+    boolean interrupted = Thread.interrupted();
     try {
       throwFailure();
       boolean worked = !stopped && stepAll();
@@ -218,6 +220,9 @@ final class Engine {
       if (behind) {
         // This thread may take no further turn, so wake one that waits for input to do the rest.
         inbox.wake();
+      }
+      if (interrupted) {
+        Thread.currentThread().interrupt();
       }
     }
   }
@@ -326,34 +331,56 @@ final class Engine {
   }
 
   /**
-   * Ends the node: no turn runs after this. Requests without a reply get UNKNOWN_OUTCOME.
+   * Ends the node: no turn runs after this. Requests without a reply get UNKNOWN_OUTCOME. An
+   * interrupt cuts nothing short, and its status is kept.
    *
    * @param patienceMs how long to wait for the disk thread, in milliseconds
    * @return the result of {@link #awaitDisk}
    */
-  boolean stop(long patienceMs) throws InterruptedException {
+  boolean stop(long patienceMs) {
     turn.lock();
     try {
       stopped = true;
     } finally {
       turn.unlock();
     }
-    inbox.wake();
-    transport.close();
-    disk.close();
-    boolean ended = awaitDisk(patienceMs);
-    if (!ended) {
-      LOG.error("node {} is stopping although its disk does not respond", nodeId);
+    // As in a turn, neither the transport nor a callback is to see a pending interrupt.
+    boolean interrupted = Thread.interrupted();
+    try {
+      inbox.wake();
+      try {
+        transport.close();
+      } catch (RuntimeException e) {
+        // The transport is not part of this node, and must not keep it from ending.
+        LOG.error("the transport of node {} failed to close", nodeId, e);
+      }
+      disk.close();
+      long deadline = System.nanoTime() + patienceMs * 1_000_000;
+      while (true) {
+        try {
+          boolean ended = awaitDisk((deadline - System.nanoTime()) / 1_000_000);
+          if (!ended) {
+            LOG.error("node {} is stopping although its disk does not respond", nodeId);
+          }
+          return ended;
+        } catch (InterruptedException e) {
+          interrupted = true;
+        }
+      }
+    } finally {
+      for (Long token : callbacks.keySet()) {
+        interrupted |= Thread.interrupted();
+        reply(
+            token,
+            Failed.of(
+                ErrorCode.UNKNOWN_OUTCOME,
+                "outcome unknown: node " + nodeId + " stopped before the answer came",
+                "ask another node"));
+      }
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
     }
-    for (Long token : callbacks.keySet()) {
-      reply(
-          token,
-          Failed.of(
-              ErrorCode.UNKNOWN_OUTCOME,
-              "outcome unknown: node " + nodeId + " stopped before the answer came",
-              "ask another node"));
-    }
-    return ended;
   }
 
   /**

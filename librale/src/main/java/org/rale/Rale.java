@@ -12,6 +12,7 @@ import org.rale.clusterdb.ClusterDbException;
 import org.rale.clusterdb.FileLostException;
 import org.rale.clusterdb.FileStorage;
 import org.rale.clusterdb.Opening;
+import org.rale.clusterdb.Salvage;
 import org.rale.protocol.CommandParser;
 import org.rale.protocol.Form;
 import org.rale.protocol.ParsedLine;
@@ -32,6 +33,9 @@ import org.rale.request.Response.Failed;
  * <p>The node works only in turns. Give them to an event loop with {@link #runOn}, as the daemon
  * does, keep one thread in {@link #run}, or call {@link #quorumProcess} every few milliseconds.
  * {@link #processCommand} also takes turns while it waits.
+ *
+ * <p>An interrupt never harms the node. It ends the wait of a method that declares {@link
+ * InterruptedException}. All others do their work, and leave the interrupt status set.
  */
 public final class Rale implements AutoCloseable {
   private final RaleConfig config;
@@ -42,11 +46,12 @@ public final class Rale implements AutoCloseable {
   private final AtomicBoolean released = new AtomicBoolean();
   private volatile boolean hurried;
 
-  private Rale(RaleConfig config, FileStorage storage, Engine engine, int tickMs) {
+  private Rale(
+      RaleConfig config, FileStorage storage, Engine engine, CommandParser parser, int tickMs) {
     this.config = config;
     this.storage = storage;
     this.engine = engine;
-    this.parser = new CommandParser(config.maxValueBytes());
+    this.parser = parser;
     this.tickMs = tickMs;
   }
 
@@ -69,24 +74,45 @@ public final class Rale implements AutoCloseable {
    */
   public static Rale init(RaleConfig config, Transport transport, Opening.Progress progress)
       throws IOException, ClusterDbException {
+    CommandParser parser = parser(config);
     SecureRandom seed = new SecureRandom();
     NodeSettings settings = NodeSettings.of(config, transport.reconnectMs());
-    FileStorage storage = FileStorage.open(config.dataDirectory());
+    String thread = "rale-open-" + config.nodeId();
+    FileStorage storage =
+        new Uninterrupted().call(thread, () -> FileStorage.open(config.dataDirectory()));
+    boolean interrupted = false;
     try {
+      Uninterrupted reading = new Uninterrupted();
       Opening opening =
           new Opening(
               settings.replica().raft().trailingBytes(),
               HeapBudget.ofProcess().openingBytes(),
               settings.replica().history(),
-              progress);
-      ClusterDb.Opened opened = ClusterDb.open(storage, config.nodeId(), seed, opening);
+              (done, size) -> reading.onCaller(() -> progress.read(done, size)));
+      ClusterDb.Opened opened =
+          reading.call(thread, () -> ClusterDb.open(storage, config.nodeId(), seed, opening));
+      // The transport may use channels.
+      interrupted = Thread.interrupted();
       Engine engine =
           new Engine(settings, opened, new SplittableRandom(seed.nextLong()), transport);
       engine.start();
-      return new Rale(config, storage, engine, settings.tickMs());
+      return new Rale(config, storage, engine, parser, settings.tickMs());
     } catch (Throwable e) {
       storage.close();
       throw e;
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
+  /** The embedding program chooses the version of jackson-core. */
+  private static CommandParser parser(RaleConfig config) {
+    try {
+      return new CommandParser(config.maxValueBytes());
+    } catch (NoSuchMethodError | NoClassDefFoundError e) {
+      throw new IllegalStateException("librale needs jackson-core 2.16 or later: " + e, e);
     }
   }
 
@@ -103,10 +129,15 @@ public final class Rale implements AutoCloseable {
   /**
    * Takes turns until {@link #finit} or {@link #close} ends the node.
    *
+   * @throws InterruptedException between two turns; the node remains open
    * @throws IllegalStateException if the node has failed; it can't be used any more
    */
   public void run() throws InterruptedException {
     while (!engine.isStopped()) {
+      // A busy node never waits.
+      if (Thread.interrupted()) {
+        throw new InterruptedException();
+      }
       if (!engine.turn()) {
         engine.await();
       }
@@ -133,6 +164,7 @@ public final class Rale implements AutoCloseable {
    *
    * @param line without the line end
    * @return the reply in the same protocol
+   * @throws InterruptedException if the wait is interrupted; the request may still take effect
    * @throws IllegalStateException if the node has failed; it can't be used any more
    */
   public String processCommand(String line) throws InterruptedException {
@@ -294,6 +326,7 @@ public final class Rale implements AutoCloseable {
    * Does nothing if the node has already ended.
    *
    * @throws FileLostException as for {@link #close}
+   * @throws InterruptedException if step 1 is interrupted; steps 2 and 3 are done all the same
    * @throws IllegalStateException if the node fails meanwhile; steps 2 and 3 are done all the same
    */
   public void finit() throws InterruptedException, IOException {
@@ -301,6 +334,7 @@ public final class Rale implements AutoCloseable {
       return;
     }
     long patience = 4L * config.electionTimeoutMaxMs();
+    boolean cutShort = false;
     try {
       engine.leave();
       long until = System.nanoTime() + patience * 1_000_000;
@@ -309,9 +343,16 @@ public final class Rale implements AutoCloseable {
           engine.await();
         }
       }
+    } catch (InterruptedException e) {
+      // If end() throws, only the status can tell the caller of the interrupt.
+      Thread.currentThread().interrupt();
+      cutShort = true;
     } finally {
       // Also do this when the node fails meanwhile, so that every request gets a reply.
       end(patience);
+    }
+    if (cutShort && Thread.interrupted()) {
+      throw new InterruptedException();
     }
   }
 
@@ -335,14 +376,10 @@ public final class Rale implements AutoCloseable {
    */
   @Override
   public void close() throws IOException {
-    try {
-      end(0);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    end(0);
   }
 
-  private void end(long patienceMs) throws InterruptedException, IOException {
+  private void end(long patienceMs) throws IOException {
     // While the disk thread may write, the directory must stay locked. Otherwise the thread could
     // overwrite the file of the directory's next owner.
     if (!engine.isStopped() && engine.stop(patienceMs + 1000)) {
@@ -382,10 +419,12 @@ public final class Rale implements AutoCloseable {
     } catch (IOException ignored) {
       // The descriptors may be as stale as the file's. The data must be saved all the same.
     }
+    Salvage salvage = engine.ask(Replica::salvage);
     String outcome =
-        engine
-            .ask(Replica::salvage)
-            .save(config.dataDirectory(), new SecureRandom(), new SalvagePause());
+        new Uninterrupted()
+            .call(
+                "rale-save-" + config.nodeId(),
+                () -> salvage.save(config.dataDirectory(), new SecureRandom(), new SalvagePause()));
     throw new FileLostException(loss.getMessage() + ". " + outcome);
   }
 }
