@@ -9,11 +9,12 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The shell function of docs/EXAMPLES.md, verbatim, with OpenBSD's nc. */
+/** The examples of docs/EXAMPLES.md, verbatim. They need OpenBSD's nc, and jq. */
 @Timeout(value = 400, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ShellIT {
   @TempDir static Path home;
@@ -59,6 +60,77 @@ class ShellIT {
       assertThat(sh(local + "rale GET nothing").exitCode()).isEqualTo(1);
     }
     assertThat(sh(function + "RALE_PORT=" + Ports.free() + "; rale PING").exitCode()).isEqualTo(1);
+  }
+
+  /** Returns the block of code that has this text. */
+  private static String example(String text) throws Exception {
+    String page = Files.readString(Checkout.ROOT.resolve("docs/EXAMPLES.md"));
+    int at = page.indexOf(text);
+    return page.substring(page.lastIndexOf("```sh\n", at) + 6, page.indexOf("```", at));
+  }
+
+  /** Returns a script's beginning, which lets ralectrl reach the node and adds options to WATCH. */
+  private static String ralectrl(Daemon node, String watchOptions) {
+    return """
+    ralectrl() {
+      [ "$1" != WATCH ] || set -- "$@" %s
+      '%s' --server 127.0.0.1:%d --timeout 60 "$@"
+    }
+    """
+        .formatted(watchOptions, Cli.RALECTRL, node.dstorePort);
+  }
+
+  @Test
+  void examplesCopeWithNeighboringKeysAndAwkwardValues() throws Exception {
+    assumeTrue(sh("nc -h 2>&1 | grep -q OpenBSD").exitCode() == 0, "nc of OpenBSD is here");
+    assumeTrue(sh("command -v jq").exitCode() == 0, "jq is here");
+    try (Daemon node = new Daemon(Files.createTempDirectory(home, "d"), 1).start()) {
+      assertThat(node.ask("ADD " + node.words())).isEqualTo("OK: node 1 added");
+      functionSendsOneRequestWithTheGivenKey(node);
+      watchPrintsTheValuesOfOneKey(node);
+
+      assertThat(sh(ralectrl(node, "") + example("STATUS --check")))
+          .isEqualTo(new Ended(0, "OK\n"));
+      node.ask("PUT service/web10 other");
+      String revoke = "sleep() { ralectrl GET service/web1; ralectrl LEASE revoke $lease; }\n";
+      assertThat(sh(ralectrl(node, "") + revoke + example("LEASE grant")).output())
+          .contains("10.0.0.5:80\ndeleted 1\n");
+      assertThat(node.ask("GET service/web10")).isEqualTo("OK: other");
+    }
+  }
+
+  private static void functionSendsOneRequestWithTheGivenKey(Daemon node) throws Exception {
+    String rale = function() + "RALE_PORT=" + node.dstorePort + "\n";
+    node.ask("PUT k kept");
+    for (String arguments :
+        List.of("note 'a\nDELETE k'", "k 'a\n'", "k 'a\r'", "'k 2' a", "'k\t2' a", "'' 'k a'")) {
+      Ended refused = sh(rale + "rale PUT " + arguments);
+      assertThat(refused.exitCode()).as(arguments).isEqualTo(1);
+      assertThat(refused.output()).startsWith("ERROR: ");
+    }
+    assertThat(node.ask("GET k")).isEqualTo("OK: kept");
+    for (String value : List.of("", " a\t\\n %s * $HOME ", "-n", "ERROR: no", "a=b")) {
+      assertThat(sh(rale + "IFS='\n'; rale PUT k=2 '" + value + "'; rale GET k=2"))
+          .isEqualTo(new Ended(0, ("OK: " + value + "\n").repeat(2)));
+    }
+  }
+
+  private static void watchPrintsTheValuesOfOneKey(Daemon node) throws Exception {
+    String from = node.ask("CAS start 0 here").substring("OK: ".length());
+    List<String> changes =
+        List.of(
+            "PUT db/primary_lsn 0/3000",
+            "PUT db/primary -n",
+            "DELETE db/primary",
+            "PUT db/primary ",
+            "{\"command\":\"PUT\",\"key\":\"db/primary\",\"value\":\" a\\\\c\\nb \"}",
+            "{\"command\":\"PUT\",\"key\":\"db/primary\",\"value_base64\":\"/3g=\"}");
+    for (String change : changes) {
+      node.ask(change);
+    }
+    String options = "--from " + from + " --count " + changes.size();
+    assertThat(sh(ralectrl(node, options) + example("ralectrl WATCH")))
+        .isEqualTo(new Ended(0, "-n\n\n a\\c\nb \n\uFFFDx\n"));
   }
 
   @Test
