@@ -41,6 +41,7 @@ find %{buildroot} -name '*.so' -exec chmod 755 {} +
 if [ $1 = 0 ]; then
   /usr/lib/rale/configure --remove
   systemctl --quiet --no-reload disable rale-pg.service raled.service || :
+  find -L /etc/systemd/system -maxdepth 1 -type d -exec sync {} + || :
 fi
 
 %postun
