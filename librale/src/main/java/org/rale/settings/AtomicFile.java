@@ -3,6 +3,7 @@ package org.rale.settings;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -73,8 +74,34 @@ public final class AtomicFile {
 
   /** Makes the creation, renaming and deletion of a directory's files durable. */
   public static void syncDirectory(Path directory) throws IOException {
-    try (FileChannel channel = FileChannel.open(directory)) {
+    // The dot keeps root from opening a device or a pipe that another user has put in its place.
+    try (FileChannel channel = FileChannel.open(directory.resolve("."))) {
       channel.force(true);
+    }
+  }
+
+  /**
+   * Syncs a directory, and those above it on its file system. A new directory that is lost in a
+   * crash takes its files along, even if they were synced.
+   */
+  public static void syncWithParents(Path directory) throws IOException {
+    Path real = directory.toRealPath();
+    Object device = Files.getAttribute(real, "unix:dev");
+    for (Path each = real;
+        each != null && device.equals(Files.getAttribute(each, "unix:dev"));
+        each = each.getParent()) {
+      try {
+        syncDirectory(each);
+      } catch (AccessDeniedException e) {
+        // A home directory, for example, may let this user only pass through.
+      }
+    }
+  }
+
+  /** Creates a directory with its parents durably, unless it exists. */
+  public static void createDirectories(Path directory) throws IOException {
+    if (!Files.isDirectory(directory)) {
+      syncWithParents(Files.createDirectories(directory));
     }
   }
 }

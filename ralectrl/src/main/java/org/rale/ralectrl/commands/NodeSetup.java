@@ -216,9 +216,7 @@ record NodeSetup(
   void configure(NodeFile node) throws Failure, IOException {
     machine.issueCertificate(node.name(), node.address());
     node.write(machine);
-    if (machine.hasSystemd()) {
-      machine.systemctl("enable", "raled");
-    }
+    machine.enable();
   }
 
   /** Starts a node whose set-up is unfinished, with any options that the user has corrected. */

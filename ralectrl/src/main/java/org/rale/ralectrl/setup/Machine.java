@@ -24,6 +24,7 @@ import org.rale.InstalledFiles;
 import org.rale.owner.Owner;
 import org.rale.owner.Root;
 import org.rale.ralectrl.os.Subprocess;
+import org.rale.ralectrl.os.UnitLinks;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.tls.TlsContext;
@@ -68,7 +69,7 @@ public record Machine(Path config, Path home, Kind kind, Path raled, Duration ti
   /** Gets the text on standard input, which is empty if ralectrl was killed meanwhile. */
   private static final String WRITE =
       "umask 077 && cat >\"$1.new\" && test -s \"$1.new\" && chmod \"$2\" \"$1.new\" && sync"
-          + " \"$1.new\" && mv \"$1.new\" \"$1\"";
+          + " \"$1.new\" && mv \"$1.new\" \"$1\" && sync \"${1%/*}/\"";
 
   /**
    * Root becomes postgres or rale if it names a configuration in a directory of that user.
@@ -201,6 +202,9 @@ public record Machine(Path config, Path home, Kind kind, Path raled, Duration ti
             + " $1.\" >&2; exit 1; }",
         "sh",
         data.toString());
+    for (Path directory : List.of(home, tls(""), data)) {
+      AtomicFile.syncWithParents(directory);
+    }
     if (hasSystemd() && !data.startsWith(home)) {
       String quoted =
           data.toString().replace("\\", "\\\\").replace("\"", "\\\"").replace("%", "%%");
@@ -252,7 +256,7 @@ public record Machine(Path config, Path home, Kind kind, Path raled, Duration ti
   private static void replace(Path named, String text, @Nullable PosixFileAttributes kept)
       throws IOException {
     Path file = Files.exists(named) ? named.toRealPath() : named;
-    Files.createDirectories(file.resolveSibling(""));
+    AtomicFile.createDirectories(file.resolveSibling(""));
     AtomicFile.replace(
         file,
         text.getBytes(StandardCharsets.UTF_8),
@@ -273,6 +277,7 @@ public record Machine(Path config, Path home, Kind kind, Path raled, Duration ti
   public void setAside(Path file) throws Failure, IOException {
     if (Files.exists(file)) {
       run("", "mv", "-T", "--backup=numbered", file.toString(), file + ".old");
+      AtomicFile.syncDirectory(file.resolveSibling(""));
     }
   }
 
@@ -298,13 +303,20 @@ public record Machine(Path config, Path home, Kind kind, Path raled, Duration ti
         tls("").toString(),
         "node",
         name + "=" + String.join(",", hosts));
-    run("", "sync", tls("").toString(), home.toString());
   }
 
   private String certificates(String input, String... arguments) throws Failure, IOException {
     String script = InstalledFiles.certificates(raled.toRealPath().resolveSibling("")).toString();
     return run(
         input, Stream.concat(Stream.of(script), Stream.of(arguments)).toArray(String[]::new));
+  }
+
+  /** Makes raled start at boot, if it is a service. */
+  public void enable() throws Failure, IOException {
+    if (hasSystemd()) {
+      systemctl("enable", "raled");
+      UnitLinks.sync();
+    }
   }
 
   /** Starts raled, and waits until it is ready. */

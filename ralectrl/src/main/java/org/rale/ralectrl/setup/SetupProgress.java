@@ -60,7 +60,7 @@ public final class SetupProgress implements Closeable {
 
   public static SetupProgress lock(Path config) throws Failure, IOException {
     Path file = config.resolveSibling(config.getFileName() + ".pending");
-    Files.createDirectories(file.resolveSibling(""));
+    AtomicFile.createDirectories(file.resolveSibling(""));
     FileChannel channel =
         FileChannel.open(
             file,

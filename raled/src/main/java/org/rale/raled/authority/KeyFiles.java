@@ -234,7 +234,6 @@ record KeyFiles(Path directory, CertificateTool tool) {
     write(name, text.getBytes(StandardCharsets.UTF_8), permissions);
   }
 
-  /** The directory's sync also makes the certificates durable that the script has renamed. */
   private void write(String name, byte[] content, String permissions) throws IOException {
     AtomicFile.replace(
         file(name), content, PosixFilePermissions.fromString(permissions), /* ownership= */ null);

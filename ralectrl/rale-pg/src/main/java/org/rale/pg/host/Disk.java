@@ -152,6 +152,17 @@ public final class Disk {
     Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx------"));
   }
 
+  /**
+   * Creates a directory with its parents durably, unless it exists. Returns false if this user
+   * can't create it, or can't write in it.
+   */
+  public static boolean provide(Path directory) throws IOException {
+    if (directory.toFile().mkdirs()) {
+      AtomicFile.syncWithParents(directory);
+    }
+    return Files.isWritable(directory);
+  }
+
   /** Returns the entries of a directory, ordered by name; none if it does not exist. */
   public static List<Path> list(Path directory) throws IOException {
     List<Path> entries = new ArrayList<>();

@@ -185,7 +185,7 @@ public record DebianCluster(Path root, Path directory) {
           step(
               Disk.parent(directory),
               "[ ! -e \"$1\" ] || mv -T --backup=numbered \"$1\" \"$2\"; umask 022; printf %s"
-                  + " \"$3\" >\"$1\"",
+                  + " \"$3\" >\"$1\"; sync \"$1\"",
               directory.toString(),
               kept().toString(),
               NOTICE.formatted(data(), kept())));

@@ -151,7 +151,7 @@ public final class LocalServer implements AutoCloseable {
         new OtherStarters(host).requireNone(cluster);
       }
       Path parent = Disk.parent(settings.dataDirectory());
-      if (!parent.toFile().mkdirs() && !Files.isWritable(parent)) {
+      if (!Disk.provide(parent)) {
         throw new OperationException(
             ("%s, the parent of data_directory, is missing or not writable by %s: "
                     + "install -d -o %s -m 700 %s")

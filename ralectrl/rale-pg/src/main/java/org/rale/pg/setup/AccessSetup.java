@@ -106,7 +106,8 @@ record AccessSetup(
           // Under another name, a rotation knows that it can't replace the one in use.
           raled
               .account()
-              .require(
+              .change(
+                  authority,
                   "mv",
                   certificate.toString(),
                   certificate.resolveSibling("copied-" + Disk.name(certificate)).toString());
@@ -170,9 +171,9 @@ record AccessSetup(
   private void exposeCertificates() throws Failure {
     Path authority = Objects.requireNonNull(raled.authority());
     if (authority.equals(PACKAGED_AUTHORITY) && !postgres.test("-r", raled.caFile())) {
-      raled
-          .account()
-          .require("chmod", "o+x", Disk.parent(authority).toString(), authority.toString());
+      for (Path directory : List.of(Disk.parent(authority), authority)) {
+        raled.account().change(directory, "chmod", "o+x", directory.toString());
+      }
       listener.changed("let other users read the certificates in " + authority);
     }
   }

@@ -10,12 +10,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.rale.owner.Owner;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.ralectrl.os.Subprocess;
 import org.rale.ralectrl.os.Subprocess.Result;
+import org.rale.ralectrl.os.UnitLinks;
 import org.rale.ralectrl.output.Failure;
+import org.rale.settings.AtomicFile;
 
 /**
  * A user of the operating system. Root touches a service's files only through programs that run as
@@ -113,6 +116,49 @@ record Account(String name, String group, String home) {
     return result.out();
   }
 
+  /** Runs a program that creates a directory or changes its entries, and makes that durable. */
+  void change(Path directory, String... command) throws Failure {
+    require(command);
+    sync(directory);
+  }
+
+  /** Renames a file durably. One that has the new name already is kept as a numbered copy. */
+  void rename(Path file, Path target) throws Failure {
+    change(
+        Disk.parent(target), "mv", "-T", "--backup=numbered", file.toString(), target.toString());
+  }
+
+  /** Deletes a file durably, if it exists. */
+  void delete(Path file) throws Failure {
+    change(Disk.parent(file), "rm", "-f", file.toString());
+  }
+
+  /** Runs systemctl to enable or disable a unit, and makes that durable. */
+  static void changeUnit(String... arguments) throws Failure {
+    SELF.require(
+        Stream.concat(Stream.of("systemctl"), Stream.of(arguments)).toArray(String[]::new));
+    try {
+      UnitLinks.sync();
+    } catch (IOException e) {
+      throw unsynced("the links of systemd's units", e);
+    }
+  }
+
+  /** Syncs a directory and those above it. That reads and changes nothing, so root may do it. */
+  static void sync(Path directory) throws Failure {
+    try {
+      AtomicFile.syncWithParents(directory);
+    } catch (IOException e) {
+      throw unsynced(directory.toString(), e);
+    }
+  }
+
+  private static Failure unsynced(String what, IOException cause) {
+    return Failure.failed(
+        "could not sync " + what + ": " + cause.getMessage(),
+        "Check the disk, and repeat the command.");
+  }
+
   /** Applies a condition of test(1), such as {@code -r}. */
   boolean test(String condition, Path file) throws Failure {
     return run("test", condition, file.toString()).succeeded();
@@ -155,6 +201,7 @@ record Account(String name, String group, String home) {
           "the user %s can't write in %s".formatted(name, directory),
           "Run as root: install -d -o %s -m 700 %s".formatted(name, directory));
     }
+    sync(directory);
     return missing;
   }
 

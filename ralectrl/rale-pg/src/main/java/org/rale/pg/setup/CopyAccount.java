@@ -52,13 +52,18 @@ public final class CopyAccount {
     for (int depth = existing.getNameCount(); depth < directory.getNameCount(); depth++) {
       String name = directory.getName(depth).toString();
       Account.SELF.run(
-          "sh", "-c", ENTER + "umask 022 && mkdir \"./$2\"", "sh", reached.toString(), name);
+          "sh",
+          "-c",
+          ENTER + "umask 022 && mkdir \"./$2\" && sync .",
+          "sh",
+          reached.toString(),
+          name);
       reached = reached.resolve(name);
     }
     Account.SELF.run(
         "sh",
         "-c",
-        ENTER + "[ -z \"$(ls -A -I lost+found)\" ] && chown \"$2:\" .",
+        ENTER + "[ -z \"$(ls -A -I lost+found)\" ] && chown \"$2:\" . && sync .",
         "sh",
         reached.toString(),
         account.name());

@@ -221,7 +221,7 @@ record Database(
       units.add(debian.unit());
     }
     for (String unit : units) {
-      Account.SELF.require("systemctl", "disable", unit);
+      Account.changeUnit("disable", unit);
       listener.changed("disabled " + unit);
     }
     if (isRunning()) {

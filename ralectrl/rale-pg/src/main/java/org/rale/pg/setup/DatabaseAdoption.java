@@ -19,6 +19,9 @@ import org.rale.ralectrl.output.Failure;
 record DatabaseAdoption(Database database) {
   private static final int MIN_WAL_SENDERS = 5;
 
+  /** apt-mark replaces this file without a sync. */
+  private static final Path APT_MARKS = Path.of("/var/lib/apt/extended_states");
+
   /** Settings that name places outside the data directory, which the other servers lack. */
   private static final Pattern PLACES =
       Pattern.compile(
@@ -148,7 +151,8 @@ record DatabaseAdoption(Database database) {
     if (!source.equals(data)) {
       // include_dir fails without its directory, even if that is empty.
       for (String directory : below(source, "d")) {
-        postgres.require("mkdir", "-p", "-m", "700", data.resolve(directory).toString());
+        Path copy = data.resolve(directory);
+        postgres.change(copy, "mkdir", "-p", "-m", "700", copy.toString());
       }
       for (String file : below(source, "f")) {
         if (!NOT_COPIED.contains(file)) {
@@ -225,7 +229,10 @@ record DatabaseAdoption(Database database) {
     String server = "postgresql-" + cluster.version();
     if (Account.isRoot()
         && Account.SELF.run("apt-mark", "showauto", server).out().strip().equals(server)
-        && Account.SELF.run("apt-mark", "manual", server).succeeded()) {
+        && Account.SELF.run("apt-mark", "manual", server).succeeded()
+        && Account.SELF
+            .run("sync", APT_MARKS.toString(), Disk.parent(APT_MARKS).toString())
+            .succeeded()) {
       listener.changed("marked " + server + " as manually installed");
     }
   }
@@ -264,7 +271,7 @@ record DatabaseAdoption(Database database) {
     }
     if (exists) {
       postgres.require("cp", "--force", "--backup=numbered", file.toString(), file.toString());
-      postgres.require("sh", "-c", "sync \"$1\".~*~", "sh", file.toString());
+      postgres.require("sh", "-c", "sync \"$1\".~*~ \"${1%/*}/\"", "sh", file.toString());
     }
     postgres.write(file, text, /* secret= */ true);
     listener.changed(exists ? "changed " + file + ", and kept a numbered copy" : "wrote " + file);

@@ -240,7 +240,7 @@ final class DraftSettings {
       values.forEach((key, value) -> text.append(key + " = " + value + "\n"));
       Account owner = Account.owning(Disk.parent(file));
       if (!Files.isDirectory(Disk.parent(file))) {
-        owner.require("install", "-d", Disk.parent(file).toString());
+        owner.change(Disk.parent(file), "install", "-d", Disk.parent(file).toString());
       }
       owner.write(file, Account.bytesOf(text.toString()), /* secret= */ false);
       listener.changed("wrote " + file);

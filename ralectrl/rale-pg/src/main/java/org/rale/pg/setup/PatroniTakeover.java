@@ -224,7 +224,7 @@ final class PatroniTakeover {
     if (wasLeader() || (!isStandby() && !state.has(Key.SYSTEM))) {
       postgres.write(marker(), "", /* secret= */ true);
     } else {
-      postgres.require("rm", "-f", marker().toString());
+      postgres.delete(marker());
     }
     stop(draft);
     Database database = database(draft);
@@ -308,7 +308,7 @@ final class PatroniTakeover {
   private void stop(DraftSettings draft) throws Failure {
     for (Managers.Manager manager : managers(draft).atBoot()) {
       if (manager.program() == Program.PATRONI) {
-        Account.SELF.require("systemctl", "disable", "--now", manager.source());
+        Account.changeUnit("disable", "--now", manager.source());
         listener.changed("stopped and disabled " + manager.source());
       }
     }
@@ -322,8 +322,7 @@ final class PatroniTakeover {
       listener.changed("stopped Patroni, process " + pid);
     }
     if (Files.exists(file)) {
-      Account.owning(Disk.parent(file))
-          .require("mv", "-T", "--backup=numbered", file.toString(), file + RETIRED);
+      Account.owning(Disk.parent(file)).rename(file, Disk.withSuffix(file, RETIRED));
       listener.changed("renamed " + file + " to " + Disk.name(file) + RETIRED);
     }
   }
@@ -344,7 +343,7 @@ final class PatroniTakeover {
   }
 
   void finish(Summary summary) throws Failure {
-    postgres.require("rm", "-f", marker().toString());
+    postgres.delete(marker());
     slots().dropOfStandby(summary, superuser(summary.settings()));
   }
 

@@ -339,8 +339,7 @@ public final class Release {
       listener.changed("stopped the agent and PostgreSQL");
     }
     if (settings.file().equals(config)) {
-      Account.owning(Disk.parent(config))
-          .require("mv", "-T", "--backup=numbered", config.toString(), config + RETIRED);
+      Account.owning(Disk.parent(config)).rename(config, Disk.withSuffix(config, RETIRED));
       listener.changed("renamed " + config + " to " + Disk.name(config) + RETIRED);
     }
   }
@@ -371,7 +370,7 @@ public final class Release {
       slots.addAll(data.autoConf().copiedSlots());
     }
     for (String slot : slots) {
-      Disk.delete(data.file("pg_replslot").resolve(slot));
+      deleteSlot(data.file("pg_replslot").resolve(slot));
     }
     data.autoConf().release(!primary);
     // The agent has passed these on the command line.
@@ -409,6 +408,20 @@ public final class Release {
       Disk.unmark(data.file("standby.signal"));
     }
     listener.changed("removed rale-pg's settings and replication slots");
+  }
+
+  /**
+   * PostgreSQL does not start if a slot's directory has lost its file, but it removes a directory
+   * whose name ends in ".tmp". It drops a slot in the same way.
+   */
+  static void deleteSlot(Path slot) throws IOException {
+    if (Disk.exists(slot)) {
+      Path dropped = Disk.withSuffix(slot, ".tmp");
+      Disk.delete(dropped);
+      Disk.rename(slot, dropped);
+      Disk.delete(dropped);
+      Disk.sync(Disk.parent(slot));
+    }
   }
 
   private void start(Host host) throws IOException, OperationException {

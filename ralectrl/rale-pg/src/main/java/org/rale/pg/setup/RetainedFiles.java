@@ -177,6 +177,7 @@ final class RetainedFiles {
             copy,
             PosixFilePermissions.fromString(
                 Files.isExecutable(source) ? "rwx------" : "rw-------"));
+        Disk.sync(copy);
       }
     }
     return copy;
@@ -186,6 +187,7 @@ final class RetainedFiles {
     if (!Files.isDirectory(directory)) {
       create(Disk.parent(directory));
       Disk.createPrivate(directory);
+      Disk.sync(directory);
       Disk.sync(Disk.parent(directory));
     }
   }

@@ -56,7 +56,7 @@ final class Service {
     boolean running = agentOf(data, postgres) > 0;
     Optional<String> unit = unitOf(config);
     if (unit.isPresent()) {
-      Account.SELF.require("systemctl", "disable", "--now", unit.get());
+      Account.changeUnit("disable", "--now", unit.get());
     }
     long pid = agentOf(data, postgres);
     if (pid > 0) {
@@ -169,7 +169,7 @@ final class Service {
       listener.changed("started " + unit);
     }
     if (!root.run("systemctl", "is-enabled", unit).out().strip().equals("enabled")) {
-      root.require("systemctl", "enable", unit);
+      Account.changeUnit("enable", unit);
       listener.changed("enabled " + unit);
     }
   }
@@ -189,7 +189,7 @@ final class Service {
   private void addDropIn(String unit, String name, String text) throws Failure {
     Path file = Path.of("/etc/systemd/system", unit + ".d", name);
     if (!Disk.exists(file)) {
-      Account.SELF.require("install", "-d", Disk.parent(file).toString());
+      Account.SELF.change(Disk.parent(file), "install", "-d", Disk.parent(file).toString());
       Account.SELF.write(file, text, /* secret= */ false);
       Account.SELF.require("systemctl", "daemon-reload");
       listener.changed("wrote " + file);

@@ -1,6 +1,7 @@
 package org.rale.raled.startup.rejoin;
 
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -8,6 +9,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import org.rale.settings.AtomicFile;
 
 /** Sets a {@code cluster.db} aside before it is replaced or deleted. */
 public final class OldFile {
@@ -32,12 +34,19 @@ public final class OldFile {
     for (int count = 2; Files.exists(kept, LinkOption.NOFOLLOW_LINKS); count++) {
       kept = directory.resolve(name + "-" + count);
     }
+    linkOrCopy(file, kept);
+    // The file's old name is about to go.
+    AtomicFile.syncDirectory(directory);
+    return kept;
+  }
+
+  private static void linkOrCopy(Path file, Path kept) throws IOException {
     try {
-      return Files.createLink(kept, file);
+      Files.createLink(kept, file);
     } catch (FileSystemException noLink) {
       // Some file systems have no hard links, and Linux allows none to another user's file.
-      try {
-        return Files.copy(file, kept);
+      try (FileChannel copy = FileChannel.open(Files.copy(file, kept))) {
+        copy.force(true);
       } catch (IOException e) {
         throw new IOException(
             "could not keep \"%s\" as \"%s\" (%s). Move it away yourself, and repeat the command"

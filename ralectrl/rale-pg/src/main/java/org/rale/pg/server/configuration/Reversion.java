@@ -18,6 +18,7 @@ import org.rale.pg.config.Sibling;
 import org.rale.pg.host.DataDirectory;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.OperationException;
+import org.rale.settings.AtomicFile;
 
 /**
  * Undoes the edits that keep a configuration from working, and no others. Each file that it changes
@@ -165,7 +166,7 @@ final class Reversion {
     if (file.equals(data.autoConf().file())) {
       data.autoConf().replaceUsersLines(text);
     } else {
-      Files.createDirectories(Disk.parent(file));
+      AtomicFile.createDirectories(Disk.parent(file));
       Disk.replace(Disk.real(file), text.getBytes(StandardCharsets.ISO_8859_1));
     }
   }
@@ -178,6 +179,7 @@ final class Reversion {
       Files.deleteIfExists(copyOf(file));
     } else if (Files.exists(copyOf(file))) {
       Files.move(copyOf(file), file, StandardCopyOption.REPLACE_EXISTING);
+      Disk.sync(Disk.parent(file));
     } else {
       Disk.unmark(file);
     }

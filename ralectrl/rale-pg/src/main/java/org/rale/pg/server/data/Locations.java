@@ -56,7 +56,7 @@ public final class Locations {
       if (names != null
           && Set.of("lost+found").containsAll(List.of(names))
           && chosen.add(candidate)) {
-        if (!candidate.toFile().mkdirs() && !Files.isWritable(candidate)) {
+        if (!Disk.provide(candidate)) {
           throw new OperationException(
               "the clone needs the directory %s: create it, and give %s write permission"
                   .formatted(candidate, Host.user()));
