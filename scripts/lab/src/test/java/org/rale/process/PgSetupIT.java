@@ -30,6 +30,10 @@ class PgSetupIT {
   private static final String LAUNCHER =
       Checkout.ROOT.resolve("scripts/postgresql/rale-pg").toString();
 
+  /** What PostgreSQL and its agent write while they run, by rules of their own. */
+  private static final String OF_RUNNING_SERVER =
+      "a/data(/(base|global|pg_(?!replslot)[a-z_]+|postmaster\\.[a-z]+)|\\.(rale|trial|lock|probe|.*log))(/.*)?";
+
   @TempDir Path home;
   private final Map<String, Integer> ports = Map.of("a", Ports.free(), "b", Ports.free());
 
@@ -71,6 +75,33 @@ class PgSetupIT {
       assertThat(succeeded(setUp(raled, "a"))).contains("\"changed\":false");
       releasedServersNeedNoFileOfRale();
     }
+  }
+
+  @Test
+  @Tag("release")
+  void whatAnAdoptionAndAReleaseHaveChangedIsOnDisk() throws Exception {
+    SyncTrace.assumePossible();
+    home = home.toRealPath();
+    Files.setPosixFilePermissions(home, PosixFilePermissions.fromString("rwxrwxrwx"));
+    assertThat(asOwner(BIN + "/initdb --no-sync -D a/data >/dev/null").waitFor()).isZero();
+    try (Daemon raled = new Daemon(home, 1)) {
+      startSecured(raled);
+      // The certificates must then be copied.
+      Files.setPosixFilePermissions(
+          home.resolve("tls"), PosixFilePermissions.fromString("rwx------"));
+      String data = home.resolve("a/data").toString();
+
+      assertThat(unsynced(setUpCommand(raled, "a", "--yes", "--adopt", data))).isEmpty();
+      assertThat(sql("a", "select pg_create_physical_replication_slot($$rale_b$$)")).isNotEmpty();
+      assertThat(unsynced(List.of("release", "--yes"))).isEmpty();
+    }
+  }
+
+  private List<String> unsynced(List<String> words) throws Exception {
+    return SyncTrace.faultsOf(
+        command("a", words),
+        path ->
+            path.startsWith(home) && !home.relativize(path).toString().matches(OF_RUNNING_SERVER));
   }
 
   private void startSecured(Daemon raled) throws Exception {
@@ -238,22 +269,30 @@ class PgSetupIT {
   }
 
   private RalePg setUp(Daemon raled, String node, String... options) throws IOException {
+    return run(node, setUpCommand(raled, node, options));
+  }
+
+  private List<String> setUpCommand(Daemon raled, String node, String... options) {
     List<String> command = new ArrayList<>(List.of("setup", "--output", "json", "--node", node));
     command.addAll(List.of(options));
     command.addAll(List.of("--raled-config", raled.config().toString()));
     command.addAll(List.of("--directory", home + "/" + node, "--port", "" + ports.get(node)));
     command.addAll(List.of("--bin-directory", BIN.toString()));
-    return run(node, command);
+    return command;
   }
 
-  private RalePg run(String node, List<String> words) throws IOException {
+  private ProcessBuilder command(String node, List<String> words) {
     List<String> command =
         new ArrayList<>(List.of(LAUNCHER, "--config", home + "/" + node + ".conf"));
     command.addAll(words);
+    return new ProcessBuilder(command);
+  }
+
+  private RalePg run(String node, List<String> words) throws IOException {
     Path out = home.resolve(node + ".out");
     Path err = home.resolve(node + ".err");
     ProcessBuilder builder =
-        new ProcessBuilder(command).redirectOutput(out.toFile()).redirectError(err.toFile());
+        command(node, words).redirectOutput(out.toFile()).redirectError(err.toFile());
     return new RalePg(builder.redirectInput(new File("/dev/null")).start(), out, err);
   }
 
