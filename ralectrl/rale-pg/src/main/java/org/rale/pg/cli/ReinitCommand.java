@@ -1,6 +1,7 @@
 package org.rale.pg.cli;
 
 import java.util.List;
+import java.util.stream.Stream;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.admin.Reinit;
 import org.rale.pg.config.Settings;
@@ -43,13 +44,13 @@ final class ReinitCommand extends ChangeCommand {
     } else if (dialog.arguments.has(CommonOptions.DRY_RUN)) {
       // A trial copy would cost the primary a checkpoint.
       reinit.checkBeside(/* force= */ true);
-      dialog.show(
-          List.of(
-              "Stop %s, and clone the primary beside its data, which stay until the clone works."
-                  .formatted(local.node())));
+      dialog.show(stepsBeside(local));
       return;
     } else {
       reinit.request(dialog.arguments.has(FORCE));
+      if (!local.cloneCommand().isEmpty()) {
+        dialog.show(stepsBeside(local));
+      }
     }
     dialog.json.field("changed", true).field("server", context.settings().node());
     String when =
@@ -60,13 +61,34 @@ final class ReinitCommand extends ChangeCommand {
         context.settings().node() + " will be cloned" + when + "; rale-pg list shows the progress");
   }
 
+  static List<String> stepsBeside(Settings local) {
+    String first =
+        local.cloneCommand().isEmpty()
+            ? "Stop %s, and clone the primary beside its data, which stay until the clone works."
+                .formatted(local.node())
+            : "Stop %s, and run clone_command beside its data, which stay until the clone works."
+                .formatted(local.node());
+    return Stream.concat(Stream.of(first), aboutCommand(local)).toList();
+  }
+
+  /** What the command restores shows only when it has ended, and only for pgBackRest. */
+  private static Stream<String> aboutCommand(Settings local) {
+    return local.cloneCommand().isEmpty()
+        ? Stream.empty()
+        : Stream.of(
+            "If clone_command restores a pgBackRest backup that is not known to be of the present"
+                + " primary's files or their origin, or that is damaged, discard it and clone the"
+                + " primary instead, with pg_basebackup.",
+            "rale-pg cannot know what else clone_command restores. Another kind of backup, or a"
+                + " snapshot, can bring back bad pages that the primary does not have.");
+  }
+
   static List<String> steps(Settings local, ClusterState state, Reinit.Plan plan) {
     String node = local.node();
     String source =
         local.cloneCommand().isEmpty()
             ? "a clone of " + state.holder()
-            : "the copy that clone_command makes (a clone of %s instead, if that is a pgBackRest backup of a former primary)"
-                .formatted(state.holder());
+            : "the copy that clone_command makes";
     if (!plan.terms().source().equals(ReinitRequest.Terms.PRIMARY)) {
       source =
           "the backup %s and the later WAL or, if that backup can't be restored, with %s"
@@ -74,15 +96,18 @@ final class ReinitCommand extends ChangeCommand {
     }
     boolean hasOther =
         state.members().stream().anyMatch(each -> each.streaming() && !each.name().equals(node));
-    return List.of(
-        "Stop %s, and overwrite its data with %s. NO COPY OF THEM IS KEPT.".formatted(node, source),
-        plan.consent().discards()
-            ? "%s MAY HAVE COMMITS THAT EXIST NOWHERE ELSE, AND THOSE ARE LOST.".formatted(node)
-            : "%s has every commit of %s, which is checked again just before."
-                .formatted(state.holder(), node),
-        hasOther
-            ? "Until the clone is complete, %s can neither start nor take over.".formatted(node)
-            : "Until the clone is complete, ONLY %s HAS THE DATABASE. There is no failover, and in mode strict commits wait."
-                .formatted(state.holder()));
+    Stream<String> steps =
+        Stream.of(
+            "Stop %s, and overwrite its data with %s. NO COPY OF THEM IS KEPT."
+                .formatted(node, source),
+            plan.consent().discards()
+                ? "%s MAY HAVE COMMITS THAT EXIST NOWHERE ELSE, AND THOSE ARE LOST.".formatted(node)
+                : "%s has every commit of %s, which is checked again just before."
+                    .formatted(state.holder(), node),
+            hasOther
+                ? "Until the clone is complete, %s can neither start nor take over.".formatted(node)
+                : "Until the clone is complete, ONLY %s HAS THE DATABASE. There is no failover, and in mode strict commits wait."
+                    .formatted(state.holder()));
+    return Stream.concat(steps, aboutCommand(local)).toList();
   }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,5 +37,25 @@ final class ReinitCommandTest {
 
     assertThat(ReinitCommand.steps(Settings.read(file), state, plan).get(0))
         .contains("overwrite its data with " + expected);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"'', 0", "clone_command = snapshot, 1"})
+  void plansSayWhatIsKnownOfACloneCommand(String setting, int mentions, @TempDir Path home)
+      throws Exception {
+    Settings local =
+        Settings.read(
+            Files.writeString(
+                PlainFiles.host(home).settings().file(), setting, StandardOpenOption.APPEND));
+    var plan =
+        new Reinit.Plan(new Consent.ToReinit(1, false), new ReinitRequest.Terms("primary", false));
+
+    for (List<String> steps :
+        List.of(
+            ReinitCommand.stepsBeside(local),
+            ReinitCommand.steps(local, ClusterState.EMPTY, plan))) {
+      assertThat(steps).filteredOn(step -> step.contains("primary instead")).hasSize(mentions);
+      assertThat(steps).filteredOn(step -> step.contains("cannot know")).hasSize(mentions);
+    }
   }
 }

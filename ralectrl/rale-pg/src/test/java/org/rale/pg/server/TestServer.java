@@ -354,7 +354,7 @@ public final class TestServer {
   }
 
   /** Undoes what {@link #cloneOf} has done to the primary. */
-  void removeAliases(TestServer primary) throws IOException {
+  public void removeAliases(TestServer primary) throws IOException {
     for (DataLayout.Link link : primary.data().layout().links()) {
       Path alias = Files.readSymbolicLink(link.path());
       if (alias.startsWith(disk())) {

@@ -100,8 +100,9 @@ public final class ArchiveCheck {
   private void rehearse(List<String> words, boolean writes) throws IOException, OperationException {
     String name = Disk.name(Path.of(words.get(0)));
     String last = words.get(words.size() - 1);
-    if (name.equals("pgbackrest")) {
-      rehearsePgBackRest(words, writes);
+    Optional<List<String>> base = pgBackRestOf(words);
+    if (base.isPresent()) {
+      rehearsePgBackRest(base.get(), writes);
     } else if (writes
         && (name.equals("cp") || words.contains(">"))
         && last.matches("/[\\w/.+-]*/%f[\\w.]*")) {
@@ -109,18 +110,26 @@ public final class ArchiveCheck {
     }
   }
 
-  private void rehearsePgBackRest(List<String> words, boolean writes)
-      throws IOException, OperationException {
+  /**
+   * Returns the program, and the options by which it finds the stanza; nothing unless the words are
+   * a plain call of pgBackRest.
+   */
+  static Optional<List<String>> pgBackRestOf(List<String> words) {
     List<String> base = new ArrayList<>(words.subList(0, 1));
     words.stream()
         .filter(word -> word.matches("--(no-)?(stanza|config|repo[0-9]).*"))
         .forEach(base::add);
-    if (base.stream().noneMatch(word -> word.startsWith("--stanza="))
-        || !base.stream()
-            .skip(1)
-            .allMatch(word -> word.matches("--no-[\\w-]+|--[\\w-]+=[\\w/.+@:,-]+"))) {
-      return;
-    }
+    boolean plain =
+        Disk.name(Path.of(words.get(0))).equals("pgbackrest")
+            && base.stream().anyMatch(word -> word.startsWith("--stanza="))
+            && base.stream()
+                .skip(1)
+                .allMatch(word -> word.matches("--no-[\\w-]+|--[\\w-]+=[\\w/.+@:,-]+"));
+    return plain ? Optional.of(base) : Optional.empty();
+  }
+
+  private void rehearsePgBackRest(List<String> base, boolean writes)
+      throws IOException, OperationException {
     String system = DataDirectory.system(host.data().path());
     List<Repository> all = new Repository(new Tools(host, new Runner(host)), base).all();
     // archive-push fails unless every repository takes the WAL.

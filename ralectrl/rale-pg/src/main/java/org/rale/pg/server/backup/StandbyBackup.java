@@ -88,7 +88,7 @@ public final class StandbyBackup {
         Catalog.Backup each = lineage.backups().get(index);
         if (!each.damaged()
             && allowed.test(each.label())
-            && (isOrigin(each, origin) || isOfPrimary(each, stanza, primary))) {
+            && (hasLabel(each, origin) || isOfPrimary(each, stanza.holding(each), primary))) {
           backup = each;
         }
       }
@@ -129,19 +129,51 @@ public final class StandbyBackup {
   }
 
   /**
-   * Returns whether clone_command has restored a backup of pgBackRest that may be a former
-   * primary's.
+   * Returns whether clone_command has restored a backup of pgBackRest that may have bad pages which
+   * the primary lacks. It says nothing of a copy that was made in another way.
    */
-  public static boolean isOfFormerPrimary(Path copy, Source source, Source.Facts primary)
+  public static boolean isDoubtful(Tools tools, Path copy, Source source, Source.Facts primary)
       throws IOException, OperationException {
-    Matcher start = START.matcher(Disk.read(copy.resolve("backup_label")).replace('\n', ' '));
-    return start.lookingAt()
-        && WalDirectory.timelineOf(start.group(2)) != primary.wal().end().timeline()
-        && !source.originLabel().startsWith(start.group());
+    String label = Disk.read(copy.resolve("backup_label")).replace('\n', ' ');
+    Matcher start = START.matcher(label);
+    if (!start.lookingAt()) {
+      return false;
+    }
+    boolean origin = source.originLabel().startsWith(start.group());
+    for (Repository repository : repositoriesOf(tools, copy)) {
+      try {
+        for (Catalog.Backup each : repository.catalog().backups()) {
+          if (each.database().system().equals(primary.system()) && hasLabel(each, label)) {
+            return each.damaged() || !(origin || isOfPrimary(each, repository, primary));
+          }
+        }
+      } catch (OperationException e) {
+        tools.host().log().warn("could not look up what clone_command has restored: " + e.text());
+      }
+    }
+    return !origin;
   }
 
-  /** Returns whether the primary's files were restored from this backup. */
-  private static boolean isOrigin(Catalog.Backup backup, String label) {
+  /**
+   * pgBackRest leaves the options by which it has found a backup in restore_command, so this also
+   * works for a repository that rale-pg does not know.
+   */
+  private static List<Repository> repositoriesOf(Tools tools, Path copy) throws IOException {
+    String command = ServerConfiguration.ofData(copy).unescaped("restore_command");
+    Optional<List<String>> base =
+        ArchiveCheck.commandsOf(command).stream()
+            .flatMap(words -> ArchiveCheck.pgBackRestOf(words).stream())
+            .findFirst();
+    try {
+      return base.isPresent() ? new Repository(tools, base.get()).all() : List.of();
+    } catch (OperationException e) {
+      tools.host().log().warn("could not look up what clone_command has restored: " + e.text());
+      return List.of();
+    }
+  }
+
+  /** Returns whether this is the backup's backup_label, on one line. */
+  private static boolean hasLabel(Catalog.Backup backup, String label) {
     Matcher start = START.matcher(label);
     return start.lookingAt()
         && TimelineHistory.parseLsn(start.group(1)) == backup.begin()
@@ -152,10 +184,11 @@ public final class StandbyBackup {
    * A timeline has only one primary. A backup takes a file from one of an earlier timeline only if
    * the checksum is the same. But with backup-standby, pgBackRest reads the tables elsewhere.
    */
-  private static boolean isOfPrimary(Catalog.Backup backup, Stanza stanza, Source.Facts primary)
+  private static boolean isOfPrimary(
+      Catalog.Backup backup, Repository repository, Source.Facts primary)
       throws IOException, OperationException {
     return backup.end().timeline() == primary.wal().end().timeline()
-        && !mayBeOfStandby(backup.label(), stanza.holding(backup).backupInfo());
+        && !mayBeOfStandby(backup.label(), repository.backupInfo());
   }
 
   /** Each label begins with that of its full backup, and any of that set may have lent it files. */

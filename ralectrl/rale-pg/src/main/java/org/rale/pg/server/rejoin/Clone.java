@@ -30,7 +30,9 @@ import org.rale.pg.server.data.Overwrite;
 import org.rale.pg.server.data.Replacement;
 import org.rale.pg.server.data.Staging;
 import org.rale.pg.server.data.UnmanagedFiles;
+import org.rale.pg.server.data.Volumes;
 import org.rale.pg.server.session.Source;
+import org.rale.pg.server.session.Tools;
 import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Position;
@@ -44,6 +46,7 @@ public final class Clone {
 
   private final Host host;
   private final Runner runner;
+  private final Tools tools;
   private final Replacement replacement;
   private final Job.Clone job;
   private final Source source;
@@ -72,6 +75,7 @@ public final class Clone {
     this.job = job;
     this.cluster = cluster;
     this.progress = progress;
+    tools = new Tools(host, runner);
     locations = new Locations(host);
     overwrite = new Overwrite(host);
     source = new Source(host, runner, job.source());
@@ -93,17 +97,19 @@ public final class Clone {
       divergence.keepCommits(fork);
     }
     own.save(primary.system());
-    return job.overwrites() && host.data().hasDatabase()
-        ? cloneInPlace(primary, target)
-        : cloneBeside(primary, target);
+    return isInPlace() ? cloneInPlace(primary, target) : cloneBeside(primary, target);
+  }
+
+  private boolean isInPlace() {
+    return job.overwrites() && host.data().hasDatabase();
   }
 
   /** The old data stay whole until the copy is complete. */
   private Job.Result cloneBeside(Source.Facts primary, Path target)
       throws IOException, OperationException {
     try {
-      copy(target, primary.system());
-      verify(new DataLayout(target));
+      copy(target, primary);
+      complete(new DataLayout(target));
     } catch (OperationException e) {
       if (!runner.cancelled()) {
         // If the request is withdrawn, no further attempt would give the room back.
@@ -129,18 +135,9 @@ public final class Clone {
     try {
       if (backup.isEmpty() || !tryRestore(backup.get(), target, tablespaces)) {
         overwrite.delete();
-        copy(target, primary.system());
-        if (StandbyBackup.isOfFormerPrimary(target, source, primary)) {
-          host.log()
-              .warn(
-                  "clone_command has restored a backup of an earlier timeline, so the primary is"
-                      + " copied");
-          discardCopy();
-          overwrite.delete();
-          baseBackup(target);
-        }
+        copy(target, primary);
       }
-      verify(new DataLayout(target));
+      complete(new DataLayout(target));
     } catch (OperationException e) {
       return failed(e.text());
     }
@@ -203,11 +200,53 @@ public final class Clone {
         problem + check.badPages().map(found -> "; " + found.describe(primary)).orElse(""), hint);
   }
 
-  private void copy(Path target, String system) throws IOException, OperationException {
-    if (host.settings().cloneCommand().isEmpty()) {
+  private void copy(Path target, Source.Facts primary) throws IOException, OperationException {
+    if (host.settings().cloneCommand().isEmpty() || !tryCommand(target, primary)) {
       baseBackup(target);
-    } else {
-      byCommand(target, system);
+    }
+  }
+
+  /** Returns false if the primary must be copied instead. */
+  private boolean tryCommand(Path target, Source.Facts primary)
+      throws IOException, OperationException {
+    byCommand(target, primary.system());
+    // Bad pages may be the reason for a request, and this clone also fulfills one made meanwhile.
+    boolean repairs = job.overwrites() || host.data().has(Sibling.REINIT);
+    if (!repairs || !StandbyBackup.isDoubtful(tools, target, source, primary)) {
+      return true;
+    } else if (runner.cancelled()) {
+      throw new OperationException("it was cancelled");
+    }
+    host.log()
+        .warn(
+            "clone_command has restored a backup that is not known to have the primary's files, or"
+                + " has bad pages, so the primary is copied");
+    claimLinked(new DataLayout(target));
+    discardCopy();
+    if (isInPlace()) {
+      overwrite.delete();
+    }
+    return false;
+  }
+
+  /**
+   * Has the tablespaces and the WAL that clone_command has put elsewhere discarded with its copy.
+   * They would take the room and the directories of the next one.
+   */
+  private void claimLinked(DataLayout copy) throws IOException, OperationException {
+    requireUsable(copy);
+    String version = host.directory(copy.directory()).version();
+    for (DataLayout.Link link : copy.links()) {
+      // A claim covers all of PostgreSQL's files there, which may include another database's.
+      boolean shared =
+          Disk.list(link.target()).stream()
+              .filter(entry -> DataLayout.isTablespace(entry) || DataLayout.isWalEntry(entry))
+              .anyMatch(entry -> !link.owns(entry, version));
+      if (shared) {
+        host.log().warn("what clone_command has put into " + link.target() + " is left there");
+      } else if (!copy.contains(link.target())) {
+        replacement.claim(link.target());
+      }
     }
   }
 
@@ -264,8 +303,18 @@ public final class Clone {
         Disk.list(location).isEmpty() ? location : locations.choose(link, wanted));
   }
 
-  /** Makes the copy independent of its path, and fails if it can't be used. */
-  private void verify(DataLayout copy) throws IOException, OperationException {
+  /** Makes the copy durable and independent of its path, and fails if it can't be used. */
+  private void complete(DataLayout copy) throws IOException, OperationException {
+    requireUsable(copy);
+    Map<DataLayout.Link, Path> outside = locations.outsideOf(copy);
+    for (Path location : outside.values()) {
+      replacement.claim(location);
+    }
+    locations.move(outside);
+    Volumes.flush(tools, copy.directory());
+  }
+
+  private void requireUsable(DataLayout copy) throws IOException, OperationException {
     String missing = copy.missingPart();
     if (!missing.isEmpty()) {
       throw new OperationException(incomplete(missing));
@@ -278,11 +327,6 @@ public final class Clone {
                 .formatted(links.get(0).target(), doomed));
       }
     }
-    Map<DataLayout.Link, Path> outside = locations.outsideOf(copy);
-    for (Path location : outside.values()) {
-      replacement.claim(location);
-    }
-    locations.move(outside);
   }
 
   private static String incomplete(String missing) {
@@ -346,10 +390,6 @@ public final class Clone {
     new AutoConf(target).replaceAll(target.toString(), host.data().path().toString());
     Disk.createPrivate(target);
     Disk.deleteEntry(target.resolve("postmaster.pid"));
-    Runner.Output sync = runner.run(PATIENCE.toSeconds(), "sync", "-f", target.toString());
-    if (!sync.succeeded()) {
-      throw new OperationException("the copy could not be flushed: " + sync.error());
-    }
   }
 
   /** Reports and returns how much clone_command has copied. */

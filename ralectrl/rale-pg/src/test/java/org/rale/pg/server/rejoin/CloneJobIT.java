@@ -1,12 +1,18 @@
 package org.rale.pg.server.rejoin;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.AnnotatedElementContext;
+import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.io.TempDirFactory;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.rale.pg.config.Sibling;
@@ -173,6 +179,71 @@ final class CloneJobIT {
         .isEqualTo(server.data().beside(Sibling.WAL));
     server.follow(primary);
     assertThat(server.rows()).containsExactly("one");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"pg_tblspc/*, BESIDE", "pg_wal, DISCARDING", "base/1, BESIDE"})
+  void everyVolumeOfACopyIsFlushedBeforeItIsInstalled(
+      String part,
+      Job.Clone.Method method,
+      @TempDir(factory = OtherVolume.class) Path volume,
+      TestCluster cluster)
+      throws Exception {
+    Object device = Files.getAttribute(volume, "unix:dev");
+    Path scripts = cluster.shared("scripts");
+    assumeFalse(device.equals(Files.getAttribute(scripts, "unix:dev")), "there is only one volume");
+    TestServer primary = cluster.primary(Layout.PLAIN);
+    primary.addTablespace(primary.disk().resolve("space"));
+    primary.insert("one");
+    Path script =
+        Files.writeString(
+            scripts.resolve("clone"),
+            """
+            set -e
+            cd "$RALE_PG_TARGET"
+            %s -c fast --no-sync -D . -d "$RALE_PG_CONNINFO" -T %s="$(mktemp -d -p %s)"
+            part=$(echo %s) moved=$(mktemp -u -p %s)
+            mv "$(realpath "$part")" "$moved"
+            ln -sfn "$moved" "$part"
+            """
+                .formatted(
+                    primary.host().program("pg_basebackup"),
+                    primary.disk().resolve("space"),
+                    cluster.shared("spaces"),
+                    part,
+                    volume));
+    TestServer server = cluster.add(Installation.CURRENT, "clone_command = sh " + script);
+    server.complete(new Job.Initdb());
+    String system = server.poll().data().system();
+    // The server gets programs of its own, which are found first.
+    server.breakProgram("pg_basebackup");
+    Path sync = server.host().programs().resolve("sync");
+    Files.writeString(
+        sync, "#!/bin/sh\nshift\n! stat -Lc %%d \"$@\" | grep -x %s\n".formatted(device));
+    assertThat(sync.toFile().setExecutable(true)).isTrue();
+    Job clone = new Job.Clone(primary.address(), null, /* keep= */ false, method);
+
+    assertThat(server.run(clone).problem()).contains("sync failed: " + device);
+    assertThat(server.data().isOverwritten() || server.poll().data().system().equals(system))
+        .as("the copy is not installed")
+        .isTrue();
+
+    Files.delete(sync);
+    server.complete(clone);
+    server.follow(primary);
+    assertThat(server.rows()).containsExactly("one");
+  }
+
+  /** Avoids the file system of the databases, if the machine has another. */
+  static final class OtherVolume implements TempDirFactory {
+    @Override
+    public Path createTempDirectory(AnnotatedElementContext element, ExtensionContext test)
+        throws IOException {
+      Path memory = Path.of("/dev/shm");
+      boolean taken = Path.of(System.getProperty("rale.jobs.scratch")).startsWith(memory);
+      return Files.createTempDirectory(
+          taken || !Files.isWritable(memory) ? Path.of("/tmp") : memory, "rale-volume");
+    }
   }
 
   @Test

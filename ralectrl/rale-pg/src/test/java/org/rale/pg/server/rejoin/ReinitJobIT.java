@@ -2,9 +2,11 @@ package org.rale.pg.server.rejoin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.InstanceOfAssertFactories.PATH;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,6 +30,7 @@ import org.rale.pg.server.Layout;
 import org.rale.pg.server.TestCluster;
 import org.rale.pg.server.TestRepository;
 import org.rale.pg.server.TestServer;
+import org.rale.pg.server.data.Replacement;
 import org.rale.pg.server.session.Source;
 import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.ClusterState;
@@ -93,6 +96,62 @@ final class ReinitJobIT {
     assertThat(later.terms().source()).isEqualTo(differential);
     reinit(damaged).request(later, cluster.state());
     assertThat(cloneInPlace(damaged, sound)).contains("pgBackRest");
+  }
+
+  @Test
+  void p15CloneCommandDoesNotBringBadPagesBackOnRequest() throws Exception {
+    TestRepository repository = TestRepository.create(cluster, Layout.LINKED);
+    TestServer damaged = repository.primary();
+    repository.introduceTo(damaged);
+    damaged.insert("one");
+    TestServer sound = cluster.standbyOf(damaged);
+    Files.write(table(damaged), new byte[8192]);
+    repository.backUp();
+    damaged.stop();
+    sound.promote(2);
+    TestRepository moved = new TestRepository(repository.policy(), sound);
+    moved.archiveWal();
+    Path mapped = cluster.shared("mapped");
+    String restore =
+        "pgbackrest $RALE_PG_BACKUP_OPTIONS --log-level-file=off --spool-path=%s --tablespace-map-all=$(mktemp -d -p %s) --pg1-path=$RALE_PG_TARGET restore"
+            .formatted(cluster.shared("spool"), mapped);
+    Path script = Files.writeString(cluster.shared("scripts").resolve("clone"), restore);
+    Files.writeString(
+        damaged.host().settings().file(),
+        "clone_command = sh " + script + "\n",
+        StandardOpenOption.APPEND);
+    damaged.restartAgent();
+    Path formerTablespace = damaged.data().layout().links().get(0).target();
+
+    assertThat(cloneBeside(damaged, sound)).as("a former primary's").doesNotContain("pgBackRest");
+    assertThat(formerTablespace).as("the replaced data").isNotEmptyDirectory();
+    assertThat(Disk.list(mapped)).singleElement(PATH).as("the discarded copy").isEmptyDirectory();
+    requireSound(damaged, sound);
+
+    moved.backUp();
+    assertThat(cloneBeside(damaged, sound)).as("the primary's").contains("pgBackRest");
+    requireSound(damaged, sound);
+
+    Files.writeString(script, restore + " && truncate -s 0 $RALE_PG_TARGET/postgres*.conf");
+    assertThat(cloneBeside(damaged, sound)).as("an unknown one").doesNotContain("pgBackRest");
+    requireSound(damaged, sound);
+
+    Files.writeString(script, restore);
+    Path table = table(sound);
+    byte[] page = Files.readAllBytes(table);
+    byte[] bad = page.clone();
+    bad[4000]++;
+    Files.write(table, bad);
+    moved.backUp();
+    Files.write(table, page);
+    assertThat(cloneBeside(damaged, sound)).as("a damaged one").doesNotContain("pgBackRest");
+    requireSound(damaged, sound);
+
+    damaged.complete(damaged.cloneOf(sound, /* keep= */ false));
+    assertThat(damaged.data().file("backup_label"))
+        .as("without a request")
+        .content()
+        .contains("pgBackRest");
   }
 
   @Test
@@ -329,6 +388,23 @@ final class ReinitJobIT {
     server.follow(primary);
     assertThat(server.rows()).containsExactly("one");
     return label;
+  }
+
+  /** Carries out a plain reinit, and returns the new backup_label. */
+  private static String cloneBeside(TestServer server, TestServer primary) throws Exception {
+    new ReinitRequest(server.host().settings()).submit();
+    server.complete(server.cloneOf(primary, /* keep= */ false));
+    // pgBackRest refuses a link to a link.
+    server.removeAliases(primary);
+    return Disk.read(server.data().file("backup_label"));
+  }
+
+  /** Leaves the standby stopped, and without its replaced data. */
+  private static void requireSound(TestServer server, TestServer primary) throws Exception {
+    server.follow(primary);
+    assertThat(server.rows()).containsExactly("one");
+    server.stop();
+    new Replacement(server.host()).removeReplaced();
   }
 
   /** Returns the file of a table, whose pages PostgreSQL has written. */
