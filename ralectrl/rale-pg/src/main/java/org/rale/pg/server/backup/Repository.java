@@ -16,6 +16,7 @@ import org.rale.pg.config.Settings;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Runner;
+import org.rale.pg.server.data.Volumes;
 import org.rale.pg.server.session.Tools;
 import org.rale.postgres.BackupPolicy;
 import org.rale.ralectrl.client.Deadline;
@@ -25,6 +26,7 @@ public final class Repository implements ArchivedWal.Reader {
   private static final long QUERY_SECONDS = 120;
   private static final long UNLIMITED = 0;
   private static final int NOT_FOUND = 127;
+  private static final int CONFIGURATION_ERROR = 27;
   private static final int LOCK_HELD = 50;
   private static final int NO_SERVER = 56;
   private static final String CHECKSUM_ERROR = "[026]";
@@ -96,11 +98,25 @@ public final class Repository implements ArchivedWal.Reader {
   }
 
   public Catalog catalog() throws IOException, OperationException {
-    return info(List.of());
+    return Catalog.parse(
+        run(QUERY_SECONDS, "info", List.of(repo(), "--output=json"), line -> {}).last());
   }
 
+  /** Returns the original locations of a backup's tablespaces, by OID. */
   Map<String, Path> tablespaces(Catalog.Backup backup) throws IOException, OperationException {
-    return info(List.of("--set=" + backup.label())).backups().stream()
+    List<String> options = List.of("--set=" + backup.label(), repo(), "--output=json");
+    Runner.Output output = attempt(QUERY_SECONDS, "info", options, line -> {});
+    if (output.code() == CONFIGURATION_ERROR) {
+      // Before release 2.41, --set needs text output, in which a database's name can imitate a
+      // line.
+      Manifest manifest = new Manifest();
+      String path = "backup/%s/%s/backup.manifest".formatted(stanza(), backup.label());
+      run(QUERY_SECONDS, "repo-get", List.of(repo(), path), manifest::add);
+      return manifest.tablespaces();
+    } else if (!output.succeeded()) {
+      throw failure("info", output);
+    }
+    return Catalog.parse(output.last()).backups().stream()
         .filter(each -> each.label().equals(backup.label()))
         .findFirst()
         .orElseThrow(
@@ -108,12 +124,6 @@ public final class Repository implements ArchivedWal.Reader {
                 new OperationException(
                     "the backup " + backup.label() + " has just expired: try again"))
         .tablespaces();
-  }
-
-  private Catalog info(List<String> options) throws IOException, OperationException {
-    List<String> all = new ArrayList<>(options);
-    all.addAll(List.of(repo(), "--output=json"));
-    return Catalog.parse(run(QUERY_SECONDS, "info", all, line -> {}).last());
   }
 
   @Override
@@ -355,9 +365,7 @@ public final class Repository implements ArchivedWal.Reader {
     if (delta) {
       // pgBackRest syncs only the files that it writes, and an earlier attempt may have been
       // killed.
-      List<String> sync = new ArrayList<>(List.of("sync", "-f", directory.toString()));
-      tablespaces.values().forEach(location -> sync.add(location.toString()));
-      tools.require(sync);
+      Volumes.flush(tools, directory);
     }
   }
 

@@ -39,6 +39,7 @@ final class BackupOutputFuzzTest {
             "P01 DETAIL: backup file /data/base/1/1259 (104KB, 99.50%) checksum 0a",
             "P00   WARN: unable to check pg1: unexpected control version = 1800",
             "ERROR: [029]: missing '=' in key/value at line 4: a",
+            "pg_tblspc/5={\"path\":\"/t\",\"tablespace-id\":\"5\",\"type\":\"link\"}",
             "1F={" + OF_PRIMARY + "}")
         .map(text -> text.getBytes(UTF_8));
   }
@@ -48,6 +49,7 @@ final class BackupOutputFuzzTest {
   void line(byte[] input) throws OperationException {
     String line = new String(input, UTF_8);
     checkLog(line);
+    checkTarget(line);
     if (!StandbyBackup.mayBeOfStandby("1F", List.of(line))) {
       assertThat(line).startsWith("1F=").contains(OF_PRIMARY);
     }
@@ -63,6 +65,18 @@ final class BackupOutputFuzzTest {
       return;
     }
     check(retention);
+  }
+
+  private static void checkTarget(String line) {
+    Manifest manifest = new Manifest();
+    List.of("[backup:target]", line, "[backrest]", "backrest-checksum=0").forEach(manifest::add);
+    try {
+      assertThat(manifest.tablespaces().keySet())
+          .hasSize(line.startsWith("pg_tblspc/") ? 1 : 0)
+          .allMatch(oid -> oid.matches("\\d+"));
+    } catch (OperationException e) {
+      assertThat(e.text()).startsWith("could not understand");
+    }
   }
 
   private static void checkLog(String line) {

@@ -1,12 +1,14 @@
 package org.rale.pg.server.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Runner;
@@ -102,6 +104,38 @@ final class OwnConfigurationJobIT {
     base.addAll(repository.policy().options());
 
     new Repository(tools(repository.primary()), base).administer("stanza-upgrade");
+  }
+
+  @Test
+  void b02TablespacesAreFoundWithAPgBackRestBefore241(TestCluster cluster) throws Exception {
+    Path first = cluster.shared("first");
+    TestRepository repository =
+        TestRepository.configured(
+            cluster, "repo1-path=" + first, "repo1-cipher-type=aes-256-cbc", "repo1-cipher-pass=a");
+    TestServer primary = repository.primary();
+    Path location = primary.disk().resolve("a (1) => b");
+    primary.addTablespace(location);
+    String oid = primary.value("select oid from pg_tablespace where spcname = 'space'");
+    primary.sql("alter tablespace space rename to \"x (2) => /y\n[db]\"");
+    repository.backUp();
+    Catalog.Backup backup = repository.backups().get(0);
+    String script =
+        """
+        case "$*" in *--set=*--output=json* | *--output=json*--set=*) exit 27 ;; esac
+        pgbackrest "$@" | head -n "$0"
+        """;
+
+    assertThat(behind(script, "-0", repository).tablespaces(backup))
+        .isEqualTo(Map.of(oid, location));
+    assertThatThrownBy(() -> behind(script, "-2", repository).tablespaces(backup))
+        .hasMessageContaining("manifest (it is incomplete)");
+  }
+
+  /** Returns a repository whose pgBackRest is a script, which gets this word as $0. */
+  private static Repository behind(String script, String word, TestRepository repository) {
+    List<String> base = new ArrayList<>(List.of("sh", "-c", script, word));
+    base.addAll(repository.policy().options());
+    return new Repository(tools(repository.primary()), base);
   }
 
   private static Tools tools(TestServer server) {
