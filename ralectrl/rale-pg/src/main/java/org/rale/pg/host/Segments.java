@@ -40,7 +40,7 @@ public record Segments(Wal wal, long size) {
   }
 
   /** Returns whether recovery reads the segment of this name. */
-  private boolean includes(String name) {
+  public boolean includes(String name) {
     long start = startOf(name);
     // A name for a smaller size of segments can overflow into the upper half of the LSN.
     return WalDirectory.timelineOf(name) == timelineAt(start)

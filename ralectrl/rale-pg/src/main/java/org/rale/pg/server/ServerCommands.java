@@ -3,11 +3,14 @@ package org.rale.pg.server;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.List;
+import org.rale.pg.host.ControlFile;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Processes;
+import org.rale.pg.host.Segments;
 import org.rale.pg.host.WalDirectory;
 import org.rale.pg.rules.Server;
+import org.rale.pg.server.archive.AbandonedSegments;
 import org.rale.pg.server.fencing.Guard;
 import org.rale.pg.server.fencing.Postmaster;
 import org.rale.pg.server.session.SqlSession;
@@ -106,7 +109,17 @@ final class ServerCommands {
 
   void promote(long timeline, WalDirectory wal, Guard guard, long fencesSeen)
       throws IOException, OperationException {
-    wal.reserve(wal.timeline(host.data().control()), timeline);
+    ControlFile control = host.data().control();
+    long current = wal.timeline(control);
+    wal.reserve(current, timeline);
+    try {
+      // The checkpoint that follows a promotion may come before the first step of Archiving.
+      AbandonedSegments.withhold(
+          wal, new Segments(wal.endingAt(current, 0), control.segmentSize()));
+    } catch (IOException e) {
+      // The cluster needs a primary more, and Archiving tries again.
+      host.log().warn("could not mark a WAL segment: " + OperationException.of(e).text());
+    }
     // After a crash during the promotion, the control file would still be a standby's.
     host.data().markPrimary();
     guard.awaitArmed(fencesSeen);

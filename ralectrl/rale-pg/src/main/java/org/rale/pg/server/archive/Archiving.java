@@ -137,10 +137,13 @@ public final class Archiving {
     if (!mode.enabled()) {
       return isInherited(recorded, data.wal()) ? archivingEnded() : null;
     }
+    Segments segments = new Segments(data.wal(), mode.segmentSize());
     if (backups == null) {
+      // The promotion may have been made by hand, by an earlier release, or without archive_mode.
+      queue.requireOpen();
+      AbandonedSegments.withhold(wal, segments);
       backups = new BackupWatch(wal);
     }
-    Segments segments = new Segments(data.wal(), mode.segmentSize());
     finishSearch(segments, now);
     ArchiveBacklog backlog = archiver.backlog(segments, recorded);
     if (!mode.always()) {

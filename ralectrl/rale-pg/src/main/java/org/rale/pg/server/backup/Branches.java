@@ -186,7 +186,15 @@ public final class Branches {
   /** Returns the last commit of one history that another lacks. */
   private WalEvents.Found beyond(Lineage one, Lineage other)
       throws IOException, OperationException {
-    return events.lastCommit(one, one.wal().forkFrom(other.wal()).lsn(), one.end());
+    long fork = one.wal().forkFrom(other.wal()).lsn();
+    WalEvents.Found found = events.lastCommit(one, fork, one.end());
+    // A standby may have archived its unfinished copy of the segment with the fork.
+    boolean unfinished =
+        found.last().isEmpty()
+            && !found.fault().isEmpty()
+            && one.end() - one.segments().size() == one.segments().floor(fork)
+            && events.endsBy(one, fork);
+    return unfinished ? WalEvents.Found.NOTHING : found;
   }
 
   /**

@@ -42,6 +42,7 @@ public final class WalDump implements WalEvents, AutoCloseable {
   private final Catalog.Database database;
 
   private final Map<List<Object>, Found> known = new HashMap<>();
+  private final Map<List<Object>, Boolean> knownEnds = new HashMap<>();
 
   public WalDump(Tools tools, Stanza stanza, Catalog.Database database) throws IOException {
     this.tools = tools;
@@ -52,7 +53,7 @@ public final class WalDump implements WalEvents, AutoCloseable {
   @Override
   public Found read(Lineage lineage, Kind kind, long from, long to)
       throws IOException, OperationException {
-    if (!database.version().equals(Integer.toString(tools.host().version()))) {
+    if (!hasOwnVersion()) {
       return unreadable("the WAL is of PostgreSQL " + database.version());
     }
     // The last record may continue in the next segment.
@@ -67,6 +68,42 @@ public final class WalDump implements WalEvents, AutoCloseable {
       known.put(question, found);
     }
     return found;
+  }
+
+  @Override
+  public boolean endsBy(Lineage lineage, long lsn) throws IOException, OperationException {
+    Optional<String> name = lineage.fileAt(lsn);
+    if (name.isEmpty() || !hasOwnVersion()) {
+      return false;
+    }
+    List<Object> question = List.of(name.get(), lsn);
+    Boolean ends = knownEnds.get(question);
+    if (ends == null) {
+      ends = fetchAndScan(name.get(), lineage.segments().size(), lsn);
+      knownEnds.put(question, ends);
+    }
+    return ends;
+  }
+
+  private boolean hasOwnVersion() {
+    return database.version().equals(Integer.toString(tools.host().version()));
+  }
+
+  private boolean fetchAndScan(String name, long size, long lsn)
+      throws IOException, OperationException {
+    fetched.prepare();
+    Path file;
+    try {
+      file = fetched.fetch(name, name);
+    } catch (OperationException e) {
+      if (tools.runner().cancelled()) {
+        throw e;
+      }
+      return false;
+    }
+    boolean ends = SegmentEnd.isBy(file, size, lsn);
+    Disk.deleteEntry(file);
+    return ends;
   }
 
   private Found fetchAndDump(List<String> names, Kind kind, long from, long to)

@@ -36,6 +36,12 @@ interface WalEvents {
   /** Reads the events from one LSN to before another, which lie in one archived segment. */
   Found read(Lineage lineage, Kind kind, long from, long to) throws IOException, OperationException;
 
+  /**
+   * Returns whether the archived segment with this LSN is known to be unfinished, and to have no
+   * record from there on.
+   */
+  boolean endsBy(Lineage lineage, long lsn) throws IOException, OperationException;
+
   /** Searches backwards for the last commit from one LSN to before another. */
   default Found lastCommit(Lineage lineage, long from, long to)
       throws IOException, OperationException {

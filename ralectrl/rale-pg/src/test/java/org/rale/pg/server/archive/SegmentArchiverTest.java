@@ -90,6 +90,33 @@ final class SegmentArchiverTest {
   }
 
   @Test
+  void b01PrimaryWithholdsOnlyAbandonedSegmentsWithoutAStatus(@TempDir Path home) throws Exception {
+    Host host = PlainFiles.host(home);
+    wal = new WalDirectory(host.data().file("pg_wal"));
+    Files.createDirectories(wal.status(""));
+    String unfinished = WalDirectory.segmentAt(2, at(8), SIZE);
+    String complete = WalDirectory.segmentAt(1, at(2), SIZE);
+    for (String name : List.of(unfinished, complete, name(7), name(10))) {
+      Files.createFile(wal.file(name));
+    }
+    Files.createFile(wal.status(complete + ".ready"));
+    Archiving steps =
+        new Archiving(
+            host,
+            new Archiving.Mode(true, false, SIZE),
+            () -> {},
+            (name, target) -> false,
+            task -> {});
+
+    Data data = new Data("42", SEGMENTS.wal(), 3, Data.Role.PRIMARY);
+    assertThat(steps.step(null, data, ClusterState.EMPTY, 0)).isNull();
+
+    assertThat(PlainFiles.names(wal.status("")))
+        .contains(complete + ".ready", unfinished + ".done")
+        .doesNotContain(complete + ".done", name(7) + ".done", name(10) + ".done");
+  }
+
+  @Test
   void absentSegmentIsAGapUntilItAppears() throws IOException {
     stored = new ArchiveBacklog(2, at(2), 0, from(3));
     run();

@@ -205,6 +205,12 @@ final class ArchiveModel implements ArchivedWal.Reader, WalEvents {
             : Optional.empty());
   }
 
+  /** Every segment is complete. {@link ForkJobIT} has unfinished ones. */
+  @Override
+  public boolean endsBy(Lineage lineage, long lsn) {
+    return false;
+  }
+
   @Override
   public Found read(Lineage lineage, Kind kind, long from, long to) {
     long start = from - from % SEGMENT;
