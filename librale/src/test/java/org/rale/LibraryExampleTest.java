@@ -13,6 +13,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import javax.tools.JavaCompiler;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Test;
@@ -48,6 +49,21 @@ final class LibraryExampleTest {
       } else {
         assertThat(printed.get(i)).isEqualTo(line);
       }
+    }
+  }
+
+  /** .ci/library runs the example on the module path, which needs the finished jar. */
+  @Test
+  void moduleExportsEveryPackage() throws Exception {
+    Path sources = Path.of("src/main/java");
+    try (Stream<Path> files = Files.walk(sources)) {
+      assertThat(Files.readAllLines(Path.of("src/main/module/module-info.java")))
+          .containsAll(
+              files
+                  .filter(Files::isRegularFile)
+                  .map(file -> sources.relativize(file.getParent()).toString().replace('/', '.'))
+                  .map(name -> "  exports " + name + ";")
+                  .collect(Collectors.toSet()));
     }
   }
 

@@ -84,7 +84,7 @@ final class JsonRequests {
           "the line is not valid UTF-8 JSON at position " + (bad + 1),
           "send binary data as key_base64 or value_base64");
     }
-    try (JsonParser parser = factory.createParser(line)) {
+    try (JsonParser parser = Json.requestParser(factory, line)) {
       JsonToken token = parser.nextToken();
       while ((token = parser.nextToken()) == JsonToken.FIELD_NAME) {
         fields.read(parser);

@@ -25,6 +25,14 @@ class JsonLimitsTest {
         .doesNotContain("last");
   }
 
+  @Test
+  void S_17_tokensOfASkippedValueCountToo() {
+    String half = "[{'a':[]},1" + ",1".repeat(Json.MAX_REQUEST_TOKENS / 2) + "]";
+    assertThat(reply("{'x':" + half + ",'id':['last']}")).contains("member 'x'", "[\"last\"]");
+    assertThat(reply("{'id':[" + half + "," + half + "]}")).contains("BAD_REQUEST", "Token count");
+    assertThat(reply("{'id':[" + half)).contains("BAD_REQUEST", "end-of-input");
+  }
+
   /** Counts memory instead of time: each search for the nearest name takes some. */
   @Test
   void S_17_manyInvalidElementsCauseBoundedAllocation() {
