@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param checkpoint the LSN at which the last checkpoint record begins
  * @param minRecoveryPoint the LSN up to which recovery has changed the data files; may be 0
  * @param timeline that of the last checkpoint or of the minimum recovery point, whichever is higher
+ * @param nextOid the first OID that was not reserved at the last checkpoint
  * @param inBackup whether recovery has yet to reach the end of a base backup or a rewind
  * @param minimalWal whether the server last ran with wal_level = minimal
  * @param required the least values of the settings that a standby needs for replay
@@ -34,6 +35,7 @@ public record ControlFile(
     long checkpoint,
     long minRecoveryPoint,
     long timeline,
+    long nextOid,
     boolean inBackup,
     boolean minimalWal,
     Map<String, Long> required,
@@ -88,6 +90,7 @@ public record ControlFile(
         header.getLong(32),
         0,
         Integer.toUnsignedLong(header.getInt(48)),
+        0,
         false,
         false,
         Map.of(),
@@ -142,6 +145,7 @@ public record ControlFile(
           Math.max(
               Long.parseLong(field.apply("Latest checkpoint's TimeLineID")),
               Long.parseLong(field.apply("Min recovery ending loc's timeline"))),
+          Long.parseLong(field.apply("Latest checkpoint's NextOID")),
           !field.apply("Backup start location").matches("0/0+"),
           field.apply("wal_level setting").equals("minimal"),
           required,

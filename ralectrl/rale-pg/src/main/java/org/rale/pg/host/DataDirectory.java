@@ -30,6 +30,12 @@ public final class DataDirectory {
   /** The file that marks a directory as replaced by a clone, and so as rale-pg's to remove. */
   public static final String REPLACED_MARK = "rale-pg.replaced";
 
+  /**
+   * Names the timeline on which a primary has crashed. It describes the files, so it lies among
+   * them, and it lapses when they leave that timeline.
+   */
+  private static final String CRASHED_MARK = "rale-pg.crashed";
+
   private static final String OVERWRITTEN = "version=1 in-place=true\n";
 
   private static final int MAX_LINKS = 40;
@@ -203,12 +209,50 @@ public final class DataDirectory {
    */
   public void markStarting(ControlFile control) throws IOException {
     Data.Role role = role(control);
+    markIfCrashed(control);
     if (role == Data.Role.UNMANAGED) {
       Disk.mark(beside(Sibling.UNMANAGED));
     } else if (role == Data.Role.PRIMARY) {
-      Disk.replace(beside(Sibling.PROMOTED), wasWritten(control) ? identify(control) : "standby\n");
+      markManaged(control);
     }
     leaveStandbySignal();
+  }
+
+  /** Records that a former primary has written nothing so far for which no agent answers. */
+  public void markManaged(ControlFile control) throws IOException {
+    Disk.replace(beside(Sibling.PROMOTED), wasWritten(control) ? identify(control) : "standby\n");
+    Disk.unmark(beside(Sibling.UNMANAGED));
+  }
+
+  /** Must precede a recovery, which removes the evidence from the control file. */
+  public void markIfCrashed(ControlFile control) throws IOException {
+    if (showsCrash(control)) {
+      Disk.replace(file(CRASHED_MARK), crashOn(control.timeline()));
+    }
+  }
+
+  /** Returns whether the control file of a stopped server is that of a crashed primary. */
+  public boolean showsCrash(ControlFile control) {
+    return wasWritten(control) && control.state() != ControlFile.State.SHUT_DOWN;
+  }
+
+  /** Returns whether {@link #markIfCrashed} has recorded a crash on this timeline. */
+  public boolean hasCrashedOn(long timeline) {
+    return Disk.read(file(CRASHED_MARK)).equals(crashOn(timeline));
+  }
+
+  /** Returns whether a crash on any timeline is recorded. */
+  public boolean hasCrashMark() {
+    return Files.exists(file(CRASHED_MARK));
+  }
+
+  /** Must precede any further writes on the timeline of the crash. */
+  public void forgetCrash() throws IOException {
+    Disk.unmark(file(CRASHED_MARK));
+  }
+
+  private static String crashOn(long timeline) {
+    return "version=1 timeline=" + timeline + "\n";
   }
 
   /** Returns whether the control file was last written by a primary in this directory. */
@@ -229,6 +273,7 @@ public final class DataDirectory {
   public void markStandby() throws IOException {
     Disk.unmark(beside(Sibling.UNMANAGED));
     Disk.unmark(beside(Sibling.PROMOTED));
+    forgetCrash();
   }
 
   /**

@@ -7,6 +7,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -37,7 +38,17 @@ public final class WalReader {
   private static final int RECORD_MANAGER = 17;
   private static final int RECORD_CHECKSUM = 20;
   private static final int RECORD_HEADER = 24;
+
+  // pg_control.h
+  private static final int XLOG_CHECKPOINT_SHUTDOWN = 0x00;
+  private static final int XLOG_NEXTOID = 0x30;
   private static final int XLOG_SWITCH = 0x40;
+
+  /** VAR_OID_PREFETCH: how many OIDs one record reserves. */
+  private static final int OID_BATCH = 8192;
+
+  /** Enough for a whole XLOG_NEXTOID with all optional headers. */
+  private static final int KEPT_BYTES = 64;
 
   private static final long STEP_BYTES = 16 << 20;
 
@@ -52,14 +63,37 @@ public final class WalReader {
   private long position;
   private long lastRecord;
   private long end;
+  private long nextOid;
+  private OptionalLong firstReservedOid = OptionalLong.empty();
 
   /** Begins at the last checkpoint, and follows the history of a timeline. */
   public WalReader(WalDirectory wal, ControlFile control, long timeline) {
+    this(wal, control, timeline, control.checkpoint());
+  }
+
+  /**
+   * @param start the LSN at which a record begins, or the previous one ends
+   */
+  public WalReader(WalDirectory wal, ControlFile control, long timeline, long start) {
     this.wal = wal;
     this.control = control;
     segments = new Segments(wal.endingAt(timeline, 0), control.segmentSize());
     page = ByteBuffer.allocate(control.pageSize()).order(ByteOrder.nativeOrder());
-    end = control.checkpoint();
+    end = start;
+    nextOid = control.nextOid();
+  }
+
+  /**
+   * Returns the OID with which a server would go on if it were promoted at {@link #end}, or a
+   * somewhat lower one. Reading must have begun at the last checkpoint.
+   */
+  public long nextOid() {
+    return nextOid;
+  }
+
+  /** Returns the first of the OIDs that the records have reserved, if they have reserved any. */
+  public OptionalLong firstReservedOid() {
+    return firstReservedOid;
   }
 
   /** Returns where the last valid record ends, or where reading began if there is none. */
@@ -150,7 +184,7 @@ public final class WalReader {
   }
 
   private boolean readRecord() throws IOException {
-    ByteBuffer header = ByteBuffer.allocate(RECORD_HEADER).order(ByteOrder.nativeOrder());
+    ByteBuffer header = ByteBuffer.allocate(KEPT_BYTES).order(ByteOrder.nativeOrder());
     CRC32C checksum = new CRC32C();
     long start = 0;
     int left = 0;
@@ -180,8 +214,8 @@ public final class WalReader {
         }
       }
       int length = Math.min(left, page.capacity() - offset);
-      int ofHeader = Math.min(length, header.remaining());
-      header.put(page.array(), offset, ofHeader);
+      int ofHeader = Math.min(length, Math.max(0, RECORD_HEADER - header.position()));
+      header.put(page.array(), offset, Math.min(length, header.remaining()));
       checksum.update(page.array(), offset + ofHeader, length - ofHeader);
       position += length;
       left -= length;
@@ -192,11 +226,22 @@ public final class WalReader {
         || (lastRecord != 0 && header.getLong(RECORD_PREVIOUS) != lastRecord)) {
       return false;
     }
-    boolean endsSegment =
-        header.get(RECORD_MANAGER) == 0 && (header.get(RECORD_INFO) & 0xF0) == XLOG_SWITCH;
+    int type = header.get(RECORD_MANAGER) == 0 ? header.get(RECORD_INFO) & 0xF0 : -1;
+    if (type == XLOG_NEXTOID) {
+      // A record's data come last.
+      nextOid = Integer.toUnsignedLong(header.getInt(header.position() - Integer.BYTES));
+      firstReservedOid = OptionalLong.of(firstReservedOid.orElse(beforeBatch(nextOid)));
+    } else if (type == XLOG_CHECKPOINT_SHUTDOWN && start != control.checkpoint()) {
+      // It gives back the unused OIDs. Where it has their number depends on the version.
+      nextOid = beforeBatch(nextOid);
+    }
     lastRecord = start;
-    end = position + Math.floorMod(-position, endsSegment ? segments.size() : Long.BYTES);
+    end = position + Math.floorMod(-position, type == XLOG_SWITCH ? segments.size() : Long.BYTES);
     return true;
+  }
+
+  private static long beforeBatch(long oid) {
+    return Integer.toUnsignedLong((int) oid - OID_BATCH);
   }
 
   /** PostgreSQL 19 has moved it to a bit that earlier versions set on almost every page. */

@@ -153,7 +153,7 @@ final class Follower implements Role {
       repair.inspect(seen, Repair.Suspicion.REINIT);
     } else if (CloneRequest.keepsStopped(seen)) {
       out.pollSoon();
-    } else if (stopped.ending() != Server.Ending.IN_RECOVERY && !repair.cleared(seen)) {
+    } else if (Forks.endsAsPrimary(seen) && !repair.cleared(seen)) {
       repair.inspect(seen, Repair.Suspicion.FORMER_PRIMARY);
     } else if (repair.comparison.holdsBack(seen)) {
       repair.inspect(seen, Repair.Suspicion.FORCED_FAILOVER);
@@ -179,9 +179,12 @@ final class Follower implements Role {
     boolean wake = leader.acceptsWrites() && !leaderServed && !streaming;
     leaderServed = leader.acceptsWrites();
     boolean heldBack = !known && repair.comparison.holdsBack(seen);
-    if (heldBack) {
+    // The primary's WAL could give a file that the crash has left to a new table (P-16).
+    boolean uninspected = !known && seen.data().crashed() && !repair.cleared(seen);
+    if (heldBack || uninspected) {
       recovery.useArchive(false);
-      repair.inspect(seen, Repair.Suspicion.FORCED_FAILOVER);
+      repair.inspect(
+          seen, uninspected ? Repair.Suspicion.FORMER_PRIMARY : Repair.Suspicion.FORCED_FAILOVER);
     } else if (wake || (!known && recovery.mayFollowAgain(seen))) {
       if (!known) {
         out.info("following " + leader.name());
@@ -192,7 +195,7 @@ final class Follower implements Role {
       out.report(ProblemCode.COMMAND_FAILED, seen.report().failure());
     }
     // During a promotion, the archive could lead this standby past the fork on the old timeline.
-    if (leader.acceptsWrites() && !heldBack) {
+    if (leader.acceptsWrites() && !heldBack && !uninspected) {
       recovery.useArchive(!repair.skipsArchive());
     }
     prepareForPromotion(seen, standby);

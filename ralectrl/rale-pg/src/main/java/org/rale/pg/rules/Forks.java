@@ -9,21 +9,24 @@ import org.rale.postgres.Position;
 final class Forks {
   private Forks() {}
 
+  /** Returns whether the data are as a primary has left them, which only an inspection clears. */
+  static boolean endsAsPrimary(Observation seen) {
+    return seen.data().crashed()
+        || (seen.server() instanceof Server.Stopped stopped
+            && stopped.ending() != Server.Ending.IN_RECOVERY);
+  }
+
   /** The histories may look the same although a server wrote its own WAL on a shared number. */
   static boolean isLookalike(Observation seen, Wal primary, Position fork) {
-    boolean wasPrimary =
-        seen.server() instanceof Server.Stopped stopped
-            && stopped.ending() != Server.Ending.IN_RECOVERY;
-    return (wasPrimary && fork.lsn() == Long.MAX_VALUE)
+    return (endsAsPrimary(seen) && fork.lsn() == Long.MAX_VALUE)
         || (seen.data().role() == Data.Role.UNMANAGED
             && primary.endOn(seen.position().timeline()) > 0);
   }
 
   static boolean hasDiverged(Observation seen, Position fork, boolean commits) {
-    if (seen.server() instanceof Server.Stopped stopped
-        && stopped.ending() != Server.Ending.IN_RECOVERY) {
-      // Only a shutdown record marks the exact end of the WAL.
-      return stopped.ending() == Server.Ending.CRASHED || !fork.isAfter(seen.position());
+    if (endsAsPrimary(seen)) {
+      // Only a shutdown record shows that all changes of the files are in the WAL before it.
+      return seen.data().crashed() || !fork.isAfter(seen.position());
     }
     // Only a standby that has replayed all its WAL reports the end of it.
     boolean exact =

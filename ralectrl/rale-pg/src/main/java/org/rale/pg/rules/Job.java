@@ -150,8 +150,9 @@ public sealed interface Job {
      * @param differs whether the two servers were seen to have different WAL before the fork. It is
      *     compared only if a forced failover or a restore has abandoned the fork's timeline
      * @param endsAtFork whether a former primary has provably written nothing that the primary
-     *     lacks. If its timeline could be another of the same number, the two were also seen to
-     *     have the same WAL
+     *     lacks, neither to its WAL nor, if it has {@linkplain Data#crashed crashed}, to its files.
+     *     If its timeline could be another of the same number, the two were also seen to have the
+     *     same WAL
      */
     record Inspected(
         Wal primary,

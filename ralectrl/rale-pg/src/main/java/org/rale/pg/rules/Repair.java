@@ -158,7 +158,7 @@ final class Repair {
     findings.notBefore = LONG_AGO;
   }
 
-  /** Returns whether a former primary was found to have no WAL beyond the primary's history. */
+  /** Returns whether a former primary was found to have nothing beyond the primary's history. */
   boolean cleared(Observation seen) {
     // A promotion by hand begins a timeline that has not been inspected.
     return findings.cleared
@@ -230,7 +230,8 @@ final class Repair {
   private void recoverMeanwhile(Observation seen, Position fork) {
     if (!findings.recovered
         && seen.server() instanceof Server.Stopped stopped
-        && stopped.ending() == Server.Ending.CRASHED) {
+        && stopped.ending() != Server.Ending.CLEAN
+        && seen.data().crashed()) {
       findings.recovered = true;
       // If it fails, the rewind repeats it and reports the failure.
       jobs.run(new Job.Recover(fork), (later, result) -> {});
@@ -346,7 +347,8 @@ final class Repair {
         unmanagedSince != 0
             && unmanagedSince != seen.position().timeline()
             && fork.timeline() == unmanagedSince;
-    boolean contained = found.endsAtFork() && !began.running() && !seen.running();
+    boolean contained =
+        found.endsAtFork() && Forks.endsAsPrimary(began) && Forks.endsAsPrimary(seen);
     comparison.inspected(began, found);
     if (comparison.differs()) {
       plan(
@@ -368,7 +370,7 @@ final class Repair {
           forced || (found.commits() && Forks.mayHoldAcknowledged(seen, fork, lastFlushed));
       boolean rewind = !keep && suspicion != Suspicion.REINIT && attempts.rewinds < MAX_REWINDS;
       plan(
-          "this server has WAL beyond "
+          "this server may have written beyond "
               + fork
               + ", where the primary's history forks"
               + (keep && request.method() != Job.Clone.Method.DISCARDING
@@ -378,7 +380,7 @@ final class Repair {
     } else if (suspicion == Suspicion.FORMER_PRIMARY) {
       findings.problem = null;
       findings.cleared = true;
-      findings.startedOn = 0;
+      findings.startedOn = seen.running() ? seen.position().timeline() : 0;
     } else if (suspicion == Suspicion.STALLED) {
       stalled(seen, from, found, began.now(), abandoned);
     } else {

@@ -242,7 +242,10 @@ final class Transitions {
           new Rule("poolers", ANY, Poolers.Resuming.class, "the pause is to end"),
           new Rule("poolers", ANY, Poolers.Idle.class, "no pooler is paused"),
           new Rule(
-              "repair", ANY, Repair.Rewinding.class, "the server has WAL that the primary lacks"),
+              "repair",
+              ANY,
+              Repair.Rewinding.class,
+              "the server has changes that the primary lacks"),
           new Rule("repair", ANY, Repair.Cloning.class, "the server has no usable data"),
           new Rule(
               "repair",

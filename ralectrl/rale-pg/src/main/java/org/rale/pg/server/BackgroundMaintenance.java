@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.host.DataDirectory;
@@ -24,6 +25,7 @@ import org.rale.pg.server.data.Replacement;
 import org.rale.pg.server.fencing.HookResults;
 import org.rale.pg.server.fencing.Postmaster;
 import org.rale.pg.server.poolers.PgBouncers;
+import org.rale.pg.server.rejoin.StrayFiles;
 import org.rale.pg.server.session.Source;
 import org.rale.pg.server.slots.SlotSettings;
 import org.rale.postgres.Address;
@@ -67,6 +69,15 @@ final class BackgroundMaintenance {
   private List<Problem> warnings = List.of();
   private List<FileStamp> certificates = List.of();
   private boolean confirmed;
+
+  /** Whether the OID counter has passed the files of the last crash; null if there was none. */
+  private @Nullable AtomicBoolean skipped;
+
+  private final Interval skipInterval = new Interval(5000);
+
+  /** As in {@link Server.Vitals}; negative before the first poll. */
+  private int crashes = -1;
+
   private volatile boolean reloadWanted;
 
   private interface Task {
@@ -198,6 +209,41 @@ final class BackgroundMaintenance {
         && poolersInterval.due()) {
       PgBouncers pgbouncers = new PgBouncers(host, background, () -> cluster);
       start("test the poolers", () -> poolerWarnings = pgbouncers.rehearse().stream().toList());
+    }
+  }
+
+  /**
+   * Does {@link StrayFiles#skipNumbers} once a crashed primary is a primary again. The mark of the
+   * crash stays until then, for the next agent.
+   */
+  void passStrayFiles(Server server, Data data) {
+    // The postmaster recovers from the crash of a backend by itself.
+    int seen = server instanceof Server.Running run ? run.vitals().crashes() : 0;
+    if (data.role() == Data.Role.STANDBY) {
+      skipped = null;
+    } else if (data.crashed() || (crashes < 0 ? host.data().hasCrashMark() : seen > crashes)) {
+      skipped = new AtomicBoolean();
+      skipInterval.reset();
+    }
+    crashes = seen;
+    AtomicBoolean done = skipped;
+    if (done == null || !(server instanceof Server.Primary)) {
+      return;
+    }
+    if (done.get()) {
+      skipped = null;
+      try {
+        host.data().forgetCrash();
+      } catch (IOException e) {
+        // The mark has lapsed with its timeline, and only makes the next agent look again.
+      }
+    } else if (skipInterval.due()) {
+      start(
+          "skip the numbers of files that a crash has left",
+          () -> {
+            new StrayFiles(host).skipNumbers();
+            done.set(true);
+          });
     }
   }
 

@@ -9,7 +9,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.host.ControlFile;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
@@ -137,7 +136,7 @@ public final class JobRun {
       return new MissingWal(host, runner, new Source(host, runner, supply.source())).supply();
     } else if (job instanceof Job.Recover recover) {
       configuration.ensureLoadable();
-      return new CrashRecovery(host, runner, progress, local.wal().end()).run(recover.fork());
+      return new CrashRecovery(host, runner, progress, local).run(recover.fork());
     } else if (job instanceof Job.Rewind rewind) {
       // Its crash recovery reads the configuration.
       configuration.ensureLoadable();
@@ -167,14 +166,32 @@ public final class JobRun {
 
   private Job.Result inspect(Source source, Divergence divergence, Data local, ClusterState cluster)
       throws IOException, OperationException {
+    try {
+      return compareWith(source, divergence, local, cluster);
+    } catch (OperationException refusal) {
+      if (!local.crashed()) {
+        throw refusal;
+      }
+      // Commits that wait for this very server may hold all of the primary's connections.
+      try {
+        return compareWith(source.throughWalSenders(), divergence, local, cluster);
+      } catch (OperationException again) {
+        throw refusal;
+      }
+    }
+  }
+
+  private Job.Result compareWith(
+      Source source, Divergence divergence, Data local, ClusterState cluster)
+      throws IOException, OperationException {
     Source.Facts facts = source.inspect();
     boolean endsAtFork = divergence.endsAtFork(source, facts, cluster);
     if (endsAtFork) {
       if (local.role() == Data.Role.UNMANAGED) {
-        // Once the server runs, the proof can't be repeated.
-        host.data().markPrimary();
+        // Once the server streams, the proof can't be repeated.
+        host.data().markManaged(host.data().control());
       }
-      if (host.data().control().state() != ControlFile.State.SHUT_DOWN) {
+      if (local.crashed()) {
         // Unlike a planned stop, a crash has not made sure that the successor has them.
         new UnarchivedWal(host, local, cluster).save(facts, host.data().path());
       }

@@ -182,14 +182,14 @@ final class Observer {
     }
     if (end == null) {
       // Recovery changes the control file and backup_label, so they prove nothing while it runs.
-      return runningData(known, wal.scanWhileRunning(known), directory.role(false));
+      return runningData(known, wal.scanWhileRunning(known), /* primary= */ false);
     }
     diagnosis = null;
     hasAnswered = true;
     searched = known.system();
     boolean primary = sample.server() instanceof Server.Primary;
     long timeline = primary ? end.timeline() : wal.timelineWhileRunning(known);
-    return runningData(known, wal.endingAt(timeline, end.lsn()), directory.role(primary));
+    return runningData(known, wal.endingAt(timeline, end.lsn()), primary);
   }
 
   private Observation stopped(boolean paused) throws IOException, OperationException {
@@ -239,15 +239,21 @@ final class Observer {
     return new Observation(new Server.Stopped(ending, recoveryFailed, unlogged, unarchived), data);
   }
 
-  private Data runningData(ControlFile known, Wal found, Data.Role role) {
+  private Data runningData(ControlFile known, Wal found, boolean primary) {
+    Data.Role role = directory.role(primary);
     long highest =
         Math.max(wal.highestTimelineWhileOn(found.end().timeline()), archive.highestTimeline());
-    return new Data(known.system(), found, highest, role);
+    return new Data(known.system(), found, highest, role, !primary && hasCrashed(found, role));
   }
 
   private Data data(ControlFile known, Wal found, Data.Role role) {
     long highest = Math.max(wal.highestTimeline(), archive.highestTimeline());
-    return new Data(known.system(), found, highest, role);
+    boolean crashed = directory.showsCrash(known) || hasCrashed(found, role);
+    return new Data(known.system(), found, highest, role, crashed);
+  }
+
+  private boolean hasCrashed(Wal found, Data.Role role) {
+    return role != Data.Role.STANDBY && directory.hasCrashedOn(found.end().timeline());
   }
 
   private boolean archives() throws IOException {

@@ -188,6 +188,7 @@ final class ServerPoller {
     }
     backgroundMaintenance.run(
         report.server(), monitor, sqlMaintenance != null && sqlMaintenance.hasAllTablespaces());
+    backgroundMaintenance.passStrayFiles(report.server(), report.data());
     if (monitor != null) {
       backgroundMaintenance.removeArchived(report.data(), cluster);
       backgroundMaintenance.rehearse(report.server(), monitor.postmaster(), cluster);

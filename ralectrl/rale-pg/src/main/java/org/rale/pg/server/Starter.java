@@ -27,6 +27,7 @@ import org.rale.pg.server.data.Replacement;
 import org.rale.pg.server.data.UnmanagedFiles;
 import org.rale.pg.server.fencing.Guard;
 import org.rale.pg.server.rejoin.Divergence;
+import org.rale.pg.server.rejoin.StrayFiles;
 import org.rale.postgres.Address;
 import org.rale.postgres.Position;
 import org.rale.postgres.Text;
@@ -79,6 +80,7 @@ final class Starter {
     ControlFile control = prepare(start.source(), start.syncNames());
     archive.beginOnOwnTimeline(mayHaveDiverged(control));
     data.markStarting(control);
+    keepFromStrayFiles(control);
     if (host.settings().cloneCommand().isEmpty()
         && !new Replacement(host).isRemovable()
         && Disk.read(data.file("backup_label")).contains("\nLABEL: pgBackRest")) {
@@ -97,6 +99,20 @@ final class Starter {
     }
     overrides.add("restore_command=" + archive.wrapper());
     launch(overrides, fencesSeen);
+  }
+
+  /** No primary can be asked yet, and a later timeline could give a stray file to a table. */
+  private void keepFromStrayFiles(ControlFile control) throws IOException {
+    long timeline = wal.timeline(control);
+    if (archive.hasCommand()
+        && data.hasCrashedOn(timeline)
+        && new StrayFiles(host).mayBeReused(control, timeline)) {
+      archive.stayOnOwnTimeline();
+      host.log()
+          .warn(
+              "a crash may have left files whose numbers another server can reuse, so no later"
+                  + " timeline is restored from the archive until this server has been rewound");
+    }
   }
 
   /**
@@ -135,6 +151,7 @@ final class Starter {
           "the database was not shut down cleanly, so it must start in recovery");
     }
     data.markPrimary();
+    data.forgetCrash();
     try {
       Disk.deleteEntry(data.file("standby.signal"));
       launch(List.of(), fencesSeen);

@@ -14,6 +14,7 @@ class ControlFileTest {
       pg_control last modified:             Sat Dec 26 11:00:00 2026
       Latest checkpoint location:           1/3000148
       Latest checkpoint's TimeLineID:       2
+      Latest checkpoint's NextOID:          4294967000
       Minimum recovery ending location:     1/4000000
       Min recovery ending loc's timeline:   4
       wal_level setting:                    replica
@@ -35,6 +36,7 @@ class ControlFileTest {
     assertThat(control.checkpoint()).isEqualTo(0x1_0300_0148L);
     assertThat(control.minRecoveryPoint()).isEqualTo(0x1_0400_0000L);
     assertThat(control.timeline()).isEqualTo(4);
+    assertThat(control.nextOid()).isEqualTo(4_294_967_000L);
     assertThat(control.segmentSize()).isEqualTo(1 << 20);
     assertThat(control.required())
         .containsEntry("max_connections", 200L)

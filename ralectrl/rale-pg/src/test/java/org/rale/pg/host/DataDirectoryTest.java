@@ -79,6 +79,7 @@ final class DataDirectoryTest {
         checkpoint,
         0,
         0,
+        0,
         false,
         false,
         Map.of(),

@@ -60,6 +60,7 @@ class WalReaderTest {
             SEGMENT + ON_FIRST_PAGE,
             0,
             1,
+            0,
             false,
             false,
             Map.of(),

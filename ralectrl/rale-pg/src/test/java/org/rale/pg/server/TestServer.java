@@ -263,12 +263,16 @@ public final class TestServer {
 
   /** Takes the lock, and promotes a running standby. */
   public void promote(long timeline) throws SQLException {
+    promoteWithoutCheckpoint(timeline);
+    sql("checkpoint");
+  }
+
+  public void promoteWithoutCheckpoint(long timeline) {
     takeLock();
     // On a busy machine the guard may confirm the deadline too late. The rules try again too.
     await(
         "it accepts the promotion", () -> poll(new Command.Promote(timeline)).failure().isEmpty());
     awaitPrimary();
-    sql("checkpoint");
   }
 
   private void takeLock() {

@@ -29,6 +29,12 @@ final class Disk {
   long checkpointTimeline;
   long highestTimeline;
 
+  /** The timeline that DATA/rale-pg.crashed names; 0 if there is no such file. */
+  long crashedOn;
+
+  /** Whether a crash has left files that the WAL does not account for. */
+  boolean strayFiles;
+
   /** Whether recovery fails on these data. */
   boolean damaged;
 
@@ -62,10 +68,25 @@ final class Disk {
     copy.missingFork = missingFork;
     copy.checkpointTimeline = checkpointTimeline;
     copy.highestTimeline = highestTimeline;
+    copy.crashedOn = crashedOn;
+    copy.strayFiles = strayFiles;
     copy.damaged = damaged;
     copy.overwritten = overwritten;
     copy.unloggedRows = unloggedRows;
     return copy;
+  }
+
+  /** Notes a crash before a recovery hides it. */
+  void markIfCrashed() {
+    if (ending == Server.Ending.CRASHED) {
+      crashedOn = log.timeline();
+    }
+  }
+
+  /** See {@link Data#crashed}. */
+  boolean hasCrashed(boolean running) {
+    return (!running && ending == Server.Ending.CRASHED)
+        || (role != Data.Role.STANDBY && crashedOn == log.timeline());
   }
 
   long streamable() {
@@ -84,6 +105,12 @@ final class Disk {
 
   @Override
   public String toString() {
-    return log + " " + role + " " + ending + (damaged ? " damaged" : "");
+    return log
+        + " "
+        + role
+        + " "
+        + ending
+        + (damaged ? " damaged" : "")
+        + (strayFiles ? " with stray files" : "");
   }
 }

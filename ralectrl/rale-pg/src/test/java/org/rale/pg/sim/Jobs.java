@@ -208,10 +208,15 @@ final class Jobs {
     boolean compared =
         own.role == Data.Role.UNMANAGED || world.store.state().isAbandoned(fork.timeline());
     return own.system.equals(source.system)
-        && own.ending != Server.Ending.IN_RECOVERY
+        && (own.ending != Server.Ending.IN_RECOVERY || hasCrashed())
         && own.log.position().equals(fork)
+        && !(hasCrashed() && own.strayFiles)
         && !machine.has(Trouble.JOBS_FAIL)
         && (!compared || (fork.lsn() > source.oldest && source.log.contains(own.log)));
+  }
+
+  private boolean hasCrashed() {
+    return machine.disk.hasCrashed(machine.postgres != null);
   }
 
   private void supplyWal(Postgres source) {
@@ -236,6 +241,8 @@ final class Jobs {
       finish(new Job.Result.Failed("crash recovery failed"));
       return;
     }
+    noteRecovery(disk, fork);
+    disk.markIfCrashed();
     Stint ending =
         new Stint(machine.name, disk.log.timeline(), disk.log.complete(), disk.log.stint().managed);
     ending.end += Log.RECORD;
@@ -244,6 +251,15 @@ final class Jobs {
     disk.ending = Server.Ending.CLEAN;
     disk.unloggedRows = false;
     finish(new Job.Result.Done());
+  }
+
+  private void noteRecovery(Disk disk, Position fork) {
+    if (disk.ending == Server.Ending.IN_RECOVERY) {
+      world.saw(Seen.STANDBY_RECOVERED);
+    }
+    if (disk.strayFiles && disk.log.position().equals(fork)) {
+      world.saw(Seen.STRAY_FILES_REWOUND);
+    }
   }
 
   /** This needs the segment on both servers, and can't read the last page of a stopped standby. */
@@ -266,18 +282,25 @@ final class Jobs {
   private void rewind(Postgres source, Job.Rewind job) {
     Disk disk = machine.disk;
     long fork = disk.log.wal().forkFrom(source.disk.log.wal()).lsn();
+    boolean recovers = hasCrashed() && disk.ending != Server.Ending.CLEAN;
+    boolean idle =
+        source.rewindTimeline() == disk.log.timeline()
+            || (fork >= disk.log.recordEnd() && !recovers);
     if (machine.postgres != null) {
       finish(new Job.Result.Refused("PostgreSQL is running"));
     } else if (!disk.isUsable()
         || machine.has(Trouble.JOBS_FAIL)
         || fork < disk.oldest
-        || (disk.ending == Server.Ending.CRASHED && disk.log.end() < fork)) {
+        || (recovers && disk.log.end() < fork)
+        || (idle && (recovers || disk.ending != Server.Ending.IN_RECOVERY))) {
       machine.suspect = true;
       finish(new Job.Result.Failed("pg_rewind failed"));
-    } else if (source.rewindTimeline() == disk.log.timeline()
-        || (fork >= disk.log.recordEnd() && disk.ending != Server.Ending.CRASHED)) {
+    } else if (idle) {
       finish(new Job.Result.Done());
     } else {
+      if (recovers) {
+        noteRecovery(disk, job.fork());
+      }
       KeptData.rewinds(machine, source.disk.log, job, fork);
       disk.role = Data.Role.HALF_REWOUND;
       world.faults.aim(Faults.Moment.COPYING, machine);

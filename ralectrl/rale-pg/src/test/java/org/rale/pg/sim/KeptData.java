@@ -7,7 +7,10 @@ import org.rale.postgres.KnownServer;
 import org.rale.postgres.Position;
 import org.rale.sim.SimFailure;
 
-/** Demands that no rewind or clone destroys acknowledged commits, and that no clone is needless. */
+/**
+ * Demands that no rewind or clone destroys acknowledged commits, that no clone is needless, and
+ * that no necessary rewind is omitted.
+ */
 final class KeptData {
   private KeptData() {}
 
@@ -19,6 +22,12 @@ final class KeptData {
               + " is rewound to "
               + fork
               + ", but its WAL differs from the primary's before that");
+    }
+  }
+
+  static void follows(Machine machine, Machine source) {
+    if (machine.disk.strayFiles) {
+      throw new SimFailure(machine + " replays the WAL of " + source + " onto stray files");
     }
   }
 
@@ -34,6 +43,7 @@ final class KeptData {
     if (disk.isUsable()
         && disk.role != Data.Role.UNMANAGED
         && Startup.canStream(disk, primary)
+        && !disk.strayFiles
         && !machine.lacksWal
         && machine.world.now() >= machine.lackedWalUntil
         && !machine.reinit

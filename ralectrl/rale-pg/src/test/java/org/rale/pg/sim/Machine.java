@@ -90,6 +90,9 @@ final class Machine {
   /** Whether the disk has no room for a second copy. */
   boolean halfFull;
 
+  /** Whether a script has each crash of the primary leave stray files. */
+  boolean createsFiles;
+
   boolean recoveryFailed;
 
   /** Whether PostgreSQL had a fault here that an agent can't tell from bad data. */
@@ -331,6 +334,11 @@ final class Machine {
       agent = null;
     }
     world.schedule.after(downMs, this::start);
+  }
+
+  /** A random run decides without its dice, so that a seed's faults don't depend on this. */
+  boolean leavesStrayFiles(Stint crashed) {
+    return createsFiles || (!world.plan.faults().isEmpty() && crashed.end / Log.RECORD % 3 == 0);
   }
 
   void losePower(long downMs) {

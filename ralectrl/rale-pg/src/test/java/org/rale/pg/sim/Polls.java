@@ -113,6 +113,7 @@ final class Polls {
     } else if (command instanceof Command.Confirm confirm) {
       if (confirm.standby() && machine.disk != null) {
         machine.disk.role = Data.Role.STANDBY;
+        machine.disk.crashedOn = 0;
       }
     } else if (command instanceof Command.StopArchiver) {
       if (postgres != null) {
@@ -219,8 +220,10 @@ final class Polls {
       return "PostgreSQL is already running";
     }
     agent.contracts.starts(resume);
+    machine.disk.markIfCrashed();
     if (resume) {
       machine.disk.role = Data.Role.PRIMARY;
+      machine.disk.crashedOn = 0;
       if (!hasDeadline()) {
         return "the deadline has passed";
       }
@@ -256,7 +259,13 @@ final class Polls {
                   disk.unloggedRows && disk.role == Data.Role.UNMANAGED,
                   world.plan.archive() ? disk.unarchived() : 0);
       long highest = Math.max(disk.highestTimeline, foundInArchive);
-      data = new Data(disk.system, wal(server, disk), highest, disk.role);
+      data =
+          new Data(
+              disk.system,
+              wal(server, disk),
+              highest,
+              disk.role,
+              disk.hasCrashed(postgres != null));
     }
     if (world.isTraced()) {
       String summary = (server + " " + data.role()).replaceAll("vitals=Vitals[^]]*], |=\\d+", "");

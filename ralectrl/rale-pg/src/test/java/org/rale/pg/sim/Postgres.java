@@ -285,6 +285,8 @@ final class Postgres {
       judgeStint();
     }
     world.stints.add(stint);
+    // Its agent advances the OID counter beyond them.
+    disk.strayFiles = false;
     disk.role = managed ? disk.role : Data.Role.UNMANAGED;
     write(1);
     disk.ending = Server.Ending.CRASHED;
@@ -437,6 +439,9 @@ final class Postgres {
   void end() {
     if (archiving) {
       world.saw(Seen.ARCHIVER_KILLED);
+    }
+    if (stint != null && disk.ending == Server.Ending.CRASHED && !isStopping()) {
+      disk.strayFiles = machine.leavesStrayFiles(stint);
     }
     world.trace(machine, "PostgreSQL has ended:", disk);
     recovery.disconnect();

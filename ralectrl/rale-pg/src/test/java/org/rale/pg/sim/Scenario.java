@@ -183,6 +183,7 @@ final class Scenario {
       case "copy-time" -> machine.copyMs = millis(words.get(0));
       case "lose-fork" -> machine.disk.missingFork = machine.disk.log.stint().start();
       case "withdraw-reinit" -> machine.reinit = false;
+      case "stray-files" -> machine.createsFiles = true;
       case "half-full" -> machine.halfFull = true;
       case "bar-witness" -> machine.barsWitness = true;
       case "failover-slots" ->

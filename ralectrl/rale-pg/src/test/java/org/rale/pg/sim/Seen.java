@@ -42,6 +42,8 @@ enum Seen implements Coverage.Situation {
   SNAPSHOT_RESTORED("disks restored from a snapshot"),
   DATA_DESTROYED("disks wiped or damaged"),
   REWOUND("rewinds"),
+  STRAY_FILES_REWOUND("rewinds of a server whose WAL ended at the fork, for its stray files"),
+  STANDBY_RECOVERED("former primaries that had run as a standby before their rewind"),
   WAL_KEPT("rewinds and clones that kept the WAL of lost commits"),
   CLONED("clones into an empty directory"),
   RECLONED("clones that replaced data"),

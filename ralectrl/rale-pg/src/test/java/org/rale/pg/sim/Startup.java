@@ -51,7 +51,12 @@ final class Startup {
     world = machine.world;
     disk = postgres.disk;
     if (disk.ending != Server.Ending.IN_RECOVERY) {
-      disk.consistentAt = disk.log.recordEnd();
+      // Until its first checkpoint, a promoted server keeps the minimum recovery point it had.
+      boolean understated = disk.checkpointTimeline != disk.log.timeline();
+      disk.consistentAt =
+          understated
+              ? Math.min(disk.log.recordEnd(), disk.log.stint().start() + Log.RECORD)
+              : disk.log.recordEnd();
     }
     replayed = disk.redo;
   }
@@ -249,7 +254,8 @@ final class Startup {
             stint.upTo(stint.end).cut(Log.segmentStart(local.end() + Log.RECORD) + Log.SEGMENT);
         if (next.end() % Log.SEGMENT != 0
             || next.end() > next.stint().archived
-            || next.end() <= disk.log.end()) {
+            || next.end() <= disk.log.end()
+            || (disk.strayFiles && next.timeline() != local.timeline())) {
           return false;
         }
         disk.log = next;
@@ -280,6 +286,7 @@ final class Startup {
       return;
     }
     world.trace(machine, "streams from", other);
+    KeptData.follows(machine, other);
     if (server.isInRecovery()) {
       world.saw(Seen.CASCADED);
     }

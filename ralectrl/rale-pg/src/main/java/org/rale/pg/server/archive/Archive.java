@@ -68,7 +68,7 @@ public final class Archive {
     Disk.replace(host.state("restore_command"), command);
   }
 
-  boolean hasCommand() {
+  public boolean hasCommand() {
     return host.state("restore_command").toFile().length() > 0;
   }
 
@@ -109,6 +109,11 @@ public final class Archive {
    */
   public void beginOnOwnTimeline(boolean own) throws IOException {
     mark("restore-local", own);
+  }
+
+  /** Keeps the next recovery from ever leaving the server's own timeline through the archive. */
+  public void stayOnOwnTimeline() throws IOException {
+    Disk.overwrite(host.state("restore-local"), "always\n");
   }
 
   /**

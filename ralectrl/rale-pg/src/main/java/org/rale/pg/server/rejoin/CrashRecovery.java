@@ -25,6 +25,10 @@ import org.rale.postgres.Text;
 /**
  * Brings a crashed primary to the clean shutdown that pg_rewind requires. pg_rewind would do that
  * itself, but the checkpoints of its recovery remove the very WAL that it reads next.
+ *
+ * <p>A former primary that has since run as a standby is recovered too, even if it was shut down.
+ * pg_rewind reads a standby's WAL only up to the minimum recovery point, and that can date from the
+ * promotion (P-16).
  */
 public final class CrashRecovery {
   /** The most that every platform accepts. */
@@ -37,6 +41,7 @@ public final class CrashRecovery {
   private final Runner runner;
   private final Consumer<Progress> progress;
   private final ControlFile control;
+  private final Data local;
   private final long timeline;
   private final long end;
 
@@ -44,17 +49,15 @@ public final class CrashRecovery {
   private long first;
   private long writtenByReplay;
 
-  /**
-   * @param end where the local WAL ends
-   */
-  public CrashRecovery(Host host, Runner runner, Consumer<Progress> progress, Position end)
+  public CrashRecovery(Host host, Runner runner, Consumer<Progress> progress, Data local)
       throws IOException, OperationException {
     this.host = host;
     this.runner = runner;
     this.progress = progress;
     this.control = host.data().control();
-    this.timeline = end.timeline();
-    this.end = end.lsn();
+    this.local = local;
+    this.timeline = local.wal().end().timeline();
+    this.end = local.wal().end().lsn();
     this.first = control.checkpoint();
   }
 
@@ -63,16 +66,26 @@ public final class CrashRecovery {
     DataDirectory data = host.data();
     data.restrictPermissions();
     data.removeLockFiles();
-    // A standby would write WAL on a timeline that belongs to another server.
-    if (!data.wasWritten(control) || control.state() == ControlFile.State.SHUT_DOWN) {
+    Data.Role role = data.role(control);
+    // A standby's control file covers all that it has written.
+    boolean standby = role == Data.Role.STANDBY || data.isFreshCopy(control) || control.inBackup();
+    if (standby || control.state() == ControlFile.State.SHUT_DOWN) {
       return new Job.Result.Done();
     }
     if (endsBefore(fork)) {
-      return new Job.Result.Failed(
-          "this former primary lacks WAL that it once wrote, as after a return to a snapshot, so it"
-              + " must be cloned");
+      return local.crashed()
+          ? new Job.Result.Failed(
+              "this former primary lacks WAL that it once wrote, as after a return to a snapshot,"
+                  + " so it must be cloned")
+          : new Job.Result.Done();
     }
-    if (data.role(control) == Data.Role.PRIMARY) {
+    if (control.state().isStandby() && control.timeline() != timeline) {
+      return new Job.Result.Failed(
+          "this former primary has WAL of timeline %s that its control file does not cover, so it must be cloned"
+              .formatted(timeline));
+    }
+    data.markIfCrashed(control);
+    if (role == Data.Role.PRIMARY) {
       // The checkpoint of this recovery must not look like a promotion by hand.
       data.markPrimary();
     }

@@ -95,27 +95,35 @@ public final class Divergence {
     }
     boolean mayLookAlike =
         local.role() == Data.Role.UNMANAGED || cluster.isAbandoned(fork.timeline());
-    return hasWrittenExactlyUpTo(fork)
+    return hasWrittenExactlyUpTo(fork, source)
         && (!mayLookAlike || isSameBefore(fork, source, primary).orElse(false));
   }
 
-  private boolean hasWrittenExactlyUpTo(Position fork) {
+  private boolean hasWrittenExactlyUpTo(Position fork, Source source) {
     try {
       ControlFile control = host.data().control();
-      if (!host.data().wasWritten(control)) {
+      if (!local.crashed() && !host.data().wasWritten(control)) {
         return false;
       }
       WalReader reader = new WalReader(wal, control, local.wal().end().timeline());
       return reader.readToEnd(runner::cancelled)
           && reader.end().equals(fork)
-          && reader.isFollowedByNothing();
+          && reader.isFollowedByNothing()
+          && (!local.crashed() || hasSameFiles(source, reader.nextOid()));
     } catch (IOException | OperationException e) {
       host.log()
           .warn(
-              "could not find the end of this server's WAL, so it counts as diverged: "
+              "could not compare this server with the primary, so it counts as diverged: "
                   + e.getMessage());
       return false;
     }
+  }
+
+  private boolean hasSameFiles(Source source, long nextOid) throws IOException, OperationException {
+    Optional<String> difference = new StrayFiles(host).differenceFrom(source, nextOid);
+    difference.ifPresent(
+        what -> host.log().info("this server's WAL ends at the fork, but " + what));
+    return difference.isEmpty();
   }
 
   /** Compares the last pages before the fork; empty if either server lacks them. */

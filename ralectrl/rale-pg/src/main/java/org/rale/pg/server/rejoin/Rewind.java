@@ -9,12 +9,15 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.rale.pg.config.Sibling;
+import org.rale.pg.host.ControlFile;
 import org.rale.pg.host.DataDirectory;
 import org.rale.pg.host.DataLayout;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
+import org.rale.pg.host.OidRange;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Processes;
 import org.rale.pg.host.Runner;
@@ -43,6 +46,9 @@ public final class Rewind {
   private final Source source;
   private final Consumer<Progress> progress;
   private final List<Path> fetchedFiles = new ArrayList<>();
+
+  /** The files to replace whole. pg_rewind would copy only the pages that the local WAL names. */
+  private final List<Path> doubtfulFiles = new ArrayList<>();
 
   /** Whether pg_rewind has found all the WAL that it needs. */
   private boolean foundCheckpoint;
@@ -80,10 +86,14 @@ public final class Rewind {
     own.save(primary.system());
     host.log().info("rewinding this server to the primary at " + job.source().display());
     moveInnerTablespaces();
-    Job.Result recovery =
-        new CrashRecovery(host, runner, progress, local.wal().end()).run(job.fork());
+    Job.Result recovery = new CrashRecovery(host, runner, progress, local).run(job.fork());
     if (!(recovery instanceof Job.Result.Done)) {
       return recovery;
+    }
+    boolean wasPrimary = data.wasWritten(data.control());
+    Optional<String> obstacle = examineFiles(wasPrimary);
+    if (obstacle.isPresent()) {
+      return new Job.Result.Failed(obstacle.get() + ": this server must be cloned");
     }
     Runner.Output output;
     try {
@@ -112,6 +122,10 @@ public final class Rewind {
       }
       return new Job.Result.Failed("pg_rewind failed: " + CopyProgress.error(output));
     }
+    if (wasPrimary && !changing) {
+      return new Job.Result.Failed(
+          "pg_rewind found nothing to undo, although this former primary has diverged");
+    }
     String missing = data.layout().missingPart();
     if (!missing.isEmpty()) {
       return new Job.Result.Failed(
@@ -122,6 +136,29 @@ public final class Rewind {
     own.discard();
     host.log().info("rewound to the primary");
     return new Job.Result.Done();
+  }
+
+  /** Notes the doubtful files, and returns why pg_rewind would not give the primary's data. */
+  private Optional<String> examineFiles(boolean wasPrimary) throws IOException, OperationException {
+    StrayFiles stray = new StrayFiles(host);
+    // A standby writes nothing ahead of its WAL.
+    Optional<OidRange> reused =
+        wasPrimary
+            ? stray.assignedAfter(job.fork(), runner::cancelled)
+            : Optional.of(new OidRange(0, 0));
+    if (reused.isEmpty()) {
+      return Optional.of("some of the WAL after the fork is missing");
+    }
+    doubtfulFiles.addAll(stray.numbered(reused.get()));
+    try {
+      return new CopiedDatabases(host, source)
+          .find(job.fork(), reused.get())
+          .map(directory -> "the primary has copied or moved a database to " + directory);
+    } catch (OperationException e) {
+      // If the primary has gone away, the data directory is not at fault.
+      source.inspect();
+      return Optional.of("could not list the primary's files (" + e.text() + ")");
+    }
   }
 
   /** Returns whether pg_rewind may have begun to write. Any thread may call it. */
@@ -198,11 +235,15 @@ public final class Rewind {
     // restore_command expects to run in the data directory.
     ProcessBuilder program = host.process(command).directory(data.path().toFile());
     progress.accept(Progress.begun(Progress.Task.REWIND));
+    ControlFile before = data.control();
     data.markIncomplete();
 
     // A PrintStream ignores errors: a full disk must not hide what pg_rewind has done.
     try (PrintStream log =
         new PrintStream(host.state("rewind.log").toFile(), StandardCharsets.UTF_8)) {
+      for (Path file : doubtfulFiles) {
+        Disk.rename(file, aside(file));
+      }
       Consumer<String> messages =
           line -> {
             foundCheckpoint |= line.contains("rewinding from");
@@ -218,17 +259,31 @@ public final class Rewind {
               program,
               CopyProgress.reader(
                   Progress.Task.REWIND, progress.andThen(copied -> changing = true), messages));
-      changing |= output.succeeded();
+      // It also succeeds if it finds that no rewind is required.
+      changing |= output.succeeded() && !data.control().equals(before);
       return output;
-    } catch (IOException e) {
+    } catch (IOException | OperationException e) {
       // Only its whole output proves that nothing was written.
       changing |= foundCheckpoint;
       throw e;
     } finally {
-
       data.leaveStandbySignal();
       if (!changing) {
+        putBackDoubtfulFiles();
         data.markComplete();
+      }
+    }
+  }
+
+  /** pg_rewind deletes a file that the primary lacks, and copies a missing one whole. */
+  private static Path aside(Path file) {
+    return Disk.withSuffix(file, ".doubtful");
+  }
+
+  private void putBackDoubtfulFiles() throws IOException {
+    for (Path file : doubtfulFiles) {
+      if (!Disk.exists(file)) {
+        Disk.rename(aside(file), file);
       }
     }
   }

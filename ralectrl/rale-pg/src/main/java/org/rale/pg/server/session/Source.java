@@ -60,6 +60,7 @@ public final class Source {
   private final Host host;
   private final Runner runner;
   private final Address address;
+  private final boolean asWalSender;
 
   /**
    * @param version the major version
@@ -68,9 +69,19 @@ public final class Source {
   public record Facts(String system, long version, Wal wal, long oldest, long segmentSize) {}
 
   public Source(Host host, Runner runner, Address address) {
+    this(host, runner, address, false);
+  }
+
+  private Source(Host host, Runner runner, Address address, boolean asWalSender) {
     this.host = host;
     this.runner = runner;
     this.address = address;
+    this.asWalSender = asWalSender;
+  }
+
+  /** Returns this server as asked through WAL senders, which max_connections does not limit. */
+  public Source throughWalSenders() {
+    return new Source(host, runner, address, true);
   }
 
   /** Returns the name under which a node is cloned. No node can have it, so it never counts. */
@@ -388,7 +399,9 @@ public final class Source {
 
   private List<String> psql(String sql, boolean replication)
       throws IOException, OperationException {
-    String target = queryConninfo() + (replication ? " replication=true" : "");
+    String target =
+        queryConninfo()
+            + (replication ? " replication=true" : asWalSender ? " replication=database" : "");
     ProcessBuilder psql = host.process(List.of(host.program("psql"), "-XwqAt", "-c", sql, target));
     Runner.Output output = runner.run(10, psql, line -> true);
     if (output.succeeded()) {

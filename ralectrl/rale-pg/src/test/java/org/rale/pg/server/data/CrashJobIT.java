@@ -94,6 +94,8 @@ final class CrashJobIT {
     server = cluster.primary(layout);
     TestServer primary = cluster.divergeFrom(server);
     addOwnFiles();
+    // After a wraparound of the OIDs, this could be a live table's file.
+    Path doubtful = Files.write(server.data().file("base/1/900000"), new byte[8192]);
     Job clone = server.cloneOf(primary, /* keep= */ false);
     Job.Rewind rewind = server.rewindTo(primary);
     String segment =
@@ -109,6 +111,7 @@ final class CrashJobIT {
           assertThat(rows()).isEqualTo(NEW);
           requireOwnFiles(server.data().path());
           requireKeptWal.run();
+          assertThat(doubtful.getParent()).isDirectoryNotContaining("glob:**/900000*");
         };
 
     crashes.interrupt(
@@ -117,7 +120,11 @@ final class CrashJobIT {
           switch (role()) {
             case HALF_REWOUND -> requireKeptWal.run();
             case STANDBY -> requireNew.run();
-            default -> requireFormerPrimary();
+            default -> {
+              requireFormerPrimary();
+              assertThat(doubtful).exists();
+              assertThat(server.poll().data().crashed()).isTrue();
+            }
           }
         },
         () -> {
