@@ -207,6 +207,7 @@ public final class SideCopy implements AutoCloseable {
     Path data = host.data().path();
     Path directory = Disk.parent(data);
     requireUsable(directory, List.of());
+    Disk.provide(directory);
     Disk.createPrivate(directory);
     // Of two commands for one directory, the second fails here.
     Path state = Files.createDirectory(host.settings().stateDirectory());
