@@ -35,7 +35,7 @@
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
     </dependency>
-    <!-- These two are listed late, so that most commands do not open their jars. -->
+    <!-- These three are listed late, so that most commands do not open their jars. -->
     <dependency>
       <groupId>org.rale</groupId>
       <artifactId>rale-pg</artifactId>
@@ -43,6 +43,11 @@
     <dependency>
       <groupId>org.hdrhistogram</groupId>
       <artifactId>HdrHistogram</artifactId>
+    </dependency>
+    <!-- For LOCK, to pass descriptors on. -->
+    <dependency>
+      <groupId>net.java.dev.jna</groupId>
+      <artifactId>jna</artifactId>
     </dependency>
     <!-- The annotations of pgjdbc, which only the compiler needs. -->
     <dependency>

@@ -67,3 +67,33 @@ choose_resting() {
     17 | 21) resting='-XX:+UnlockDiagnosticVMOptions -XX:AsyncDeflationInterval=10000 -XX:GuaranteedSafepointInterval=10000' ;;
   esac
 }
+
+# Prints options that tell org.rale.proc.Caller what Java is about to change: the caller's blocked and ignored
+# signals, and its limit on open files. Each is left out if the program that restores it is missing. Call this
+# before any other program, because dash unblocks all signals when it starts one.
+describe_caller() {
+  for word in $(exec env --default-signal=CHLD grep -E '^Sig(Blk|Ign):' /proc/self/status 2>/dev/null); do
+    case $word in
+      SigBlk:) printf %s -Drale.caller.blocked= ;;
+      SigIgn:) printf %s -Drale.caller.ignored= ;;
+      *) echo "$word" ;;
+    esac
+  done
+  if command -v prlimit >/dev/null; then
+    printf %s -Drale.caller.files=
+    # shellcheck disable=SC3045 # POSIX since 2024, and every common sh has it
+    ulimit -S -n
+  fi
+}
+
+# Prints an option with the caller's descriptors beyond the standard streams. Java can't tell them from its own.
+list_descriptors() {
+  printf %s -Drale.caller.descriptors=
+  set +f
+  for link in /proc/self/fd/*; do
+    # The shell itself has opened the directory, which is closed by now, and the script.
+    # shellcheck disable=SC3013 # -ef is POSIX since 2024, and every common sh has it
+    if [ -h "$link" ] && [ "${link##*/}" -gt 2 ] && ! [ "$link" -ef "$0" ]; then printf %s, "${link##*/}"; fi
+  done
+  set -f
+}

@@ -11,14 +11,15 @@ import java.nio.charset.StandardCharsets;
  *
  * @param state such as S for sleeping; X if the process does not exist
  * @param group the ID of its process group
+ * @param session the ID of its session
  * @param cpuTicks user and system time, in hundredths of a second
  * @param niceness from -20 to 19
  * @param started tells the process from a later one with the same ID
  */
 public record ProcessStatus(
-    char state, long parent, long group, long cpuTicks, int niceness, long started) {
+    char state, long parent, long group, long session, long cpuTicks, int niceness, long started) {
   /** The status of a process that does not exist, or is hidden from this user. */
-  public static final ProcessStatus ABSENT = new ProcessStatus('X', 0, 0, 0, 0, 0);
+  public static final ProcessStatus ABSENT = new ProcessStatus('X', 0, 0, 0, 0, 0, 0);
 
   /** The fields up to the start time end well before this. */
   private static final int MAX_BYTES = 512;
@@ -49,6 +50,7 @@ public record ProcessStatus(
         fields[0].charAt(0),
         Long.parseLong(fields[1]),
         Long.parseLong(fields[2]),
+        Long.parseLong(fields[3]),
         Long.parseLong(fields[11]) + Long.parseLong(fields[12]),
         Integer.parseInt(fields[16]),
         Long.parseLong(fields[19]));

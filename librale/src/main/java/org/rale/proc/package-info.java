@@ -1,4 +1,7 @@
-/** What Linux tells about a process. This package is not part of the library's API. */
+/**
+ * What Linux tells about a process, and what its children inherit. This package is not part of the
+ * library's API.
+ */
 @NullMarked
 package org.rale.proc;
 

@@ -9,7 +9,7 @@ final class ProcessStatusTest {
   void nameThatLooksLikeAStateIsSkipped() {
     assertThat(
             ProcessStatus.parse("7 (a) Z b) S 1 6 5 0 -1 4 9 0 0 0 30 12 0 0 15 -5 1 0 999 8 8\n"))
-        .isEqualTo(new ProcessStatus('S', 1, 6, 42, -5, 999));
+        .isEqualTo(new ProcessStatus('S', 1, 6, 5, 42, -5, 999));
   }
 
   @Test

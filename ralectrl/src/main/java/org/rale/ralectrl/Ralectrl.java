@@ -86,20 +86,15 @@ public final class Ralectrl {
   }
 
   private static Invocation read(List<String> words) throws Failure {
-    for (String word : words) {
-      if (word.indexOf('\uFFFD') >= 0) {
-        throw Failure.usage(
-            "an argument is not valid text in the locale's encoding",
-            "Set LC_ALL=C.UTF-8, and pass binary values on standard input: PUT KEY -.");
-      }
-    }
     ParsedArguments before = ArgumentReader.global(GlobalOptions.PROGRAM, words);
     List<String> rest = before.positions();
     if (rest.isEmpty()) {
+      requireText(words);
       return Invocation.of(before, null, ParsedArguments.NONE);
     }
     String name = rest.get(0);
     Subcommand command = Catalog.find(name);
+    requireText(words.subList(0, words.size() - (command == null ? 0 : command.passesOn(rest))));
     if (command == null) {
       throw Failure.usage(
           "unknown command \"%s\"".formatted(name),
@@ -112,6 +107,16 @@ public final class Ralectrl {
             GlobalOptions.PROGRAM,
             command.syntax(),
             command.expandShortOptions(rest.subList(1, rest.size()))));
+  }
+
+  private static void requireText(List<String> words) throws Failure {
+    for (String word : words) {
+      if (word.indexOf('\uFFFD') >= 0) {
+        throw Failure.usage(
+            "an argument is not valid text in the locale's encoding",
+            "Set LC_ALL=C.UTF-8, and pass binary values on standard input: PUT KEY -.");
+      }
+    }
   }
 
   private int execute(Invocation invocation) throws Failure, IOException {

@@ -13,13 +13,12 @@ import org.rale.request.ErrorCode;
 
 /** Finds the raled launcher. */
 final class Launcher {
-  /**
-   * The script ralectrl sets this variable to the raled beside it, in the checkout and when
-   * installed.
-   */
   static final String VARIABLE = "RALED";
 
   private static final String NAME = "raled";
+
+  /** The script ralectrl names its own directory, in the checkout and when installed. */
+  private static final String DIRECTORY_PROPERTY = "rale.bin";
 
   private Launcher() {}
 
@@ -27,6 +26,10 @@ final class Launcher {
     String named = environment.getOrDefault(VARIABLE, "");
     if (!named.isEmpty()) {
       return ValueParser.path(VARIABLE, named);
+    }
+    String beside = System.getProperty(DIRECTORY_PROPERTY);
+    if (beside != null) {
+      return Path.of(beside, NAME);
     }
     for (String directory : environment.getOrDefault("PATH", "").split(File.pathSeparator, -1)) {
       try {

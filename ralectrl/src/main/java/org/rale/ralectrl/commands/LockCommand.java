@@ -42,14 +42,17 @@ final class LockCommand implements Subcommand {
                 + " [ARG...]"),
         List.of(
             "Runs a command while holding a cluster-wide exclusive lock: the key lock/NAME,"
-                + " attached to a lease. If the lease cannot be renewed, the command and all its"
-                + " child processes receive TERM after 70 percent of the TTL and KILL after 90"
-                + " percent, before another client can acquire the lock. INT, TERM and HUP are"
-                + " forwarded. The lock is released when all of the command's processes have"
-                + " exited.",
-            "The command's environment contains RALE_LOCK_NAME, RALE_LOCK_KEY,"
-                + " RALE_LOCK_LEASE and RALE_LOCK_TOKEN, the revision at which the lock was"
-                + " acquired (higher for each later holder).",
+                + " attached to a lease. The command has a session of its own. If the lease cannot"
+                + " be renewed, all processes of that session receive TERM after 70 percent of the"
+                + " TTL and KILL after 90 percent, before another client can acquire the lock. If"
+                + " ralectrl is killed, they receive KILL at once. A daemon that has left the"
+                + " session is left alone.",
+            "INT and TERM are forwarded to the session, and HUP to the command's process group."
+                + " The lock is released when that group has exited, or after a forwarded signal,"
+                + " when the whole session has.",
+            "The command inherits the caller's environment and descriptors. It also gets"
+                + " RALE_LOCK_NAME, RALE_LOCK_KEY, RALE_LOCK_LEASE and RALE_LOCK_TOKEN, the"
+                + " revision at which the lock was acquired (higher for each later holder).",
             "Exits with the command's exit code, with 128 + N if signal N terminated the"
                 + " command, or with a message and one of these codes:",
             "2    usage error; the command was not started (also for 121, 125, 126 and 127)",
@@ -87,6 +90,12 @@ final class LockCommand implements Subcommand {
     return exitCode;
   }
 
+  @Override
+  public int passesOn(List<String> words) {
+    int end = words.indexOf(END_OF_OPTIONS);
+    return end < 0 ? 0 : words.size() - end - 1;
+  }
+
   private static LockedRun.Plan plan(ParsedArguments arguments) throws Failure {
     int end = arguments.words().indexOf(END_OF_OPTIONS);
     if (end < 0) {
@@ -114,6 +123,10 @@ final class LockCommand implements Subcommand {
   /** Checks the command first, so that a typo does not cost a wait for the lock. */
   private static void requireExecutable(String command, Map<String, String> environment)
       throws Failure {
+    if ((command + environment.get("PATH")).indexOf('\uFFFD') >= 0) {
+      // Java can't name such a file. If it is missing, setsid exits with the same codes.
+      return;
+    }
     boolean exists = false;
     for (Path path : candidates(command, environment)) {
       if (Files.isRegularFile(path) && Files.isExecutable(path)) {

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rale.owner.Root;
+import org.rale.proc.Caller;
 import org.rale.protocol.JsonLine;
 import org.rale.ralectrl.client.Deadline;
 import org.rale.ralectrl.client.ServerAddress;
@@ -95,6 +96,7 @@ final class StartCommand implements Subcommand {
         new ProcessBuilder(raled.toString(), "--daemon", "--config", config)
             .redirectInput(new File("/dev/null"))
             .redirectError(Redirect.INHERIT);
+    Caller.restoreLocale(builder.environment());
     // The daemon has no use for this password, and would pass it on to its hooks.
     builder.environment().remove("RALE_API_KEY");
     try {

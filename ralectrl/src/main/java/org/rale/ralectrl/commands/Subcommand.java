@@ -29,6 +29,11 @@ public interface Subcommand {
     return ExitCode.DONE;
   }
 
+  /** Returns how many of the last words are meant for another program, and need not be text. */
+  default int passesOn(List<String> words) {
+    return 0;
+  }
+
   /** Replaces short options that only their value distinguishes from a global option. */
   default List<String> expandShortOptions(List<String> words) {
     return words;

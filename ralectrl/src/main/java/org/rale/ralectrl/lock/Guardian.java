@@ -3,9 +3,10 @@ package org.rale.ralectrl.lock;
 import java.io.IOException;
 import java.io.Writer;
 import java.nio.charset.StandardCharsets;
+import java.util.Set;
 
 /**
- * Sends signals to the command's process group, and kills the group if this program is killed.
+ * Sends signals to the command's process groups, and kills its session if this program is killed.
  *
  * <p>The guardian is a shell in a session of its own that reads from a pipe. Whatever ends this
  * program, the kernel then closes the pipe. The shell is started beforehand, so that no process has
@@ -17,20 +18,36 @@ import java.nio.charset.StandardCharsets;
  */
 final class Guardian implements AutoCloseable {
   /**
-   * The first line of input is the process group, and each further line a signal to send. The line
-   * "end" means that there is no process left to guard. If the input ends without it, this program
-   * is gone. The second kill is for a command that has not moved to its own group yet, and so is a
-   * single process.
+   * The first line of input is the session, and each further line a signal and a process group. The
+   * line "end" means that there is no process left to guard. If the input ends without it, this
+   * program is gone. The second kill is for a command that has not moved to its own session yet,
+   * and so is a single process.
+   *
+   * <p>No system call signals a session, so the script searches /proc until it finds no further
+   * group. It starts no process, because the command may have used up the limit. The name in a
+   * process's status may contain line ends and parentheses.
    */
   private static final String SCRIPT =
       """
       trap '' HUP INT TERM
-      read -r group || exit 0
-      while read -r signal; do
+      read -r session || exit 0
+      while read -r signal group; do
         [ "$signal" != end ] || exit 0
         kill -s "$signal" -- "-$group"
       done
-      kill -s KILL -- "-$group" || kill -s KILL "$group"
+      kill -s KILL -- "-$session" || kill -s KILL "$session"
+      killed=' ' before=
+      while [ "$killed" != "$before" ]; do
+        before=$killed
+        for file in /proc/[0-9]*/stat; do
+          status=
+          while read -r line; do status=$line; done <"$file"
+          set -- ${status##*) }
+          [ "$4" = "$session" ] || continue
+          kill -s KILL -- "-$3"
+          case $killed in *" $3 "*) ;; *) killed="$killed$3 " ;; esac
+        done
+      done
       """;
 
   private final Process shell;
@@ -46,6 +63,8 @@ final class Guardian implements AutoCloseable {
    */
   static Guardian start() throws IOException {
     ProcessBuilder builder = new ProcessBuilder("setsid", "--", "sh", "-c", SCRIPT);
+    // With bash as sh, exported functions and options would change what the script does.
+    builder.environment().keySet().retainAll(Set.of("PATH"));
     // The shell must not inherit the output streams: a process that reads the command's output to
     // its end would wait for the shell too.
     builder.redirectOutput(ProcessBuilder.Redirect.DISCARD);
@@ -53,18 +72,18 @@ final class Guardian implements AutoCloseable {
     return new Guardian(builder.start());
   }
 
-  /** Tells the shell which process group to guard. */
-  void watch(long group) throws IOException {
-    writeLine(Long.toString(group));
+  /** Tells the shell which session to guard. */
+  void watch(long session) throws IOException {
+    writeLine(Long.toString(session));
   }
 
   /**
-   * Sends a signal to the process group.
+   * Sends a signal to a process group.
    *
    * @param signal the name without "SIG"
    */
-  void send(String signal) throws IOException {
-    writeLine(signal);
+  void send(String signal, long group) throws IOException {
+    writeLine(signal + " " + group);
   }
 
   private void writeLine(String line) throws IOException {
@@ -72,7 +91,7 @@ final class Guardian implements AutoCloseable {
     pipe.flush();
   }
 
-  /** Ends the shell without killing the group. */
+  /** Ends the shell without killing the session. */
   @Override
   public void close() {
     try {

@@ -69,6 +69,7 @@ public final class LockedRun {
    * @throws Failure if the command was not started
    */
   public int run() throws Failure, IOException {
+    CommandStarter starter = prepare();
     try (SignalHandlers signals = new SignalHandlers()) {
       for (String name : SIGNALS.keySet()) {
         signals.on(name, () -> events.add(new LockEvent.Signalled(name)));
@@ -86,7 +87,7 @@ public final class LockedRun {
               this::noSignalWithin);
       Optional<Acquisition.Held> held = acquisition.acquire(plan.maxWait());
       if (held.isPresent() && noSignalWithin(Duration.ZERO)) {
-        return runCommand(held.get(), acquisition);
+        return runCommand(starter, held.get(), acquisition);
       }
       held.ifPresent(unwanted -> release(unwanted.lease()));
       return endedBySignal(events.poll());
@@ -114,13 +115,14 @@ public final class LockedRun {
     return ExitCode.SIGNAL_BASE + SIGNALS.getOrDefault(name, 0);
   }
 
-  private int runCommand(Acquisition.Held held, Acquisition acquisition) throws Failure {
+  private int runCommand(CommandStarter starter, Acquisition.Held held, Acquisition acquisition)
+      throws Failure {
     boolean commandGone = true;
     boolean wasHeld = true;
     @Nullable LeaseSchedule schedule = null;
     int exitCode = ExitCode.LOCK_LOST;
     try {
-      ProcessGroup command = startGuardian();
+      ProcessSession command = startGuardian(starter);
       commandGone = false;
       try {
         // Starting the guardian may have taken long, and then the lease must be renewed first.
@@ -155,7 +157,7 @@ public final class LockedRun {
     return exitCode;
   }
 
-  private int runCommand(Acquisition.Held held, LeaseSchedule schedule, ProcessGroup command)
+  private int runCommand(Acquisition.Held held, LeaseSchedule schedule, ProcessSession command)
       throws Failure {
     try (Supervisor supervisor =
         new Supervisor(store, held.lease(), schedule, events, this::warn)) {
@@ -190,15 +192,28 @@ public final class LockedRun {
     }
   }
 
-  private static ProcessGroup startGuardian() throws Failure {
+  private CommandStarter prepare() throws Failure {
     try {
-      return ProcessGroup.withGuardian();
+      return CommandStarter.of(plan.command(), this::warn);
+    } catch (IOException e) {
+      throw Failure.of(
+          ExitCode.LOCK_FAILED,
+          ErrorCode.INTERNAL,
+          "could not pass on an argument that is not text",
+          List.of(String.valueOf(e.getMessage())),
+          "Put the command into a script.");
+    }
+  }
+
+  private static ProcessSession startGuardian(CommandStarter starter) throws Failure {
+    try {
+      return ProcessSession.withGuardian(starter);
     } catch (IOException e) {
       throw notStarted(e);
     }
   }
 
-  private void start(ProcessGroup command, Acquisition.Held held) throws Failure {
+  private void start(ProcessSession command, Acquisition.Held held) throws Failure {
     Map<String, String> variables =
         Map.of(
             "RALE_LOCK_NAME", plan.name(),
@@ -206,7 +221,7 @@ public final class LockedRun {
             "RALE_LOCK_TOKEN", Long.toString(held.token()),
             "RALE_LOCK_LEASE", Long.toString(held.lease()));
     try {
-      command.start(plan.command(), variables, () -> events.add(new LockEvent.Ended()));
+      command.start(variables, () -> events.add(new LockEvent.Ended()));
     } catch (IOException e) {
       throw notStarted(e);
     }

@@ -20,6 +20,8 @@ final class Supervisor implements AutoCloseable {
   /** How often to check for processes that are left after the command's first one has ended. */
   private static final long CHECK_NANOS = 100_000_000;
 
+  private static final String SURVIVED = "sent KILL, but some of its processes remain";
+
   private final LockStore store;
   private final long lease;
   private final LeaseSchedule schedule;
@@ -63,27 +65,43 @@ final class Supervisor implements AutoCloseable {
   }
 
   /** Waits until no process of the command is left, and returns the program's exit code. */
-  int hold(ProcessGroup command) throws IOException {
-    while (!command.isGone()) {
+  int hold(ProcessSession command) throws IOException {
+    while (!hasEnded(command)) {
       LeaseSchedule.Step step = schedule.next(System.nanoTime());
       switch (step.action()) {
         case RENEW -> renewer.execute(this::renew);
-        case TERM -> command.send("TERM");
+        case TERM -> command.terminate();
         case KILL -> {
           boolean killed = command.kill();
-          return lost(killed ? "killed" : "sent KILL, but some of its processes remain");
+          return lost(killed ? "killed" : SURVIVED);
         }
         case WAIT -> await(step.atNanos(), command);
       }
     }
-    boolean termSent = schedule.isTerminating();
-    for (LockEvent event = events.poll(); event != null; event = events.poll()) {
-      handle(event, command);
-    }
     if (!schedule.isLost(System.nanoTime())) {
       return command.exitCode();
     }
-    return lost(termSent ? "terminated by TERM" : "not stopped in time, but exited by itself");
+    // Other process groups may have outlived the command's.
+    if (!command.kill()) {
+      return lost(SURVIVED);
+    }
+    return lost(
+        schedule.isTerminating()
+            ? "terminated by TERM"
+            : "not stopped in time, but exited by itself");
+  }
+
+  /** Returns whether the command has ended, taking into account all events up to its end. */
+  private boolean hasEnded(ProcessSession command) throws IOException {
+    if (!command.isGone()) {
+      return false;
+    }
+    boolean signalled = false;
+    for (LockEvent event = events.poll(); event != null; event = events.poll()) {
+      signalled |= event instanceof LockEvent.Signalled;
+      handle(event, command);
+    }
+    return !signalled || command.isGone();
   }
 
   /**
@@ -121,7 +139,7 @@ final class Supervisor implements AutoCloseable {
   }
 
   /** Waits until that time or the next event, and handles the event. */
-  private void await(long atNanos, ProcessGroup command) throws IOException {
+  private void await(long atNanos, ProcessSession command) throws IOException {
     long left = atNanos - System.nanoTime();
     LockEvent event = poll(command.hasEnded() ? Math.min(left, CHECK_NANOS) : left);
     if (event != null) {
@@ -129,9 +147,9 @@ final class Supervisor implements AutoCloseable {
     }
   }
 
-  private void handle(LockEvent event, ProcessGroup command) throws IOException {
+  private void handle(LockEvent event, ProcessSession command) throws IOException {
     if (event instanceof LockEvent.Signalled signalled) {
-      command.send(signalled.name());
+      command.forward(signalled.name());
     } else if (event instanceof LockEvent.Renewed renewed) {
       lastFailure = null;
       schedule.renewed(renewed.sentNanos());

@@ -7,8 +7,10 @@
  *       the command if that fails
  *   <li>{@link org.rale.ralectrl.lock.LeaseSchedule} calculates when to renew the lease, and when
  *       it is too late for that
- *   <li>{@link org.rale.ralectrl.lock.ProcessGroup} is the command with all processes that it
+ *   <li>{@link org.rale.ralectrl.lock.ProcessSession} is the command with all processes that it
  *       starts
+ *   <li>{@link org.rale.ralectrl.lock.CommandStarter} gives the command what this program was
+ *       given, if need be through {@link org.rale.ralectrl.lock.PosixSpawn}
  *   <li>{@link org.rale.ralectrl.lock.Guardian} sends them signals, and kills them if this program
  *       is killed
  * </ul>
@@ -18,8 +20,8 @@
  * handle signals report to the main thread through one queue of {@link
  * org.rale.ralectrl.lock.LockEvent}s.
  *
- * <p>LOCK uses a process group, because Java can signal only single processes. It releases the lock
- * only after seeing the command end.
+ * <p>LOCK signals process groups through a shell, because Java can signal only single processes. It
+ * releases the lock only after seeing the command end.
  */
 @NullMarked
 package org.rale.ralectrl.lock;

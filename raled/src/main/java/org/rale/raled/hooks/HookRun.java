@@ -9,6 +9,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import org.rale.proc.Caller;
+import org.rale.proc.JavaOptions;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -47,7 +49,11 @@ final class HookRun {
    */
   static HookRun start(String name, String command, Map<String, String> variables)
       throws IOException {
-    ProcessBuilder builder = new ProcessBuilder("/bin/sh", "-c", command);
+    List<String> words = new ArrayList<>(Caller.hookPrefix());
+    words.addAll(List.of("/bin/sh", "-c", command));
+    ProcessBuilder builder = new ProcessBuilder(words);
+    Caller.restoreLocale(builder.environment());
+    JavaOptions.removeDaemonsOwn(builder.environment());
     builder.environment().putAll(variables);
     // A hook's output is logged, so it must not see the secret.
     builder.environment().remove("RALE_SHARED_SECRET");

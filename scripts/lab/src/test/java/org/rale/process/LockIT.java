@@ -15,6 +15,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.rale.proc.ProcessStatus;
 
 /** LOCK with real nodes, real commands and real signals. */
 @Timeout(value = 400, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -130,6 +133,83 @@ class LockIT {
             "for p in $(cat pid child); do kill -0 $p && echo $p; done >left; exit 0");
     assertThat(next.waitFor()).as(read("err")).isZero();
     assertThat(read("left")).isEmpty();
+  }
+
+  /**
+   * Writes a step that timeout runs in a process group of its own. It records its signals, outlasts
+   * them, and ends when there is a file "go". Its name is hard to parse in /proc.
+   */
+  private String step() throws IOException {
+    Files.createSymbolicLink(file("a) S\n1 1 1"), Path.of("/bin/sh"));
+    Files.writeString(
+        file("step"),
+        """
+        for name in HUP INT TERM; do trap "echo >got$name" $name; done
+        echo $$ >step.pid
+        until [ -e go ]; do sleep 0.05; done
+        """);
+    return "timeout 300 ./a\\)* step";
+  }
+
+  private boolean stepRuns() throws IOException {
+    return ProcessStatus.read(Long.parseLong(read("step.pid").strip())).alive();
+  }
+
+  @Test
+  void killedHolderEndsItsWholeSessionButNoDaemon() throws Exception {
+    Process holder =
+        lock(
+            LONG_TTL,
+            "setsid sh -c 'echo $$ >daemon; exec sleep 300' & %s; exit".formatted(step()));
+    awaitFile("step.pid");
+    awaitFile("daemon");
+    ProcessHandle daemon = ProcessHandle.of(Long.parseLong(read("daemon").strip())).orElseThrow();
+    try {
+      Signal.send("KILL", holder.pid());
+      Until.holds("the step has ended", () -> !stepRuns());
+      assertThat(ProcessStatus.read(daemon.pid()).alive()).isTrue();
+    } finally {
+      daemon.destroy();
+    }
+  }
+
+  @Test
+  void lostLockTerminatesAndThenKillsStepInAnotherProcessGroup() throws Exception {
+    Process holder = lock("--ttl 6", step() + "; exit");
+    awaitFile("step.pid");
+    node.signal("STOP");
+    assertThat(holder.waitFor()).isEqualTo(122);
+    assertThat(stepRuns()).isFalse();
+    assertThat(file("gotTERM")).exists();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"TERM, true", "INT, true", "HUP, false"})
+  void afterForwardedSignalLockLastsUntilSessionHasEnded(String name, boolean reachesStep)
+      throws Exception {
+    Process holder =
+        lock(LONG_TTL, "trap 'exit 5' %s; echo $$ >pid; %s & wait".formatted(name, step()));
+    awaitFile("step.pid");
+    Signal.send(name, holder.pid());
+    Until.holds("the command has exited", () -> !runs(read("pid")));
+    if (reachesStep) {
+      awaitFile("got" + name);
+    }
+    assertThat(Cli.to(node, "LOCK", "job", "--", "true").exitCode()).isEqualTo(121);
+    assertThat(stepRuns()).isTrue();
+    Files.writeString(file("go"), "");
+    assertThat(holder.waitFor()).isEqualTo(5);
+    assertThat(Files.exists(file("got" + name))).isEqualTo(reachesStep);
+  }
+
+  @Test
+  void stepInAnotherProcessGroupSurvivesNormalEnd() throws Exception {
+    Process holder = lock(LONG_TTL, step() + " & until [ -s step.pid ]; do sleep 0.05; done");
+    assertThat(holder.waitFor()).isZero();
+    assertThat(Cli.to(node, "LOCK", "job", "--", "true").exitCode()).isZero();
+    assertThat(stepRuns()).isTrue();
+    Files.writeString(file("go"), "");
+    Until.holds("the step has ended", () -> !stepRuns());
   }
 
   /** The command ignores SIGTERM, and records when it last ran. */

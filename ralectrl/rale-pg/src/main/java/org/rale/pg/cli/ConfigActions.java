@@ -30,6 +30,7 @@ import org.rale.postgres.ClusterState;
 import org.rale.postgres.ConfigurationReport;
 import org.rale.postgres.SharedConfiguration;
 import org.rale.postgres.Text;
+import org.rale.proc.Caller;
 import org.rale.ralectrl.config.ConfigFile;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.syntax.Option;
@@ -360,12 +361,12 @@ final class ConfigActions {
       Path file = Files.createTempFile("rale-pg-", ".conf");
       Files.writeString(file, ConfigurationText.format(base));
       edited = file;
-      Process editor =
+      ProcessBuilder editor =
           new ProcessBuilder(
                   "sh", "-c", "exec ${VISUAL:-${EDITOR:-vi}} \"$1\"", "sh", file.toString())
-              .inheritIO()
-              .start();
-      if (editor.waitFor() != 0) {
+              .inheritIO();
+      Caller.restoreLocale(editor.environment());
+      if (editor.start().waitFor() != 0) {
         throw Failure.failed(
             "the editor has failed, so nothing was changed", "Set EDITOR to choose another.");
       }

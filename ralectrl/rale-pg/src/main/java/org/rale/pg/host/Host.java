@@ -11,6 +11,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.config.Settings;
 import org.rale.postgres.Address;
+import org.rale.proc.JavaOptions;
 import org.slf4j.Logger;
 
 /** The local installation of PostgreSQL, with the agent's settings and log. It is thread-safe. */
@@ -156,6 +157,7 @@ public final class Host {
   /** Prepares a process that runs commands of the user, and writes to the agent's log. */
   public ProcessBuilder userProcess(List<String> command) {
     ProcessBuilder builder = process(command);
+    JavaOptions.removeDaemonsOwn(builder.environment());
     builder.environment().put("RALE_PG_NODE", settings.node());
     builder.environment().put("RALE_PG_CLUSTER", settings.cluster());
     return builder.redirectOutput(ProcessBuilder.Redirect.INHERIT).redirectErrorStream(true);

@@ -12,6 +12,7 @@ import org.rale.pg.config.Settings;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.Processes;
+import org.rale.proc.Caller;
 
 /**
  * The agent's side of the caretaker, a process that keeps the lock and answers health checks while
@@ -60,6 +61,7 @@ public final class CaretakerProcess {
   private static boolean launch(Host host, Path launcher) {
     String file = host.settings().file().toString();
     ProcessBuilder builder = host.process(List.of(launcher.toString(), "--config", file, VERB));
+    Caller.restoreLocale(builder.environment());
     // An option that opens a port, as for JMX, would keep the next agent from starting.
     builder.environment().remove("RALE_PG_JAVA_OPTS");
     try {

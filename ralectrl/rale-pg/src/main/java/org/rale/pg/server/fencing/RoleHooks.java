@@ -8,6 +8,7 @@ import java.util.function.IntConsumer;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.Processes;
+import org.rale.proc.Caller;
 
 /** Runs on_promote and on_demote in the background, for at most ten seconds. It is thread-safe. */
 public final class RoleHooks {
@@ -73,13 +74,23 @@ public final class RoleHooks {
                 && !Guard.isGuard(host.settings(), guards));
   }
 
+  /** Returns the words that start a hook's shell with what the agent was given. */
+  static List<String> shell() {
+    String locale = Caller.locale();
+    List<String> words = new ArrayList<>(Caller.hookPrefix());
+    words.addAll(List.of("env", locale == null ? "-uLC_ALL" : "LC_ALL=" + locale, "sh"));
+    return words;
+  }
+
   private void run(String name, String command, IntConsumer ended) {
     if (command.isEmpty()) {
       return;
     }
     running.removeIf(process -> !process.isAlive());
-    ProcessBuilder builder =
-        host.userProcess(List.of("setsid", "timeout", "-k", "1", "10", "sh", "-c", command));
+    List<String> words = new ArrayList<>(List.of("setsid", "timeout", "-k", "1", "10"));
+    words.addAll(shell());
+    words.addAll(List.of("-c", command));
+    ProcessBuilder builder = host.userProcess(words);
     builder.environment().put("RALE_PG_TOKEN", Long.toString(token));
     try {
       Process process = builder.start();

@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -131,6 +132,18 @@ class RestoreScriptTest {
     write("restore_command", "no-such-program %f %p");
     assertThat(restore(SEGMENT)).isEqualTo(1);
     assertThat(root.resolve("restore-fatal")).doesNotExist();
+  }
+
+  @Test
+  void commandInheritsVariablesWhoseNamesTheScriptUses() throws Exception {
+    write("restore_command", "echo $state $target $command $entry >%p");
+    ProcessBuilder script =
+        new ProcessBuilder(
+            "bash", GuardScriptTest.SCRIPTS + "/restore", root.toString(), SEGMENT, "target", "p");
+    script.environment().putAll(Map.of("state", "a", "target", "b", "command", "c", "entry", "d"));
+
+    assertThat(script.directory(root.toFile()).start().waitFor()).isZero();
+    assertThat(root.resolve("target")).hasContent("a b c d");
   }
 
   private int restore(String file, String... options) throws Exception {

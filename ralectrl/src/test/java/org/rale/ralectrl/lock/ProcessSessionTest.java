@@ -15,14 +15,17 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Detecting and killing the remaining processes of a command. */
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-class ProcessGroupTest {
+class ProcessSessionTest {
   @TempDir Path home;
   private final CountDownLatch ended = new CountDownLatch(1);
 
-  private ProcessGroup begun(String script) throws IOException {
-    ProcessGroup group = ProcessGroup.withGuardian();
-    group.start(
-        List.of("sh", "-c", script), Map.of("HOME_OF_TEST", home.toString()), ended::countDown);
+  private static ProcessSession prepared(String... command) throws IOException {
+    return ProcessSession.withGuardian(CommandStarter.of(List.of(command), warning -> {}));
+  }
+
+  private ProcessSession begun(String script) throws IOException {
+    ProcessSession group = prepared("sh", "-c", script);
+    group.start(Map.of("HOME_OF_TEST", home.toString()), ended::countDown);
     return group;
   }
 
@@ -37,7 +40,7 @@ class ProcessGroupTest {
             [ $n -gt 0 ] || { echo >"$HOME_OF_TEST/done"; exit 0; }
             sh "$0" $((n - 1)) & exit 0
             """);
-    ProcessGroup group = begun("exec sh '" + script + "' 500");
+    ProcessSession group = begun("exec sh '" + script + "' 500");
     ended.await();
     while (!group.isGone()) {
       Thread.onSpinWait();
@@ -48,7 +51,7 @@ class ProcessGroupTest {
 
   @Test
   void endKillsRemainingChildren() throws Exception {
-    ProcessGroup group =
+    ProcessSession group =
         begun("trap '' TERM HUP INT; sleep 1000 & echo $! >\"$HOME_OF_TEST/pid\"; exit 4");
     ended.await();
     assertThat(group.exitCode()).isEqualTo(4);
@@ -61,9 +64,9 @@ class ProcessGroupTest {
 
   @Test
   void groupThatFailedToStartIsGone() throws Exception {
-    ProcessGroup group = ProcessGroup.withGuardian();
+    ProcessSession group = prepared("a\0b");
     assertThat(group.isGone()).isTrue();
-    assertThatThrownBy(() -> group.start(List.of("a\0b"), Map.of(), ended::countDown))
+    assertThatThrownBy(() -> group.start(Map.of(), ended::countDown))
         .isInstanceOf(IOException.class);
     assertThat(group.isGone()).isTrue();
     assertThat(group.end()).isTrue();

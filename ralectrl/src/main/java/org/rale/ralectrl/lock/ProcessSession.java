@@ -9,9 +9,10 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -22,10 +23,11 @@ import org.rale.ralectrl.os.Subprocess;
  * The command and all processes that it starts.
  *
  * <p>They have a session, and so a process group, of their own. A process that starts another
- * session, as daemons do, leaves the group. The command inherits the streams of this program, but
- * has no controlling terminal: it can read from and write to a terminal, but has no job control.
+ * session, as daemons do, is left alone. One that only starts another group, as timeout does, may
+ * outlive a command that ends by itself, but not one that was sent a signal. The command has no
+ * controlling terminal: it can read from and write to a terminal, but has no job control.
  */
-final class ProcessGroup {
+final class ProcessSession {
   private static final Path PROC = Path.of("/proc");
   private static final String FORKS = "processes ";
   private static final long PAUSE_NANOS = 5_000_000;
@@ -36,7 +38,14 @@ final class ProcessGroup {
   /** How often to read /proc before asking the kernel. */
   private static final int MAX_SEARCHES = 3;
 
+  private final CommandStarter starter;
   private final Guardian guardian;
+
+  /** Whether the command was sent a signal. From then on, all groups of the session count. */
+  private boolean signalled;
+
+  /** The process groups that the last successful search has found. */
+  private Set<Long> lastGroups = Set.of();
 
   /** Whether any process of the command may exist. */
   private boolean mayExist;
@@ -44,36 +53,29 @@ final class ProcessGroup {
   /** The command's first process; null if it was not started, or if the start failed halfway. */
   private @Nullable Process first;
 
-  private ProcessGroup(Guardian guardian) {
+  private ProcessSession(CommandStarter starter, Guardian guardian) {
+    this.starter = starter;
     this.guardian = guardian;
   }
 
   /** Starts the guardian, which takes time, but not the command yet. */
-  static ProcessGroup withGuardian() throws IOException {
-    return new ProcessGroup(Guardian.start());
+  static ProcessSession withGuardian(CommandStarter starter) throws IOException {
+    return new ProcessSession(starter, Guardian.start());
   }
 
   /**
-   * Starts the command with the streams of this program. The caller must call {@link #end}
-   * afterwards, even if this fails.
+   * Starts the command. The caller must call {@link #end} afterwards, even if this fails.
    *
-   * @param variables added to the environment of this program
+   * @param variables added to the caller's environment
    * @param ended called by another thread when the first process has ended
    * @throws IOException if the command was not started, or the guardian is gone
    */
-  void start(List<String> command, Map<String, String> variables, Runnable ended)
-      throws IOException {
-    // The new process does not lead a process group yet, so setsid does not fork: the pid of this
-    // process is that of the command, and the id of its group.
-    List<String> words = new ArrayList<>(List.of("setsid", "--"));
-    words.addAll(command);
-    ProcessBuilder builder = new ProcessBuilder(words).inheritIO();
-    builder.environment().putAll(variables);
+  void start(Map<String, String> variables, Runnable ended) throws IOException {
     // If Java runs out of memory during the start, the process may exist without a Process object.
     mayExist = true;
     Process process;
     try {
-      process = builder.start();
+      process = starter.start(variables);
     } catch (IOException e) {
       mayExist = false;
       throw e;
@@ -104,12 +106,12 @@ final class ProcessGroup {
   }
 
   /**
-   * Returns whether no process of the group is left.
+   * Returns whether no process that counts is left.
    *
    * <ol>
-   *   <li>It searches /proc for processes of the group. This takes time: a process can start
-   *       another one where the search has already passed, and end before the search reaches it. So
-   *       an empty result counts only if no process was started meanwhile on the whole machine.
+   *   <li>It searches /proc for such processes. This takes time: a process can start another one
+   *       where the search has already passed, and end before the search reaches it. So an empty
+   *       result counts only if no process was started meanwhile on the whole machine.
    *   <li>Otherwise, and if there is no /proc, it asks the kernel. That answer is about a single
    *       moment, but includes zombies.
    * </ol>
@@ -121,14 +123,17 @@ final class ProcessGroup {
     }
     for (int search = 0; search < MAX_SEARCHES; search++) {
       long forks = forks();
-      if (!members().isEmpty()) {
+      Map<Long, Long> members = members();
+      if (!members.isEmpty()) {
+        lastGroups = Set.copyOf(members.values());
         return false;
       }
       if (forks > 0 && forks == forks()) {
         return true;
       }
     }
-    return !isKnownToKernel(process.pid());
+    return !isKnownToKernel(process.pid())
+        && lastGroups.stream().noneMatch(group -> group != process.pid() && isKnownToKernel(group));
   }
 
   /**
@@ -172,40 +177,70 @@ final class ProcessGroup {
   }
 
   /**
-   * Sends a signal to all processes of the group.
+   * Sends HUP to the command's process group, and any other signal to all groups of the session.
    *
    * @param name the signal without "SIG"
    */
-  void send(String name) throws IOException {
+  void forward(String name) throws IOException {
+    if (first == null) {
+      return;
+    }
+    signalled = true;
+    Set<Long> groups = new HashSet<>(Set.of(first.pid()));
+    if (!name.equals("HUP")) {
+      // The search comes first, or it would find what the command starts in order to clean up.
+      groups.addAll(members().values());
+    }
+    send(name, groups);
+  }
+
+  /** Sends TERM to the session. Time is short, so the command does not wait for the search. */
+  void terminate() throws IOException {
+    if (first == null) {
+      return;
+    }
+    signalled = true;
+    long leader = first.pid();
+    send("TERM", Set.of(leader));
+    Set<Long> others = new HashSet<>(members().values());
+    others.remove(leader);
+    send("TERM", others);
+  }
+
+  private void send(String name, Set<Long> groups) throws IOException {
     try {
-      guardian.send(name);
+      for (long group : groups) {
+        guardian.send(name, group);
+      }
     } catch (IOException e) {
       // The guardian was killed. Java itself can only send TERM.
-      for (long pid : members()) {
+      Map<Long, Long> members = members();
+      members.values().retainAll(groups);
+      for (long pid : members.keySet()) {
         ProcessHandle.of(pid).ifPresent(ProcessHandle::destroy);
       }
     }
   }
 
   /**
-   * Sends KILL to all processes of the group, and waits until none is left. Returns false if there
-   * still is one after five seconds.
+   * Sends KILL to all processes of the session, and waits until none is left. Returns false if
+   * there still is one after five seconds.
    */
   boolean kill() throws IOException {
     long start = System.nanoTime();
-    try {
-      guardian.send("KILL");
-    } catch (IOException e) {
-      // The guardian was killed. The loop below kills the processes one by one.
-      if (first != null) {
-        first.destroyForcibly();
-      }
+    signalled = true;
+    if (first != null) {
+      killGroup(first.pid());
+      first.destroyForcibly();
     }
     while (!isGone()) {
       if (System.nanoTime() - start > KILL_TIMEOUT_NANOS) {
         return false;
       }
-      for (long pid : members()) {
+      Map<Long, Long> members = members();
+      // Unlike a signal to each process, one to the group can't miss a new child.
+      Set.copyOf(members.values()).forEach(this::killGroup);
+      for (long pid : members.keySet()) {
         ProcessHandle.of(pid).ifPresent(ProcessHandle::destroyForcibly);
       }
       LockSupport.parkNanos(PAUSE_NANOS);
@@ -213,23 +248,34 @@ final class ProcessGroup {
     return true;
   }
 
-  /** Returns the pids of the group's processes, without zombies. Without /proc there are none. */
-  private List<Long> members() throws IOException {
-    List<Long> members = new ArrayList<>();
+  private void killGroup(long group) {
+    try {
+      guardian.send("KILL", group);
+    } catch (IOException e) {
+      // The guardian was killed. The caller also kills the processes one by one.
+    }
+  }
+
+  /**
+   * Returns the process group of each process that counts, by its pid. Zombies are left out.
+   * Without /proc there are none.
+   */
+  private Map<Long, Long> members() throws IOException {
+    Map<Long, Long> members = new HashMap<>();
     if (first == null) {
       return members;
     }
-    long group = first.pid();
+    long leader = first.pid();
     try (DirectoryStream<Path> processes = Files.newDirectoryStream(PROC, "[0-9]*")) {
       for (Path process : processes) {
         long pid = Long.parseLong(process.getFileName().toString());
         ProcessStatus status = ProcessStatus.read(pid);
-        if (status.alive() && status.group() == group) {
-          members.add(pid);
+        if (status.alive() && (signalled ? status.session() : status.group()) == leader) {
+          members.put(pid, status.group());
         }
       }
     } catch (NoSuchFileException | NotDirectoryException e) {
-      return List.of();
+      return members;
     } catch (DirectoryIteratorException e) {
       throw e.getCause();
     }
@@ -237,8 +283,8 @@ final class ProcessGroup {
   }
 
   /**
-   * Kills the group's remaining processes, and returns whether all are gone. If that is unknown,
-   * the guardian stays, and kills the group again when this program exits.
+   * Kills the session unless the command is gone, and returns whether it is. If that is unknown,
+   * the guardian stays, and kills the session again when this program exits.
    */
   boolean end() {
     boolean gone = !mayExist;
