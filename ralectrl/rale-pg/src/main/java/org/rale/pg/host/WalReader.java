@@ -47,7 +47,10 @@ public final class WalReader {
   /** VAR_OID_PREFETCH: how many OIDs one record reserves. */
   private static final int OID_BATCH = 8192;
 
-  /** Enough for a whole XLOG_NEXTOID with all optional headers. */
+  /** CheckPoint.nextOid, behind the header of the record and that of its data. */
+  private static final int CHECKPOINT_NEXT_OID_UNTIL_18 = RECORD_HEADER + 2 + 32;
+
+  /** Enough for that field, and for a whole XLOG_NEXTOID with all optional headers. */
   private static final int KEPT_BYTES = 64;
 
   private static final long STEP_BYTES = 16 << 20;
@@ -232,8 +235,11 @@ public final class WalReader {
       nextOid = Integer.toUnsignedLong(header.getInt(header.position() - Integer.BYTES));
       firstReservedOid = OptionalLong.of(firstReservedOid.orElse(beforeBatch(nextOid)));
     } else if (type == XLOG_CHECKPOINT_SHUTDOWN && start != control.checkpoint()) {
-      // It gives back the unused OIDs. Where it has their number depends on the version.
-      nextOid = beforeBatch(nextOid);
+      // It gives back the unused OIDs. The layout of later versions differs.
+      nextOid =
+          isAfterVersion18()
+              ? beforeBatch(nextOid)
+              : Integer.toUnsignedLong(header.getInt(CHECKPOINT_NEXT_OID_UNTIL_18));
     }
     lastRecord = start;
     end = position + Math.floorMod(-position, type == XLOG_SWITCH ? segments.size() : Long.BYTES);
@@ -246,7 +252,11 @@ public final class WalReader {
 
   /** PostgreSQL 19 has moved it to a bit that earlier versions set on almost every page. */
   private int overwriteFlag() {
-    return page.getChar(PAGE_MAGIC) > MAGIC_OF_18 ? OVERWRITES_RECORD : OVERWRITES_RECORD_UNTIL_18;
+    return isAfterVersion18() ? OVERWRITES_RECORD : OVERWRITES_RECORD_UNTIL_18;
+  }
+
+  private boolean isAfterVersion18() {
+    return page.getChar(PAGE_MAGIC) > MAGIC_OF_18;
   }
 
   /** Returns false if the page is zero, or left over from the file's earlier use. */

@@ -15,6 +15,8 @@ import org.rale.pg.host.OidRange;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Processes;
 import org.rale.pg.host.Runner;
+import org.rale.pg.host.WalDirectory;
+import org.rale.pg.host.WalReader;
 import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Job;
@@ -223,6 +225,30 @@ final class StrayFilesJobIT {
 
     server.follow(primary);
     assertThat(server.value("select amount from balances")).isEqualTo("0");
+  }
+
+  /** Its last restart point has the OIDs that were reserved before its predecessor's shutdown. */
+  @Test
+  void p16OidsThatAShutdownGaveBackAreReusable(TestCluster cluster) throws Exception {
+    TestServer first = cluster.primary(Layout.PLAIN, BUFFERS);
+    first.sql(ACCOUNTS);
+    TestServer server = cluster.standbyOf(first);
+    TestServer primary = cluster.standbyOf(first);
+    suspend(server, "checkpointer");
+    first.stop();
+    primary.poll(new Command.Follow(server.address()));
+    server.promoteWithoutCheckpoint(2);
+    crashDuring(REWRITE, server, primary);
+    primary.promote(3);
+    Path stray = server.data().file(createPayments(primary, server));
+    long next = Long.parseLong(Disk.name(stray));
+
+    WalReader reader =
+        new WalReader(new WalDirectory(server.data().file("pg_wal")), server.data().control(), 2);
+    reader.readToEnd(() -> false);
+
+    assertThat(reader.nextOid()).isBetween(server.host().version() <= 18 ? next : 0, next);
+    assertThat(server.inspect(primary).endsAtFork()).isFalse();
   }
 
   @Test
