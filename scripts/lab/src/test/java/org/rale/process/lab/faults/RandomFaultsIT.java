@@ -140,7 +140,9 @@ class RandomFaultsIT {
                   && log.count("need to copy") > log.count("rewound to the primary");
           boolean keptCommits =
               !cluster.spec().isSynchronous() && log.count("its data are kept") > 0;
-          assertThat(halfRewound || keptCommits ? 0 : log.count("cloned from"))
+          // Only a clone can then remove what a crash has left ahead of the WAL.
+          boolean unrewindable = log.count("no rewind required") > 0;
+          assertThat(halfRewound || keptCommits || unrewindable ? 0 : log.count("cloned from"))
               .as("needless clones of " + server)
               .isZero();
         });
