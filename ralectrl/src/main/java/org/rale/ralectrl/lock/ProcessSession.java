@@ -194,19 +194,6 @@ final class ProcessSession {
     send(name, groups);
   }
 
-  /** Sends TERM to the session. Time is short, so the command does not wait for the search. */
-  void terminate() throws IOException {
-    if (first == null) {
-      return;
-    }
-    signalled = true;
-    long leader = first.pid();
-    send("TERM", Set.of(leader));
-    Set<Long> others = new HashSet<>(members().values());
-    others.remove(leader);
-    send("TERM", others);
-  }
-
   private void send(String name, Set<Long> groups) throws IOException {
     try {
       for (long group : groups) {

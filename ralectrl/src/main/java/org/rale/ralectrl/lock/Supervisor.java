@@ -70,7 +70,7 @@ final class Supervisor implements AutoCloseable {
       LeaseSchedule.Step step = schedule.next(System.nanoTime());
       switch (step.action()) {
         case RENEW -> renewer.execute(this::renew);
-        case TERM -> command.terminate();
+        case TERM -> command.forward("TERM");
         case KILL -> {
           boolean killed = command.kill();
           return lost(killed ? "killed" : SURVIVED);

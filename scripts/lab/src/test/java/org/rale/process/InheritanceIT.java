@@ -85,7 +85,7 @@ class InheritanceIT {
       """
       eval "fail() { echo $(printf %0100000d 0); }"
       export -f fail
-      set -o pipefail
+      set -o pipefail -o errexit
       export SHELLOPTS
       """;
 
