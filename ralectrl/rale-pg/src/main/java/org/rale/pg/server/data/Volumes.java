@@ -73,13 +73,26 @@ public final class Volumes {
             throw e;
           }
         });
+    for (Path location : mappedTablespaces(directory)) {
+      byDevice.putIfAbsent(Files.getAttribute(location, "unix:dev"), location);
+    }
     return List.copyOf(byDevice.values());
+  }
+
+  /** A backup in tar format has no links. PostgreSQL makes them from this file when it starts. */
+  private static List<Path> mappedTablespaces(Path directory) {
+    return Disk.read(directory.resolve("tablespace_map"))
+        .lines()
+        .filter(line -> line.matches("[0-9]+ /[^\\x00]*"))
+        .map(line -> Path.of(line.split(" ", 2)[1].replace("\\\\", "\\")))
+        .filter(Files::isDirectory)
+        .toList();
   }
 
   /** A link of the user's may lead to a tree of any size, such as that of the backups. */
   private static boolean isForeign(Path relative) {
     String top = Disk.name(relative.getName(0));
-    return top.equals("pg_tblspc") && relative.getNameCount() == 3
+    return (top.equals("pg_tblspc") && relative.getNameCount() == 3)
         ? !DataLayout.isTablespace(relative)
         : !top.matches("|base|global|pg_.*");
   }
