@@ -246,7 +246,8 @@ public final class WalReader {
     return true;
   }
 
-  private static long beforeBatch(long oid) {
+  /** Returns the first of the OIDs that one record reserves, given the OID after them. */
+  public static long beforeBatch(long oid) {
     return Integer.toUnsignedLong((int) oid - OID_BATCH);
   }
 

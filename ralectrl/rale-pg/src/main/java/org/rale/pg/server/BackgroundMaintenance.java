@@ -219,9 +219,11 @@ final class BackgroundMaintenance {
   void passStrayFiles(Server server, Data data) {
     // The postmaster recovers from the crash of a backend by itself.
     int seen = server instanceof Server.Running run ? run.vitals().crashes() : 0;
-    if (data.role() == Data.Role.STANDBY) {
+    if (data.role() == Data.Role.STANDBY && !data.equals(Data.NONE)) {
       skipped = null;
-    } else if (data.crashed() || (crashes < 0 ? host.data().hasCrashMark() : seen > crashes)) {
+    } else if (data.crashed()
+        || seen > Math.max(0, crashes)
+        || (crashes < 0 && host.data().hasCrashMark())) {
       skipped = new AtomicBoolean();
       skipInterval.reset();
     }

@@ -5,7 +5,6 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.HashSet;
 import java.util.HexFormat;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.rale.pg.host.Host;
@@ -26,57 +25,57 @@ final class CopiedDatabases {
 
   private final Host host;
   private final Source primary;
+  private final Position fork;
 
-  CopiedDatabases(Host host, Source primary) {
-    this.host = host;
-    this.primary = primary;
-  }
+  // What the local server has had in common with the primary.
+  private final Set<String> homes = new HashSet<>();
+  private final Set<Long> databases = new HashSet<>();
+  private final Set<Long> tables = new HashSet<>();
 
   /**
-   * Returns the directory of such a database, if it was moved or has tables of its template.
+   * Reads the local files, which must not have been rewound yet.
    *
-   * @param replaced the numbers that may stand for other objects here than on the primary
+   * @param reused the numbers that may stand for other objects here than on the primary
    */
-  Optional<String> find(Position fork, OidRange replaced) throws IOException, OperationException {
+  CopiedDatabases(Host host, Source primary, Position fork, OidRange reused) throws IOException {
+    this.host = host;
+    this.primary = primary;
+    this.fork = fork;
     RelationFiles own = RelationFiles.of(host.data());
-    Set<String> directories = new HashSet<>();
-    Set<Long> databases = new HashSet<>();
-    Set<Long> tables = new HashSet<>();
     for (String directory : own.directories().keySet()) {
+      boolean home = own.isHomeOfDatabase(directory);
       for (RelationFiles.File file : own.in(directory)) {
-        if (file.isIn(replaced)) {
-          continue;
-        }
-        if (isCatalog(file)) {
-          directories.add(directory);
+        if (home && file.parents().stream().noneMatch(reused::contains)) {
+          homes.add(directory);
           databases.add(file.database());
-        } else {
+        }
+        if (file.number() >= OidRange.FIRST_NORMAL && !file.isIn(reused)) {
           tables.add(file.number());
         }
       }
     }
+  }
+
+  /** Returns the directory of such a database, if it was moved or has tables of its template. */
+  Optional<String> find() throws IOException, OperationException {
     RelationFiles theirs = RelationFiles.of(primary, host.version());
     for (String directory : theirs.directories().keySet()) {
-      List<RelationFiles.File> files = theirs.in(directory);
-      if (!directories.contains(directory)
-          && files.stream().anyMatch(CopiedDatabases::isCatalog)
-          && files.stream()
-              .anyMatch(
-                  file -> databases.contains(file.database()) || tables.contains(file.number()))
-          && !wasWrittenAfter(fork, directory)) {
+      if (!homes.contains(directory)
+          && theirs.isHomeOfDatabase(directory)
+          && theirs.in(directory).stream().anyMatch(this::hasLocalOrigin)
+          && !wasWrittenAfterFork(directory)) {
         return Optional.of(directory);
       }
     }
     return Optional.empty();
   }
 
-  private static boolean isCatalog(RelationFiles.File file) {
-    return file.number() < OidRange.FIRST_NORMAL;
+  private boolean hasLocalOrigin(RelationFiles.File file) {
+    return databases.contains(file.database()) || tables.contains(file.number());
   }
 
   /** The strategy WAL_LOG gives each page a new LSN, and needs no local files. */
-  private boolean wasWrittenAfter(Position fork, String directory)
-      throws IOException, OperationException {
+  private boolean wasWrittenAfterFork(String directory) throws IOException, OperationException {
     String header =
         primary.value(
             "encode(pg_read_binary_file(%s, 0, 8, true), 'hex')"

@@ -50,7 +50,8 @@ record RelationFiles(Map<String, List<String>> directories) {
         select string_agg(line, ',') from (
           select path from spaces union all
           select concat_ws(' ', path,
-              (select string_agg(f, ' ') from pg_ls_dir(path, true, false) f where f ~ '^%s$'))
+              (select string_agg(f, ' ') from pg_ls_dir(path, true, false) f
+                where f ~ '^%s$' or f = 'PG_VERSION'))
             from databases) lines(line))
       """;
 
@@ -139,6 +140,11 @@ record RelationFiles(Map<String, List<String>> directories) {
       }
     }
     return files;
+  }
+
+  /** Returns whether a directory has a database's catalogs, and not only some of its tables. */
+  boolean isHomeOfDatabase(String directory) {
+    return directories.getOrDefault(directory, List.of()).contains("PG_VERSION");
   }
 
   /** Returns the OIDs of the tablespaces. */

@@ -67,8 +67,7 @@ public final class Rewind {
       throws IOException, OperationException {
     DataDirectory data = host.data();
     if (data.has(Sibling.INCOMPLETE)) {
-      return new Job.Result.Failed(
-          "an earlier pg_rewind was interrupted: this server must be cloned");
+      return needsClone("an earlier pg_rewind was interrupted");
     }
     Source.Facts primary = source.inspectForCopy();
     UnmanagedFiles unmanagedFiles = new UnmanagedFiles(data.path());
@@ -91,9 +90,16 @@ public final class Rewind {
       return recovery;
     }
     boolean wasPrimary = data.wasWritten(data.control());
-    Optional<String> obstacle = examineFiles(wasPrimary);
+    StrayFiles stray = new StrayFiles(host);
+    Optional<OidRange> reused = stray.assignedAfter(job.fork(), runner::cancelled);
+    if (reused.isEmpty()) {
+      return needsClone("some of the WAL after the fork is missing");
+    }
+    doubtfulFiles.addAll(stray.numbered(reused.get()));
+    CopiedDatabases copies = new CopiedDatabases(host, source, job.fork(), reused.get());
+    Optional<String> obstacle = obstacle(copies);
     if (obstacle.isPresent()) {
-      return new Job.Result.Failed(obstacle.get() + ": this server must be cloned");
+      return needsClone(obstacle.get());
     }
     Runner.Output output;
     try {
@@ -128,8 +134,12 @@ public final class Rewind {
     }
     String missing = data.layout().missingPart();
     if (!missing.isEmpty()) {
-      return new Job.Result.Failed(
-          "after pg_rewind, " + missing + " is missing: this server must be cloned");
+      return needsClone("after pg_rewind, " + missing + " is missing");
+    }
+    // The primary has gone on working meanwhile.
+    obstacle = obstacle(copies);
+    if (obstacle.isPresent()) {
+      return needsClone(obstacle.get());
     }
     own.restore(data.path());
     data.markCopied();
@@ -138,27 +148,19 @@ public final class Rewind {
     return new Job.Result.Done();
   }
 
-  /** Notes the doubtful files, and returns why pg_rewind would not give the primary's data. */
-  private Optional<String> examineFiles(boolean wasPrimary) throws IOException, OperationException {
-    StrayFiles stray = new StrayFiles(host);
-    // A standby writes nothing ahead of its WAL.
-    Optional<OidRange> reused =
-        wasPrimary
-            ? stray.assignedAfter(job.fork(), runner::cancelled)
-            : Optional.of(new OidRange(0, 0));
-    if (reused.isEmpty()) {
-      return Optional.of("some of the WAL after the fork is missing");
-    }
-    doubtfulFiles.addAll(stray.numbered(reused.get()));
+  /** Returns why replay after a rewind would not give the primary's databases. */
+  private Optional<String> obstacle(CopiedDatabases copies) throws IOException, OperationException {
     try {
-      return new CopiedDatabases(host, source)
-          .find(job.fork(), reused.get())
-          .map(directory -> "the primary has copied or moved a database to " + directory);
+      return copies.find().map(place -> "the primary has copied or moved a database to " + place);
     } catch (OperationException e) {
       // If the primary has gone away, the data directory is not at fault.
       source.inspect();
       return Optional.of("could not list the primary's files (" + e.text() + ")");
     }
+  }
+
+  private static Job.Result needsClone(String reason) {
+    return new Job.Result.Failed(reason + ": this server must be cloned");
   }
 
   /** Returns whether pg_rewind may have begun to write. Any thread may call it. */

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
@@ -92,7 +93,7 @@ public final class StrayFiles {
   public boolean mayBeReused(ControlFile control, long timeline) throws IOException {
     RelationFiles own = RelationFiles.of(data);
     // After a primary's own checkpoint the counter only rises, so its WAL need not delay a start.
-    if (control.minRecoveryPoint() == 0 && within(own, sinceCheckpoint(control)).isEmpty()) {
+    if (control.minRecoveryPoint() == 0 && within(own, since(control.nextOid())).isEmpty()) {
       return false;
     }
     WalReader reader = new WalReader(wal(), control, timeline);
@@ -101,15 +102,22 @@ public final class StrayFiles {
   }
 
   /**
-   * Returns the OIDs that both a cleanly stopped primary and its successor may have assigned.
+   * Returns the OIDs that both the primary and the history of this cleanly stopped server may have
+   * assigned since the fork.
    *
-   * @return empty if the WAL after the fork is incomplete
+   * @return empty if a former primary's WAL after the fork is incomplete
    */
   Optional<OidRange> assignedAfter(Position fork, BooleanSupplier cancelled)
       throws IOException, OperationException {
     ControlFile control = data.control();
     WalReader reader = new WalReader(wal(), control, control.timeline(), fork.lsn());
-    if (!reader.readToEnd(cancelled) || reader.end().lsn() <= control.checkpoint()) {
+    boolean complete = reader.readToEnd(cancelled);
+    if (!data.wasWritten(control)) {
+      // A standby has nothing that is ahead of its WAL.
+      OptionalLong reserved = reader.firstReservedOid();
+      return Optional.of(new OidRange(reserved.orElse(0), reserved.isEmpty() ? 0 : UNLOGGED_OIDS));
+    }
+    if (!complete || reader.end().lsn() <= control.checkpoint()) {
       return Optional.empty();
     }
     long first = reader.firstReservedOid().orElse(control.nextOid());
@@ -128,8 +136,9 @@ public final class StrayFiles {
    */
   public void skipNumbers() throws IOException {
     try {
+      // A checkpoint records the end of the reserved OIDs, which the counter may not have reached.
       List<RelationFiles.File> files =
-          within(RelationFiles.of(data), sinceCheckpoint(data.control()));
+          within(RelationFiles.of(data), since(WalReader.beforeBatch(data.control().nextOid())));
       if (!files.isEmpty()) {
         skipNumbersOf(files);
       }
@@ -155,9 +164,11 @@ public final class StrayFiles {
     }
   }
 
-  /** Returns the OIDs that may have been assigned since the last checkpoint, logged or not. */
-  private static OidRange sinceCheckpoint(ControlFile control) {
-    return new OidRange(control.nextOid(), 16 * UNLOGGED_OIDS);
+  /**
+   * Returns the OIDs that may have been assigned, logged or not, since a checkpoint had this one.
+   */
+  private static OidRange since(long oid) {
+    return new OidRange(oid, 16 * UNLOGGED_OIDS);
   }
 
   private List<RelationFiles.File> within(RelationFiles files, OidRange oids) throws IOException {

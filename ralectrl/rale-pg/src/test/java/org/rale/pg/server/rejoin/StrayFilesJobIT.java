@@ -34,6 +34,7 @@ final class StrayFilesJobIT {
   /** WAL that fits into the buffers is not written. */
   private static final String BUFFERS = "wal_buffers = 4MB";
 
+  private static final String SLOW_CHECKPOINTS = "checkpoint_timeout = 1d\nmax_wal_size = 100GB";
   private static final String ACCOUNTS =
       "create table accounts (id int primary key); insert into accounts select generate_series(1,"
           + " 2000)";
@@ -195,15 +196,11 @@ final class StrayFilesJobIT {
 
   @Test
   void p16HalfReplayedPrimaryIsRewoundCompletely(TestCluster cluster) throws Exception {
-    TestServer first = cluster.primary(Layout.PLAIN, "shared_buffers = 2MB");
+    TestServer first = cluster.primary(Layout.PLAIN, SLOW_CHECKPOINTS, "shared_buffers = 2MB");
     first.sql("create table balances as select 0 amount");
     TestServer server = cluster.standbyOf(first);
     TestServer primary = cluster.standbyOf(first);
-    first.stop();
-    primary.poll(new Command.Follow(server.address()));
-    // Its control file keeps the minimum recovery point of the promotion.
-    suspend(server, "checkpointer");
-    server.promoteWithoutCheckpoint(2);
+    switchOverWithoutCheckpoint(first, server, primary);
     server.insert("shared");
     primary.catchUp(server);
     primary.promote(3);
@@ -230,14 +227,11 @@ final class StrayFilesJobIT {
   /** Its last restart point has the OIDs that were reserved before its predecessor's shutdown. */
   @Test
   void p16OidsThatAShutdownGaveBackAreReusable(TestCluster cluster) throws Exception {
-    TestServer first = cluster.primary(Layout.PLAIN, BUFFERS);
+    TestServer first = cluster.primary(Layout.PLAIN, SLOW_CHECKPOINTS, BUFFERS);
     first.sql(ACCOUNTS);
     TestServer server = cluster.standbyOf(first);
     TestServer primary = cluster.standbyOf(first);
-    suspend(server, "checkpointer");
-    first.stop();
-    primary.poll(new Command.Follow(server.address()));
-    server.promoteWithoutCheckpoint(2);
+    switchOverWithoutCheckpoint(first, server, primary);
     crashDuring(REWRITE, server, primary);
     primary.promote(3);
     Path stray = server.data().file(createPayments(primary, server));
@@ -274,16 +268,20 @@ final class StrayFilesJobIT {
     try (SqlSession session = SqlSession.openRegular(server.host(), "shop")) {
       session.setTimeout(0);
       session.query("create table public.orders as select 1");
+      if (statement.startsWith("alter")) {
+        // No file of a catalog keeps its number.
+        session.query("vacuum full");
+      }
     }
     TestServer primary = cluster.divergeFrom(server);
     boolean hasStrategies = server.host().version() >= 15;
     primary.sql("create database plain");
-    if (hasStrategies) {
+    if (hasStrategies && statement.startsWith("create")) {
       primary.sql("create database logged template shop strategy wal_log");
     }
     Job.Rewind rewind = server.rewindTo(primary);
     Source source = new Source(server.host(), new Runner(server.host()), primary.address());
-    assertThat(new CopiedDatabases(server.host(), source).find(rewind.fork(), new OidRange(0, 0)))
+    assertThat(new CopiedDatabases(server.host(), source, rewind.fork(), new OidRange(0, 0)).find())
         .isEmpty();
 
     primary.sql(
@@ -311,6 +309,16 @@ final class StrayFilesJobIT {
 
       assertThat(server.inspect(primary).endsAtFork()).isTrue();
     }
+  }
+
+  /** The successor's control file keeps its restart point, and the promotion's recovery point. */
+  private static void switchOverWithoutCheckpoint(
+      TestServer first, TestServer successor, TestServer standby) throws Exception {
+    // These pages keep its first checkpoint busy.
+    first.sql("insert into twin select 'x' from generate_series(1, 10000); delete from twin");
+    first.stop();
+    standby.poll(new Command.Follow(successor.address()));
+    successor.promoteWithoutCheckpoint(2);
   }
 
   /** A clean shutdown gives back the reserved OIDs. */
