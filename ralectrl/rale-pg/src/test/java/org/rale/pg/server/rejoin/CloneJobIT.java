@@ -182,7 +182,7 @@ final class CloneJobIT {
   }
 
   @ParameterizedTest
-  @CsvSource({"pg_tblspc/*, BESIDE", "pg_wal, DISCARDING", "base/1, BESIDE"})
+  @CsvSource({"pg_tblspc/*, BESIDE", "pg_wal, DISCARDING", "base/1, BESIDE", "map, BESIDE"})
   void everyVolumeOfACopyIsFlushedBeforeItIsInstalled(
       String part,
       Job.Clone.Method method,
@@ -202,9 +202,13 @@ final class CloneJobIT {
             set -e
             cd "$RALE_PG_TARGET"
             %s -c fast --no-sync -D . -d "$RALE_PG_CONNINFO" -T %s="$(mktemp -d -p %s)"
-            part=$(echo %s) moved=$(mktemp -u -p %s)
+            set -- %s
+            part=$1 moved=$(mktemp -u -p %s)
+            [ "$1" != map ] || part=$(echo pg_tblspc/*)
             mv "$(realpath "$part")" "$moved"
             ln -sfn "$moved" "$part"
+            # As in a backup in tar format.
+            [ "$1" != map ] || { rm "$part" && echo "${part#*/} $moved" >tablespace_map; }
             """
                 .formatted(
                     primary.host().program("pg_basebackup"),
