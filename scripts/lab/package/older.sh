@@ -8,6 +8,7 @@ install_older() {
   apt_get "$1" install ./older.deb netcat-openbsd
   sed -i -e "s/^node_id =.*/node_id = $id/" -e "s/^node_name =.*/node_name = $1/" \
     -e "s/^node_ip =.*/node_ip = ${address[$1]}/" "$root/etc/rale/raled.conf"
+  echo "on_role_change = 'ralectrl --version >/var/lib/rale/hook.out'" >>"$root/etc/rale/raled.conf"
   logged "$1" systemctl start raled
   [[ $1 != witness ]] || return 0
   mkdir -p "$root/etc/postgresql-common/createcluster.d"
@@ -57,6 +58,9 @@ older() {
   exec 9>&-
   wait "$load" || fail 'the clients noticed'
   for machine in "${machines[@]}"; do current "$machine" raled || fail "$machine still runs the older version"; done
+  for machine in "${machines[@]}"; do
+    within 20 at "$machine" sh -c 'ralectrl --version | cmp - /var/lib/rale/hook.out'
+  done
   [[ $(configuration pg1) == "$checksum" ]] || fail 'the upgrade changed the configuration'
   [[ $(start_time pg1) == "$started" ]] || fail 'the upgrade restarted PostgreSQL'
   current pg1 rale-pg || said pg1 'rale-pg switchover'
