@@ -110,7 +110,15 @@ final class StrayFiles {
   static Fault inject(PgCluster cluster) {
     StrayFiles files = new StrayFiles(cluster);
     Server former = cluster.primary();
+    // In a new cluster a standby reconnects to use its slot, and can't take over meanwhile.
+    Until.holds(
+        "all standbys use their slots",
+        () ->
+            former.yields(
+                "select count(*) from pg_replication_slots where active and slot_name ~ '^rale_m'",
+                Integer.toString(cluster.servers().size() - 1)));
     files.prepare(former);
+    cluster.awaitProtection();
     Fault loss = files.leaveOn(former);
     files.reuseOn(cluster.awaitNewPrimary(former));
     return loss;
