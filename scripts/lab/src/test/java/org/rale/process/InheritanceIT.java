@@ -226,6 +226,7 @@ class InheritanceIT {
         System.getProperty("user.name").equals("root")
             ? "setpriv --reuid=postgres --regid=postgres --clear-groups"
             : "";
+    String superuser = user.isEmpty() ? System.getProperty("user.name") : "postgres";
     String script = SETTINGS + locale + "\nexec " + user + " \"$@\"";
     String agent = launcher(layout, "postgresql/rale-pg");
     assumeTrue(
@@ -248,8 +249,9 @@ class InheritanceIT {
         socket_directory = %5$s
         on_promote = exec %6$s promoted
         on_demote = exec %6$s demoted
+        superuser = %7$s
         """
-            .formatted(layout, Ports.free(), store.dstorePort, programs, work, probe));
+            .formatted(layout, Ports.free(), store.dstorePort, programs, work, probe, superuser));
     succeeds(caller("bash", script, List.of("sh", "-c", "exec " + probe + " expected")));
 
     Process process = caller("bash", script, List.of(agent, "--config=agent.conf", "run")).start();
