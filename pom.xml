@@ -21,6 +21,7 @@
 
   <modules>
     <module>librale</module>
+    <module>librale/common</module>
     <module>raled</module>
     <module>ralectrl/client</module>
     <module>ralectrl/rale-pg</module>
@@ -133,6 +134,17 @@
       <dependency>
         <groupId>org.rale</groupId>
         <artifactId>librale</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>org.rale</groupId>
+        <artifactId>rale-common</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.rale</groupId>
+        <artifactId>rale-common</artifactId>
         <version>${project.version}</version>
         <type>test-jar</type>
       </dependency>

@@ -167,8 +167,6 @@
               <includes>
                 <include>org/rale/history/**</include>
                 <include>org/rale/canary/**</include>
-                <include>org/rale/diagnosis/SampleStore*</include>
-                <include>org/rale/postgres/States*</include>
                 <include>org/rale/sim/Coverage*</include>
                 <include>org/rale/sim/Dice*</include>
                 <include>org/rale/sim/Schedule*</include>

@@ -21,6 +21,10 @@
     </dependency>
     <dependency>
       <groupId>org.rale</groupId>
+      <artifactId>rale-common</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.rale</groupId>
       <artifactId>rale-client</artifactId>
     </dependency>
     <dependency>
@@ -59,6 +63,12 @@
     <dependency>
       <groupId>org.rale</groupId>
       <artifactId>librale</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.rale</groupId>
+      <artifactId>rale-common</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>

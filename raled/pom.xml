@@ -31,6 +31,10 @@
       <artifactId>librale</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.rale</groupId>
+      <artifactId>rale-common</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-buffer</artifactId>
     </dependency>
@@ -196,14 +200,14 @@
               <compilerArgs combine.self="override" />
             </configuration>
           </execution>
-          <!-- The sample states that DOCTOR's tests use too. librale's test jar can't be a dependency: the
+          <!-- The sample states that DOCTOR's tests use too. Their test jar can't be a dependency: the
                protobuf plugin would look for it even in "mvn compile". -->
           <execution>
             <id>default-testCompile</id>
             <configuration>
               <compileSourceRoots>
                 <compileSourceRoot>${project.build.testSourceDirectory}</compileSourceRoot>
-                <compileSourceRoot>${project.parent.basedir}/librale/src/test/java/org/rale/diagnosis</compileSourceRoot>
+                <compileSourceRoot>${project.parent.basedir}/librale/common/src/test/java/org/rale/diagnosis</compileSourceRoot>
               </compileSourceRoots>
             </configuration>
           </execution>

@@ -21,6 +21,10 @@
       <artifactId>librale</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.rale</groupId>
+      <artifactId>rale-common</artifactId>
+    </dependency>
+    <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-core</artifactId>
     </dependency>

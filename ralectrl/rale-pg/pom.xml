@@ -22,6 +22,10 @@
     </dependency>
     <dependency>
       <groupId>org.rale</groupId>
+      <artifactId>rale-common</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.rale</groupId>
       <artifactId>rale-client</artifactId>
     </dependency>
     <dependency>
@@ -64,6 +68,12 @@
     <dependency>
       <groupId>org.rale</groupId>
       <artifactId>librale</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.rale</groupId>
+      <artifactId>rale-common</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>

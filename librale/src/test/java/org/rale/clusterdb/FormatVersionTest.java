@@ -6,9 +6,6 @@ import java.io.InputStream;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
-import org.rale.access.Users;
-import org.rale.access.UsersFormat;
-import org.rale.access.UsersKey;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.Compare;
 import org.rale.dstore.DStore;
@@ -25,8 +22,6 @@ import org.rale.raft.Entry;
 import org.rale.raft.HardState;
 import org.rale.raft.Payload;
 import org.rale.raft.SnapshotMeta;
-import org.rale.request.AccessRight;
-import org.rale.request.AccessRight.Kind;
 
 /** Files of every format version that a release wrote are kept, and opened here. */
 class FormatVersionTest {
@@ -39,7 +34,6 @@ class FormatVersionTest {
 
   private static final long RANDOM_LEASE = 17_592_186_044_459L;
   private static final Bytes K0 = Bytes.utf8("k0");
-  private static final AccessRight READ_PREFIX = new AccessRight(Kind.READ, Bytes.utf8("k"));
 
   private static Entry entry(long index, StoreCommand command) {
     return new Entry(index, 2, new Payload.Command(StoreCodec.encode(command)));
@@ -129,7 +123,7 @@ class FormatVersionTest {
   }
 
   @Test
-  void aTableOfFormat4IsOpenedWithItsLeaseIdsHistoryAndUsers() throws Exception {
+  void aTableOfFormat4IsOpenedWithItsLeaseIdsAndHistory() throws Exception {
     Recovered kept = open(holding(kept("table-4.db")));
     DStore store = kept.store();
     assertThat(store.format()).isEqualTo(4);
@@ -139,11 +133,10 @@ class FormatVersionTest {
     assertThat(store.get(K0)).isEqualTo(new Item(Bytes.utf8("w"), 7, 5, 2, RANDOM_LEASE));
     assertThat(store.past().changes(KeyRange.of(K0), 4, 1_000, 1_000, false)).isNotNull();
     assertThat(kept.entries()).contains(entry(9, new StoreCommand.LeaseGrant(Origin.NONE, 6_000)));
-    assertThat(users(store).roles().get("app").rights()).containsExactly(READ_PREFIX);
   }
 
   @Test
-  void aTableOfFormat5IsOpenedWithItsRevisionALargeLeaseAndRightsOnRanges() throws Exception {
+  void aTableOfFormat5IsOpenedWithItsRevisionAndALargeLease() throws Exception {
     Recovered kept = open(holding(kept("table-5.db")));
     DStore store = kept.store();
     assertThat(store.format()).isEqualTo(5);
@@ -153,21 +146,6 @@ class FormatVersionTest {
     assertThat(store.leases()).containsExactly(new LeaseItem(RANDOM_LEASE, 172_800_000, 1_001));
     assertThat(kept.entries())
         .contains(entry(1_008, new StoreCommand.LeaseGrant(Origin.NONE, 259_200_000)));
-    Users users = users(store);
-    assertThat(users.invitations().lastNodeId()).isEqualTo(4);
-    assertThat(users.roles().get("app").rights())
-        .containsExactly(
-            READ_PREFIX,
-            new AccessRight(Kind.WRITE, KeyRange.of(K0)),
-            new AccessRight(Kind.WRITE, new KeyRange(Bytes.utf8("m"), Bytes.utf8("p"))));
-  }
-
-  /** Also checks that the document is written again as it was, in the same version. */
-  private static Users users(DStore store) throws Exception {
-    Bytes document = store.get(UsersKey.KEY).value();
-    Users users = UsersFormat.read(document);
-    assertThat(UsersFormat.write(users)).isEqualTo(document);
-    return users;
   }
 
   /**

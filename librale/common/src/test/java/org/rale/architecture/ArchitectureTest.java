@@ -32,7 +32,7 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
 /**
- * Which package of librale may use which, and what each may use of the JDK and of libraries.
+ * Which package of librale and rale-common may use which, and what each may use of the JDK and of libraries.
  * docs/ARCHITECTURE.md says why. A new package needs a row in {@link #LAYERS}.
  */
 @AnalyzeClasses(packages = "org.rale", importOptions = ImportOption.DoNotIncludeTests.class)
@@ -93,7 +93,7 @@ final class ArchitectureTest {
   private static final DescribedPredicate<JavaClass> ANYTHING =
       resideOutsideOfPackage("org.rale..").as("anything outside RALE");
 
-  /** From the bottom up: a package, and what it may use inside and outside librale. */
+  /** From the bottom up: a package, and what it may use inside and outside RALE. */
   private static final List<Layer> LAYERS =
       List.of(
           new Layer("org.rale.bytes", Set.of(), PURE),

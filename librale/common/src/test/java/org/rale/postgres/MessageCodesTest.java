@@ -146,7 +146,7 @@ class MessageCodesTest {
 
   @Test
   void manualHasSeverityAndRemedyForEveryCode() throws IOException {
-    String manual = Files.readString(Path.of("../docs/PROBLEMS.md"));
+    String manual = Files.readString(Path.of("../../docs/PROBLEMS.md"));
     List<String> entries = Stream.of(manual.split("(?m)^### ")).skip(1).toList();
 
     assertThat(entries)
@@ -170,7 +170,7 @@ class MessageCodesTest {
 
   @Test
   void manualListsEveryCauseOfPromotion() throws IOException {
-    String manual = Files.readString(Path.of("../docs/DIAGNOSIS.md"));
+    String manual = Files.readString(Path.of("../../docs/DIAGNOSIS.md"));
 
     assertThat(ChangeCause.Code.values())
         .allMatch(code -> manual.contains("`" + code.word() + "`"));
