@@ -1,6 +1,6 @@
 /*
  * The protocol of the lock and of the key sync, for spin. scripts/lab/model checks it, and docs/SAFETY.md says what it
- * leaves out. The writes are those of the class Protocol, and the decisions those of SyncStandby and FastFailover.
+ * leaves out. The writes are those of the class LockUpdates, and the decisions those of SyncStandby and FastFailover.
  *
  * Property: a promoted server has every acknowledged commit, including those that its predecessor acknowledges later.
  *

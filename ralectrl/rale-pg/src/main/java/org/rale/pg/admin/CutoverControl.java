@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.rules.Protocol;
+import org.rale.pg.rules.LockUpdates;
 import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Cutover;
@@ -154,7 +154,7 @@ public final class CutoverControl {
     requireAsPlanned(planned, state, cutover, reserved);
     orders.requireCurrent();
     orders.ifInterrupted(goesOn(cutover));
-    admin.write(Protocol.beginCutover(state, cutover).ifUnchanged(state, Key.TIMELINE));
+    admin.write(LockUpdates.beginCutover(state, cutover).ifUnchanged(state, Key.TIMELINE));
   }
 
   private static String goesOn(Cutover cutover) {

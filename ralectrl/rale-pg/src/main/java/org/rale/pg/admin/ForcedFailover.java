@@ -2,7 +2,7 @@ package org.rale.pg.admin;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.rale.pg.rules.Protocol;
+import org.rale.pg.rules.LockUpdates;
 import org.rale.postgres.ArchiveBacklog;
 import org.rale.postgres.Cause;
 import org.rale.postgres.ClusterState;
@@ -131,7 +131,7 @@ public record ForcedFailover(ClusterState state, Member target) {
     long abandoned = Math.max(state.get(Key.TIMELINE).number(), state.position().timeline());
     // A standby that was promoted by hand has replayed WAL beyond the position that it reports.
     long reached = Math.min(target.lsn(), target.replayed());
-    return Protocol.force(state, target.name(), HANDOVER_MS)
+    return LockUpdates.force(state, target.name(), HANDOVER_MS)
         .put(Key.POSITION, new Position(target.timeline(), reached).encode())
         .put(Key.ABANDONED, abandoned);
   }

@@ -7,7 +7,7 @@ import java.nio.ByteOrder;
 import java.nio.file.Path;
 import org.rale.owner.Root;
 import org.rale.pg.config.Settings;
-import org.rale.pg.rules.Protocol;
+import org.rale.pg.rules.LockUpdates;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
 import org.rale.ralectrl.output.Failure;
@@ -39,7 +39,7 @@ public record SystemAdoption(ClusterState state, Path dataDirectory, String syst
   }
 
   public void run(ClusterAdmin admin) throws Failure {
-    admin.write(Protocol.replaceDatabase(state, system));
+    admin.write(LockUpdates.replaceDatabase(state, system));
   }
 
   /** In every release of PostgreSQL, the control file begins with this number. */

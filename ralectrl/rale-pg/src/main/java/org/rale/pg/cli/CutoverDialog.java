@@ -44,7 +44,7 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
   /** Begins the operation, unless an earlier one is to be canceled or finished. */
   void run(Operation operation) throws Failure, InterruptedException {
     ClusterState state = admin.state();
-    Repetition repetition = new Repetition(dialog.arguments, state);
+    RepeatedCutover repetition = new RepeatedCutover(dialog.arguments, state);
     Optional<Cutover> repeated = repetition.byWords();
     if (dialog.arguments.has(CommonOptions.CANCEL)) {
       cancel(CutoverControl.cancelable(state));
@@ -112,7 +112,7 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
     BackupPolicy stored = admin.configuration().instructions().policy();
     BackupPolicy policy = dialog.policy(stored, cluster);
     long timeline = dialog.number(RestoreCommand.TIMELINE);
-    Repetition repetition = new Repetition(dialog.arguments, state);
+    RepeatedCutover repetition = new RepeatedCutover(dialog.arguments, state);
     Optional<Cutover> repeated = repetition.byMeaning(RestoreGoal.of(target, timeline, policy));
     if (repeated.isPresent()) {
       finish(state, repeated.get());
@@ -183,7 +183,7 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
   }
 
   void upgrade(ClusterState state) throws Failure, InterruptedException {
-    Repetition repetition = new Repetition(dialog.arguments, state);
+    RepeatedCutover repetition = new RepeatedCutover(dialog.arguments, state);
     Optional<Cutover> repeated = repetition.upgradeAwaitingStandbys();
     if (repeated.isPresent()) {
       finish(state, repeated.get());

@@ -26,9 +26,9 @@ final class Candidate implements Role {
   private final PrimaryLock lock;
   private final JobSlot jobs;
   private final ServerHealth health;
-  private final Recovery recovery;
+  private final StandbyRecovery recovery;
   private final Eligibility eligibility;
-  private final Election election;
+  private final LockContest contest;
   private final FastFailover failover;
 
   Candidate(Components parts) {
@@ -38,7 +38,7 @@ final class Candidate implements Role {
     health = parts.health;
     recovery = parts.recovery;
     eligibility = parts.eligibility;
-    election = parts.election;
+    contest = parts.contest;
     failover = parts.failover;
   }
 
@@ -51,7 +51,7 @@ final class Candidate implements Role {
     jobs.cancel();
     Entry handover = seen.cluster().get(Key.HANDOVER);
     if (lock.leftBehind(seen)) {
-      election.reclaim(seen);
+      contest.reclaim(seen);
     } else if (seen.paused()) {
       out.report(
           ProblemCode.BLOCKED_BY_MAINTENANCE,
@@ -93,7 +93,7 @@ final class Candidate implements Role {
     } else if (seen.server() instanceof Server.Standby standby) {
       compete(seen, standby);
     } else {
-      recovery.awaitSession(seen, election.vacantSince());
+      recovery.awaitSession(seen, contest.vacantSince());
     }
   }
 
@@ -110,7 +110,7 @@ final class Candidate implements Role {
 
   /** Returns whether a server that may have the WAL is running, as when all machines start. */
   private boolean isTurnOfAnother(Observation seen) {
-    return seen.since(election.vacantSince()) < ADVICE_DELAY_MS
+    return seen.since(contest.vacantSince()) < ADVICE_DELAY_MS
         && seen.cluster().members().stream()
             .map(Member::name)
             .anyMatch(
@@ -137,24 +137,24 @@ final class Candidate implements Role {
         return;
       }
     }
-    if (seen.since(election.vacantSince()) < Election.REPORT_WAIT_MS) {
+    if (seen.since(contest.vacantSince()) < LockContest.REPORT_WAIT_MS) {
       out.report(
           ProblemCode.WAITING_FOR_OTHER_SERVER,
           "there is no database yet: waiting briefly for a server that has one");
-    } else if (!election.yields(seen)) {
-      election.acquire(seen);
+    } else if (!contest.yields(seen)) {
+      contest.acquire(seen);
     }
   }
 
   private void startOrResume(Observation seen) {
     // Its crash recovery would only compete with the promotion, and complicate the rewind.
-    if (election.defers(seen)) {
+    if (contest.defers(seen)) {
       return;
     }
     if (!seen.policy().mayLead() || !eligibility.mayResume(seen, /* uninterrupted= */ false)) {
       recovery.start(seen, null);
     } else if (health.mayStart(seen)) {
-      election.acquire(seen);
+      contest.acquire(seen);
     }
   }
 
@@ -163,14 +163,14 @@ final class Candidate implements Role {
     boolean fast = failover.applies(seen) && !handedOver;
     boolean free = fast ? failover.step(seen, standby) : failover.hasWithdrawn(seen, standby);
     if (out.hasActed()
-        || seen.reportedAt() < election.vacantSince()
-        || (!handedOver && election.defers(seen))) {
+        || seen.reportedAt() < contest.vacantSince()
+        || (!handedOver && contest.defers(seen))) {
       return;
     }
     Optional<Problem> obstacle = eligibility.obstacle(seen);
     if (obstacle.isEmpty()) {
-      if (free && (fast || handedOver || election.isFirst(seen))) {
-        election.acquire(seen);
+      if (free && (fast || handedOver || contest.isFirst(seen))) {
+        contest.acquire(seen);
       }
       return;
     }
@@ -187,7 +187,7 @@ final class Candidate implements Role {
       recovery.useArchive(!fast);
     } else if (seen.policy().mayLead() && seen.cluster().syncAllows(seen.node())) {
       recovery.endReaders(seen);
-      recovery.skipArchiveIfStalled(seen, election.vacantSince());
+      recovery.skipArchiveIfStalled(seen, contest.vacantSince());
     }
   }
 }

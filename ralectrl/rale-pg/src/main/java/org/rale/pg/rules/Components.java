@@ -16,9 +16,9 @@ final class Components {
   final ServerHealth health;
   final Shutdown shutdown;
   final SyncSetting syncSetting;
-  final Recovery recovery;
+  final StandbyRecovery recovery;
   final Eligibility eligibility;
-  final Election election;
+  final LockContest contest;
   final Grant grant;
   final FastFailover failover;
   final Repair repair;
@@ -41,9 +41,9 @@ final class Components {
     shutdown = new Shutdown(out, health);
     syncSetting = new SyncSetting(out, inheritance != null && inheritance.syncObeyed());
     grant = new Grant(out, shutdown);
-    recovery = new Recovery(out, jobs, health, shutdown, syncSetting, grant);
+    recovery = new StandbyRecovery(out, jobs, health, shutdown, syncSetting, grant);
     eligibility = new Eligibility();
-    election = new Election(out, lock);
+    contest = new LockContest(out, lock);
 
     failover = new FastFailover(out, lock, recovery, grant);
     repair = new Repair(out, jobs, health, shutdown);

@@ -131,7 +131,7 @@ final class CuttingOver implements Role {
     } else if (jobs.isFree()
         && (!seen.cluster().has(Key.PRIMARY) || lock.isOwned(seen) || lock.leftBehind(seen))) {
       phase.enter(new Converting(cutover.id()));
-      out.write(seen, Protocol.beginConversion(seen, cutover));
+      out.write(seen, LockUpdates.beginConversion(seen, cutover));
     }
   }
 
@@ -179,7 +179,7 @@ final class CuttingOver implements Role {
 
   private void decide(Observation seen, Cutover cutover, Job.Result result) {
     if (result instanceof Job.Result.Converted converted) {
-      out.write(seen, Protocol.commitCutover(seen, cutover, converted, HANDOVER_MS));
+      out.write(seen, LockUpdates.commitCutover(seen, cutover, converted, HANDOVER_MS));
     } else {
       // The primary keeps its role, and with that its unlogged tables.
       Update canceled = cutover.canceled(result.problem()).replacing(seen.cluster());
@@ -209,9 +209,9 @@ final class CuttingOver implements Role {
       // The former role may have given this token up, so no new one may use it (P-03).
       phase.enter(new Stopping());
       if (seen.running()) {
-        shutdown.begin(seen, Protocol.CUTOVER_CANCELED.message());
+        shutdown.begin(seen, LockUpdates.CUTOVER_CANCELED.message());
       } else {
-        out.write(seen, Protocol.releaseLock(seen, Protocol.CUTOVER_CANCELED));
+        out.write(seen, LockUpdates.releaseLock(seen, LockUpdates.CUTOVER_CANCELED));
       }
     } else if (phase.get() instanceof Concluding failed && seen.now() < failed.retryAt()) {
       out.report(ProblemCode.INVALID_DATA_DIRECTORY, failed.problem());

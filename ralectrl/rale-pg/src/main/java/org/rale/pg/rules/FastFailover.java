@@ -53,7 +53,7 @@ final class FastFailover {
 
   private final Outbox out;
   private final PrimaryLock lock;
-  private final Recovery recovery;
+  private final StandbyRecovery recovery;
   private final Grant grant;
   private final FailureDetector detector = new FailureDetector();
   private final StateMachine<Phase> phase;
@@ -61,7 +61,7 @@ final class FastFailover {
   /** The revision of the last challenge during which this standby fetched WAL. */
   private long fetchedFor;
 
-  FastFailover(Outbox out, PrimaryLock lock, Recovery recovery, Grant grant) {
+  FastFailover(Outbox out, PrimaryLock lock, StandbyRecovery recovery, Grant grant) {
     this.out = out;
     this.lock = lock;
     this.recovery = recovery;
@@ -292,7 +292,7 @@ final class FastFailover {
     boolean preferred = other.traits().priority() > seen.policy().traits().priority();
     if (self == null
         || self.isDamaged() == other.isDamaged()
-        || !Election.allWeighDamage(seen.cluster())) {
+        || !LockContest.allWeighDamage(seen.cluster())) {
       return preferred;
     }
     boolean ready =

@@ -33,9 +33,9 @@ final class Follower implements Role {
   private final Outbox out;
   private final JobSlot jobs;
   private final ServerHealth health;
-  private final Recovery recovery;
+  private final StandbyRecovery recovery;
   private final Eligibility eligibility;
-  private final Election election;
+  private final LockContest contest;
   private final FastFailover failover;
   private final Repair repair;
   private final StateMachine<Phase> phase;
@@ -53,7 +53,7 @@ final class Follower implements Role {
     health = parts.health;
     recovery = parts.recovery;
     eligibility = parts.eligibility;
-    election = parts.election;
+    contest = parts.contest;
     failover = parts.failover;
     repair = parts.repair;
     phase = new StateMachine<>(out, new Connecting());
@@ -100,7 +100,7 @@ final class Follower implements Role {
             ? Optional.of(Problem.of(ProblemCode.SYSTEM_ID_MISMATCH, Eligibility.otherSystem(seen)))
             : eligibility.obstacle(seen);
     if (obstacle.isEmpty()) {
-      election.acquire(seen);
+      contest.acquire(seen);
     } else {
       out.report(obstacle.get());
     }

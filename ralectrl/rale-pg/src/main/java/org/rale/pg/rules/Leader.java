@@ -54,10 +54,10 @@ final class Leader implements Role {
   private final JobSlot jobs;
   private final ServerHealth health;
   private final Shutdown shutdown;
-  private final Recovery recovery;
+  private final StandbyRecovery recovery;
   private final SyncSetting syncSetting;
   private final Eligibility eligibility;
-  private final Election election;
+  private final LockContest contest;
   private final PromotionHistory history;
   private final Switchover switchover;
   private final StandbyProgress progress;
@@ -90,7 +90,7 @@ final class Leader implements Role {
     recovery = parts.recovery;
     syncSetting = parts.syncSetting;
     eligibility = parts.eligibility;
-    election = parts.election;
+    contest = parts.contest;
     history = parts.history;
     switchover = new Switchover(parts);
     progress = new StandbyProgress(parts);
@@ -148,7 +148,7 @@ final class Leader implements Role {
             reason -> {
               phase.enter(new Releasing(reason), reason);
               shortLease.surrender(token);
-              election.noteFailure(seen);
+              contest.noteFailure(seen);
               shutdown.fence(seen, reason + ", so a standby is to take over");
             });
   }
@@ -442,9 +442,9 @@ final class Leader implements Role {
       shutdown.fence(seen, "the lock is being released");
       return;
     }
-    election.noteFailure(seen);
+    contest.noteFailure(seen);
     ChangeCause cause =
         new ChangeCause(ChangeCause.Code.PRIMARY_FAILED, seen.node() + " failed: " + reason);
-    out.write(seen, Protocol.releaseLock(seen, cause));
+    out.write(seen, LockUpdates.releaseLock(seen, cause));
   }
 }

@@ -57,7 +57,7 @@ final class Leaving implements Role {
   private final JobSlot jobs;
   private final Shutdown shutdown;
   private final Poolers poolers;
-  private final Election election;
+  private final LockContest contest;
   private final int exitCode;
   private final StateMachine<Phase> phase;
   private final ShutdownPreparation preparation;
@@ -77,7 +77,7 @@ final class Leaving implements Role {
     jobs = parts.jobs;
     shutdown = parts.shutdown;
     poolers = parts.poolers;
-    election = parts.election;
+    contest = parts.contest;
     this.exitCode = exitCode;
     this.leader = leader;
     preparation = new ShutdownPreparation(out, jobs);
@@ -254,14 +254,14 @@ final class Leaving implements Role {
     Member chosen = runningSuccessor(seen);
     if (chosen != null && shutdown.hasReached(seen, chosen)) {
       phase.enter(new Exiting(false));
-      election.noteFailure(seen);
+      contest.noteFailure(seen);
       out.write(seen, Switchover.handOver(seen, cause, successor, shutdown.end(seen)));
     } else if (!wouldLoseCommits(seen) && (chosen == null || waitedMs >= SUCCESSOR_WAIT_MS)) {
       phase.enter(new Exiting(false));
       if (!poolers.isIdle()) {
         // The agent stays to resume them, so the lock can't end with its lease.
-        election.noteFailure(seen);
-        update = Protocol.releaseLock(seen, cause);
+        contest.noteFailure(seen);
+        update = LockUpdates.releaseLock(seen, cause);
       }
       out.write(seen, update);
     } else if (!(phase.get() instanceof AwaitingStandby)) {

@@ -40,7 +40,7 @@ final class Publisher {
   private final JobSlot jobs;
   private final ServerHealth health;
   private final Eligibility eligibility;
-  private final Election election;
+  private final LockContest contest;
   private final Receivers receivers;
   private final PromotionHistory history;
   private final ShortLease shortLease;
@@ -64,7 +64,7 @@ final class Publisher {
     jobs = parts.jobs;
     health = parts.health;
     eligibility = parts.eligibility;
-    election = parts.election;
+    contest = parts.contest;
     receivers = parts.receivers;
     history = parts.history;
     shortLease = parts.shortLease;
@@ -258,7 +258,7 @@ final class Publisher {
         state(seen),
         position.timeline(),
         position.lsn(),
-        election.after(seen),
+        contest.after(seen),
         standby != null && standby.streaming(),
         seen.server() instanceof Server.Running running ? running.vitals().receiverPort() : 0,
         standby == null ? 0 : standby.replayed(),
@@ -266,7 +266,7 @@ final class Publisher {
         seen.report().notes().pendingRestart(),
         lagSeconds(seen, standby),
         seen.policy().mayLead(),
-        election.yields(seen),
+        contest.yields(seen),
         seen.policy().fast(),
         /* overwrites= */ true,
         revoked,

@@ -45,8 +45,8 @@ final class Restoring implements Role {
 
   private final Outbox out;
   private final JobSlot jobs;
-  private final Recovery recovery;
-  private final Election election;
+  private final StandbyRecovery recovery;
+  private final LockContest contest;
   private final Grant grant;
   private final RosterKeeper roster;
 
@@ -64,7 +64,7 @@ final class Restoring implements Role {
     out = parts.out;
     jobs = parts.jobs;
     recovery = parts.recovery;
-    election = parts.election;
+    contest = parts.contest;
     grant = parts.grant;
     roster = parts.roster;
   }
@@ -119,7 +119,7 @@ final class Restoring implements Role {
   private boolean correctKeys(Observation seen) {
     ClusterState cluster = seen.cluster();
     if (cluster.holder().equals(seen.node())) {
-      out.write(seen, Protocol.discardLock(seen));
+      out.write(seen, LockUpdates.discardLock(seen));
       return true;
     }
     if (seen.isOtherSystem()) {
@@ -167,7 +167,7 @@ final class Restoring implements Role {
     } else if (server instanceof Server.Standby standby) {
       compete(seen, standby);
     } else {
-      recovery.awaitSession(seen, election.vacantSince());
+      recovery.awaitSession(seen, contest.vacantSince());
     }
   }
 
@@ -288,7 +288,7 @@ final class Restoring implements Role {
         restore.equals(BY_HAND)
             ? ChangeCause.DATABASE_RESTORED
             : new ChangeCause(ChangeCause.Code.STORE_RESTORED, "raled was restored or emptied");
-    return Protocol.endRestore(seen, HANDOVER_MS)
+    return LockUpdates.endRestore(seen, HANDOVER_MS)
         .delete(Key.SWITCHOVER)
         .delete(Key.ARCHIVE_BACKLOG)
         .put(Key.REASON, cause.encode(cluster.get(Key.LAST).revision()))

@@ -20,8 +20,8 @@ final class Roles {
   private final JobSlot jobs;
   private final ServerHealth health;
   private final Shutdown shutdown;
-  private final Recovery recovery;
-  private final Election election;
+  private final StandbyRecovery recovery;
+  private final LockContest contest;
   private final FastFailover failover;
   private final Repair repair;
   private final Requests requests;
@@ -44,7 +44,7 @@ final class Roles {
     health = parts.health;
     shutdown = parts.shutdown;
     recovery = parts.recovery;
-    election = parts.election;
+    contest = parts.contest;
     failover = parts.failover;
     repair = parts.repair;
     requests = parts.requests;
@@ -106,7 +106,7 @@ final class Roles {
     }
     history.observe(seen, storeUnreachable);
     if (seen.fresh()) {
-      election.observe(seen);
+      contest.observe(seen);
       failover.observe(seen);
       roster.observe(seen);
     }

@@ -86,7 +86,7 @@ final class Switchover {
    */
   static Update handOver(Observation seen, ChangeCause cause, String successor, Position end) {
     return AcknowledgedWal.withPosition(
-        seen, Protocol.handOver(seen, cause, successor, HANDOVER_MS), end.lsn());
+        seen, LockUpdates.handOver(seen, cause, successor, HANDOVER_MS), end.lsn());
   }
 
   boolean holdsClients() {

@@ -275,7 +275,7 @@ final class SyncStandby {
       // Without the key any standby could be promoted, while another still grants the lease.
       weakenKey(seen, Quorum.NONE, Quorum.NONE, 0, acknowledged);
     } else if (seen.cluster().has(Key.SYNC)) {
-      out.write(seen, Protocol.withdrawPromise(seen));
+      out.write(seen, LockUpdates.withdrawPromise(seen));
     }
     return !out.hasWrite();
   }
@@ -307,7 +307,7 @@ final class SyncStandby {
       Observation seen, Quorum recorded, Quorum bridge, long term, long acknowledged) {
     out.write(
         seen,
-        AcknowledgedWal.withPosition(seen, Protocol.promise(seen, bridge, term), acknowledged),
+        AcknowledgedWal.withPosition(seen, LockUpdates.promise(seen, bridge, term), acknowledged),
         later -> {
           weakenedRevision = later.cluster().get(Key.SYNC).revision();
           if ((bridge.isEmpty() || term == 0) && later.cluster().term() == 0) {
@@ -408,7 +408,7 @@ final class SyncStandby {
         seen,
         AcknowledgedWal.withPosition(
             seen,
-            Protocol.promise(seen, change.wanted(), change.term()),
+            LockUpdates.promise(seen, change.wanted(), change.term()),
             AcknowledgedWal.endAtBarrier(seen, primary, change.wanted(), barrier)),
         later -> announce(change.wanted()));
     return true;

@@ -33,7 +33,7 @@
  *   <li>P-11: {@code Restoring}, {@code PrimaryLock}
  *   <li>P-12: {@code StandbyProgress}, {@code Witnesses}, {@code DiskHealth}, {@code Resignation}
  *   <li>P-13: {@code Poolers}
- *   <li>P-14: {@code CuttingOver}, {@code Protocol}
+ *   <li>P-14: {@code CuttingOver}, {@code LockUpdates}
  * </ul>
  */
 @NullMarked

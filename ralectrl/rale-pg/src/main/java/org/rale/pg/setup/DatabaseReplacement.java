@@ -2,7 +2,7 @@ package org.rale.pg.setup;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.rules.Protocol;
+import org.rale.pg.rules.LockUpdates;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
 import org.rale.postgres.KnownServer;
@@ -63,6 +63,6 @@ record DatabaseReplacement(ClusterState state, String system) {
 
   /** Servers that are set up later take their mode from the claim. */
   Update update(SetupClaim claim) {
-    return claim.addTo(Protocol.replaceDatabase(state, system));
+    return claim.addTo(LockUpdates.replaceDatabase(state, system));
   }
 }

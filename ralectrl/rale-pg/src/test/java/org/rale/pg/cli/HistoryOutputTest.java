@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.ZoneOffset;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.rale.pg.rules.Protocol;
+import org.rale.pg.rules.LockUpdates;
 import org.rale.postgres.ChangeCause;
 import org.rale.postgres.Incident;
 import org.rale.postgres.Incident.Kind;
@@ -55,7 +55,7 @@ class HistoryOutputTest {
 
   @Test
   void adoptionOfOtherDataIsNotAFirstStart() {
-    Update adoption = Protocol.replaceDatabase(States.of("last=pg1", "timeline=4"), "2");
+    Update adoption = LockUpdates.replaceDatabase(States.of("last=pg1", "timeline=4"), "2");
 
     assertThat(States.after(adoption).releaseCause(7)).isEqualTo(ChangeCause.DATABASE_ADOPTED);
   }

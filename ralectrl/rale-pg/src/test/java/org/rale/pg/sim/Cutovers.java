@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.pg.rules.Consent;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Job;
-import org.rale.pg.rules.Protocol;
+import org.rale.pg.rules.LockUpdates;
 import org.rale.pg.rules.Server;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Cutover;
@@ -74,7 +74,7 @@ final class Cutovers {
     world.machines.forEach(
         each -> each.disturbedUntil = Math.max(each.disturbedUntil, world.now() + 60_000));
     world.store.write(
-        Protocol.beginCutover(
+        LockUpdates.beginCutover(
             state,
             new Cutover(
                 "c" + count,

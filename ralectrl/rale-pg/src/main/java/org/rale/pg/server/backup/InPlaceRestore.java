@@ -201,7 +201,7 @@ public final class InPlaceRestore {
             checked.time().orElse(Instant.MAX), labels.get(0), checked.timeline());
     try (Restore restore = new Restore(run, host, checked.policy(), target)) {
       Branches branches = restore.branches();
-      Recovery recovery =
+      BackupRecovery recovery =
           restore.recovery(
               branches,
               restore.choose(branches).withBackups(labels),
@@ -212,8 +212,9 @@ public final class InPlaceRestore {
     }
   }
 
-  private Recovery.Copy copy(boolean ownSettings, boolean force) {
-    return new Recovery.Copy(Recovery.Place.IN_PLACE, order.reserved(), ownSettings, force);
+  private BackupRecovery.Copy copy(boolean ownSettings, boolean force) {
+    return new BackupRecovery.Copy(
+        BackupRecovery.Place.IN_PLACE, order.reserved(), ownSettings, force);
   }
 
   private void logResult() {
@@ -252,7 +253,7 @@ public final class InPlaceRestore {
     // Without this room, a recovery that has filled the disk could not be given up.
     Path ballast = run.staging().file("ballast");
     Disk.replace(ballast, new byte[256 << 10]);
-    Recovery recovery = null;
+    BackupRecovery recovery = null;
     try (Restore restore = toLatest(run, archive)) {
       Branches branches = restore.branches();
       RestorePlan plan = RestorePlan.asFarAsPossible(latest(run), branches);

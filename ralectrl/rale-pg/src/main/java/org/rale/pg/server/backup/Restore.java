@@ -11,8 +11,8 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
-import org.rale.pg.server.backup.Recovery.Copy;
-import org.rale.pg.server.backup.Recovery.Place;
+import org.rale.pg.server.backup.BackupRecovery.Copy;
+import org.rale.pg.server.backup.BackupRecovery.Place;
 import org.rale.pg.server.data.FreeSpace;
 import org.rale.pg.server.data.Overwrite;
 import org.rale.pg.server.data.Staging;
@@ -23,7 +23,7 @@ import org.rale.postgres.Cutover;
 import org.rale.postgres.Position;
 import org.rale.postgres.TypedOrder;
 
-/** Plans the {@link Recovery} of a backup, for a restore or to prove it. */
+/** Plans the {@link BackupRecovery} of a backup, for a restore or to prove it. */
 public final class Restore implements AutoCloseable {
   final OrderContext run;
   private final Host host;
@@ -148,7 +148,7 @@ public final class Restore implements AutoCloseable {
       if (inPlace) {
         InPlaceRestore.prepare(run, order, plan, ownSettings);
       } else {
-        Recovery recovery =
+        BackupRecovery recovery =
             recovery(
                 branches,
                 plan,
@@ -296,8 +296,8 @@ public final class Restore implements AutoCloseable {
             .formatted(backup.label(), cause.text()));
   }
 
-  Recovery recovery(Branches branches, RestorePlan plan, Copy copy) {
-    return new Recovery(this, branches, plan, copy);
+  BackupRecovery recovery(Branches branches, RestorePlan plan, Copy copy) {
+    return new BackupRecovery(this, branches, plan, copy);
   }
 
   @Override

@@ -217,7 +217,8 @@ public final class SideCopy implements AutoCloseable {
           .recovery(
               branches,
               plan,
-              new Recovery.Copy(Recovery.Place.ELSEWHERE, 0, /* ownSettings= */ false, force))
+              new BackupRecovery.Copy(
+                  BackupRecovery.Place.ELSEWHERE, 0, /* ownSettings= */ false, force))
           .run();
       if (purpose == Purpose.OPEN) {
         Disk.rename(run.staging().database(), data);

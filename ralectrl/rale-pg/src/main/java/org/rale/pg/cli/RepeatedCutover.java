@@ -22,7 +22,7 @@ import org.rale.ralectrl.output.Failure;
  * Tells a command that repeats an unfinished restore or upgrade from a new one. A mistake in one
  * direction costs another command, and in the other all commits since the restore. It is pure.
  */
-record Repetition(Arguments arguments, ClusterState state) {
+record RepeatedCutover(Arguments arguments, ClusterState state) {
   private static final Duration RECENT = Duration.ofDays(1);
 
   /** Returns the value for {@link Cutover#target}. */

@@ -11,7 +11,7 @@ import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Successors;
 
 /** Decides whose turn it is when the lock is free, and takes the lock. */
-final class Election {
+final class LockContest {
   /** How long to wait for an agent that may be about to report a position. */
   static final long REPORT_WAIT_MS = 3000;
 
@@ -28,7 +28,7 @@ final class Election {
   private long lastHolderAwayAt;
   private long releasedAt = LONG_AGO;
 
-  Election(Outbox out, PrimaryLock lock) {
+  LockContest(Outbox out, PrimaryLock lock) {
     this.out = out;
     this.lock = lock;
   }
@@ -156,16 +156,16 @@ final class Election {
       return;
     }
     out.info("requesting the lock");
-    out.write(seen, Protocol.takeLock(seen, lock));
+    out.write(seen, LockUpdates.takeLock(seen, lock));
   }
 
   /** The last primary carries on if it is back in time: no other server has more WAL. */
   void reclaim(Observation seen) {
     if (seen.data().role() == Data.Role.PRIMARY && seen.policy().mayLead() && !yields(seen)) {
       out.info("reclaiming this server's lock");
-      out.write(seen, Protocol.retakeLock(seen, lock));
+      out.write(seen, LockUpdates.retakeLock(seen, lock));
     } else {
-      out.write(seen, Protocol.discardLock(seen));
+      out.write(seen, LockUpdates.discardLock(seen));
     }
   }
 }

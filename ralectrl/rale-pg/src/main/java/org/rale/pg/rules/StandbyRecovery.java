@@ -8,7 +8,7 @@ import org.rale.postgres.Key;
 import org.rale.postgres.ProblemCode;
 
 /** Starts the server as a standby, and keeps its replay going when a promotion depends on it. */
-final class Recovery {
+final class StandbyRecovery {
   /** How long a promotion waits for the timelines in the archive. */
   private static final long SCAN_MS = 1000;
 
@@ -53,7 +53,7 @@ final class Recovery {
   /** When a remedy for a stall was last tried. Each vacancy of the lock gets one attempt. */
   private long remediedAt = LONG_AGO;
 
-  Recovery(
+  StandbyRecovery(
       Outbox out,
       JobSlot jobs,
       ServerHealth health,

@@ -23,7 +23,7 @@ import org.rale.postgres.Progress;
 /**
  * Carries out a {@link RestorePlan} in {@link Staging}, and proves where the recovery has ended.
  */
-final class Recovery {
+final class BackupRecovery {
   /** Where the database is recovered. */
   enum Place {
     /** In the staging directory with all its parts, to be deleted. */
@@ -56,7 +56,7 @@ final class Recovery {
   /** Where the recovery of the staged database has ended; 0 if there is no such database. */
   private long reached;
 
-  Recovery(Restore restore, Branches branches, RestorePlan plan, Copy copy) {
+  BackupRecovery(Restore restore, Branches branches, RestorePlan plan, Copy copy) {
     this.restore = restore;
     this.branches = branches;
     this.plan = plan;

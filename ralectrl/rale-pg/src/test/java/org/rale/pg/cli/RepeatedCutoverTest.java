@@ -21,7 +21,7 @@ import org.rale.postgres.RestoreGoal;
 import org.rale.postgres.States;
 import org.rale.ralectrl.output.Failure;
 
-final class RepetitionTest {
+final class RepeatedCutoverTest {
   private static final String CLONING = "node/pg2=state=clone";
   private static final String TIME = "2026-03-01 14:30:00 UTC";
 
@@ -121,7 +121,7 @@ final class RepetitionTest {
   void upgradeIsFinishedWithoutACheckWhileStandbysAreCloned(
       String to, String standby, boolean finishes) {
     var repetition =
-        new Repetition(
+        new RepeatedCutover(
             new Arguments("upgrade", Path.of(""), Map.of("--to", to), List.of()),
             States.healthy(OF_06.replace("restore", "upgrade"), standby));
 
@@ -144,12 +144,12 @@ final class RepetitionTest {
     assertThat(repetition(Map.of(), STORED).notice(List.of(), later).orElseThrow()).contains(TIME);
   }
 
-  private static Repetition repetition(Map<String, String> options, String... keys) {
-    return new Repetition(
+  private static RepeatedCutover repetition(Map<String, String> options, String... keys) {
+    return new RepeatedCutover(
         new Arguments("restore", Path.of(""), options, List.of()), States.healthy(keys));
   }
 
-  private static String outcome(Repetition repetition, RestoreGoal wanted) {
+  private static String outcome(RepeatedCutover repetition, RestoreGoal wanted) {
     try {
       return repetition.byMeaning(wanted).isPresent() ? "finish" : "new";
     } catch (Failure e) {

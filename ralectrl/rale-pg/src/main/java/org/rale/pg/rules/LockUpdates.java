@@ -16,7 +16,7 @@ import org.rale.postgres.Update;
  * however late it arrives (P-03). Callers may add conditions and other keys. The model {@code
  * src/test/promela/failover.pml} must agree with this class.
  */
-public final class Protocol {
+public final class LockUpdates {
   static final ChangeCause CUTOVER_CANCELED =
       new ChangeCause(
           ChangeCause.Code.CUTOVER_CANCELED,
@@ -32,7 +32,7 @@ public final class Protocol {
           Key.RESUMED,
           Key.ABANDONED);
 
-  private Protocol() {}
+  private LockUpdates() {}
 
   /** Takes the lock, unless anything has changed that the choice of this server rested on. */
   static Update takeLock(Observation seen, PrimaryLock lock) {
