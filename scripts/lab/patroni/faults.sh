@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The faults of scripts/patroni/faults.
+# The faults of scripts/lab/patroni/faults.
 # shellcheck disable=SC2034,SC2154 # variables of the scripts that read this one
 # shellcheck disable=SC2046 # ids
 

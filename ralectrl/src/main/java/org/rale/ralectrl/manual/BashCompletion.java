@@ -16,7 +16,7 @@ import picocli.CommandLine.Model.OptionSpec;
 final class BashCompletion {
   private static final String SCRIPT =
       """
-      # Completion of NAME for bash, written by scripts/manual.
+      # Completion of NAME for bash, written by scripts/packaging/manual.
 
       # Sets the candidates for an option's value. Fails if the option takes none.
       _ID_value() {

@@ -10,7 +10,7 @@ import org.rale.ralectrl.commands.Usage;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** The main class that scripts/manual runs. */
+/** The main class that scripts/packaging/manual runs. */
 public final class Manual {
   private static final String RALED_OPTIONS = "org.rale.raled.Options";
 

@@ -13,7 +13,7 @@ final class ZshCompletion {
   private static final String SCRIPT =
       """
       #compdef NAME
-      # Completion of NAME for zsh, written by scripts/manual.
+      # Completion of NAME for zsh, written by scripts/packaging/manual.
 
       local curcontext=$curcontext state line
       # Not "options" and "commands": zsh needs those itself.

@@ -1,6 +1,6 @@
 /**
  * Writes manual pages, and completion for bash and zsh, from the definitions of the command lines,
- * so that a new option appears in them by itself. scripts/manual runs {@link
+ * so that a new option appears in them by itself. scripts/packaging/manual runs {@link
  * org.rale.ralectrl.manual.Manual}; ralectrl itself never does.
  */
 @NullMarked

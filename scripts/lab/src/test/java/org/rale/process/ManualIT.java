@@ -21,7 +21,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** The manual pages and completion from scripts/manual cover every command and option. */
+/** The manual pages and completion from scripts/packaging/manual cover every command and option. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ManualIT {
   private static final Path SCRIPTS = Checkout.ROOT.resolve("scripts");
@@ -30,7 +30,7 @@ class ManualIT {
 
   @BeforeAll
   static void write() throws IOException, InterruptedException {
-    run(SCRIPTS.resolve("manual").toString(), directory.toString());
+    run(SCRIPTS.resolve("packaging/manual").toString(), directory.toString());
   }
 
   @Test
