@@ -16,7 +16,7 @@
  *   <li>Deletions that take several turns: {@code Applier}, {@code PendingChanges}
  *   <li>Leases and watches: {@code Lessor}, {@code KeyWatches}, {@code History}, {@code
  *       SparseHistory}
- *   <li>Security: {@code Layers}, {@code Authenticator}, {@code Need}
+ *   <li>Security: {@code Layers} and {@code Authenticator} in raled, {@code Need} in rale-common
  * </ul>
  *
  * <h2>Safety rules</h2>

@@ -21,8 +21,8 @@
  *   <li>{@code output}, {@code os}: failures and exit codes; processes and signals
  * </ul>
  *
- * <p>Below these, librale provides the syntax of values ({@code ValueSyntax}) and the JSON writer
- * ({@code JsonLine}).
+ * <p>Below these, rale-common provides the syntax of values ({@code ValueSyntax}), and librale the
+ * JSON writer ({@code JsonLine}).
  */
 @NullMarked
 package org.rale.ralectrl;

@@ -10,7 +10,7 @@
  *       etcd's API
  *   <li>{@code listen}, {@code monitoring}, {@code page}: ports and protocol detection; metrics and
  *       REST; the status page
- *   <li>{@code postgres}: finds the clusters of rale-pg and Patroni; librale's {@code postgres}
+ *   <li>{@code postgres}: finds the clusters of rale-pg and Patroni; rale-common's {@code postgres}
  *       parses and diagnoses the former
  *   <li>{@code text}, {@code http}, {@code peer}: the line protocol; HTTP; links and datagrams
  *   <li>{@code session}, {@code authority}, {@code process}, {@code log}, {@code hooks}: client

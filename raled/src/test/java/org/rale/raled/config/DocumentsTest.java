@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * The manual and the sample file must match the declared keys. After a change of a key: {@code mvn
- * -pl librale,raled test -Dtest=DocumentsTest -Dsurefire.failIfNoSpecifiedTests=false
+ * -pl raled -am test -Dtest=DocumentsTest -Dsurefire.failIfNoSpecifiedTests=false
  * -Drale.write=true}
  */
 class DocumentsTest {
