@@ -4,6 +4,7 @@ import static org.rale.postgres.ProblemCode.ARCHIVE_FAILING;
 import static org.rale.postgres.ProblemCode.ARCHIVE_LAGGING;
 import static org.rale.postgres.ProblemCode.ARCHIVE_UNUSABLE;
 import static org.rale.postgres.ProblemCode.BACKUP_FAILED;
+import static org.rale.postgres.ProblemCode.BACKUP_MISDATED;
 import static org.rale.postgres.ProblemCode.CUTOVER_IN_PROGRESS;
 import static org.rale.postgres.ProblemCode.DISK_FAILING;
 import static org.rale.postgres.ProblemCode.DISK_HUNG;
@@ -125,7 +126,7 @@ record Causality(ClusterState state, List<Problem> problems, StoreNodes store) {
       case ARCHIVE_FAILING, ARCHIVE_LAGGING, RESTORE_COMMAND_HANGS -> on(server, ARCHIVE_UNUSABLE);
       case BACKUP_FAILED, SWITCHOVER_ARCHIVE_PENDING ->
           on(server, ARCHIVE_UNUSABLE, ARCHIVE_FAILING, ARCHIVE_LAGGING);
-      case BACKUP_OVERDUE -> on(server, BACKUP_FAILED, ARCHIVE_UNUSABLE);
+      case BACKUP_OVERDUE -> on(server, BACKUP_FAILED, ARCHIVE_UNUSABLE, BACKUP_MISDATED);
       // Each server rehearses at its own time, so a standby may be the first to find the reason.
       case ARCHIVE_UNUSABLE ->
           on(state.holder(), ARCHIVE_UNUSABLE).isPresent()

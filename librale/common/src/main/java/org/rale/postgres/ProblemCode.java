@@ -133,6 +133,8 @@ public enum ProblemCode {
   BACKUP_OVERDUE,
   /** The last backup has corrupt pages. */
   BACKUP_DAMAGED,
+  /** A backup is dated in the future. */
+  BACKUP_MISDATED,
   /** Backups were enabled and never disabled, but the agent has no schedule. */
   BACKUP_NOT_SCHEDULED,
   CUTOVER_IN_PROGRESS,
@@ -277,6 +279,7 @@ public enum ProblemCode {
           POOLER_FAILED,
           STORE_SINGLE_ENDPOINT,
           ARCHIVE_UNUSABLE,
+          BACKUP_MISDATED,
           BACKUP_NOT_SCHEDULED,
           FAST_FAILOVER_INACTIVE,
           ARCHIVE_CLEANUP_UNSAFE,

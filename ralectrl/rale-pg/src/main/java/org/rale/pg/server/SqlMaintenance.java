@@ -81,9 +81,14 @@ final class SqlMaintenance {
         end
       """;
 
+  /** A time in the future is from before the clock was set back, and so is the earlier one. */
   private static final String ARCHIVE_FAILURE =
-      "select last_failed_wal from pg_stat_archiver"
-          + " where last_failed_time > coalesce(last_archived_time, '-infinity')";
+      """
+      select last_failed_wal from pg_stat_archiver
+        where last_failed_time is not null and (last_archived_time is null
+          or (last_failed_time <= clock_timestamp(), last_failed_time)
+            > (last_archived_time <= clock_timestamp(), last_archived_time))
+      """;
 
   private static final String ARCHIVER_IDLE_SECONDS =
       """

@@ -32,7 +32,11 @@ public final class Reload {
 
   private static final long RETRY_MS = 200;
 
-  private static final String LOADED_SINCE = "select " + Configuration.LOADED_AT + " * 1000 >= ";
+  /** A load that is dated in the future is from before the clock was set back. */
+  private static final String LOADED_SINCE =
+      "select pg_conf_load_time() <= clock_timestamp() and "
+          + Configuration.LOADED_AT
+          + " * 1000 >= ";
 
   private static final ReloadOutcome STOPPED =
       new ReloadOutcome(
