@@ -21,6 +21,7 @@ record SlotFacts(
     long segmentBytes,
     long version,
     boolean feedback,
+    long idleTimeoutSeconds,
     String primarySlotName) {
   /**
    * From PostgreSQL 19 on, a logical slot raises the effective level above wal_level. The level
@@ -42,6 +43,8 @@ record SlotFacts(
         pg_size_bytes(current_setting('wal_segment_size')) as segment_bytes,
         current_setting('server_version_num') as version,
         current_setting('hot_standby_feedback') = 'on' as feedback,
+        extract(epoch from current_setting('idle_replication_slot_timeout', true)::interval)::bigint
+          as idle_timeout_seconds,
         current_setting('primary_slot_name') as primary_slot_name
       from pg_control_checkpoint(),
         pg_size_bytes(current_setting('max_slot_wal_keep_size')) slot_keep_bytes

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.config.SlotLimits;
 import org.rale.pg.host.AutoConf;
@@ -252,11 +253,13 @@ public final class Slots {
             Math.min(host.data().file("pg_wal").toFile().getUsableSpace(), MAX_FREE_BYTES),
             facts.maxWalBytes(),
             facts.maxSlots() - foreign);
+    IdleTimeout timeout = new IdleTimeout(facts.idleTimeoutSeconds());
+    List<SlotPlan.Slot> managed = Stream.concat(slots.stream(), copies.stream()).toList();
+    List<SlotPlan.Step> steps = new ArrayList<>(timeout.renewals(session, managed, facts.walEnd()));
     SlotPlan.Slot forArchive =
         slots.stream().filter(slot -> slot.name().equals(SlotPlan.ARCHIVE)).findAny().orElse(null);
     slots.remove(forArchive);
     LsnRanges retained = backlog == null ? LsnRanges.NONE : backlog.retained();
-    List<SlotPlan.Step> steps = new ArrayList<>();
     if (!primary) {
       // These come first, because they may make room for the others.
       steps.addAll(clients.plan(local, copied, missing, recent(rows), originals, limits(facts)));
@@ -283,6 +286,9 @@ public final class Slots {
     clientWarnings = new ClientSlots(host, primary, facts, rows, own).warnings(copied);
     lost.check(primary, rows, clients.ofServers(cluster))
         .ifPresent(found -> clientWarnings.put("left behind", found));
+    if (!own.isEmpty()) {
+      timeout.warning().ifPresent(found -> clientWarnings.put("idle timeout", found));
+    }
 
     List<String> usable = new ArrayList<>();
     for (SlotRow row : rows) {

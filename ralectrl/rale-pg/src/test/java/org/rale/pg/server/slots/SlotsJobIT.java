@@ -49,6 +49,33 @@ final class SlotsJobIT {
   }
 
   @Test
+  void idleTimeoutSparesOnlyTheAgentsSlots(TestCluster cluster) throws Exception {
+    TestServer primary = cluster.primary(Layout.PLAIN);
+    assumeTrue(primary.host().version() >= 18, "there is no idle_replication_slot_timeout");
+    TestServer standby = cluster.standbyOf(primary);
+    awaitSlot(primary, "rale_pg2");
+    standby.stop();
+    primary.sql("select pg_create_physical_replication_slot('client', true)");
+    primary.sql("alter system set idle_replication_slot_timeout = '20s'");
+    primary.sql("select pg_reload_conf()");
+    primary.await(
+        "it warns of the timeout", () -> primary.warnings().contains(ProblemCode.SLOT_LOST));
+
+    primary.await(
+        "the younger slot has expired",
+        () -> {
+          primary.sql("checkpoint");
+          return primary.sql(SLOTS + " and wal_status = 'lost'").contains("client");
+        });
+    assertThat(primary.sql(SLOTS + " and wal_status <> 'lost'")).containsExactly("rale_pg2");
+
+    primary.sql("select pg_drop_replication_slot('client')");
+    primary.sql("alter system set idle_replication_slot_timeout = '1d'");
+    primary.sql("select pg_reload_conf()");
+    primary.await("the warning ends", () -> !primary.warnings().contains(ProblemCode.SLOT_LOST));
+  }
+
+  @Test
   void receiverIsDisconnectedOnlyFromTheSlotOfAnotherServer(TestCluster cluster) throws Exception {
     TestServer primary = cluster.primary(Layout.PLAIN);
     TestServer owner = cluster.standbyOf(primary);
