@@ -3,6 +3,7 @@ package org.rale.pg.server.configuration;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +29,8 @@ public final class ConfigurationCheck {
 
   /** Only the owner can reach it, and it fits into a socket's address however long DATA is. */
   private static final String SOCKET_DIRECTORY = "/proc/self/cwd";
+
+  private static final String DATA_VARIABLE = "RALE_TRIAL_OF";
 
   private static final List<String> SCRATCH =
       List.of(
@@ -64,6 +67,7 @@ public final class ConfigurationCheck {
   private final ServerConfiguration configuration;
   private final Path settingsFile;
   private final Path rulesFile;
+  private Optional<StartFiles> loaded = Optional.empty();
 
   record Failure(Part part, String reason) {}
 
@@ -73,7 +77,12 @@ public final class ConfigurationCheck {
     START_ALONE,
     /** A start beside the running server, whose memory is not available. */
     START,
-    /** The same, and then commits. */
+    /**
+     * Like {@link #START}, with files under which the real server has admitted the agent. The rules
+     * may refuse it here, because they can name roles that the scratch cluster lacks.
+     */
+    START_AGAIN,
+    /** Like {@link #START}, and then commits. */
     WRITES
   }
 
@@ -130,23 +139,59 @@ public final class ConfigurationCheck {
    * @throws OperationException if the trial could not be made
    */
   Optional<Failure> run(Goal goal) throws IOException, OperationException {
-    Path logs = configuration.path("log_directory", host.data().path(), "log");
-    if (ServerConfiguration.isOn(configuration.value("logging_collector"))
-        && !Files.isWritable(Files.exists(logs) ? logs : Disk.parent(logs))) {
+    if (!canLog(host, configuration)) {
       // The scratch cluster can't show this, because it must not write there.
       return Optional.of(
-          new Failure(Part.SETTINGS, "log_directory, " + logs + ", is not writable"));
+          new Failure(
+              Part.SETTINGS,
+              "log_directory, " + logDirectory(host, configuration) + ", is not writable"));
     }
     scratch.prepare();
+    relocatePassphraseCommand();
     List<Path> access = Snapshot.accessFiles(host.data(), configuration);
     Optional<String> error = start(goal, rulesFile, access.get(1));
     if (error.isEmpty()) {
       return Optional.empty();
     }
-    return Optional.of(
-        start(goal, directory.resolve("pg_hba.conf"), directory.resolve("pg_ident.conf"))
-            .map(reason -> new Failure(Part.SETTINGS, reason))
-            .orElse(new Failure(Part.ACCESS_RULES, error.get())));
+    boolean onlyLoginFailed = loaded.isPresent();
+    Optional<String> withoutRules =
+        start(goal, directory.resolve("pg_hba.conf"), directory.resolve("pg_ident.conf"));
+    if (withoutRules.isPresent()) {
+      return Optional.of(new Failure(Part.SETTINGS, withoutRules.get()));
+    }
+    return onlyLoginFailed && goal == Goal.START_AGAIN
+        ? Optional.empty()
+        : Optional.of(new Failure(Part.ACCESS_RULES, error.get()));
+  }
+
+  /** Returns what the postmaster of {@link #run} has loaded; empty if it did not start. */
+  Optional<StartFiles> loaded() {
+    return loaded;
+  }
+
+  /** Returns false if the logging collector could not create its files. */
+  static boolean canLog(Host host, ServerConfiguration configuration) {
+    Path logs = logDirectory(host, configuration);
+    return !ServerConfiguration.isOn(configuration.value("logging_collector"))
+        || Files.isWritable(Files.exists(logs) ? logs : Disk.parent(logs));
+  }
+
+  private static Path logDirectory(Host host, ServerConfiguration configuration) {
+    return configuration.path("log_directory", host.data().path(), "log");
+  }
+
+  /**
+   * The command may name files relative to the real data directory. It may also contain the
+   * passphrase, and so must stay off the postmaster's command line.
+   */
+  private void relocatePassphraseCommand() throws IOException {
+    String command = configuration.value("ssl_passphrase_command");
+    if (!command.isEmpty()) {
+      Files.writeString(
+          directory.resolve("postgresql.auto.conf"),
+          "\nssl_passphrase_command = 'cd \"$" + DATA_VARIABLE + "\"; " + command + "'\n",
+          StandardOpenOption.APPEND);
+    }
   }
 
   private List<String> options(Goal goal) {
@@ -169,12 +214,17 @@ public final class ConfigurationCheck {
     command.addAll(List.of("-c", "hba_file=" + hba, "-c", "ident_file=" + ident));
     options(goal).forEach(option -> command.addAll(List.of("-c", option)));
     Path log = directory.resolve("trial.log");
-    try (IsolatedPostmaster postmaster =
-        new IsolatedPostmaster(host.process(command), runner, directory, log)) {
+    ProcessBuilder process = host.process(command);
+    process.environment().put(DATA_VARIABLE, host.data().path().toString());
+    try (IsolatedPostmaster postmaster = new IsolatedPostmaster(process, runner, directory, log)) {
       if (!postmaster.awaitStart(LIMIT_SECONDS * 1000L, segment -> {}) || runner.cancelled()) {
         throw new OperationException("a trial start of PostgreSQL did not finish");
       }
-      return postmaster.hasEnded() ? Optional.of(explain(Disk.read(log))) : logIn(goal);
+      if (postmaster.hasEnded()) {
+        return Optional.of(explain(Disk.read(log)));
+      }
+      loaded = Optional.of(StartFiles.loadedBy(postmaster.pid()));
+      return logIn(goal);
     }
   }
 

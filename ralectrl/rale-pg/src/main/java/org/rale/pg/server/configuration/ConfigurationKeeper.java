@@ -16,9 +16,10 @@ import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Runner;
 import org.rale.pg.managers.ServerConfiguration;
+import org.rale.pg.server.configuration.ConfigurationReader.Reading;
+import org.rale.pg.server.configuration.Trials.Verdict;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
-import org.rale.settings.FileStamp;
 
 /**
  * Keeps a broken configuration file from stopping commits, a failover or a start. It remembers the
@@ -38,34 +39,22 @@ public final class ConfigurationKeeper {
 
   private final Host host;
   private final DataDirectory data;
+  private final ConfigurationReader reader;
+  private final Trials trials;
   private final Kept tested;
   private final Kept started;
 
   /** All trials use the same directory. */
   private final Object trialLock = new Object();
 
-  private volatile @Nullable Reading reading;
-  private volatile @Nullable Verdict verdict;
   private volatile @Nullable Snapshot parsed;
   private volatile @Nullable Snapshot reloadable;
   private volatile @Nullable Snapshot irreparable;
-  private volatile @Nullable Snapshot launched;
-  private final AtomicReference<@Nullable Snapshot> answered = new AtomicReference<>();
+  private volatile @Nullable Launch launched;
+  private final AtomicReference<@Nullable Launch> answered = new AtomicReference<>();
   private volatile List<Problem> warnings = List.of();
 
-  /**
-   * @param stamps those of the paths, from before they were read
-   */
-  private record Reading(
-      List<Path> paths,
-      List<FileStamp> stamps,
-      ServerConfiguration configuration,
-      Snapshot snapshot) {}
-
-  private record Verdict(
-      Snapshot snapshot,
-      ConfigurationCheck.Goal goal,
-      Optional<ConfigurationCheck.Failure> failure) {}
+  private record Launch(Reading reading, StartFiles files) {}
 
   /** A snapshot that outlives the agent. */
   private static final class Kept {
@@ -88,6 +77,8 @@ public final class ConfigurationKeeper {
   public ConfigurationKeeper(Host host) {
     this.host = host;
     this.data = host.data();
+    this.reader = new ConfigurationReader(data);
+    this.trials = new Trials(host, reader);
     this.tested = new Kept(data.beside(Sibling.CONF_TESTED));
     this.started = new Kept(data.beside(Sibling.CONF_STARTED));
   }
@@ -100,7 +91,7 @@ public final class ConfigurationKeeper {
   /** Returns whether the files are known to work. */
   public boolean isTested() {
     try {
-      return read().snapshot().equals(tested.snapshot);
+      return reader.read().snapshot().equals(tested.snapshot);
     } catch (IOException e) {
       return false;
     }
@@ -109,7 +100,7 @@ public final class ConfigurationKeeper {
   /** Returns whether the files as they are now have failed a trial. */
   public boolean isBroken() {
     try {
-      Verdict last = verdictOn(read().snapshot());
+      Verdict last = trials.on(reader.read().snapshot());
       return last != null && last.failure().isPresent();
     } catch (IOException e) {
       return false;
@@ -124,23 +115,44 @@ public final class ConfigurationKeeper {
    */
   public Optional<Problem> test() throws IOException, OperationException {
     synchronized (trialLock) {
-      Snapshot now = read().snapshot();
-      Verdict last = verdictOn(now);
-      Optional<ConfigurationCheck.Failure> failure =
-          last == null ? Optional.empty() : last.failure();
-      if (last == null && !now.equals(tested.snapshot)) {
-        failure = testBesideServer(new Runner(host));
+      Snapshot now = reader.read().snapshot();
+      Verdict last = trials.last();
+      if (trials.isDue() || !now.equals(last == null ? tested.snapshot : last.snapshot())) {
+        if (now.equals(tested.snapshot)) {
+          ScratchCluster.requireRoom(host);
+        }
+        return testForRestart(new Runner(host));
       }
-      return failure.map(ConfigurationKeeper::describe);
+      return last == null ? Optional.empty() : last.failure().map(ConfigurationKeeper::describe);
+    }
+  }
+
+  /** Like {@link #test}, but never relies on an earlier trial. */
+  public Optional<Problem> testAgain() throws IOException, OperationException {
+    synchronized (trialLock) {
+      trials.request();
+      return test();
+    }
+  }
+
+  /** Makes {@link #test} repeat the trial if keys, libraries or similar files have changed. */
+  public void watchFiles() throws IOException {
+    synchronized (trialLock) {
+      if (answered.get() == null) {
+        trials.watchFiles();
+      }
     }
   }
 
   /** Stores the files with which the server has started, and updates {@link #warnings}. */
   public void review() throws IOException {
-    Snapshot running = answered.getAndSet(null);
+    Launch running = answered.getAndSet(null);
     if (running != null) {
-      started.keep(running);
-      tested.keep(running);
+      started.keep(running.reading().snapshot());
+      tested.keep(running.reading().snapshot());
+      synchronized (trialLock) {
+        trials.started(running.reading(), running.files());
+      }
     }
     List<Problem> found = new ArrayList<>();
     try {
@@ -171,17 +183,25 @@ public final class ConfigurationKeeper {
    * @throws OperationException if no trial could be made
    */
   public Optional<Problem> testForRestart(Runner runner) throws IOException, OperationException {
-    return testBesideServer(runner).map(ConfigurationKeeper::describe);
+    synchronized (trialLock) {
+      try (ScratchCluster scratch = new ScratchCluster(host, runner)) {
+        ConfigurationCheck.Goal goal =
+            reader.read().snapshot().equals(started.snapshot)
+                ? ConfigurationCheck.Goal.START_AGAIN
+                : ConfigurationCheck.Goal.START;
+        return test(scratch, goal).failure().map(ConfigurationKeeper::describe);
+      }
+    }
   }
 
   /** Returns the path of pg_hba.conf. */
   public Path rulesFile() throws IOException {
-    return Snapshot.accessFiles(data, read().configuration()).get(0);
+    return Snapshot.accessFiles(data, reader.read().configuration()).get(0);
   }
 
   /** Returns the settings that the files have now. */
   public ServerConfiguration settings() throws IOException {
-    return read().configuration();
+    return reader.read().configuration();
   }
 
   /** Tests other contents of postgresql.conf and pg_hba.conf, and returns why they don't work. */
@@ -214,7 +234,10 @@ public final class ConfigurationKeeper {
   /** Makes the next {@link #test} repeat a trial that has failed. */
   public void forgetVerdict() {
     irreparable = null;
-    verdict = null;
+    Verdict last = trials.last();
+    if (last != null && last.failure().isPresent()) {
+      trials.request();
+    }
   }
 
   /**
@@ -223,7 +246,7 @@ public final class ConfigurationKeeper {
    */
   public void ensureLoadable() {
     try {
-      Snapshot now = read().snapshot();
+      Snapshot now = reader.read().snapshot();
       if (!now.equals(tested.snapshot) && !now.equals(parsed)) {
         Optional<ConfigurationCheck.Failure> failure = parse();
         parsed = now;
@@ -245,7 +268,7 @@ public final class ConfigurationKeeper {
    */
   public boolean ensureReloadable(BooleanSupplier applicable) {
     try {
-      Snapshot now = read().snapshot();
+      Snapshot now = reader.read().snapshot();
       if (now.equals(tested.snapshot) || now.equals(reloadable)) {
         return false;
       }
@@ -281,21 +304,25 @@ public final class ConfigurationKeeper {
     ConfigurationCheck.Goal goal = ConfigurationCheck.Goal.START_ALONE;
     synchronized (trialLock) {
       try (ScratchCluster scratch = new ScratchCluster(host, new Runner(host))) {
-        Snapshot now = read().snapshot();
-        Verdict last = verdictOn(now);
-        Optional<ConfigurationCheck.Failure> failure =
-            last != null && (last.failure().isPresent() || last.goal() == goal)
-                ? last.failure()
-                : test(scratch, goal);
+        Snapshot now = reader.read().snapshot();
+        Verdict last = trials.on(now);
+        if (last == null || (last.failure().isEmpty() && last.goal() != goal)) {
+          last = test(scratch, goal);
+        }
+        Optional<ConfigurationCheck.Failure> failure = last.failure();
         if (failure.isEmpty() || now.equals(irreparable)) {
           return;
         }
         Part part = failure.get().part();
         Reversion.Check check =
-            () -> test(scratch, goal).filter(remaining -> remaining.part() == part).isEmpty();
+            () ->
+                test(scratch, goal)
+                    .failure()
+                    .filter(remaining -> remaining.part() == part)
+                    .isEmpty();
         if (!revert(now, failure.get(), check)) {
           irreparable = now;
-          verdict = new Verdict(now, goal, failure);
+          trials.remember(last);
         }
       } catch (IOException | OperationException e) {
         // The start is tried again as it is, and reports its own failure.
@@ -306,7 +333,8 @@ public final class ConfigurationKeeper {
   /** Notes the files with which the server is about to start. */
   public void launching() {
     try {
-      launched = read().snapshot();
+      Reading reading = reader.read();
+      launched = new Launch(reading, StartFiles.configured(host, reading.configuration()));
     } catch (IOException e) {
       launched = null;
     }
@@ -314,42 +342,23 @@ public final class ConfigurationKeeper {
 
   /** Notes that the server has admitted the agent, and returns whether that is news. */
   public boolean serverAnswered() {
-    Snapshot running = launched;
+    Launch running = launched;
     launched = null;
     if (running != null) {
       answered.set(running);
-      forgetVerdict();
+      irreparable = null;
+      trials.remember(null);
     }
     return running != null;
   }
 
-  private Optional<ConfigurationCheck.Failure> testBesideServer(Runner runner)
+  private Verdict test(ScratchCluster scratch, ConfigurationCheck.Goal goal)
       throws IOException, OperationException {
-    synchronized (trialLock) {
-      try (ScratchCluster scratch = new ScratchCluster(host, runner)) {
-        return test(scratch, ConfigurationCheck.Goal.START);
-      }
+    Verdict verdict = trials.run(scratch, goal);
+    if (verdict.failure().isEmpty()) {
+      tested.keep(verdict.snapshot());
     }
-  }
-
-  private Optional<ConfigurationCheck.Failure> test(
-      ScratchCluster scratch, ConfigurationCheck.Goal goal) throws IOException, OperationException {
-    Reading before = read();
-    Optional<ConfigurationCheck.Failure> failure =
-        new ConfigurationCheck(scratch, before.configuration()).run(goal);
-    if (!read().snapshot().equals(before.snapshot())) {
-      return test(scratch, goal);
-    }
-    verdict = new Verdict(before.snapshot(), goal, failure);
-    if (failure.isEmpty()) {
-      tested.keep(before.snapshot());
-    }
-    return failure;
-  }
-
-  private @Nullable Verdict verdictOn(Snapshot snapshot) {
-    Verdict last = verdict;
-    return last != null && last.snapshot().equals(snapshot) ? last : null;
+    return verdict;
   }
 
   /**
@@ -383,31 +392,6 @@ public final class ConfigurationKeeper {
       host.log().warn("could not test the earlier configuration: " + e.text());
     }
     return false;
-  }
-
-  /** The agent's own changes to postgresql.auto.conf must not make it read all files again. */
-  private Reading read() throws IOException {
-    Reading last = reading;
-    Path auto = data.autoConf().file();
-    if (last != null
-        && FileStamp.of(last.paths()).equals(last.stamps())
-        && new Snapshot.File(Part.SETTINGS, data.autoConf().usersLines())
-            .equals(last.snapshot().files().get(auto))) {
-      return last;
-    }
-    List<Path> paths = paths(ServerConfiguration.ofData(data.path()));
-    List<FileStamp> stamps = FileStamp.of(paths);
-    ServerConfiguration configuration = ServerConfiguration.ofData(data.path());
-    Reading next = new Reading(paths, stamps, configuration, Snapshot.of(data, configuration));
-    reading = paths.equals(paths(configuration)) ? next : null;
-    return next;
-  }
-
-  private List<Path> paths(ServerConfiguration configuration) {
-    List<Path> paths = new ArrayList<>(configuration.files());
-    paths.remove(data.autoConf().file());
-    paths.addAll(Snapshot.accessFiles(data, configuration));
-    return paths;
   }
 
   private static Problem describe(ConfigurationCheck.Failure failure) {

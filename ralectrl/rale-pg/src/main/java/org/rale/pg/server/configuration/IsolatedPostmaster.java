@@ -64,6 +64,10 @@ public final class IsolatedPostmaster implements AutoCloseable {
         });
   }
 
+  long pid() {
+    return process.pid();
+  }
+
   private boolean isReady() {
     List<String> lines =
         Disk.read(directory.resolve("postmaster.pid")).lines().map(String::strip).toList();

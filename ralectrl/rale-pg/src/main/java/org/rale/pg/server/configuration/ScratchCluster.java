@@ -16,6 +16,7 @@ import org.rale.pg.host.Processes;
 import org.rale.pg.host.Runner;
 import org.rale.pg.server.session.Passfile;
 import org.rale.pg.server.session.SqlSession;
+import org.rale.postgres.Text;
 
 /**
  * The database in DATA.trial on which one or more {@link ConfigurationCheck}s run. It is empty, but
@@ -25,6 +26,9 @@ import org.rale.pg.server.session.SqlSession;
 final class ScratchCluster implements AutoCloseable {
   private static final int LIMIT_SECONDS = 60;
   private static final long DEFAULT_SEGMENT_MB = 16;
+
+  /** About twice what it takes. */
+  private static final long ROOM_BYTES = 80 << 20;
 
   final Host host;
   final Runner runner;
@@ -39,6 +43,15 @@ final class ScratchCluster implements AutoCloseable {
     this.host = host;
     this.runner = runner;
     this.directory = directory;
+  }
+
+  /** A trial that is only a precaution must not fill the disk of a working server. */
+  static void requireRoom(Host host) throws OperationException {
+    Path parent = Disk.parent(host.data().path());
+    if (parent.toFile().getUsableSpace() < ROOM_BYTES) {
+      throw new OperationException(
+          "a trial needs %s of free space in %s".formatted(Text.size(ROOM_BYTES), parent));
+    }
   }
 
   /** Creates it if necessary, and gives it the administrator's lines of postgresql.auto.conf. */

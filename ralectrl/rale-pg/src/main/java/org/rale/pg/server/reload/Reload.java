@@ -21,6 +21,7 @@ import org.rale.pg.server.session.SqlSession;
 import org.rale.postgres.Answer;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Problem;
+import org.rale.postgres.ServerRequest;
 
 /**
  * Reloads PostgreSQL's configuration and rale-pg.conf, and reports success only if the server has
@@ -100,19 +101,32 @@ public final class Reload {
                   .formatted(SqlSession.describe(e)));
     }
     List<Problem> problems = new ArrayList<>();
-    if (outcome.errors().isEmpty()) {
-      try {
-        // A reload accepts much that would prevent the next start.
+    try {
+      // A reload accepts much that would prevent the next start.
+      if (isCommand(cluster)) {
+        configuration.testAgain().ifPresent(problems::add);
+      } else if (outcome.errors().isEmpty()) {
         configuration.test().ifPresent(problems::add);
-      } catch (IOException | OperationException e) {
-        // The periodic review reports why no trial can be made.
-        outcome = outcome.with("warning: a start with these files could not be tested");
       }
-      problems.addAll(Logins.toPeers(host, cluster).values());
+    } catch (IOException | OperationException e) {
+      // The periodic review reports why no trial can be made.
+      outcome = outcome.with("warning: a start with these files could not be tested");
     }
+    if (!outcome.errors().isEmpty()) {
+      return outcome.answer(agent);
+    }
+    problems.addAll(Logins.toPeers(host, cluster).values());
     return problems.isEmpty()
         ? outcome.answer(agent)
         : failure(agent, Answer.Outcome.INVALID_CONFIGURATION, problems.get(0));
+  }
+
+  /** Returns whether {@code rale-pg reload} has asked for it, rather than a signal. */
+  private boolean isCommand(ClusterState cluster) {
+    ServerRequest request = cluster.request();
+    return request != null
+        && request.verb() == ServerRequest.Verb.RELOAD
+        && request.node().equals(host.settings().node());
   }
 
   /** Unlike the agent's persistent session, a new one is subject to the new access rules. */
