@@ -111,7 +111,10 @@ public enum ProblemCode {
   SLOT_HOLDS_BACK_VACUUM,
   /** {@code max_replication_slots} is too low. */
   SLOT_LIMIT_REACHED,
-  /** The slot of another client was invalidated, or did not survive a promotion. */
+  /**
+   * The slot of another client was invalidated, or did not survive a promotion; or PostgreSQL's
+   * timeout can invalidate the agent's own slots.
+   */
   SLOT_LOST,
   /** {@code archive_command} fails. */
   ARCHIVE_FAILING,
@@ -179,6 +182,15 @@ public enum ProblemCode {
   NEW_SESSIONS_FAIL(Severity.CRITICAL),
   /** All connection slots for ordinary users are in use. */
   CONNECTION_LIMIT_REACHED,
+  /** Transaction or multixact IDs are running out, and autovacuum has not freed them. */
+  WRAPAROUND_APPROACHING,
+  /** PostgreSQL assigns no more transaction or multixact IDs. */
+  WRAPAROUND_STOP(Severity.CRITICAL),
+  /**
+   * {@code default_transaction_read_only} is on for a whole server that is or may become the
+   * primary.
+   */
+  READ_ONLY_BY_DEFAULT,
   /** The agent could not reconfigure or signal PostgreSQL. */
   COMMAND_FAILED,
   /** One of the agent's periodic checks or tasks failed. */
@@ -287,6 +299,9 @@ public enum ProblemCode {
           NO_ROOM_FOR_CLONE,
           REWIND_IMPOSSIBLE,
           HOT_STANDBY_PENDING,
+          WRAPAROUND_APPROACHING,
+          READ_ONLY_BY_DEFAULT,
+          CONFIGURATION_INVALID,
           BAD_PAGES,
           COLLATION_CHANGED,
           HOOK_FAILED,

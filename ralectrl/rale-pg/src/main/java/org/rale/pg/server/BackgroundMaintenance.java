@@ -55,6 +55,7 @@ final class BackgroundMaintenance {
   private final Interval certificateInterval = new Interval(200);
 
   private final Interval reviewInterval = new Interval(5000);
+  private final Interval startFilesInterval = new Interval(10_000);
   private final Interval rehearsalInterval = new Interval(5000);
   private final Interval poolersInterval = new Interval(15_000);
   private final Interval savedWalInterval = new Interval(10_000);
@@ -68,6 +69,7 @@ final class BackgroundMaintenance {
   private List<Address> testedPoolers = List.of();
   private List<Problem> warnings = List.of();
   private List<FileStamp> certificates = List.of();
+  private String knownDatabases = "";
   private boolean confirmed;
 
   /** Whether the OID counter has passed the files of the last crash; null if there was none. */
@@ -172,16 +174,21 @@ final class BackgroundMaintenance {
   /**
    * Tests the configuration and the server, unless a restart or a change of the primary may be
    * under way.
+   *
+   * @param databases see {@link SharedCatalogs#databases}
    */
-  void rehearse(Server server, Postmaster postmaster, ClusterState cluster) {
+  void rehearse(Server server, Postmaster postmaster, ClusterState cluster, String databases) {
     boolean answers = server.answers();
     if (answers && configuration.serverAnswered()) {
       reviewInterval.reset();
     }
     if (answers && reviewInterval.due()) {
-      start("review the configuration", configuration::review);
+      start("review the configuration", this::review);
     }
     rehearsePause(server, cluster);
+    boolean databasesChanged =
+        !knownDatabases.isEmpty() && !databases.isEmpty() && !databases.equals(knownDatabases);
+    knownDatabases = databases;
     if (!answers
         || (server instanceof Server.Standby standby && !standby.streaming())
         || !cluster.hasPrimary()
@@ -189,9 +196,18 @@ final class BackgroundMaintenance {
         || cluster.has(Key.SUSPECT)
         || cluster.has(Key.SWITCHOVER)) {
       rehearsalInterval.postpone();
-    } else if (rehearsalInterval.due()) {
-      start("rehearse a failover", () -> rehearsal.runIfDue(cluster, postmaster::lockedLogins));
+    } else if (rehearsalInterval.due() || databasesChanged) {
+      start(
+          "rehearse a failover",
+          () -> rehearsal.runIfDue(cluster, databases, postmaster::lockedLogins));
     }
+  }
+
+  private void review() throws IOException {
+    if (startFilesInterval.due()) {
+      configuration.watchFiles();
+    }
+    configuration.review();
   }
 
   /** Only the primary's agent pauses the poolers. */

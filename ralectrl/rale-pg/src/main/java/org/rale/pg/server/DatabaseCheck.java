@@ -84,6 +84,7 @@ final class DatabaseCheck {
   private final Host host;
   private final Map<String, List<Problem>> findings = new TreeMap<>();
   private final Set<String> examined = new HashSet<>();
+  private final Set<String> skipped = new TreeSet<>();
   private @Nullable Problem loginFailure;
   private boolean unfinished;
   private boolean repeat;
@@ -99,6 +100,11 @@ final class DatabaseCheck {
 
   boolean isUnfinished() {
     return unfinished || repeat;
+  }
+
+  /** Returns whether a passing condition has left a database for the next round. */
+  boolean hasSkipped() {
+    return !skipped.isEmpty();
   }
 
   /** One example of each kind leaves room for the agent's other warnings. */
@@ -135,9 +141,15 @@ final class DatabaseCheck {
     findings.keySet().retainAll(new HashSet<>(databases));
     Set<String> due = new TreeSet<>(findings.keySet().stream().limit(BATCH).toList());
     databases.stream().filter(each -> !examined.contains(each)).limit(BATCH).forEach(due::add);
+    skipped.retainAll(new HashSet<>(databases));
+    skipped.stream().limit(BATCH).forEach(due::add);
+    skipped.removeAll(due);
     Predicate<String> locked = lockedLogins.get();
     for (String database : due) {
-      if (!locked.test(database) && !examine(database)) {
+      if (locked.test(database)) {
+        skipped.add(database);
+      } else if (!examine(database)) {
+        skipped.add(database);
         locked = lockedLogins.get();
       }
     }

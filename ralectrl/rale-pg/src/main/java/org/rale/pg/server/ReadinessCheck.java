@@ -35,9 +35,9 @@ import org.rale.postgres.Text;
  * Tries what the server would need after a failover, in either role. A round follows each visible
  * change, and otherwise comes every few minutes. One thread at a time may run it.
  *
- * <p>A start, a reload, a new database, and a change of servers or of their access rules count as
- * changes. While there are findings, a round comes every 15 s. The primary's agent restores the
- * rights of the replication role itself.
+ * <p>A start, a reload, a new or altered database, and a change of servers or of their access rules
+ * count as changes. While there are findings, a round comes every 15 s. The primary's agent
+ * restores the rights of the replication role itself.
  */
 final class ReadinessCheck {
   private static final long INTERVAL_MS = 180_000;
@@ -71,10 +71,13 @@ final class ReadinessCheck {
   /**
    * Runs a round on a server that is in service.
    *
+   * @param catalog see {@link SharedCatalogs#databases}. A database's directory would not do,
+   *     because it appears long before the database does
    * @param lockedLogins looks whether a login to a database waits for a lock. Another would take up
    *     a slot too
    */
-  void runIfDue(ClusterState cluster, Supplier<Predicate<String>> lockedLogins) throws IOException {
+  void runIfDue(ClusterState cluster, String catalog, Supplier<Predicate<String>> lockedLogins)
+      throws IOException {
     Map<String, Address> peers = Logins.peers(host, cluster);
     long postmaster = Disk.readNumber(host.state("postmaster"));
     List<Object> now =
@@ -83,7 +86,7 @@ final class ReadinessCheck {
             cluster.members().stream().map(Member::accessRules).toList(),
             postmaster,
             areProgramsReplaced(postmaster),
-            Disk.list(host.data().file("base")),
+            catalog,
             host.data().file("postgresql.conf").toFile().lastModified(),
             Disk.list(host.data().file("pg_tblspc")),
             RewindObstacles.unreadable(host.data().path(), 1));
@@ -108,7 +111,9 @@ final class ReadinessCheck {
         .filter(each -> !findings.contains(each))
         .forEach(each -> host.log().warn(each.text()));
     findings = List.copyOf(found);
-    dueAt = Uptime.now() + (complete && found.isEmpty() ? INTERVAL_MS : REPEAT_MS);
+    dueAt =
+        Uptime.now()
+            + (complete && found.isEmpty() && !databases.hasSkipped() ? INTERVAL_MS : REPEAT_MS);
   }
 
   private void tryStandIn(List<Problem> found) {

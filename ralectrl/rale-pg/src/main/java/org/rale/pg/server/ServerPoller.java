@@ -189,9 +189,10 @@ final class ServerPoller {
     backgroundMaintenance.run(
         report.server(), monitor, sqlMaintenance != null && sqlMaintenance.hasAllTablespaces());
     backgroundMaintenance.passStrayFiles(report.server(), report.data());
-    if (monitor != null) {
+    if (monitor != null && sqlMaintenance != null) {
       backgroundMaintenance.removeArchived(report.data(), cluster);
-      backgroundMaintenance.rehearse(report.server(), monitor.postmaster(), cluster);
+      backgroundMaintenance.rehearse(
+          report.server(), monitor.postmaster(), cluster, sqlMaintenance.databases());
     }
   }
 

@@ -103,6 +103,8 @@ final class SqlMaintenance {
   private final Archive archive;
   private final Executor background;
   private final DamageWatch damage;
+  private final SettingsWatch settingsWatch;
+  private final WraparoundWatch wraparound;
   private final Interval roleInterval = new Interval(5000);
 
   /** DROP DATABASE waits for 5 s. */
@@ -120,8 +122,8 @@ final class SqlMaintenance {
   private boolean hasAllTablespaces;
   private String reportedLoad = "";
   private String settings = "";
+  private String databases = "";
   private String durabilityRisks = "";
-  private boolean mayAwaitReplay = true;
   private Inventory inventory = Inventory.NONE;
 
   /** The revision of the last request for a switchover. */
@@ -140,6 +142,8 @@ final class SqlMaintenance {
       Executor background) {
     this.slots = slots;
     this.damage = new DamageWatch(host.data());
+    this.settingsWatch = new SettingsWatch(host);
+    this.wraparound = new WraparoundWatch(host, monitor.postmaster(), background);
     this.host = host;
     this.monitor = monitor;
     this.wal = wal;
@@ -177,7 +181,7 @@ final class SqlMaintenance {
         archived,
         List.copyOf(all),
         durabilityRisks,
-        mayAwaitReplay,
+        settingsWatch.durability().awaitsReplay(),
         slots.kept().with(retention),
         crowding,
         inventory,
@@ -187,6 +191,11 @@ final class SqlMaintenance {
   /** Returns whether the last check found the directory of each tablespace in the catalog. */
   boolean hasAllTablespaces() {
     return hasAllTablespaces;
+  }
+
+  /** Returns {@link SharedCatalogs#databases}; empty before the first check. */
+  String databases() {
+    return databases;
   }
 
   /** Does what is due. */
@@ -220,17 +229,16 @@ final class SqlMaintenance {
       attempt(
           "maintain the replication slots",
           session -> slots.maintain(session, monitor.postmaster(), report, cluster, configuration));
-      Map<String, Problem> found = new TreeMap<>();
-      slots.warnings().forEach((topic, warning) -> found.put("slot " + topic, warning));
-      warnings.keySet().removeIf(topic -> topic.startsWith("slot ") && !found.containsKey(topic));
-      found.forEach(this::warn);
+      replaceWarnings("slot ", slots.warnings());
       listSlots(primary);
     }
     if (checkInterval.due() || !configuration.loadedAt().equals(reportedLoad)) {
       attempt("check the archive", session -> checkArchive(session, configuration, primary));
       attempt("remove the name from postmaster.opts", session -> removeRecordedName());
       attempt("check the tablespaces", session -> checkTablespaces(session, primary));
-      attempt("check the settings for durability", session -> checkDurability(session, primary));
+      attempt(
+          "check the databases and their settings",
+          session -> checkCatalogs(session, configuration, primary));
       int crashes = ((Server.Running) report.server()).vitals().crashes();
       attempt("look for bad pages", session -> warn("bad pages", damage.check(session, crashes)));
     }
@@ -329,15 +337,14 @@ final class SqlMaintenance {
                     + (primary ? "switchover" : "reinit here")));
   }
 
-  private void checkDurability(SqlSession session, boolean primary) throws SQLException {
-    Durability durability = Durability.read(session, host.settings().policy().mode(), primary);
-    durabilityRisks = durability.summary();
-    mayAwaitReplay = durability.awaitsReplay();
-    List<Problem> found = durability.warnings(host.settings());
-    warnings
-        .values()
-        .removeIf(each -> each.code() == ProblemCode.DURABILITY_RISK && !found.contains(each));
-    found.forEach(warning -> warn("durability " + warning.text(), warning));
+  private void checkCatalogs(SqlSession session, Configuration configuration, boolean primary)
+      throws SQLException {
+    SharedCatalogs catalogs = SharedCatalogs.read(session);
+    databases = catalogs.databases();
+    replaceWarnings(
+        "commits ", settingsWatch.check(session, catalogs, configuration.loadedAt(), primary));
+    durabilityRisks = settingsWatch.durability().summary();
+    replaceWarnings("age ", primary ? wraparound.check(session, catalogs) : Map.of());
   }
 
   private void completeArchive(SqlSession session, Data data, ClusterState cluster)
@@ -417,6 +424,16 @@ final class SqlMaintenance {
         warn(purpose, Problem.taskFailed(purpose, SqlSession.describe(e)));
       }
     }
+  }
+
+  /** Replaces the warnings on all topics that have this prefix. */
+  private void replaceWarnings(String prefix, Map<String, Problem> found) {
+    warnings
+        .keySet()
+        .removeIf(
+            topic ->
+                topic.startsWith(prefix) && !found.containsKey(topic.substring(prefix.length())));
+    found.forEach((topic, warning) -> warn(prefix + topic, warning));
   }
 
   /** Sets the warning on a topic, and logs it if it is new. Null clears it. */

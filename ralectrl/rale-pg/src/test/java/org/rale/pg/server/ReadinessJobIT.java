@@ -1,0 +1,56 @@
+package org.rale.pg.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+import org.rale.pg.server.session.SqlSession;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
+
+/** No database escapes the rehearsal. */
+@JobTests
+final class ReadinessJobIT {
+  private static final String BREAK =
+      "update pg_database set datallowconn = true, datcollate = 'xx_XX' where datname = 'shop'";
+
+  @Test
+  void databaseIsRehearsedAfterItsCommitThoughItsDirectoryIsOlder(TestCluster cluster)
+      throws Exception {
+    TestServer server = cluster.primary(Layout.PLAIN);
+    server.sql("create database shop allow_connections false");
+    ReadinessCheck check = new ReadinessCheck(server.host());
+    try (SqlSession agent = server.session();
+        SqlSession creator = server.session()) {
+      String before = SharedCatalogs.read(agent).databases();
+      creator.query("vacuum freeze pg_database");
+      creator.query("begin; " + BREAK);
+      assertThat(SharedCatalogs.read(agent).databases()).isEqualTo(before);
+      check.runIfDue(cluster.state(), before, () -> database -> false);
+      assertThat(check.findings()).isEmpty();
+
+      creator.query("commit");
+      String after = SharedCatalogs.read(agent).databases();
+      server.await(
+          "it names the database",
+          () -> {
+            check.runIfDue(cluster.state(), after, () -> database -> false);
+            return check.findings().toString().contains("shop cannot be opened");
+          });
+    }
+  }
+
+  @Test
+  void lockedDatabaseIsExaminedInTheNextRound(TestCluster cluster) throws Exception {
+    TestServer server = cluster.primary(Layout.PLAIN);
+    server.sql("create database shop");
+    server.sql(BREAK);
+    DatabaseCheck check = new DatabaseCheck(server.host());
+    server.await("a round has run", () -> check.run(() -> "shop"::equals));
+    assertThat(check.hasSkipped()).isTrue();
+
+    server.await("none is left", () -> check.run(() -> database -> false) && !check.hasSkipped());
+    assertThat(check.findings())
+        .extracting(Problem::code)
+        .containsExactly(ProblemCode.DATABASE_UNUSABLE);
+  }
+}
