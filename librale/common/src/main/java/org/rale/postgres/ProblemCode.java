@@ -215,6 +215,8 @@ public enum ProblemCode {
   ACCESS_RULES_DIFFER,
   /** A login that a restart, a rewind or replication would need has failed. */
   LOGIN_FAILED,
+  /** A role of rale-pg has lost a right, or its password expires. */
+  LOGIN_AT_RISK,
   /** A database cannot be opened on this server, for example because its locale is missing. */
   DATABASE_UNUSABLE,
   /** An extension's library is not installed. */
@@ -302,6 +304,7 @@ public enum ProblemCode {
           WRAPAROUND_APPROACHING,
           READ_ONLY_BY_DEFAULT,
           CONFIGURATION_INVALID,
+          LOGIN_AT_RISK,
           BAD_PAGES,
           COLLATION_CHANGED,
           HOOK_FAILED,
