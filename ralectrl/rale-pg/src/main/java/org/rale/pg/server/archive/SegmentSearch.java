@@ -96,13 +96,14 @@ record SegmentSearch(Host host, Archiving.Restorer archive, Segments segments, S
             absent.minus(segments.floor(Math.max(0, standby.replayed())), LsnRanges.OPEN);
         copied =
             copied
-                || download(source, "pg_wal", wanted, scratch)
-                || download(source, UnarchivedWal.DIRECTORY, absent, scratch);
+                || download(standby.name(), source, "pg_wal", wanted, scratch)
+                || download(standby.name(), source, UnarchivedWal.DIRECTORY, absent, scratch);
       }
     }
   }
 
-  private boolean download(Source source, String directory, LsnRanges wanted, Path scratch)
+  private boolean download(
+      String server, Source source, String directory, LsnRanges wanted, Path scratch)
       throws IOException {
     try {
       return install(
@@ -110,7 +111,11 @@ record SegmentSearch(Host host, Archiving.Restorer archive, Segments segments, S
           (name, target) -> source.download(directory + "/" + name, segments.size(), target),
           scratch);
     } catch (OperationException e) {
-      return false; // The rehearsal reports a login that fails.
+      host.log()
+          .warn(
+              "could not search %s on %s for WAL that the archive lacks: %s"
+                  .formatted(directory, server, e.text()));
+      return false;
     }
   }
 

@@ -8,9 +8,11 @@ import static org.rale.pg.host.PlainFiles.write;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Named;
@@ -33,6 +35,8 @@ import org.rale.postgres.Entry;
 import org.rale.postgres.Key;
 import org.rale.postgres.LsnRanges;
 import org.rale.postgres.Position;
+import org.slf4j.event.SubstituteLoggingEvent;
+import org.slf4j.helpers.SubstituteLogger;
 
 /** Which files may stand for a segment that the archive lacks. Timeline 2 began in segment 8. */
 final class MissingSegmentsTest {
@@ -151,6 +155,25 @@ final class MissingSegmentsTest {
 
     new Archive(host, Path.of("restore")).beginOnOwnTimeline(false);
     assertThat(host.state("restore-local")).doesNotExist();
+  }
+
+  @Test
+  void standbyThatCannotBeSearchedIsLoggedWithItsError() throws Exception {
+    Path psql =
+        write(home.resolve("bin/psql"), "#!/bin/sh\necho 'ERROR:  not today' >&2\nexit 1\n");
+    assertThat(psql.toFile().setExecutable(true)).isTrue();
+    Queue<SubstituteLoggingEvent> events = new ArrayDeque<>();
+    Host logging = new Host(host.settings(), new SubstituteLogger("agent", events, false));
+    ClusterState cluster =
+        new ClusterState(Map.of("node/b", new Entry(1, "state=replica conn=127.0.0.1:1")), null);
+
+    assertThat(
+            new SegmentSearch(logging, (name, target) -> false, SEGMENTS, PlainFiles.SYSTEM)
+                .run(List.of(), ABSENT, List.copyOf(cluster.members())))
+        .isEmpty();
+    assertThat(events)
+        .extracting(SubstituteLoggingEvent::getMessage)
+        .anyMatch(line -> line.contains("pg_wal on b") && line.contains("not today"));
   }
 
   @Test
