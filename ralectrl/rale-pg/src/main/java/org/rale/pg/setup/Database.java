@@ -207,6 +207,28 @@ record Database(
         && nextOid <= FIRST_USER_OID;
   }
 
+  /**
+   * Returns whether it is stopped, and has no file of a user's table, database or tablespace.
+   * {@link #isEmpty} can't tell after a crash, or once anything has used an OID.
+   */
+  boolean isStoppedWithoutTables() throws Failure {
+    if (isRunning()) {
+      return false;
+    }
+    Subprocess.Result names =
+        postgres.run(
+            "find",
+            "-H",
+            data.resolve("base").toString(),
+            data.resolve("pg_tblspc").toString(),
+            "-maxdepth",
+            "2",
+            "-printf",
+            "%f\\n");
+    return names.succeeded()
+        && names.out().lines().allMatch(name -> Text.number(name) < FIRST_USER_OID);
+  }
+
   /** Keeps it from starting at boot, and then stops it. It deletes nothing. */
   void retire(SetupListener listener) throws Failure {
     if (debian != null && !debian.start().equals("disabled")) {

@@ -106,7 +106,12 @@ record LocalDatabases(@Nullable DatabaseAdoption adoption, List<Database> inTheW
     List<Database> holders = holders(inTheWay, draft, adoption);
     for (Database each : holders) {
       managers.requireNone(each);
-      if (!ignoresLocal && !each.isEmpty()) {
+      if (ignoresLocal) {
+        continue;
+      }
+      if (named || adoption != null) {
+        requireUnused(each, draft);
+      } else if (!each.isEmpty()) {
         throw hasData(each, draft, founds);
       }
     }
@@ -127,6 +132,17 @@ record LocalDatabases(@Nullable DatabaseAdoption adoption, List<Database> inTheW
             + " To keep both, choose another --port. If you no longer need it, add "
             + IGNORE_LOCAL
             + ".");
+  }
+
+  /** Fails unless the holder of the port may give way to the database that was chosen. */
+  static void requireUnused(Database holder, DraftSettings draft) throws Failure {
+    if (!holder.isEmpty() && !holder.isStoppedWithoutTables()) {
+      throw Failure.failed(
+          "%s uses port %s and may have data, so it is left as it is"
+              .formatted(holder, draft.get("port")),
+          "To adopt %s, repeat this command with %s, which stops and disables the other database, and keeps its files. To run both, add --port with a free port."
+              .formatted(draft.get("data_directory"), IGNORE_LOCAL));
+    }
   }
 
   private static String howToAdopt(Database database, boolean founds) {
@@ -204,19 +220,21 @@ record LocalDatabases(@Nullable DatabaseAdoption adoption, List<Database> inTheW
       }
     }
     if (!explained) {
-      requireFree(draft.settings().address().port());
+      requireFree(
+          draft.settings().address().port(),
+          adoption != null
+              ? "Free the port, or choose another with --port."
+              : "If a PostgreSQL with your data listens there, leave it running, and use --adopt"
+                  + " DIRECTORY. Otherwise free the port, or choose another with --port.");
     }
     return holders;
   }
 
-  private static void requireFree(int port) throws Failure {
+  private static void requireFree(int port, String hint) throws Failure {
     try (ServerSocket socket = new ServerSocket()) {
       socket.bind(new InetSocketAddress(port));
     } catch (IOException e) {
-      throw Failure.failed(
-          "port %d can't be used: %s".formatted(port, e.getMessage()),
-          "If a PostgreSQL with your data listens there, leave it running, and use --adopt"
-              + " DIRECTORY. Otherwise free the port, or choose another with --port.");
+      throw Failure.failed("port %d can't be used: %s".formatted(port, e.getMessage()), hint);
     }
   }
 
@@ -226,7 +244,11 @@ record LocalDatabases(@Nullable DatabaseAdoption adoption, List<Database> inTheW
     for (Database each : inTheWay) {
       text.append(
           "The port is held by %s, which %s. It will be stopped and disabled.%n"
-              .formatted(each, each.isEmpty() ? "is empty" : "may have data"));
+              .formatted(
+                  each,
+                  each.isEmpty()
+                      ? "is empty"
+                      : each.isStoppedWithoutTables() ? "has no tables" : "may have data"));
     }
     if (adoption != null) {
       text.append(
