@@ -29,6 +29,18 @@ public final class Causes {
     return new Causes(state, problems, store).group(problems);
   }
 
+  /** Returns the commands that restart these servers and no other, the primary last. */
+  public static List<String> restartCommands(ClusterState state, List<String> servers) {
+    if (servers.size() > 1
+        && state.members().stream().map(Member::name).allMatch(servers::contains)) {
+      return List.of("rale-pg restart --all");
+    }
+    return servers.stream()
+        .sorted(Comparator.comparing(state.holder()::equals))
+        .map(server -> "rale-pg restart --node " + server)
+        .toList();
+  }
+
   private List<Cause> group(List<Problem> problems) {
     List<Node> offline = new ArrayList<>(store.offline());
     problems.forEach(each -> causality.nodeLostWith(each).ifPresent(offline::remove));
@@ -52,6 +64,9 @@ public final class Causes {
 
   /** Servers that report the same have one cause, but each is down or rebuilt by itself. */
   private static Problem identity(Problem problem) {
+    if (problem.code() == ProblemCode.PROGRAMS_REPLACED) {
+      return Problem.of(problem.code(), problem.message()); // Each hint names its own server.
+    }
     return Causality.isAbsence(problem) || problem.code() == ProblemCode.STANDBY_NOT_RUNNING
         ? problem
         : problem.about("").withSeverity(Severity.WARNING);

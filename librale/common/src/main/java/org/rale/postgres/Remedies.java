@@ -110,6 +110,10 @@ record Remedies(ClusterState state, StoreNodes store) {
           case NO_PRIMARY ->
               Step.of("If no server takes over within seconds, read each agent's log:", AGENT_LOG);
           case NO_FAILOVER_CANDIDATE -> withoutCandidate();
+          case PROGRAMS_REPLACED ->
+              new Step(
+                  "To use the new programs, run:",
+                  Causes.restartCommands(state, List.of(problem.subject().split(", "))));
           case REPLAY_PAUSED ->
               Step.of(
                   "To resume it, run" + there + ":",

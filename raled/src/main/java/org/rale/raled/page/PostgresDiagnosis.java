@@ -4,10 +4,13 @@ import static org.rale.raled.page.Finding.Level.BROKEN;
 import static org.rale.raled.page.Finding.Level.WARNING;
 
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import org.rale.postgres.Cause;
 import org.rale.postgres.Causes;
 import org.rale.postgres.Diagnosis;
+import org.rale.postgres.Member;
 import org.rale.postgres.Phrases;
 import org.rale.postgres.Problem;
 import org.rale.postgres.Severity;
@@ -32,16 +35,52 @@ final class PostgresDiagnosis {
           .forEach(each -> findings.add(underPatroni(cluster, name, each)));
     }
     causes(cluster, store).forEach(each -> findings.add(finding(cluster, name, each)));
+    findings.addAll(notes(cluster, name));
+    return findings;
+  }
+
+  /** Servers with the same note share a finding. */
+  private static List<Finding> notes(PostgresCluster cluster, String name) {
+    Map<String, List<String>> notes = new LinkedHashMap<>();
+    Map<List<String>, List<String>> restarts = new LinkedHashMap<>();
     for (Server server : cluster.servers()) {
+      Member member = cluster.state().member(server.name());
       for (String note : server.notes()) {
-        findings.add(
-            new Finding(
-                Finding.Level.HINT,
-                name + ": " + server.name() + " needs attention",
-                Phrases.sentence(note, cluster.names())));
+        if (member != null && note.equals(member.pendingRestartNote())) {
+          restarts
+              .computeIfAbsent(member.pendingRestart(), key -> new ArrayList<>())
+              .add(server.name());
+        } else {
+          notes.computeIfAbsent(note, key -> new ArrayList<>()).add(server.name());
+        }
       }
     }
+    List<Finding> findings = new ArrayList<>();
+    restarts.forEach(
+        (settings, servers) ->
+            findings.add(
+                new Finding(
+                    Finding.Level.HINT,
+                    need(name, servers, "attention"),
+                    "A restart is pending for " + String.join(", ", settings) + ".",
+                    List.of(),
+                    List.of(
+                        new Cause.Step("", Causes.restartCommands(cluster.state(), servers))))));
+    notes.forEach(
+        (note, servers) ->
+            findings.add(
+                new Finding(
+                    Finding.Level.HINT,
+                    need(name, servers, "attention"),
+                    Phrases.sentence(note, cluster.names()))));
     return findings;
+  }
+
+  private static String need(String name, List<String> servers, String what) {
+    return name
+        + (servers.isEmpty() ? "" : ": " + String.join(", ", servers))
+        + (servers.size() > 1 ? " need " : " needs ")
+        + what;
   }
 
   /**
@@ -58,17 +97,36 @@ final class PostgresDiagnosis {
   /** The headline names the cause, unless applications cannot write: that comes first. */
   private static Finding finding(PostgresCluster cluster, String name, Cause cause) {
     Problem worst = new Diagnosis(cause.problems()).problems().get(0);
-    return new Finding(
-        cause.isCritical() ? BROKEN : WARNING,
+    List<String> servers =
+        cause.problems().stream()
+            .filter(each -> each.code() == worst.code() && !each.subject().isEmpty())
+            .map(Problem::subject)
+            .distinct()
+            .toList();
+    String headline =
         cause.kind() == Cause.Kind.MACHINE && !cause.isCritical()
             ? name + ": " + worst.subject() + " is offline"
-            : headline(cluster, name, worst),
-        cause.sentence(),
+            : headline(cluster, name, worst, servers);
+    String subject = String.join(", ", servers);
+    boolean repeatsSubject =
+        headline.startsWith(name + ": " + subject + " ")
+            && cause.message().startsWith(subject + ": ");
+    return new Finding(
+        cause.isCritical() ? BROKEN : WARNING,
+        headline,
+        repeatsSubject
+            ? Phrases.sentence(
+                cause.message().substring((subject + ": ").length()), cluster.names())
+            : cause.sentence(),
         cause.consequences(),
         cause.remedy());
   }
 
-  private static String headline(PostgresCluster cluster, String name, Problem problem) {
+  /**
+   * @param servers all that have this problem
+   */
+  private static String headline(
+      PostgresCluster cluster, String name, Problem problem, List<String> servers) {
     String server = problem.subject().isEmpty() ? name : name + ": " + problem.subject();
     return switch (problem.code()) {
       case NO_PRIMARY, PRIMARY_NOT_WRITABLE ->
@@ -86,13 +144,19 @@ final class PostgresDiagnosis {
       case STANDBY_LAGGING -> server + " is far behind";
       case SERVER_MISSING -> server + " is missing";
       case ARCHIVE_UNUSABLE -> name + ": the WAL archive is unusable";
-      default -> server + " needs attention";
+      case PROGRAMS_REPLACED -> need(name, servers, "a restart");
+      default -> need(name, servers, "attention");
     };
   }
 
   private static Finding underPatroni(PostgresCluster cluster, String name, Problem problem) {
     Finding.Level level = problem.severity() == Severity.CRITICAL ? BROKEN : WARNING;
-    String what = headline(cluster, name, problem);
+    String what =
+        headline(
+            cluster,
+            name,
+            problem,
+            problem.subject().isEmpty() ? List.of() : List.of(problem.subject()));
     return switch (problem.code()) {
       case NO_PRIMARY ->
           cluster.servers().isEmpty()

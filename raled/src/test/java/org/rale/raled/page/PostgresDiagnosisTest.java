@@ -2,12 +2,19 @@ package org.rale.raled.page;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.rale.postgres.Cause;
+import org.rale.postgres.Diagnosis;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
 import org.rale.postgres.StoreNodes;
 import org.rale.raled.postgres.FakeTable;
+import org.rale.raled.postgres.PostgresCluster;
 import org.rale.raled.postgres.PostgresKeys.Extent;
 
 class PostgresDiagnosisTest {
@@ -37,6 +44,64 @@ class PostgresDiagnosisTest {
                 .map(finding -> finding.what().replace("PostgreSQL main", finding.level().name()))
                 .collect(Collectors.joining(", ")))
         .isEqualTo(findings);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {"pg1 pg2 | pg1, pg2 need | --all", "pg2 | pg2 needs | --node pg2"})
+  void replacedProgramsAreOneFindingThatNamesItsServersOnce(
+      String servers, String headline, String option) throws Exception {
+    PostgresCluster healthy = new FakeTable().healthy().cluster();
+    Diagnosis diagnosis =
+        new Diagnosis(
+            Stream.of(servers.split(" "))
+                .map(
+                    server ->
+                        Problem.of(
+                                ProblemCode.PROGRAMS_REPLACED,
+                                "they were replaced",
+                                "run rale-pg restart --node " + server)
+                            .about(server))
+                .toList());
+    PostgresCluster cluster =
+        new PostgresCluster(
+            healthy.agent(),
+            "main",
+            "pg1",
+            false,
+            healthy.servers(),
+            0,
+            List.of(),
+            3,
+            List.of(),
+            List.of(),
+            diagnosis,
+            healthy.state());
+
+    assertThat(PostgresDiagnosis.of(cluster, StoreNodes.UNKNOWN))
+        .containsExactly(
+            new Finding(
+                Finding.Level.WARNING,
+                "PostgreSQL main: " + headline + " a restart",
+                "They were replaced.",
+                List.of(),
+                List.of(
+                    Cause.Step.of("To use the new programs, run:", "rale-pg restart " + option))));
+  }
+
+  @Test
+  void pendingRestartsAreOneHintThatSparesOtherServersAndEndsWithThePrimary() throws Exception {
+    FakeTable table =
+        new FakeTable()
+            .healthy()
+            .put("pg/main/node/pg1", "state=primary pending=port")
+            .put("pg/main/node/pg3", "state=replica streaming=1 pending=port");
+
+    assertThat(PostgresDiagnosis.of(table.cluster(), StoreNodes.UNKNOWN))
+        .flatMap(Finding::steps)
+        .containsExactly(
+            Cause.Step.of("", "rale-pg restart --node pg3", "rale-pg restart --node pg1"));
   }
 
   @Test
