@@ -229,7 +229,11 @@ public record Diagnosis(
 
   /** Returns a phrase such as "the last backup ended 5 h 12 min ago"; empty if there is none. */
   public String backupAge(Instant now) {
-    long minutes = Math.max(0, now.getEpochSecond() - lastBackup) / 60;
+    Age age = Age.ofEpochSecond(lastBackup, now);
+    if (age.isInFuture()) {
+      return "the last backup is dated " + age.phrase();
+    }
+    long minutes = age.duration().toMinutes();
     return lastBackup == 0
         ? ""
         : "the last backup ended "

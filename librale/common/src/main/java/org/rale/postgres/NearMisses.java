@@ -1,5 +1,6 @@
 package org.rale.postgres;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -13,7 +14,7 @@ import java.util.Optional;
 public record NearMisses(long freezes, long challenges, long lastSecond) {
   public static final NearMisses NONE = new NearMisses(0, 0, 0);
 
-  private static final long RECENT_SECONDS = 24 * 3600;
+  private static final Duration RECENT = Duration.ofDays(1);
 
   public NearMisses {
     freezes = Math.max(0, freezes);
@@ -30,12 +31,12 @@ public record NearMisses(long freezes, long challenges, long lastSecond) {
 
   /** Returns a phrase with the remedy, if the latest was within a day. */
   public Optional<String> note(Instant now) {
-    long age = Math.max(0, now.getEpochSecond() - lastSecond);
-    return lastSecond == 0 || age >= RECENT_SECONDS
+    Age age = Age.ofEpochSecond(lastSecond, now);
+    return lastSecond == 0 || !age.isWithin(RECENT)
         ? Optional.empty()
         : Optional.of(
-            "was frozen %s and challenged %s as the primary, last %s ago; if machines or links are slow at times, raise pause_tolerance in every rale-pg.conf, and run rale-pg reload --all"
-                .formatted(times(freezes), times(challenges), Phrases.duration(age * 1000)));
+            "was frozen %s and challenged %s as the primary, last %s; if machines or links are slow at times, raise pause_tolerance in every rale-pg.conf, and run rale-pg reload --all"
+                .formatted(times(freezes), times(challenges), age.phrase()));
   }
 
   private static String times(long count) {

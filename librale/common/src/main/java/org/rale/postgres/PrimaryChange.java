@@ -20,7 +20,7 @@ public record PrimaryChange(
     long epochMs, long timeline, String from, String to, long outageMs, ChangeCause cause) {
 
   public static final int KEPT = 100;
-  private static final long RECENT_MS = Duration.ofDays(7).toMillis();
+  private static final Duration RECENT = Duration.ofDays(7);
 
   public static PrimaryChange parse(String value) {
     Map<String, String> fields = Text.fields(value);
@@ -53,7 +53,7 @@ public record PrimaryChange(
 
   /** Returns whether it is a failover of the last week. */
   public boolean isRecentFailover(Instant now) {
-    return isFailover() && epochMs >= 0 && now.toEpochMilli() - epochMs < RECENT_MS;
+    return isFailover() && epochMs >= 0 && Age.ofEpochMilli(epochMs, now).isWithin(RECENT);
   }
 
   /** Returns the name of its key below {@code pg/CLUSTER/}. */

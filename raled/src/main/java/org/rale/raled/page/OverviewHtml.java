@@ -1,5 +1,6 @@
 package org.rale.raled.page;
 
+import java.time.Instant;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
@@ -7,6 +8,7 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 import org.rale.diagnosis.Cluster;
 import org.rale.diagnosis.ExaminedNode;
+import org.rale.postgres.Age;
 import org.rale.postgres.Cause;
 import org.rale.postgres.Phrases;
 import org.rale.postgres.ServerSummary;
@@ -176,15 +178,15 @@ final class OverviewHtml {
               ? "to " + candidates.get(0)
               : "to one of " + candidates.size() + " standbys");
     }
-    long now = overview.at().toInstant().toEpochMilli();
+    Instant now = overview.at().toInstant();
     cluster.history().stream()
-        .filter(each -> each.isRecentFailover(overview.at().toInstant()))
+        .filter(each -> each.isRecentFailover(now))
         .reduce((earlier, later) -> later)
         .ifPresent(
             each ->
                 figure(
                     "Last failover",
-                    Phrases.duration(Math.max(0, now - each.epochMs())) + " ago",
+                    Age.ofEpochMilli(each.epochMs(), now).phrase(),
                     each.to().isEmpty() ? "" : "to " + each.to()));
     html.add("</dl>\n");
   }

@@ -1,12 +1,14 @@
 package org.rale.raled.page;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import org.rale.postgres.Age;
 import org.rale.postgres.Incident;
 import org.rale.postgres.PrimaryChange;
 import org.rale.raled.postgres.PostgresCluster;
@@ -46,6 +48,7 @@ record Timeline(PostgresCluster cluster, Window window, long now) {
     long age =
         times.stream()
             .filter(time -> time >= 0 && now - time <= Window.DAYS.ms)
+            .filter(time -> !isInFuture(time, now))
             .mapToLong(time -> Math.max(0, now - time))
             .max()
             .orElse(Long.MAX_VALUE);
@@ -92,7 +95,7 @@ record Timeline(PostgresCluster cluster, Window window, long now) {
       PrimaryChange each = cluster.history().get(index);
       if (each.epochMs() >= 0) {
         add(terms, each.to(), new Span(each.epochMs(), Math.max(end, each.epochMs())));
-        end = lostAt(each);
+        end = Math.min(end, lostAt(each));
         oldest = each;
       }
     }
@@ -114,7 +117,11 @@ record Timeline(PostgresCluster cluster, Window window, long now) {
   }
 
   private void lane(Html html, String label, String css, List<Span> spans) {
-    List<Span> visible = spans.stream().filter(span -> span.to() >= now - window.ms).toList();
+    List<Span> visible =
+        spans.stream()
+            .filter(span -> span.to() >= now - window.ms)
+            .filter(span -> !isInFuture(span.from(), now))
+            .toList();
     if (visible.isEmpty()) {
       return;
     }
@@ -125,6 +132,10 @@ record Timeline(PostgresCluster cluster, Window window, long now) {
       html.add("<rect x=\"{}%\" width=\"{}%\" height=\"100%\"></rect>", text(left), text(width));
     }
     html.add("</svg>");
+  }
+
+  private static boolean isInFuture(long time, long now) {
+    return Age.ofEpochMilli(time, Instant.ofEpochMilli(now)).isInFuture();
   }
 
   private double percent(long time) {

@@ -123,6 +123,8 @@ public record PostgresCluster(
         .filter(
             last ->
                 incidents.stream()
+                    // The timelines may prove the order, whatever the clocks said.
+                    .filter(each -> last.timeline() != timeline || each.timeline() >= timeline)
                     .noneMatch(
                         each -> each.cause().replacesDatabase() && each.endMs() > last.epochMs()));
   }

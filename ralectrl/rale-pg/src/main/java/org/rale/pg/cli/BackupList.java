@@ -1,6 +1,7 @@
 package org.rale.pg.cli;
 
 import java.io.IOException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -80,7 +81,9 @@ record BackupList(Dialog dialog, Settings settings) {
               RestoreTarget.format(backup.ended()),
               Text.size(backup.bytes()),
               Long.toString(backup.end().timeline()),
-              backup.database().version() + (backup.damaged() ? "  damaged: corrupt pages" : "")));
+              backup.database().version()
+                  + (backup.damaged() ? "  damaged: corrupt pages" : "")
+                  + (backup.isMisdated(Instant.now()) ? "  dated in the future" : "")));
       json.open('{')
           .field("label", backup.label())
           .field("type", backup.type())

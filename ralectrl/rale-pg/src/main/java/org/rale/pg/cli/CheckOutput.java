@@ -3,6 +3,7 @@ package org.rale.pg.cli;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import org.rale.postgres.Age;
 import org.rale.postgres.Diagnosis;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
@@ -79,7 +80,7 @@ record CheckOutput(String cluster, Diagnosis diagnosis) {
     if (diagnosis.lastBackup() != 0) {
       json.field(
           "last_backup_age_seconds",
-          Math.max(0, Instant.now().getEpochSecond() - diagnosis.lastBackup()));
+          Age.ofEpochSecond(diagnosis.lastBackup(), Instant.now()).duration().toSeconds());
     }
     if (diagnosis.unarchivedSeconds() >= 0) {
       json.field("unarchived_wal_age_seconds", diagnosis.unarchivedSeconds());

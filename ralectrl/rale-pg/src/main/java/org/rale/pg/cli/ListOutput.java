@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.pg.admin.History;
 import org.rale.pg.cli.Screen.Color;
 import org.rale.postgres.Address;
+import org.rale.postgres.Age;
 import org.rale.postgres.Cause;
 import org.rale.postgres.Causes;
 import org.rale.postgres.ChangeCause;
@@ -203,9 +204,10 @@ record ListOutput(Screen screen, String cluster, StoreNodes store, Instant now) 
 
   private String backups(Diagnosis diagnosis) {
     long waited = diagnosis.unarchivedSeconds();
+    Age age = Age.ofEpochSecond(diagnosis.lastBackup(), now);
     String last =
         diagnosis.lastBackup() > 0
-            ? "the last ended " + ago(diagnosis.lastBackup() * 1000)
+            ? (age.isInFuture() ? "the last is dated " : "the last ended ") + age.phrase()
             : "none by rale-pg";
     if (waited < 0) {
       return diagnosis.lastBackup() > 0 ? last : last + "; see rale-pg backup --help";
@@ -220,7 +222,7 @@ record ListOutput(Screen screen, String cluster, StoreNodes store, Instant now) 
     screen.entry(
         Color.NONE,
         "Failover",
-        ago(last.epochMs())
+        age(last.epochMs()).phrase()
             + (last.from().isEmpty() ? "," : ", from " + last.from())
             + " to "
             + last.to()
@@ -238,24 +240,24 @@ record ListOutput(Screen screen, String cluster, StoreNodes store, Instant now) 
             history.incidents().stream()
                 .filter(Incident::stoppedWrites)
                 .map(each -> new Outage(each.endMs(), each.durationMs(), each.cause())))
-        .filter(
-            each ->
-                !each.cause().isRoutine() && now.toEpochMilli() - each.endMs() < RECENT.toMillis())
-        .max(Comparator.comparingLong(Outage::endMs));
+        .filter(each -> !each.cause().isRoutine() && age(each.endMs()).isWithin(RECENT))
+        .max(
+            Comparator.comparing((Outage each) -> !age(each.endMs()).isInFuture())
+                .thenComparingLong(Outage::endMs));
   }
 
   private void outage(Outage last) {
     screen.entry(
         Color.NONE,
         "Outage",
-        ago(last.endMs())
+        age(last.endMs()).phrase()
             + (last.ms() < 0 ? "" : ", for " + HistoryOutput.seconds(last.ms()))
             + ": "
             + last.cause().message());
   }
 
-  private String ago(long epochMs) {
-    return Phrases.duration(Math.max(0, now.toEpochMilli() - epochMs)) + " ago";
+  private Age age(long epochMs) {
+    return Age.ofEpochMilli(epochMs, now);
   }
 
   private void cause(Cause cause) {

@@ -9,6 +9,7 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.rale.pg.admin.CutoverControl;
+import org.rale.postgres.Age;
 import org.rale.postgres.ChangeCause;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Cutover;
@@ -151,7 +152,7 @@ record RepeatedCutover(Arguments arguments, ClusterState state) {
             () ->
                 history.stream()
                     .filter(each -> each.cause().code() == ChangeCause.Code.DATABASE_RESTORED)
-                    .filter(each -> each.epochMs() >= now.minus(RECENT).toEpochMilli())
+                    .filter(each -> Age.ofEpochMilli(each.epochMs(), now).isWithin(RECENT))
                     .reduce((earlier, later) -> later)
                     .map(
                         last ->

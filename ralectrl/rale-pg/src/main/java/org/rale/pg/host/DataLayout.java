@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.rale.postgres.Age;
 
 /**
  * Where the database in a data directory keeps its tablespaces and its WAL.
@@ -166,8 +167,17 @@ public record DataLayout(Path directory) {
     // initdb writes the first file after pg_tblspc, and the first start of a copy renames the
     // second.
     return Optional.of(time("pg_tblspc", "lastModifiedTime"))
-        .filter(time("PG_VERSION", "lastModifiedTime")::isBefore)
-        .filter(time("backup_label.old", "unix:ctime")::isBefore);
+        .filter(changed -> follows(changed, time("PG_VERSION", "lastModifiedTime")))
+        .filter(changed -> follows(changed, time("backup_label.old", "unix:ctime")));
+  }
+
+  /**
+   * A file that was made while the clock was ahead must not hide the changes since its correction.
+   */
+  private static boolean follows(Instant changed, Instant made) {
+    Instant now = Instant.now();
+    return changed.isAfter(made)
+        || (Age.of(made, now).isInFuture() && !Age.of(changed, now).isInFuture());
   }
 
   private Instant time(String file, String attribute) {

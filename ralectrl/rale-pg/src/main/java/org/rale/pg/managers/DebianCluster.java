@@ -4,10 +4,12 @@ import static org.rale.pg.managers.ForeignFiles.list;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.rale.pg.host.Disk;
+import org.rale.postgres.Age;
 
 /**
  * A cluster of Debian's postgresql-common, or one that rale-pg has withdrawn from those tools.
@@ -135,6 +137,9 @@ public record DebianCluster(Path root, Path directory) {
         : Stream.concat(
                 configuration().files().stream(), list(directory, "pg_{hba,ident}.conf").stream())
             .filter(file -> Files.isRegularFile(file) && file.toFile().lastModified() > disabled)
+            // Such a time does not tell whether the edit came before the adoption.
+            .filter(
+                file -> !Age.ofEpochMilli(file.toFile().lastModified(), Instant.now()).isInFuture())
             .filter(file -> !ServerConfiguration.ofData(data).files().contains(file))
             .findFirst();
   }

@@ -55,6 +55,9 @@ class DebianClusterTest {
     Path rules = Files.createFile(etc.resolve("pg_hba.conf"));
     Files.setLastModifiedTime(rules, FileTime.fromMillis(rules.toFile().lastModified() + 5000));
     assertThat(cluster.ignoredEdit(data)).contains(rules);
+    Files.setLastModifiedTime(
+        rules, FileTime.fromMillis(rules.toFile().lastModified() + 86_400_000));
+    assertThat(cluster.ignoredEdit(data)).as("a date in the future").isEmpty();
 
     withdraw("");
     assertThat(etc).isRegularFile();

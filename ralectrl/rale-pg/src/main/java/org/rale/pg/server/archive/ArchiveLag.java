@@ -1,9 +1,11 @@
 package org.rale.pg.server.archive;
 
+import java.io.File;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import org.rale.pg.host.WalDirectory;
+import org.rale.postgres.Age;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
 
@@ -28,7 +30,7 @@ public record ArchiveLag(int segments, long seconds) {
     List<String> ready = wal.recentlyReady();
     long oldest =
         ready.stream()
-            .mapToLong(name -> wal.status(name + ".ready").toFile().lastModified())
+            .mapToLong(name -> waitingSince(wal.status(name + ".ready").toFile(), now))
             .filter(time -> time > 0)
             .limit(MAX_EXAMINED)
             .reduce(now.toEpochMilli(), Math::min);
@@ -36,9 +38,20 @@ public record ArchiveLag(int segments, long seconds) {
   }
 
   /**
+   * A file from the future would never age, so its wait begins again. PostgreSQL ignores its time.
+   */
+  private static long waitingSince(File status, Instant now) {
+    long time = status.lastModified();
+    return Age.ofEpochMilli(time, now).isInFuture() && status.setLastModified(now.toEpochMilli())
+        ? now.toEpochMilli()
+        : time;
+  }
+
+  /**
    * Returns the warning, if the wait is too long.
    *
-   * @param idleSeconds since the archiver started, or last archived a file
+   * @param idleSeconds since the archiver started, or last archived a file; negative if the clock
+   *     was set back since, in which case only the longer limit applies
    */
   public Optional<Problem> problem(long idleSeconds) {
     boolean stalled = Math.min(seconds, idleSeconds) >= STALLED_SECONDS;

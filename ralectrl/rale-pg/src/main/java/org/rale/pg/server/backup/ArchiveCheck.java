@@ -49,10 +49,11 @@ public final class ArchiveCheck {
           rehearse(command, setting.equals("archive_command"));
         }
       } catch (OperationException e) {
-        return unusable(
-            setting,
-            e.text(),
-            "check that the archive is reachable, mounted and correctly configured");
+        String remedy =
+            new RepositoryError(e.text())
+                .remedy()
+                .orElse("check that the archive is reachable, mounted and correctly configured");
+        return unusable(setting, e.text().replace(": " + remedy, ""), remedy);
       }
     }
     return Optional.empty();

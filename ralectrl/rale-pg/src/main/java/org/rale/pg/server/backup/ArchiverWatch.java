@@ -2,9 +2,9 @@ package org.rale.pg.server.backup;
 
 import java.sql.SQLException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Optional;
 import org.rale.pg.host.Host;
+import org.rale.pg.host.Uptime;
 import org.rale.pg.server.session.SqlSession;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
@@ -28,7 +28,7 @@ final class ArchiverWatch {
   /** The first sample since a file was archived. */
   private Sample first = new Sample(true, true, "", 0);
 
-  private Instant completeAt = Instant.MAX;
+  private long completeAt = Long.MAX_VALUE;
 
   /** Returns the last file for which archive_command has succeeded; empty if none is known. */
   String archived() {
@@ -37,13 +37,13 @@ final class ArchiverWatch {
 
   Optional<Problem> poll(Host host) {
     try (SqlSession session = SqlSession.openRegular(host, SqlSession.DATABASE)) {
-      return accept(session.row(QUERY).as(Sample.class), Instant.now());
+      return accept(session.row(QUERY).as(Sample.class), Uptime.now());
     } catch (SQLException e) {
       return Optional.empty(); // The agent reports a server that does not answer.
     }
   }
 
-  Optional<Problem> accept(Sample sample, Instant now) {
+  Optional<Problem> accept(Sample sample, long now) {
     if (first.timed() || sample.timed() || !sample.archived().equals(first.archived())) {
       first = sample;
     }
@@ -56,7 +56,7 @@ final class ArchiverWatch {
               ProblemCode.ARCHIVE_GAP,
               "backups are enabled, but archive_mode is off",
               "run rale-pg backup enable, and rale-pg backup take"));
-    } else if (completeAt.isBefore(now.minus(PATIENCE))) {
+    } else if (completeAt < now - PATIENCE.toMillis()) {
       return Optional.of(
           Problem.of(
               ProblemCode.ARCHIVE_LAGGING,

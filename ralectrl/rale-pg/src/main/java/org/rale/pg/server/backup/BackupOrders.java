@@ -3,6 +3,7 @@ package org.rale.pg.server.backup;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.util.List;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
@@ -85,6 +86,37 @@ public final class BackupOrders {
           "the primary's stanza is not visible through %s: all servers need the same repository, such as an NFS mount"
               .formatted(policy.path()));
     }
+    loadArchiveSettings();
+  }
+
+  /**
+   * Has PostgreSQL read an edit of these settings that nobody has reloaded, and reports its
+   * archive_mode.
+   */
+  private void loadArchiveSettings() {
+    ServerConfiguration files = ServerConfiguration.ofData(host.data().path());
+    try (SqlSession session = SqlSession.openRegular(host, SqlSession.DATABASE)) {
+      run.found("archive-mode", setting(session, "archive_mode"));
+      // While archive_mode is off, the first reads "(disabled)".
+      for (String name : List.of("archive_command", "archive_library", "restore_command")) {
+        if (!setting(session, name).equals(files.unescaped(name))) {
+          session.change("select pg_reload_conf()");
+          return;
+        }
+      }
+    } catch (SQLException e) {
+      // A server that is being cloned reads the files when it starts.
+      if (host.socket().toFile().exists()
+          && !SqlSession.CANNOT_CONNECT_NOW.equals(e.getSQLState())) {
+        run.warn("could not check the settings for archiving: " + SqlSession.describe(e));
+      }
+    }
+  }
+
+  private static String setting(SqlSession session, String name) throws SQLException {
+    return session
+        .row("select coalesce(current_setting(%s, true), '')".formatted(SqlSession.literal(name)))
+        .text();
   }
 
   public void planExpiry(TypedOrder.PlanExpiry order) throws IOException, OperationException {
@@ -105,7 +137,11 @@ public final class BackupOrders {
 
   public void takeBackup(BackupPolicy policy, boolean full) throws IOException, OperationException {
     BackupTimer.ownCatalog(Repository.of(tools, policy), cluster);
-    Catalog.Backup backup = backupRun(policy).take(full, run::progress);
+    Catalog.Backup backup =
+        backupRun(policy)
+            .take(
+                full ? BackupRun.Occasion.REQUEST_FOR_FULL : BackupRun.Occasion.REQUEST,
+                run::progress);
     run.found("backup", backup.label());
     run.found("ended", backup.ended().getEpochSecond());
   }

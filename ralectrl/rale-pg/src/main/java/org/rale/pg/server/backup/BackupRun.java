@@ -26,6 +26,14 @@ record BackupRun(
 
   private static final ReentrantLock TAKING = new ReentrantLock();
 
+  /** Why a backup is taken. */
+  enum Occasion {
+    /** Nobody has seen a plan of what will be deleted. */
+    SCHEDULE,
+    REQUEST,
+    REQUEST_FOR_FULL
+  }
+
   /** Returns the retention in force and what it will delete, as sentences. It changes nothing. */
   List<String> plan(After after) throws IOException, OperationException {
     Catalog catalog = repository.catalog();
@@ -60,7 +68,7 @@ record BackupRun(
    * Backs up the primary: in full once a week, and otherwise what differs from the last full
    * backup. Nothing is deleted before the result is known.
    */
-  Catalog.Backup take(boolean full, Consumer<String> progress)
+  Catalog.Backup take(Occasion occasion, Consumer<String> progress)
       throws IOException, OperationException {
     // pgBackRest would refuse a second backup, and check advises one just while the agent makes up
     // for it.
@@ -71,18 +79,21 @@ record BackupRun(
       }
     }
     try {
-      return takeAlone(full, progress);
+      return takeAlone(occasion, progress);
     } finally {
       TAKING.unlock();
     }
   }
 
-  private Catalog.Backup takeAlone(boolean full, Consumer<String> progress)
+  private Catalog.Backup takeAlone(Occasion occasion, Consumer<String> progress)
       throws IOException, OperationException {
     Retention retention = repository.retention(policy.keep());
     Catalog before = repository.catalog();
     repository.backUp(
-        full || BackupSchedule.isFullDue(before, Instant.now()), Map.of(), progress, warn);
+        occasion == Occasion.REQUEST_FOR_FULL || BackupSchedule.isFullDue(before, Instant.now()),
+        Map.of(),
+        progress,
+        warn);
     Catalog catalog = repository.catalog();
     Catalog.Backup backup =
         catalog.backups().stream()
@@ -100,6 +111,12 @@ record BackupRun(
       warn.accept(BackupSchedule.damage(backup, catalog, lineage).text());
     }
     if (!retention.automatic()) {
+      return backup;
+    }
+    if (occasion == Occasion.SCHEDULE && BackupSchedule.hasLeapt(catalog, Instant.now())) {
+      warn.accept(
+          "no backup expires today, because backups were missed or the clock has jumped ahead:"
+              + " check the clock; to make room now, run rale-pg backup expire");
       return backup;
     }
     BackupSeries series = series(catalog);

@@ -6,8 +6,11 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.host.WalDirectory;
+import org.rale.postgres.Age;
 import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
@@ -26,13 +29,17 @@ final class BackupSchedule {
   private static final Duration RETRY = Duration.ofMinutes(30);
 
   private static final Duration OVERDUE = Duration.ofHours(36);
+
+  /** The time that an administrator has to correct a clock: until the next daily backup. */
+  private static final Duration AFTER_LEAP = Duration.ofHours(23);
+
   static final Duration BETWEEN_FULL = Duration.ofDays(7).minusHours(1);
 
   /**
    * The result of a look at the repository.
    *
-   * @param last when the latest backup ended; {@link Instant#EPOCH} if there is none, and null if
-   *     that is unknown
+   * @param last when the latest backup ended, preferably one with a credible date; {@link
+   *     Instant#EPOCH} if there is none, and null if that is unknown
    * @param pause until the next look
    */
   record Findings(@Nullable Instant last, List<Problem> found, Duration pause) {
@@ -42,11 +49,19 @@ final class BackupSchedule {
      * @param lineage that of the first repository
      * @param took how long the look took. A large or distant repository is read less often
      */
-    static Findings of(Lineage lineage, List<Problem> found, Duration took) {
-      Duration least = found.isEmpty() ? LOOK_AGAIN : LOOK_SOON;
+    static Findings of(Lineage lineage, List<Problem> found, Duration took, Instant now) {
+      Duration least =
+          found.stream().allMatch(each -> each.code() == ProblemCode.BACKUP_MISDATED)
+              ? LOOK_AGAIN
+              : LOOK_SOON;
       Duration share = Collections.min(List.of(took.multipliedBy(PAUSE_PER_LOOK), LOOK_AT_LEAST));
       return new Findings(
-          lineage.latest(Instant.MAX).map(Catalog.Backup::ended).orElse(Instant.EPOCH),
+          lineage.backups().stream()
+              .filter(each -> !each.isMisdated(now))
+              .reduce((earlier, later) -> later)
+              .or(() -> lineage.latest(Instant.MAX))
+              .map(Catalog.Backup::ended)
+              .orElse(Instant.EPOCH),
           found,
           Collections.max(List.of(least, share)));
     }
@@ -63,6 +78,11 @@ final class BackupSchedule {
       List<Problem> all = new ArrayList<>(List.of(failure));
       found.stream().filter(each -> each.code() != failure.code()).forEach(all::add);
       return new Findings(last, all, backingUp ? RETRY : LOOK_SOON);
+    }
+
+    /** A backup that is misdated from the start leaves another one due, and so would the next. */
+    Findings after(Catalog.Backup taken, Instant now) {
+      return taken.isMisdated(now) ? new Findings(last, found, RETRY) : this;
     }
 
     List<Problem> problems(BackupPolicy policy, Instant now) {
@@ -97,21 +117,76 @@ final class BackupSchedule {
         : scheduled;
   }
 
-  static boolean isDue(BackupPolicy policy, Lineage lineage, Instant neededSince) {
+  static boolean isDue(BackupPolicy policy, Lineage lineage, Instant neededSince, Instant now) {
     return policy.dailyAt() != null
         && lineage
             .latest(Instant.MAX)
-            .filter(each -> !each.began().isBefore(neededSince))
+            .filter(each -> !each.began().isBefore(neededSince) && !each.isMisdated(now))
             .isEmpty();
   }
 
   /** Returns whether the next backup is a full one, as it is once a week. */
   static boolean isFullDue(Catalog catalog, Instant now) {
+    // pgBackRest needs a label that sorts after all others. A label begins with the date of its
+    // full backup, so only one type can follow a backup from the future.
+    Optional<Catalog.Backup> last =
+        last(catalog.backups().stream())
+            .filter(each -> catalog.belongsTo(each.database().system()));
+    if (last.isPresent() && misdatedFull(catalog, now).isPresent()) {
+      return false;
+    } else if (last.filter(each -> each.isMisdated(now)).isPresent()) {
+      return true;
+    }
     return catalog.backups().stream()
         .filter(each -> each.type().equals("full") && catalog.belongsTo(each.database().system()))
         // Otherwise nothing would ever expire where a restore takes place each week.
         .filter(each -> !BackupSeries.isMarked(catalog, each))
         .noneMatch(each -> each.began().plus(BETWEEN_FULL).isAfter(now));
+  }
+
+  /**
+   * Returns whether the dates of the backups have lately leapt by more than the schedule explains.
+   * Either backups were missed, or the clock is ahead and makes them all look old.
+   */
+  static boolean hasLeapt(Catalog catalog, Instant now) {
+    List<Instant> ends = List.copyOf(catalog.ends().values());
+    return IntStream.range(1, ends.size())
+        .filter(index -> ends.get(index - 1).plus(OVERDUE).isBefore(ends.get(index)))
+        .anyMatch(index -> Age.of(ends.get(index), now).isWithin(AFTER_LEAP));
+  }
+
+  /**
+   * Reports a backup from the future, for as long as it hinders the next ones.
+   *
+   * @param hint how to take a backup
+   */
+  static Optional<Problem> misdated(Catalog catalog, String hint, Instant now) {
+    Optional<Catalog.Backup> full = misdatedFull(catalog, now);
+    if (full.isPresent()) {
+      return Optional.of(
+          Problem.of(
+              ProblemCode.BACKUP_MISDATED,
+              "the backup %s is dated in the future, and pgBackRest takes no full backup before that date"
+                  .formatted(full.get().label()),
+              RepositoryError.AFTER_WRONG_CLOCK));
+    }
+    return last(catalog.backups().stream())
+        .filter(each -> each.isMisdated(now))
+        .map(
+            each ->
+                Problem.of(
+                    ProblemCode.BACKUP_MISDATED,
+                    "the backup " + each.label() + " is dated in the future",
+                    "check the clocks, and " + hint));
+  }
+
+  private static Optional<Catalog.Backup> misdatedFull(Catalog catalog, Instant now) {
+    return last(catalog.backups().stream().filter(each -> each.type().equals("full")))
+        .filter(each -> Age.of(each.began(), now).isInFuture());
+  }
+
+  private static Optional<Catalog.Backup> last(Stream<Catalog.Backup> backups) {
+    return backups.reduce((earlier, later) -> later);
   }
 
   /**

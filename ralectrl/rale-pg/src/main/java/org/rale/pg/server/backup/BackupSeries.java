@@ -10,6 +10,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.rale.postgres.Age;
 import org.rale.postgres.TypedOrder.PlanExpiry.After;
 
 /**
@@ -19,8 +20,9 @@ import org.rale.postgres.TypedOrder.PlanExpiry.After;
  * has taken for that, or the last one of an earlier major version.
  *
  * @param ends see {@link Catalog#ends}
- * @param uncounted the ways back that were taken in addition to the regular backups
- * @param waysBack all of them
+ * @param uncounted the ways back that were taken in addition to the regular backups, and see {@link
+ *     #asOf}
+ * @param waysBack all ways back
  */
 record BackupSeries(
     NavigableMap<String, Instant> ends, Set<String> uncounted, Set<String> waysBack) {
@@ -80,6 +82,18 @@ record BackupSeries(
           new BackupSeries(ends, uncounted, withLast(waysBack)).plus(/* full= */ true, now);
       case UPGRADE_IN_PLACE -> plusWayBack(/* full= */ false, now).plus(/* full= */ true, now);
     };
+  }
+
+  /** Returns the series in which no backup counts that is dated in the future. */
+  BackupSeries asOf(Instant now) {
+    Set<String> more = new TreeSet<>(uncounted);
+    ends.forEach(
+        (label, end) -> {
+          if (Age.of(end, now).isInFuture()) {
+            more.add(label);
+          }
+        });
+    return new BackupSeries(ends, more, waysBack);
   }
 
   /** Returns the series for {@code rale-pg backup expire}, which makes no exceptions. */

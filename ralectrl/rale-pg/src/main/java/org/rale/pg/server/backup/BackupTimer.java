@@ -120,7 +120,7 @@ public final class BackupTimer {
     boolean backingUp = false;
     try {
       Survey survey = survey(repository, cluster);
-      if (BackupSchedule.isDue(policy, survey.lineage(), needed)) {
+      if (BackupSchedule.isDue(policy, survey.lineage(), needed, Instant.now())) {
         backingUp = true;
         // A failure stands until a backup has succeeded.
         if (last.findings().found().stream()
@@ -130,8 +130,9 @@ public final class BackupTimer {
         BackupRun run =
             new BackupRun(
                 host, repository, policy, cluster.position().timeline(), host.log()::warn);
-        host.log().info("took the backup " + run.take(false, progress -> {}).label());
-        survey = survey(repository, cluster);
+        Catalog.Backup taken = run.take(BackupRun.Occasion.SCHEDULE, progress -> {});
+        host.log().info("took the backup " + taken.label());
+        return survey(repository, cluster).findings().after(taken, Instant.now());
       }
       return survey.findings();
     } catch (IOException e) {
@@ -163,7 +164,7 @@ public final class BackupTimer {
     } catch (OperationException e) {
       found.add(Problem.of(ProblemCode.BACKUP_FAILED, e.text()).causing(subject));
     }
-    return new Survey(lineage, Findings.of(lineage, found, took));
+    return new Survey(lineage, Findings.of(lineage, found, took, Instant.now()));
   }
 
   /** The administrator takes the backups there, and decides what is kept. */
@@ -193,6 +194,9 @@ public final class BackupTimer {
     String hint = repository.backupHint();
     List<Problem> faults =
         new ArrayList<>(BackupSchedule.faults(catalog, lineage, archiver.archived(), hint));
+    BackupSchedule.misdated(
+            catalog, repository.isFirst() ? hint : hint + " --type=full", Instant.now())
+        .ifPresent(faults::add);
     String latest = lineage.latest(Instant.MAX).map(Catalog.Backup::label).orElse("");
     for (Catalog.Backup backup : lineage.backups()) {
       try {

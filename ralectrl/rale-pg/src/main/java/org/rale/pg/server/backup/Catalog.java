@@ -15,9 +15,9 @@ import java.util.stream.IntStream;
 import org.rale.bytes.Bytes;
 import org.rale.bytes.MalformedException;
 import org.rale.pg.host.OperationException;
-import org.rale.pg.host.Redaction;
 import org.rale.pg.host.TimelineHistory;
 import org.rale.pg.host.WalDirectory;
+import org.rale.postgres.Age;
 import org.rale.postgres.Position;
 import org.rale.protocol.JsonObject;
 
@@ -69,6 +69,11 @@ public record Catalog(
       long bytes,
       Map<String, Path> tablespaces,
       boolean damaged) {
+    /** Returns whether it is dated in the future. The clock may have changed while it was taken. */
+    public boolean isMisdated(Instant now) {
+      return Age.of(began, now).isInFuture() || Age.of(ended, now).isInFuture();
+    }
+
     Backup of(Database other) {
       return new Backup(
           label, type, other, began, ended, begin, end, segmentSize, bytes, tablespaces, damaged);
@@ -123,10 +128,11 @@ public record Catalog(
       for (Object repository : stanza.list("repo")) {
         JsonObject status = member(JsonObject.of(repository), "status");
         if (!READABLE.contains(status.number("code"))) {
+          List<String> lines = status.text("message").lines().toList();
+          RepositoryError error = RepositoryError.of(lines.isEmpty() ? "" : lines.get(0), lines);
           throw new OperationException(
-              "could not read the repository (%s): check that it is reachable"
-                  .formatted(
-                      Redaction.ofMessage(status.text("message").lines().findFirst().orElse(""))));
+              "could not read the repository (%s): %s"
+                  .formatted(error.reason(), error.remedy().orElse("check that it is reachable")));
         }
       }
       Map<Long, Database> databases = new TreeMap<>();

@@ -18,6 +18,7 @@ import org.rale.pg.host.OperationException;
 import org.rale.pg.server.configuration.ConfigurationCheck;
 import org.rale.pg.server.data.ConfigurationFiles;
 import org.rale.pg.server.session.Passfile;
+import org.rale.postgres.Age;
 import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.Order;
 import org.rale.postgres.Position;
@@ -107,13 +108,28 @@ public final class InPlaceRestore {
         throw new OperationException(
             "a tablespace is newer than the last backup: run rale-pg backup take");
       }
-      // It may also have been created since then. pgBackRest rounds its times down.
-      Instant began = plan.backups().get(0).began().plusSeconds(1);
-      if (run.host().data().layout().tablespacesChanged().filter(began::isBefore).isPresent()) {
-        throw new OperationException(
-            "the tablespaces may have changed since the last backup: run rale-pg backup take");
-      }
+      requireBackupSinceLastTablespace(run.host(), plan.backups().get(0));
       return plan;
+    }
+  }
+
+  /** A tablespace that is gone may also have been created since the backup. */
+  private static void requireBackupSinceLastTablespace(Host host, Catalog.Backup backup)
+      throws OperationException {
+    Optional<Instant> changed = host.data().layout().tablespacesChanged();
+    if (changed.isEmpty()) {
+      return;
+    }
+    Instant now = Instant.now();
+    if (Age.of(changed.get(), now).isInFuture()) {
+      throw new OperationException(
+          "%s is dated in the future: touch it, and run rale-pg backup take"
+              .formatted(host.data().file("pg_tblspc")));
+    }
+    // pgBackRest rounds its times down.
+    if (backup.isMisdated(now) || backup.began().plusSeconds(1).isBefore(changed.get())) {
+      throw new OperationException(
+          "the tablespaces may have changed since the last backup: run rale-pg backup take");
     }
   }
 

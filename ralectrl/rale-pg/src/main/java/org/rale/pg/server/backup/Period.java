@@ -122,7 +122,10 @@ public record Period(
     if (end > 0 && reach(backup) + SEGMENT_HEADER >= end) {
       return until;
     }
-    return equivalents(backup).stream().map(Catalog.Backup::ended).reduce(last.time(), Period::max);
+    return equivalents(backup).stream()
+        .filter(each -> !each.isMisdated(Instant.now()))
+        .map(Catalog.Backup::ended)
+        .reduce(last.time(), Period::max);
   }
 
   /**
@@ -135,7 +138,7 @@ public record Period(
       long done = 0;
       for (Catalog.Backup backup : period.lineage.backups()) {
         long reach = backup.end().lsn() <= done ? 0 : period.reach(backup);
-        if (reach < backup.end().lsn()) {
+        if (reach < backup.end().lsn() || backup.isMisdated(Instant.now())) {
           continue;
         }
         done = reach;

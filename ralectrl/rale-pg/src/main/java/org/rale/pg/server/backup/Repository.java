@@ -29,6 +29,7 @@ public final class Repository implements ArchivedWal.Reader {
   private static final int CONFIGURATION_ERROR = 27;
   private static final int LOCK_HELD = 50;
   private static final int NO_SERVER = 56;
+  private static final int CLOCK_ERROR = 106;
   private static final String CHECKSUM_ERROR = "[026]";
   private static final Duration LOCK_RETRY = Duration.ofMillis(200);
   private static final int MAX_WARNINGS = 10;
@@ -459,8 +460,13 @@ public final class Repository implements ArchivedWal.Reader {
     if (output.code() == NOT_FOUND) {
       return new OperationException("pgBackRest is not installed: install the package pgbackrest");
     }
-    String reason = output.error();
-    if (output.code() == LOCK_HELD) {
+    RepositoryError error = RepositoryError.of(output.error(), output.lines());
+    String reason = error.reason();
+    if (error.remedy().isPresent()) {
+      reason += ": " + error.remedy().get();
+    } else if (output.code() == CLOCK_ERROR) {
+      reason += ": " + RepositoryError.AFTER_WRONG_CLOCK;
+    } else if (output.code() == LOCK_HELD) {
       reason +=
           ": another pgBackRest command, such as a backup, may be running; try again when it has"
               + " ended";

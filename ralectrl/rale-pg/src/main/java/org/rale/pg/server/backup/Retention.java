@@ -98,9 +98,10 @@ record Retention(Map<String, String> settings, boolean automatic) {
 
   /**
    * Returns the retention to give pgBackRest, which counts every backup and spares none. Each limit
-   * is raised as far as the ways back require.
+   * is raised as far as the ways back and the backups from the future require.
    */
-  Retention allowingFor(BackupSeries series, Instant now) {
+  Retention allowingFor(BackupSeries found, Instant now) {
+    BackupSeries series = found.asOf(now);
     Map<String, String> raised = new TreeMap<>(settings);
     for (String name : List.of("full", "diff", "archive")) {
       String labels = labels(name.equals("archive") ? walType() : name);

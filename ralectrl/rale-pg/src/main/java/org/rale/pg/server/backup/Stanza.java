@@ -3,7 +3,9 @@ package org.rale.pg.server.backup;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +30,10 @@ public final class Stanza implements ArchivedWal.Reader {
 
   private final Map<Repository, Catalog> catalogs = new LinkedHashMap<>();
   private final Map<Catalog.Backup, Repository> holders = new LinkedHashMap<>();
+
+  /** The times by which the backups of all repositories are sorted. */
+  private final Map<Catalog.Backup, Instant> order = new HashMap<>();
+
   private final List<Catalog.Database> databases = new ArrayList<>();
 
   /**
@@ -66,8 +72,16 @@ public final class Stanza implements ArchivedWal.Reader {
         databases.add(each);
       }
     }
-    for (Catalog.Backup backup : catalog.backups()) {
-      holders.putIfAbsent(backup.of(find(backup.database(), databases).orElseThrow()), repository);
+    List<Catalog.Backup> backups =
+        catalog.backups().stream()
+            .map(each -> each.of(find(each.database(), databases).orElseThrow()))
+            .toList();
+    backups.forEach(each -> holders.putIfAbsent(each, repository));
+    // Whatever the clock said, no backup has ended after its successor.
+    Instant ended = Instant.MAX;
+    for (int index = backups.size() - 1; index >= 0; index--) {
+      ended = Collections.min(List.of(ended, backups.get(index).ended()));
+      order.putIfAbsent(backups.get(index), ended);
     }
   }
 
@@ -85,7 +99,9 @@ public final class Stanza implements ArchivedWal.Reader {
 
   public Catalog catalog() {
     List<Catalog.Backup> backups =
-        holders.keySet().stream().sorted(Comparator.comparing(Catalog.Backup::ended)).toList();
+        holders.keySet().stream()
+            .sorted(Comparator.comparing(each -> order.getOrDefault(each, each.ended())))
+            .toList();
     NavigableMap<String, Instant> ends = new TreeMap<>();
     catalogs.values().forEach(each -> ends.putAll(each.ends()));
     Map<String, Map<String, String>> annotations = new TreeMap<>();

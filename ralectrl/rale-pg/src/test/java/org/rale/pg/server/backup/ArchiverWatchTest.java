@@ -24,11 +24,10 @@ final class ArchiverWatchTest {
   void onlyCommitsThatNothingWillArchiveAreReported(
       boolean enabled, boolean timed, String archived, long xid, int minutes, ProblemCode code) {
     ArchiverWatch watch = new ArchiverWatch();
-    assertThat(watch.accept(new ArchiverWatch.Sample(true, timed, "A", 7), ArchiveModel.time(0, 0)))
-        .isEmpty();
+    assertThat(watch.accept(new ArchiverWatch.Sample(true, timed, "A", 7), 0)).isEmpty();
 
     var later = new ArchiverWatch.Sample(enabled, timed, archived, xid);
-    assertThat(watch.accept(later, ArchiveModel.time(0, minutes)).map(Problem::code))
+    assertThat(watch.accept(later, minutes * 60_000L).map(Problem::code))
         .isEqualTo(Optional.ofNullable(code));
   }
 }

@@ -7,9 +7,12 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Instant;
 import java.util.List;
+import java.util.Set;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.rale.pg.host.Disk;
+import org.rale.pg.host.Host;
 import org.rale.pg.host.TimelineHistory;
 import org.rale.pg.server.JobTests;
 import org.rale.pg.server.Layout;
@@ -165,6 +168,9 @@ final class BackupJobIT {
   @Test
   void timerTakesABackupAfterATablespaceThatIsAlreadyDropped(TestCluster cluster) throws Exception {
     repository.backUp();
+    // Not even a database that was made while the clock was ahead hides the change.
+    Files.setLastModifiedTime(
+        primary.data().file("PG_VERSION"), FileTime.from(Instant.now().plusSeconds(86_400)));
     primary.addTablespace(primary.disk().resolve("space"));
     primary.dropTablespace();
     repository.archiveWal();
@@ -237,6 +243,81 @@ final class BackupJobIT {
   }
 
   @Test
+  void backupsGoOnAfterAFullOneFromTheFuture(TestCluster cluster) throws Exception {
+    repository = new TestRepository(repository.policy().withKeep(1), primary);
+    String sound = repository.backUp();
+    Path wal = repository.archiveWal();
+    String future = withClockShifted(365, this::fullBackup);
+
+    assertThat(look(cluster)).containsExactly(ProblemCode.BACKUP_MISDATED);
+    assertThat(labels()).hasSize(3).startsWith(sound, future);
+    assertThat(wal).exists();
+    assertThat(primary.complete(Order.Task.VERIFY_BACKUP, repository.argument()).text("backup"))
+        .isEqualTo(labels().get(2));
+    assertThat(primary.refusal(Order.Task.TAKE_BACKUP, repository.argument(), "full=true"))
+        .contains("--stanza");
+    primary.stop();
+    long uncovered = Instant.now().plusSeconds(60).toEpochMilli() * 1000;
+
+    assertThat(
+            primary.refusal(
+                Order.Task.PREPARE_RESTORE,
+                repository.argument(),
+                "reserved=2",
+                "micros=" + uncovered))
+        .contains("no commit after the target");
+  }
+
+  @Test
+  void fullBackupCuresADifferentialOneFromTheFuture(TestCluster cluster) throws Exception {
+    repository.backUp();
+    withClockShifted(
+        365, () -> primary.complete(Order.Task.TAKE_BACKUP, repository.argument()).text("backup"));
+
+    assertThat(look(cluster)).isEmpty();
+    assertThat(repository.backups())
+        .extracting(Catalog.Backup::type)
+        .containsExactly("full", "diff", "full");
+  }
+
+  @Test
+  void scheduledBackupDeletesNothingAfterALeapOfTheClock(TestCluster cluster) throws Exception {
+    repository = new TestRepository(repository.policy().withKeep(1), primary);
+    String earlier = withClockShifted(-365, this::fullBackup);
+
+    assertThat(look(cluster)).isEmpty();
+    assertThat(labels()).hasSize(2).startsWith(earlier);
+    primary.complete(Order.Task.EXPIRE_BACKUPS, repository.argument());
+    assertThat(labels()).hasSize(1).doesNotContain(earlier);
+  }
+
+  @Test
+  void unreadableCatalogIsReportedWithItsReasonAndChown() throws Exception {
+    Path stanza = Path.of(repository.policy().path(), "backup/main");
+    for (String name : List.of("backup.info", "backup.info.copy")) {
+      Files.setPosixFilePermissions(stanza.resolve(name), Set.of());
+    }
+
+    Problem problem = new ArchiveCheck(primary.host()).run().orElseThrow();
+    assertThat(problem.text()).contains("Permission denied").doesNotContain("reachable");
+    assertThat(problem.hint()).contains("chown -R " + Host.user() + ": " + stanza + ";");
+  }
+
+  @Test
+  void checkOfTheStanzaLoadsAnArchiveCommandThatNobodyHasReloaded() throws Exception {
+    primary.sql("alter system set archive_command = 'true'");
+    primary.sql("select pg_reload_conf()");
+    primary.await("it is loaded", () -> primary.value("show archive_command").equals("true"));
+    primary.sql("alter system reset archive_command");
+    assertThat(primary.refusal(Order.Task.ARCHIVE_WAL, repository.argument()))
+        .contains("archive_command");
+
+    assertThat(primary.complete(Order.Task.CHECK_STANZA, repository.argument()).facts())
+        .containsEntry("archive-mode", "on");
+    primary.complete(Order.Task.ARCHIVE_WAL, repository.argument());
+  }
+
+  @Test
   void verifyFailsIfASegmentIsDamagedOrMissing() throws Exception {
     repository.backUp();
     Path segment = repository.archiveWal();
@@ -249,6 +330,18 @@ final class BackupJobIT {
     Files.delete(segment);
     assertThat(primary.refusal(Order.Task.VERIFY_BACKUP, repository.argument()))
         .contains("lacks the WAL segment");
+  }
+
+  /** pgBackRest takes the date of a backup from this function. */
+  private String withClockShifted(int days, Supplier<String> backup) throws Exception {
+    primary.sql(
+        "create or replace function pg_catalog.clock_timestamp() returns timestamptz return statement_timestamp() + interval '%d days'"
+            .formatted(days));
+    String label = backup.get();
+    primary.sql(
+        "create or replace function pg_catalog.clock_timestamp() returns timestamptz language"
+            + " internal as 'clock_timestamp'");
+    return label;
   }
 
   private String plan(String after) {

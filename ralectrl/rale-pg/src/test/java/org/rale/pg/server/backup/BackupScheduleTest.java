@@ -128,13 +128,17 @@ final class BackupScheduleTest {
     return Findings.of(
         model.lineage(),
         BackupSchedule.faults(model.catalog(), model.lineage(), archived, ""),
-        took);
+        took,
+        time(99, 0));
   }
 
   private static boolean isDue(
       ArchiveModel model, BackupPolicy policy, Instant tablespace, int hour) {
     return BackupSchedule.isDue(
-        policy, model.lineage(), BackupSchedule.neededSince(policy, tablespace, time(hour, 0)));
+        policy,
+        model.lineage(),
+        BackupSchedule.neededSince(policy, tablespace, time(hour, 0)),
+        time(hour, 0));
   }
 
   private static String codes(Findings findings, LocalTime dailyAt, int hour) {
