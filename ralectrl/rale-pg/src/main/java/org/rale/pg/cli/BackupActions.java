@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import org.rale.pg.admin.AgentRequests;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.admin.Orders;
 import org.rale.pg.config.ClientSettings;
@@ -53,9 +54,15 @@ record BackupActions(
    */
   private void enable(BackupPolicy wanted, boolean inUse) throws Failure, InterruptedException {
     ClusterState state = admin.state();
-    boolean backedUp = inUse && state.get(Key.LAST_BACKUP).number() > 0;
+
     List<String> servers = Orders.allServers(state);
     String primary = Orders.primary(state);
+    Map<String, Map<String, String>> running = admin.serverSettings(state);
+    // No earlier backup leads past WAL that was never archived.
+    boolean backedUp =
+        inUse
+            && state.get(Key.LAST_BACKUP).number() > 0
+            && !"off".equals(running.getOrDefault(primary, Map.of()).get("archive_mode"));
     Collection<Order.Reply> checks;
     try (Orders orders = new Orders(admin, dialog::warn)) {
       checks = orders.run(new TypedOrder.CheckRepository(wanted), servers).values();
@@ -90,7 +97,7 @@ record BackupActions(
                     .formatted(policy.stanza(), policy.path())));
     // A server that is being cloned reports no settings, and starts with the new ones anyway.
     boolean archives =
-        admin.serverSettings(state).values().stream()
+        running.values().stream()
             .allMatch(each -> (inUse && each.isEmpty()) || "on".equals(each.get("archive_mode")));
     boolean restarts =
         !archives
@@ -118,10 +125,18 @@ record BackupActions(
       orders.run(new TypedOrder.CheckStanza(policy), servers);
     }
     configure(change, restarts);
+    requireArchiveMode(policy, servers, restarts);
     try (Orders orders = new Orders(admin, dialog::warn)) {
       // The agent's timer waits while there is an order.
       orders.run(new TypedOrder.CheckStanza(policy), primary);
       admin.configuration().setBackupPolicy(policy);
+      // An agent of release 0.5 neither counts the backups nor archives on request.
+      if (checks.stream().allMatch(each -> each.facts().containsKey("backups"))) {
+        requireArchivedSegment(orders, policy);
+      } else if (backedUp) {
+        dialog.warn(
+            "could not test whether WAL reaches the repository: upgrade RALE on all servers");
+      }
       if (!backedUp) {
         report(
             dialog,
@@ -138,6 +153,55 @@ record BackupActions(
               : "A backup is now taken every day at %s UTC.".formatted(policy.dailyAt()));
     }
     dialog.say("Backups are enabled. To prove one, run rale-pg backup verify.");
+  }
+
+  /**
+   * Restarts the servers that still run without archive_mode. A version of the shared configuration
+   * that has not changed restarts none.
+   *
+   * @param mayRestart whether the plan has announced that
+   */
+  private void requireArchiveMode(BackupPolicy policy, List<String> servers, boolean mayRestart)
+      throws Failure, InterruptedException {
+    List<String> off = withoutArchiveMode(policy, servers);
+    if (!off.isEmpty() && mayRestart) {
+      new ServerRequests(admin, dialog.terminal::note)
+          .restartAll(
+              AgentRequests.order(admin.state()).stream().filter(off::contains).toList(),
+              /* switchOver= */ false,
+              /* force= */ false);
+      off = withoutArchiveMode(policy, servers);
+    }
+    if (!off.isEmpty()) {
+      throw Failure.failed(
+          "archive_mode is still off on " + String.join(", ", off),
+          "Remove any archive_mode from the server's own configuration, run rale-pg restart --all,"
+              + " and repeat this command.");
+    }
+  }
+
+  private List<String> withoutArchiveMode(BackupPolicy policy, List<String> servers)
+      throws Failure, InterruptedException {
+    try (Orders orders = new Orders(admin, dialog::warn)) {
+      // An agent of release 0.7 does not tell. For the primary, the test with a segment will.
+      return orders.run(new TypedOrder.CheckStanza(policy), servers).entrySet().stream()
+          .filter(each -> each.getValue().text("archive-mode").equals("off"))
+          .map(Map.Entry::getKey)
+          .toList();
+    }
+  }
+
+  private void requireArchivedSegment(Orders orders, BackupPolicy policy)
+      throws Failure, InterruptedException {
+    try {
+      orders.run(new TypedOrder.ArchiveWal(policy), Orders.primary(admin.state()));
+    } catch (Failure e) {
+      throw Failure.failed(
+              "the settings are stored, but no WAL segment has reached the repository",
+              "Correct the error, which the primary's PostgreSQL may have logged. Then run rale-pg"
+                  + " reload --all, and rale-pg backup enable.")
+          .with(List.of(e.sentence()));
+    }
   }
 
   /**
