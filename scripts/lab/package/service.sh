@@ -106,6 +106,12 @@ purge() {
   at "$1" sh -c '/usr/lib/postgresql/*/bin/pg_controldata /var/lib/postgresql/rale/data | grep -q "state: *shut down$"' \
     || fail 'the shutdown was not clean'
   at "$1" test -f /var/lib/rale/data/cluster.db || fail 'remove removed the data'
+  apt_get "$1" install "$package"
+  said "$1" 'To start it: systemctl start raled'
+  said "$1" 'To start it: systemctl start rale-pg'
+  at "$1" systemctl start raled
+  at "$1" systemctl start rale-pg
+  synchronous
   apt_get "$1" purge rale
   left=$(at "$1" find /etc /run /usr/lib /usr/share /var/lib /var/log -maxdepth 4 -name 'rale*' \
     -not -path '/var/lib/postgresql/*' -not -path '/run/systemd/*')
