@@ -20,10 +20,16 @@ import org.rale.postgres.ProblemCode;
 final class SettingsWatch {
   private static final String READ_ONLY = "default_transaction_read_only";
 
-  /**
-   * The agent's session has a value of its own, so the server's must come from the files. There is
-   * no row if a mistake in them has made PostgreSQL keep its earlier value.
-   */
+  /** There is no row if a value for the agent's role or database hides that of the server. */
+  private static final String LOADED =
+      """
+      set local %1$s to default;
+      select setting, sourcefile from pg_settings
+        where name = '%1$s' and source in ('default', 'configuration file')
+      """
+          .formatted(READ_ONLY);
+
+  /** There is no row if a mistake in the files has made PostgreSQL keep its earlier value. */
   private static final String IN_FILES =
       """
       with files as materialized (table pg_file_settings)
@@ -72,7 +78,8 @@ final class SettingsWatch {
     Policy policy = host.settings().policy();
     // An edit has no effect until the next reload.
     if (!loadedAt.equals(filesLoadedAt)) {
-      for (Row line : session.query(IN_FILES)) {
+      List<Row> loaded = session.query(LOADED);
+      for (Row line : loaded.isEmpty() ? session.query(IN_FILES) : loaded) {
         boolean on = ServerConfiguration.isOn(line.text("setting"));
         readOnlyFile = on ? Optional.of(line.text("sourcefile")) : Optional.empty();
       }

@@ -138,6 +138,31 @@ final class RefusedWritesJobIT {
     }
   }
 
+  @Test
+  void readOnlyDefaultIsWhatTheServerHasLoaded(TestCluster cluster) throws Exception {
+    TestServer server = cluster.primary(Layout.PLAIN, "default_transaction_read_only = on");
+    server.sql("alter role current_user set default_transaction_read_only = off");
+    assertThat(settingsWarnings(server)).as("hidden from the agent").contains(READ_ONLY_BY_DEFAULT);
+
+    server.sql("alter role current_user reset all");
+    server.configure("default_transaction_read_only = off");
+    assertThat(settingsWarnings(server)).as("before a reload").contains(READ_ONLY_BY_DEFAULT);
+
+    server.sql("alter role all set default_transaction_read_only = off");
+    server.configure("default_transaction_read_only = on");
+    assertThat(settingsWarnings(server)).as("overridden").doesNotContain(READ_ONLY_BY_DEFAULT);
+  }
+
+  /** Returns what a new agent would find. */
+  private static List<ProblemCode> settingsWarnings(TestServer server) throws SQLException {
+    try (SqlSession session = server.session()) {
+      return new SettingsWatch(server.host())
+          .check(session, SharedCatalogs.read(session), "1", /* primary= */ true).values().stream()
+              .map(Problem::code)
+              .toList();
+    }
+  }
+
   /** The lock keeps autovacuum from removing the cause by itself. */
   private static void holdOldMultixact(TestServer server) throws SQLException {
     server.sql("alter database template0 allow_connections true");
