@@ -2,9 +2,8 @@ package org.rale.pg.rules;
 
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.Address;
+import org.rale.pg.rules.RejoinDecision.Suspicion;
 import org.rale.postgres.Key;
-import org.rale.postgres.Member;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
 import org.rale.postgres.SwitchoverRequest;
@@ -40,7 +39,7 @@ final class Follower implements Role {
   private final Repair repair;
   private final StateMachine<Phase> phase;
 
-  private boolean leaderServed;
+  private boolean sourceServed;
 
   /** When the standby last streamed, or had a known reason not to. */
   private long healthyAt;
@@ -89,7 +88,7 @@ final class Follower implements Role {
         recovery.startWithoutSource(seen);
       }
     } else if (!out.hasActed()) {
-      followLeader(seen);
+      Upstream.lockHolder(seen).ifPresent(source -> follow(seen, source));
     }
   }
 
@@ -106,34 +105,30 @@ final class Follower implements Role {
     }
   }
 
-  private void followLeader(Observation seen) {
-    Member leader = seen.cluster().leader();
-    Address source = leader == null ? null : leader.address();
-    if (leader == null || source == null || leader.name().equals(seen.node())) {
-      return;
-    }
+  /** Takes the next step towards streaming from the source. */
+  private void follow(Observation seen, Upstream source) {
     repair.request.obstacle().ifPresent(out::report);
     Server server = seen.server();
-    if (repair.step(seen, leader, source)) {
+    if (repair.step(seen, source)) {
       healthyAt = seen.now();
     } else if (server instanceof Server.Foreign foreign) {
       out.report(ProblemCode.INVALID_DATA_DIRECTORY, foreign.problem());
     } else if (server instanceof Server.Empty) {
-      repair.replace(seen, /* keep= */ false);
+      repair.replace(seen, source, /* keep= */ false);
     } else if (seen.isOtherSystem()) {
-      otherSystem(seen);
+      otherSystem(seen, source);
     } else if (seen.data().role() == Data.Role.HALF_REWOUND) {
-      repair.replace(seen, /* keep= */ false);
+      repair.replace(seen, source, /* keep= */ false);
     } else if (server instanceof Server.Running running) {
-      follow(seen, running, leader, source);
+      stream(seen, running, source);
     } else if (server instanceof Server.Stopped stopped) {
       start(seen, stopped, source);
     }
   }
 
-  private void otherSystem(Observation seen) {
+  private void otherSystem(Observation seen, Upstream source) {
     if (repair.request.isPending()) {
-      repair.replace(seen, /* keep= */ true);
+      repair.replace(seen, source, /* keep= */ true);
     } else {
       out.report(
           ProblemCode.SYSTEM_ID_MISMATCH,
@@ -143,22 +138,22 @@ final class Follower implements Role {
     }
   }
 
-  private void start(Observation seen, Server.Stopped stopped, Address source) {
+  private void start(Observation seen, Server.Stopped stopped, Upstream source) {
     healthyAt = seen.now();
     if (seen.paused()) {
       return;
     }
     boolean failing = health.failures() >= MAX_FAILURES;
     if (repair.request.isDue(seen)) {
-      repair.inspect(seen, Repair.Suspicion.REINIT);
+      repair.inspect(seen, source, Suspicion.REINIT);
     } else if (CloneRequest.keepsStopped(seen)) {
       out.pollSoon();
-    } else if (Forks.endsAsPrimary(seen) && !repair.cleared(seen)) {
-      repair.inspect(seen, Repair.Suspicion.FORMER_PRIMARY);
-    } else if (repair.comparison.holdsBack(seen)) {
-      repair.inspect(seen, Repair.Suspicion.FORCED_FAILOVER);
+    } else if (seen.endsAsPrimary() && !repair.cleared(seen)) {
+      repair.inspect(seen, source, Suspicion.FORMER_PRIMARY);
+    } else if (repair.comparison.holdsBack(seen, source)) {
+      repair.inspect(seen, source, Suspicion.FORCED_FAILOVER);
     } else if (failing && stopped.recoveryFailed() && repair.mayClone()) {
-      repair.inspect(seen, Repair.Suspicion.RECOVERY_FAILS);
+      repair.inspect(seen, source, Suspicion.RECOVERY_FAILS);
     } else {
       if (failing) {
         out.report(
@@ -167,56 +162,56 @@ final class Follower implements Role {
             "see the server log");
       }
       repair.noteStart(seen);
-      recovery.start(seen, source);
+      recovery.start(seen, source.address());
     }
   }
 
-  private void follow(Observation seen, Server.Running server, Member leader, Address source) {
+  private void stream(Observation seen, Server.Running server, Upstream source) {
     Server.Standby standby = server instanceof Server.Standby each ? each : null;
     boolean streaming = standby != null && standby.streaming();
-    boolean known = source.equals(server.vitals().source());
+    boolean known = source.address().equals(server.vitals().source());
     // A WAL receiver retries only every 5 s by itself.
-    boolean wake = leader.acceptsWrites() && !leaderServed && !streaming;
-    leaderServed = leader.acceptsWrites();
-    boolean heldBack = !known && repair.comparison.holdsBack(seen);
+    boolean wake = source.acceptsWrites() && !sourceServed && !streaming;
+    sourceServed = source.acceptsWrites();
+    boolean heldBack = !known && repair.comparison.holdsBack(seen, source);
     // The primary's WAL could give a file that the crash has left to a new table (P-16).
     boolean uninspected = !known && seen.data().crashed() && !repair.cleared(seen);
     if (heldBack || uninspected) {
       recovery.useArchive(false);
       repair.inspect(
-          seen, uninspected ? Repair.Suspicion.FORMER_PRIMARY : Repair.Suspicion.FORCED_FAILOVER);
+          seen, source, uninspected ? Suspicion.FORMER_PRIMARY : Suspicion.FORCED_FAILOVER);
     } else if (wake || (!known && recovery.mayFollowAgain(seen))) {
       if (!known) {
-        out.info("following " + leader.name());
+        out.info("following " + source.name());
       }
       healthyAt = seen.now();
-      recovery.follow(seen, source);
+      recovery.follow(seen, source.address());
     } else if (!known && !seen.report().failure().isEmpty()) {
       out.report(ProblemCode.COMMAND_FAILED, seen.report().failure());
     }
     // During a promotion, the archive could lead this standby past the fork on the old timeline.
-    if (leader.acceptsWrites() && !heldBack && !uninspected) {
+    if (source.acceptsWrites() && !heldBack && !uninspected) {
       recovery.useArchive(!repair.skipsArchive());
     }
     prepareForPromotion(seen, standby);
     if (seen.policy().mode() == Policy.Mode.STRICT
-        && leader.acceptsWrites()
+        && source.acceptsWrites()
         && seen.cluster().synchronousStandby().isEmpty()
-        && !(streaming && seen.position().timeline() == leader.timeline())) {
+        && !(streaming && seen.position().timeline() == source.timeline())) {
       // Commits wait for a standby, and the WAL receiver starts only when replay has caught up.
       recovery.endReaders(seen);
     }
     if (repair.request.isDue(seen)) {
-      repair.inspect(seen, Repair.Suspicion.REINIT);
+      repair.inspect(seen, source, Suspicion.REINIT);
     } else if (streaming
         && known
-        && leader.acceptsWrites()
-        && seen.position().timeline() == leader.timeline()) {
+        && source.acceptsWrites()
+        && seen.position().timeline() == source.timeline()) {
       confirmStream(seen);
     } else {
       phase.enter(new Connecting());
       out.pollSoon();
-      awaitStream(seen, standby, known && leader.acceptsWrites());
+      awaitStream(seen, source, standby, known && source.acceptsWrites());
     }
   }
 
@@ -266,7 +261,8 @@ final class Follower implements Role {
     out.command(new Command.Confirm(true));
   }
 
-  private void awaitStream(Observation seen, Server.@Nullable Standby standby, boolean possible) {
+  private void awaitStream(
+      Observation seen, Upstream source, Server.@Nullable Standby standby, boolean possible) {
     boolean waitsForWal =
         standby == null
             ? seen.isUnavailable(Server.Cause.STARTING)
@@ -274,7 +270,7 @@ final class Follower implements Role {
     if (!possible || seen.paused()) {
       healthyAt = seen.now();
     } else if (waitsForWal && health.stalledMs(seen, healthyAt) >= STALL_MS) {
-      repair.inspect(seen, Repair.Suspicion.STALLED);
+      repair.inspect(seen, source, Suspicion.STALLED);
     }
   }
 }

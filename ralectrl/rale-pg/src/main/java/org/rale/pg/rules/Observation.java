@@ -105,6 +105,13 @@ record Observation(
     return server() instanceof Server.Unavailable server && server.cause() == cause;
   }
 
+  /** Returns whether the data are as a primary has left them, which only an inspection clears. */
+  boolean endsAsPrimary() {
+    return data().crashed()
+        || (server() instanceof Server.Stopped stopped
+            && stopped.ending() != Server.Ending.IN_RECOVERY);
+  }
+
   boolean paused() {
     return cluster.has(Key.PAUSE);
   }

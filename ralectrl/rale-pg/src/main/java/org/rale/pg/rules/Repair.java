@@ -4,46 +4,39 @@ import static org.rale.pg.rules.Observation.LONG_AGO;
 
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.rale.pg.rules.RejoinDecision.Evidence;
+import org.rale.pg.rules.RejoinDecision.Reason;
+import org.rale.pg.rules.RejoinDecision.Suspicion;
+import org.rale.pg.rules.RejoinDecision.Verdict;
 import org.rale.postgres.Address;
 import org.rale.postgres.Key;
-import org.rale.postgres.Member;
 import org.rale.postgres.Position;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
 
 /**
- * Finds out why a server can't follow the primary, and rewinds or clones it if the data are the
- * reason. A password or a network that fails costs no data.
+ * Runs the jobs that let a server follow its {@link Upstream}: an inspection, and then whatever
+ * {@link RejoinDecision} or {@link StallDecision} makes of the result. A failed inspection leads to
+ * no decision, so a wrong password or a broken network costs no data.
  *
- * <p>The old primary is rewound with pg_rewind if its WAL has diverged, and cloned if that fails
- * three times or is interrupted. A standby is cloned if the WAL it needs is gone, if its recovery
- * fails four times, or if recovery stalls for 20 s and a restart does not help.
- *
- * <p>Another cluster's data is left alone. A failed clone is retried at intervals that grow from 5
- * seconds to 5 minutes.
+ * <p>A failed clone is retried at intervals that grow from 5 seconds to 5 minutes.
  */
 final class Repair {
   private static final long INSPECT_AGAIN_MS = 3000;
   private static final long FIRST_RETRY_MS = 5000;
   private static final long LAST_RETRY_MS = 300_000;
-  private static final int MAX_REWINDS = 3;
 
-  /** How long a standby may make no progress while the primary would serve it. */
-  private static final long UNEXPLAINED_MS = 20_000;
-
-  /** The pause before another clone, if the primary removed WAL while the last one was made. */
-  private static final long CLONE_AGAIN_MS = 60_000;
-
-  private static final long WAL_PAGE_BYTES = 8192;
-
-  /** Why the primary is inspected. */
-  enum Suspicion {
-    FORMER_PRIMARY,
-    FORCED_FAILOVER,
-    STALLED,
-    RECOVERY_FAILS,
-    REINIT
-  }
+  private static final Problem HUNG_ARCHIVE =
+      Problem.of(
+          ProblemCode.RESTORE_COMMAND_HANGS,
+          "restore_command does not return, so the standby cannot stream",
+          "check the archive");
+  private static final Problem USELESS_CLONE =
+      Problem.of(
+          ProblemCode.CLONE_NOT_STREAMING,
+          "the standby does not stream even after a fresh clone",
+          "see the server log, and check slot_size and the free space on the primary if WAL was"
+              + " removed");
 
   sealed interface Phase {
     /** Returns the job that is running, or is to run once PostgreSQL has stopped. */
@@ -160,7 +153,7 @@ final class Repair {
 
   /** Returns whether a former primary was found to have nothing beyond the primary's history. */
   boolean cleared(Observation seen) {
-    // A promotion by hand begins a timeline that has not been inspected.
+    // If the server was promoted by hand since, it would follow with writes that nobody inspected.
     return findings.cleared
         && (findings.startedOn == 0 || findings.startedOn == seen.position().timeline());
   }
@@ -180,14 +173,15 @@ final class Repair {
   }
 
   /** Continues a repair, and returns whether one is under way. */
-  boolean step(Observation seen, Member leader, Address address) {
-    if (leader.acceptsWrites()
-        && (!address.equals(findings.source) || leader.timeline() != findings.timeline)) {
-      // A server that has lost the lock may not close its connections.
+  boolean step(Observation seen, Upstream source) {
+    Address address = source.address();
+    if (source.acceptsWrites()
+        && (!address.equals(findings.source) || source.timeline() != findings.timeline)) {
+      // A former source may never close its connections, and the job would wait for it forever.
       if (!address.equals(sourceOf(jobs.current()))) {
         jobs.cancel();
       }
-      startOver(address, leader.timeline());
+      startOver(address, source.timeline());
     }
     if (!jobs.isReplacingData() && request.update(seen)) {
       phase.enter(new Idle(), "the request for a clone has changed");
@@ -210,11 +204,8 @@ final class Repair {
       return jobs.isReplacingData();
     }
     reportWaiting();
-    if (leader.acceptsWrites()
-        && !seen.paused()
-        && jobs.isFree()
-        && seen.now() >= findings.notBefore) {
-      if (job instanceof Job.Rewind rewind && leader.state() != Member.State.PRIMARY) {
+    if (isAttemptDue(seen, source) && !seen.paused() && jobs.isFree()) {
+      if (job instanceof Job.Rewind rewind && !source.allowsRewind()) {
         recoverMeanwhile(seen, rewind.fork());
       } else {
         proceed(seen, job);
@@ -255,7 +246,10 @@ final class Repair {
     }
   }
 
-  /** A server that {@link Key#SYNC} names is trusted to have every acknowledged commit (P-15). */
+  /**
+   * A server that {@link Key#SYNC} names may have the only other copy of a commit. If it were
+   * overwritten and the primary then failed, that commit would be lost (P-15).
+   */
   private static boolean mustAwaitSync(Observation seen, @Nullable Job job) {
     return job instanceof Job.Clone clone
         && clone.overwrites()
@@ -288,190 +282,136 @@ final class Repair {
     }
   }
 
-  /** Returns the primary's address if it accepts writes, and another attempt is due. */
-  private @Nullable Address availableSource(Observation seen) {
-    Member leader = seen.cluster().leader();
-    return leader != null && leader.acceptsWrites() && seen.now() >= findings.notBefore
-        ? findings.source
-        : null;
+  private boolean isAttemptDue(Observation seen, Upstream source) {
+    return source.acceptsWrites() && seen.now() >= findings.notBefore;
   }
 
   /** Plans a clone of data that need no inspection. */
-  void replace(Observation seen, boolean keep) {
+  void replace(Observation seen, Upstream source, boolean keep) {
     reportWaiting();
-    Address from = availableSource(seen);
-    if (from != null) {
+    if (isAttemptDue(seen, source)) {
       plan(
           seen.isOtherSystem()
               ? "the cluster has another database than this server"
               : seen.server() instanceof Server.Empty
                   ? "this server has no database yet, so it is cloned"
                   : "the server has no usable data",
-          new Job.Clone(from, null, keep));
+          new Job.Clone(source.address(), null, keep));
     }
   }
 
-  /** Asks the primary, unless that was done a moment ago. */
-  void inspect(Observation seen, Suspicion suspicion) {
+  /** Compares the data with the source's, unless that was done a moment ago. */
+  void inspect(Observation seen, Upstream source, Suspicion suspicion) {
     reportWaiting();
-    Address from = availableSource(seen);
-    if (from != null && !seen.paused() && jobs.isFree()) {
+    if (isAttemptDue(seen, source) && !seen.paused() && jobs.isFree()) {
       int start = health.starts();
       jobs.run(
-          new Job.Inspect(from),
+          new Job.Inspect(source.address()),
           (later, result) -> {
+            // An outdated result could replace data that have changed since, or serve a request
+            // that was withdrawn.
             if (start == health.starts()
-                && from.equals(findings.source)
+                && source.address().equals(findings.source)
                 && (suspicion != Suspicion.REINIT || request.isPending())) {
-              inspected(later, from, suspicion, result, seen);
+              inspected(later, source, suspicion, result, seen);
             }
           });
     }
   }
 
   private void inspected(
-      Observation seen, Address from, Suspicion suspicion, Job.Result result, Observation began) {
+      Observation seen,
+      Upstream source,
+      Suspicion suspicion,
+      Job.Result result,
+      Observation began) {
     if (!(result instanceof Job.Result.Inspected found)) {
       findings.problem = Problem.of(ProblemCode.PRIMARY_UNREACHABLE, result.problem());
       findings.reachableSince = LONG_AGO;
       findings.notBefore = seen.now() + INSPECT_AGAIN_MS;
       return;
     }
-    Wal own = seen.data().wal();
-    Position fork = own.forkFrom(found.primary());
-    // A server that was forced may have written on a shared timeline, so even WAL before the fork
-    // can hold commits that the primary lacks. Every clone then keeps the data.
-    boolean abandoned = seen.cluster().isAbandoned(fork.timeline());
-    // A second promotion by hand hides the first from the inspection, and with it any commits.
-    boolean hidden =
-        unmanagedSince != 0
-            && unmanagedSince != seen.position().timeline()
-            && fork.timeline() == unmanagedSince;
-    boolean contained =
-        found.endsAtFork() && Forks.endsAsPrimary(began) && Forks.endsAsPrimary(seen);
-    comparison.inspected(began, found);
-    if (comparison.differs()) {
-      plan(
-          "this server and the primary have different WAL on timeline "
-              + fork.timeline()
-              + ", as after a promotion by hand",
-          new Job.Clone(from, null, /* keep= */ true));
-    } else if (suspicion == Suspicion.FORCED_FAILOVER) {
-      findings.problem = null;
-    } else if (hidden
-        || (!contained && Forks.isLookalike(seen, found.primary(), fork))
-        || fork.timeline() == 0) {
-      plan(
-          "this server's timeline history does not match the primary's",
-          new Job.Clone(from, null, hidden || abandoned || found.commits()));
-    } else if (!contained && Forks.hasDiverged(seen, fork, found.commits())) {
-      boolean forced = abandoned && seen.position().isAfter(fork);
-      boolean keep =
-          forced || (found.commits() && Forks.mayHoldAcknowledged(seen, fork, lastFlushed));
-      boolean rewind = !keep && suspicion != Suspicion.REINIT && attempts.rewinds < MAX_REWINDS;
-      plan(
-          "this server may have written beyond "
-              + fork
-              + ", where the primary's history forks"
-              + (keep && request.method() != Job.Clone.Method.DISCARDING
-                  ? ". It may hold acknowledged commits, so its data are kept"
-                  : ""),
-          rewind ? new Job.Rewind(from, fork) : new Job.Clone(from, fork, keep || abandoned));
-    } else if (suspicion == Suspicion.FORMER_PRIMARY) {
-      findings.problem = null;
-      findings.cleared = true;
-      findings.startedOn = seen.running() ? seen.position().timeline() : 0;
+    comparison.inspected(began, source, found);
+    Evidence evidence =
+        new Evidence(began, seen, found, comparison.differs(), unmanagedSince, lastFlushed);
+    RejoinDecision decision = RejoinDecision.of(evidence, suspicion, attempts.rewinds);
+    if (decision.verdict() != Verdict.FOLLOW) {
+      plan(decision, source);
     } else if (suspicion == Suspicion.STALLED) {
-      stalled(seen, from, found, began.now(), abandoned);
+      stalled(evidence, source);
     } else {
-      plan(
-          suspicion == Suspicion.REINIT
-              ? "an administrator has asked for a clone"
-              : "recovery keeps failing",
-          new Job.Clone(from, null, abandoned));
+      findings.problem = null;
+      if (suspicion == Suspicion.FORMER_PRIMARY) {
+        findings.cleared = true;
+        findings.startedOn = seen.running() ? seen.position().timeline() : 0;
+      }
     }
   }
 
-  private void stalled(
-      Observation seen, Address from, Job.Result.Inspected found, long began, boolean keep) {
-    if (health.stalledMs(seen, LONG_AGO) < seen.since(began)) {
-      // It has moved on meanwhile.
+  private void stalled(Evidence evidence, Upstream source) {
+    Observation seen = evidence.seen();
+    if (health.stalledMs(seen, LONG_AGO) < seen.since(evidence.began().now())) {
+      // The standby has advanced during the inspection.
       return;
     }
     findings.notBefore = seen.now() + INSPECT_AGAIN_MS;
     if (findings.reachableSince == LONG_AGO) {
       findings.reachableSince = seen.now();
       findings.problem = null;
-      out.command(new Command.Follow(from));
+      // This also makes the standby look in the archive for WAL that the source has removed.
+      out.command(new Command.Follow(source.address()));
     }
-    boolean restoring =
-        seen.server() instanceof Server.Standby standby
-            && standby.replay() == Server.Replay.RESTORING;
-    boolean behind = seen.position().lsn() < found.oldest();
-    boolean removed = seen.server() instanceof Server.Standby && !restoring && behind;
-    // Until a server accepts sessions, the end of its WAL is known only to within a page.
-    long slack = seen.server() instanceof Server.Standby ? 0 : WAL_PAGE_BYTES;
-    boolean needsArchive = behind || seen.position().lsn() + slack < found.streamable();
-    if (findings.skipsArchive
-        ? needsArchive
-        : !needsArchive && (restoring || seen.isUnavailable(Server.Cause.STARTING))) {
-      // PostgreSQL streams only after restore_command has failed.
-      findings.skipsArchive = !findings.skipsArchive;
+    StallDecision decision =
+        StallDecision.of(
+            seen,
+            evidence.found(),
+            new StallDecision.Tried(findings.skipsArchive, attempts.restarted, attempts.cloned),
+            health.stalledMs(seen, findings.reachableSince));
+    if (decision.skipsArchive() != findings.skipsArchive) {
+      findings.skipsArchive = decision.skipsArchive();
       findings.reachableSince = seen.now();
       if (findings.skipsArchive) {
         out.warn(
             "recovery makes no progress, and the primary has the WAL: skipping restore_command");
       }
     }
-    if (!behind
-        && !restoring
-        && (needsArchive || seen.isUnavailable(Server.Cause.STARTING))
-        && health.stalledMs(seen, findings.reachableSince) < UNEXPLAINED_MS) {
-      jobs.run(new Job.SupplyWal(from), (later, result) -> walSupplied(result));
+    apply(decision.remedy(), evidence, source);
+  }
+
+  private void apply(StallDecision.Remedy remedy, Evidence evidence, Upstream source) {
+    Observation seen = evidence.seen();
+    switch (remedy) {
+      case WAIT -> {}
+      case SUPPLY_WAL ->
+          jobs.run(new Job.SupplyWal(source.address()), (later, result) -> walSupplied(result));
+      case ACCEPT_DELAY -> findings.problem = null;
+      case RESTART -> {
+        attempts.restarted = true;
+        findings.reachableSince = LONG_AGO;
+        shutdown.begin(
+            seen,
+            "restarting PostgreSQL, because it does not stream although the primary accepts it");
+      }
+      case CLONE_FOR_REMOVED_WAL -> cloneStalled(evidence, source, Reason.WAL_REMOVED);
+      case CLONE_AFTER_RESTART -> cloneStalled(evidence, source, Reason.RECOVERY_STALLS);
+      case REPORT_HUNG_ARCHIVE -> findings.problem = HUNG_ARCHIVE;
+      case REPORT_USELESS_CLONE -> findings.problem = USELESS_CLONE;
     }
-    // The archive may have what the primary has removed, and Follow makes the standby look there.
-    if (health.stalledMs(seen, findings.reachableSince)
-        < (removed ? INSPECT_AGAIN_MS : UNEXPLAINED_MS)) {
-      return;
-    }
-    if (restoring) {
-      findings.problem =
-          Problem.of(
-              ProblemCode.RESTORE_COMMAND_HANGS,
-              "restore_command does not return, so the standby cannot stream",
-              "check the archive");
-    } else if (attempts.cloned
-        && !(removed && health.stalledMs(seen, findings.reachableSince) >= CLONE_AGAIN_MS)) {
-      findings.problem =
-          Problem.of(
-              ProblemCode.CLONE_NOT_STREAMING,
-              "the standby does not stream even after a fresh clone",
-              "see the server log, and check slot_size and the free space on the primary if WAL was"
-                  + " removed");
-    } else if (removed) {
-      plan("the primary has removed WAL that this standby needs", new Job.Clone(from, null, keep));
-      findings.stalledAt = seen.position();
-    } else if (seen.server() instanceof Server.Standby standby
-        && !standby.hot()
-        && standby.delayed()) {
-      // It may be waiting for recovery_min_apply_delay, which only a session would show.
-      findings.problem = null;
-    } else if (attempts.restarted) {
-      plan("recovery makes no progress even after a restart", new Job.Clone(from, null, keep));
-      findings.stalledAt = seen.position();
-    } else {
-      attempts.restarted = true;
-      findings.reachableSince = LONG_AGO;
-      shutdown.begin(
-          seen,
-          "restarting PostgreSQL, because it does not stream although the primary accepts it");
-    }
+  }
+
+  private void cloneStalled(Evidence evidence, Upstream source, Reason reason) {
+    plan(RejoinDecision.toClone(evidence, reason), source);
+    findings.stalledAt = evidence.seen().position();
   }
 
   private void walSupplied(Job.Result result) {
     if (!(result instanceof Job.Result.Done)) {
       findings.problem = Problem.of(ProblemCode.PRIMARY_UNREACHABLE, result.problem());
     }
+  }
+
+  private void plan(RejoinDecision decision, Upstream source) {
+    plan(decision.explain(request.method()), decision.job(source.address()));
   }
 
   private void plan(String reason, Job needed) {

@@ -1,7 +1,6 @@
 package org.rale.pg.rules;
 
 import org.rale.postgres.Key;
-import org.rale.postgres.Member;
 
 /**
  * Holds back a server on an abandoned timeline until its WAL has been compared with the primary's
@@ -20,8 +19,8 @@ final class WalComparison {
 
   private final Outbox out;
 
-  /** The token of the primary to which the state applies. */
-  private long token = -1;
+  /** The {@link Upstream#tenure} to which the state applies. */
+  private long tenure = -1;
 
   /** The revision of {@link Key#ABANDONED}. Until it changes, all primaries have one history. */
   private long forcedAt;
@@ -34,14 +33,14 @@ final class WalComparison {
   }
 
   /** Returns whether the server must not get any of the primary's WAL yet. */
-  boolean holdsBack(Observation seen) {
+  boolean holdsBack(Observation seen, Upstream source) {
     if (!seen.cluster().isAbandoned(seen.position().timeline())) {
       return false;
     }
-    notePrimary(seen);
-    Member leader = seen.cluster().leader();
-    if (leader == null || !(leader.acceptsWrites() || leader.state() == Member.State.BUSY)) {
-      // During a promotion no commit waits, and no inspection is possible.
+    noteSource(seen, source);
+    if (source.state() == Upstream.State.NOT_READY) {
+      // No inspection is possible yet, and no commit waits. A slow promotion would otherwise use
+      // up the time, and this server would follow without a comparison.
       pendingSince = seen.now();
     }
     if (state == State.PENDING && seen.since(pendingSince) >= PATIENCE_MS) {
@@ -57,8 +56,8 @@ final class WalComparison {
    *
    * @param began the observation at the start of the inspection
    */
-  void inspected(Observation began, Job.Result.Inspected found) {
-    notePrimary(began);
+  void inspected(Observation began, Upstream source, Job.Result.Inspected found) {
+    noteSource(began, source);
     state = found.differs() || differs() ? State.DIFFERS : State.MAY_FOLLOW;
   }
 
@@ -71,11 +70,11 @@ final class WalComparison {
     state = State.MAY_FOLLOW;
   }
 
-  private void notePrimary(Observation seen) {
+  private void noteSource(Observation seen, Upstream source) {
     long revision = seen.cluster().get(Key.ABANDONED).revision();
-    if (forcedAt != revision || (token != seen.token() && !differs())) {
+    if (forcedAt != revision || (tenure != source.tenure() && !differs())) {
       forcedAt = revision;
-      token = seen.token();
+      tenure = source.tenure();
       pendingSince = seen.now();
       state = State.PENDING;
     }

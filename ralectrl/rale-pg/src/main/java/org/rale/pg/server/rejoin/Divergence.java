@@ -28,7 +28,10 @@ import org.rale.postgres.ClusterState;
 import org.rale.postgres.Position;
 import org.rale.postgres.Text;
 
-/** The local WAL that the primary lacks. */
+/**
+ * Reads and saves the local WAL that the primary lacks. It supplies the facts of an inspection;
+ * {@code RejoinDecision} in the rules decides what becomes of the data.
+ */
 public final class Divergence {
   private static final int COPIES_KEPT = 10;
 

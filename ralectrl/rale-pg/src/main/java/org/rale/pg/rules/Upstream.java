@@ -1,0 +1,56 @@
+package org.rale.pg.rules;
+
+import java.util.Optional;
+import org.rale.postgres.Address;
+import org.rale.postgres.Member;
+
+/**
+ * The source of a standby: the server from which it streams, and from which it is rewound or
+ * cloned. The rules for following know nothing else of that server.
+ *
+ * @param tenure changes whenever a server becomes the source, even the same server again
+ */
+record Upstream(String name, Address address, long timeline, State state, long tenure) {
+  enum State {
+    /** It is not known to accept writes, as during its start or its promotion. */
+    NOT_READY,
+    /** It serves clients, but does not answer its agent at the moment. */
+    BUSY,
+    /** It accepts writes, but the first checkpoint after its promotion may be incomplete. */
+    PROMOTED,
+    /** It accepts writes, and pg_rewind would find it on its timeline. */
+    PRIMARY
+  }
+
+  /** Returns the holder of the lock, if that is another server and has reported its address. */
+  static Optional<Upstream> lockHolder(Observation seen) {
+    Member leader = seen.cluster().leader();
+    Address address = leader == null ? null : leader.address();
+    if (leader == null || address == null || leader.name().equals(seen.node())) {
+      return Optional.empty();
+    }
+    State state =
+        switch (leader.state()) {
+          case PRIMARY -> State.PRIMARY;
+          case PROMOTED -> State.PROMOTED;
+          case BUSY -> State.BUSY;
+          case EMPTY, FOREIGN, DEAD, STARTING, HUNG, REPLICA, INITDB, CLONE, REWIND, UNKNOWN ->
+              State.NOT_READY;
+        };
+    return Optional.of(
+        new Upstream(leader.name(), address, leader.timeline(), state, seen.token()));
+  }
+
+  /** Returns whether the source can be inspected and cloned, and its timeline is final. */
+  boolean acceptsWrites() {
+    return state == State.PRIMARY || state == State.PROMOTED;
+  }
+
+  /**
+   * Before PostgreSQL 16, pg_rewind takes the source's timeline from the last checkpoint. Right
+   * after a promotion it would find both servers on one timeline, and undo nothing.
+   */
+  boolean allowsRewind() {
+    return state == State.PRIMARY;
+  }
+}
