@@ -242,6 +242,8 @@ public final class Agent {
       out.command(new Command.Reload());
     } else if (input instanceof Input.StopRequested) {
       roles.requestStop();
+    } else if (!(input instanceof Input.Tick)) {
+      throw new IllegalStateException("unexpected " + input);
     }
   }
 

@@ -92,8 +92,11 @@ final class Candidate implements Role {
       }
     } else if (seen.server() instanceof Server.Standby standby) {
       compete(seen, standby);
-    } else {
+    } else if (seen.server() instanceof Server.Running
+        || seen.server() instanceof Server.Undecided) {
       recovery.awaitSession(seen, contest.vacantSince());
+    } else {
+      throw new IllegalStateException("unexpected " + seen.server());
     }
   }
 
@@ -162,6 +165,7 @@ final class Candidate implements Role {
     boolean handedOver = seen.cluster().has(Key.HANDOVER);
     boolean fast = failover.applies(seen) && !handedOver;
     boolean free = fast ? failover.step(seen, standby) : failover.hasWithdrawn(seen, standby);
+    // A position from before the vacancy may lack the last WAL, and would rank this server wrongly.
     if (out.hasActed()
         || seen.reportedAt() < contest.vacantSince()
         || (!handedOver && contest.defers(seen))) {

@@ -171,7 +171,8 @@ final class CuttingOver implements Role {
     if (seen.running()) {
       cancel(seen, cutover, "PostgreSQL was started on " + seen.node() + " meanwhile");
     } else if (jobs.isFree()) {
-      jobs.run(
+      jobs.runOnData(
+          seen,
           new Job.Convert(cutover.id()),
           (later, result) -> phase.enter(new Deciding(cutover.id(), result)));
     }
@@ -218,7 +219,8 @@ final class CuttingOver implements Role {
     } else if (seen.server() instanceof Server.Undecided undecided && jobs.isFree()) {
       phase.enter(new Concluding(seen.now(), ""));
       health.resetFailures();
-      jobs.run(
+      jobs.runOnData(
+          seen,
           Cutover.isCommitted(seen.cluster(), undecided.id())
               ? new Job.Install()
               : new Job.Revert(),

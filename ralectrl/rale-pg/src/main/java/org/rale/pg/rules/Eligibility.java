@@ -68,6 +68,7 @@ final class Eligibility {
   Optional<Problem> obstacle(Observation seen) {
     ClusterState cluster = seen.cluster();
     if (!cluster.syncAllows(seen.node())) {
+      // Commits did not wait for this server, so it may lack some even if it shows no lag.
       String standby = String.join(", ", cluster.quorum().standbys());
       return ineligible(
           seen,

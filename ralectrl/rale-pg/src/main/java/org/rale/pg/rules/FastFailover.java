@@ -214,6 +214,8 @@ final class FastFailover {
       return false;
     }
     if (!recovery.detach(seen, standby)) {
+      // This standby could still acknowledge a commit beyond the position that it reports, and
+      // another standby would then be promoted without that commit.
       phase.enter(new Challenged(challenge), "the standby's position may still advance");
       return false;
     }

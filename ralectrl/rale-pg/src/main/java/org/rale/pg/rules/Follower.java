@@ -10,7 +10,7 @@ import org.rale.postgres.SwitchoverRequest;
 
 /** The role of an agent while another one has the lock: it makes its server stream from there. */
 final class Follower implements Role {
-  /** A server that has diverged streams for a moment, too. */
+  /** A diverged server also streams for a moment, and must not be declared good for that. */
   private static final long STEADY_MS = 500;
 
   private static final long CONFIRM_AGAIN_MS = 5000;
@@ -82,7 +82,8 @@ final class Follower implements Role {
         && failover.step(seen, standby)) {
       preempt(seen);
     } else if (seen.cluster().has(Key.SUSPECT) && seen.token() == seen.cluster().term()) {
-      // Another standby may rely on this one's position until the challenge ends.
+      // If this standby followed again, it could acknowledge commits beyond the position that it
+      // has reported. Another standby would then be promoted without them (P-10).
       out.pollSoon();
       if (seen.server() instanceof Server.Stopped && failover.applies(seen)) {
         recovery.startWithoutSource(seen);
@@ -123,6 +124,8 @@ final class Follower implements Role {
       stream(seen, running, source);
     } else if (server instanceof Server.Stopped stopped) {
       start(seen, stopped, source);
+    } else if (!(server instanceof Server.Undecided)) {
+      throw new IllegalStateException("unexpected " + server);
     }
   }
 

@@ -43,9 +43,18 @@ final class JobSlot {
    * @param ended gets the result, unless the job is canceled
    */
   void run(Job next, BiConsumer<Observation, Job.Result> ended) {
-    if (job != null) {
-      throw new IllegalStateException("two jobs at once");
-    }
+    Invariant.check(!next.changesData(), "a job that changes the data goes through runOnData");
+    begin(next, ended);
+  }
+
+  /** Like {@link #run}, for a job that {@linkplain Job#changesData changes the data}. */
+  void runOnData(Observation seen, Job next, BiConsumer<Observation, Job.Result> ended) {
+    Invariant.check(!seen.running(), "the data are changed only while PostgreSQL is stopped");
+    begin(next, ended);
+  }
+
+  private void begin(Job next, BiConsumer<Observation, Job.Result> ended) {
+    Invariant.check(job == null, "one job runs at a time");
     job = next;
     progress = null;
     onEnd = ended;

@@ -44,7 +44,10 @@ final class Leader implements Role {
   /** PostgreSQL is stopping, or has stopped, for a {@link Switchover}. */
   record SwitchingOver() implements Phase {}
 
-  /** A release may reach the store late, so no transition leaves this state. */
+  /**
+   * No transition leaves this state. A release may reach the store late, and would then free the
+   * lock of a server that accepts writes again.
+   */
   record Releasing(String reason) implements Phase {}
 
   private final Outbox out;
@@ -195,6 +198,9 @@ final class Leader implements Role {
 
   @Override
   public void step(Observation seen) {
+    Invariant.check(
+        lock.isOwned(seen) && seen.token() == token,
+        "a leader acts only under its own token (P-03)");
     if (!lock.held() || jobs.isReplacingData()) {
       return;
     }
@@ -306,9 +312,10 @@ final class Leader implements Role {
 
   private void initdb(Observation seen) {
     if (seen.cluster().has(Key.SYSTEM)) {
+      // A volume may not be mounted. An empty database must not take the place of the real one.
       release(seen, "the data directory is empty");
     } else if (jobs.isFree()) {
-      jobs.run(new Job.Initdb(), (later, result) -> initdbEnded(result));
+      jobs.runOnData(seen, new Job.Initdb(), (later, result) -> initdbEnded(result));
     }
   }
 
@@ -426,6 +433,8 @@ final class Leader implements Role {
             .ifUnchanged(cluster, Key.TIMELINE, Key.SYNC, Key.POSITION)
             .put(Key.TIMELINE, next);
     boolean unproven = seen.policy().mode() != Policy.Mode.OFF && !cluster.has(Key.SYNC);
+    // Without a proof that this server has every commit, a rewind of the others could erase
+    // the only copy of one. The key makes them keep their data (P-07).
     if (cluster.has(Key.TIMELINE) && (unproven || !cluster.has(Key.POSITION))) {
       update = update.put(Key.ABANDONED, next - 1);
     }
@@ -433,7 +442,10 @@ final class Leader implements Role {
     out.write(seen, update, later -> phase.enter(new Reserved(next)));
   }
 
-  /** Releases the lock, but only when no process of PostgreSQL is left. */
+  /**
+   * Releases the lock once no process of PostgreSQL is left. A backend that outlives its postmaster
+   * could otherwise commit beside the next primary (P-03).
+   */
   private void release(Observation seen, String reason) {
     Releasing releasing = new Releasing(reason);
     phase.enter(releasing);

@@ -51,6 +51,7 @@ public final class LockUpdates {
 
   /** Replaces the lock of this server's previous agent, with a new token. */
   static Update retakeLock(Observation seen, PrimaryLock lock) {
+    Invariant.check(seen.fresh(), "the lock is taken only after a fresh read of the store");
     return seen.asHolder()
         .put(Key.PRIMARY.path(), lock.owner(seen).encode(), lock.lease())
         .put(Key.LAST, seen.node())
@@ -65,12 +66,17 @@ public final class LockUpdates {
 
   /** Releases the lock. No process of PostgreSQL may be left. */
   static Update releaseLock(Observation seen, ChangeCause cause) {
+    Invariant.check(
+        !seen.running(), "the lock is released only after PostgreSQL has stopped (P-03)");
     return PromotionHistory.recordRelease(seen, cause).delete(Key.PRIMARY);
   }
 
   /** Releases the lock, and reserves it for a standby that has all WAL. */
   static Update handOver(Observation seen, ChangeCause cause, String successor, long reservedMs) {
-    return releaseLock(seen, cause)
+    // The check in releaseLock would not hold here: a handover is repeated until it is confirmed,
+    // even if someone has started PostgreSQL meanwhile.
+    return PromotionHistory.recordRelease(seen, cause)
+        .delete(Key.PRIMARY)
         .delete(Key.SWITCHOVER)
         .putFor(Key.HANDOVER, successor, reservedMs);
   }
@@ -157,6 +163,8 @@ public final class LockUpdates {
 
   /** Releases any lock for a cutover. No process of PostgreSQL may be left. */
   static Update beginConversion(Observation seen, Cutover cutover) {
+    Invariant.check(
+        !seen.running(), "a conversion begins only after PostgreSQL has stopped (P-14)");
     Update update =
         cutover
             .in(Cutover.Phase.CONVERTING)

@@ -123,9 +123,7 @@ final class Outbox {
    * step of a cutover.
    */
   void write(Observation seen, Update update, Consumer<Observation> confirmed) {
-    if (write != null) {
-      throw new IllegalStateException("two updates in one decision");
-    }
+    Invariant.check(write == null, "a decision writes one update");
     write = new Write(update.ifUnchanged(seen.cluster(), Key.RESTORED, Key.CUTOVER), confirmed);
   }
 

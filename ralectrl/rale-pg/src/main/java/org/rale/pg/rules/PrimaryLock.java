@@ -103,8 +103,12 @@ final class PrimaryLock {
     held = false;
   }
 
-  /** Gives the guard the deadline. That must precede anything that makes the server writable. */
+  /**
+   * Gives the guard the deadline, before the server becomes writable. The guard then stops the
+   * primary in time even if the agent hangs right after the promotion (P-02).
+   */
   void arm() {
+    Invariant.check(held, "only the holder of the lock becomes writable (P-01)");
     armed = true;
     out.emit(new Action.Deadline(validUntil));
   }

@@ -225,7 +225,7 @@ final class Repair {
         && seen.data().crashed()) {
       findings.recovered = true;
       // If it fails, the rewind repeats it and reports the failure.
-      jobs.run(new Job.Recover(fork), (later, result) -> {});
+      jobs.runOnData(seen, new Job.Recover(fork), (later, result) -> {});
     }
   }
 
@@ -242,7 +242,7 @@ final class Repair {
               "the data are overwritten once the primary no longer counts on this server"));
     } else {
       request.retryNow();
-      jobs.run(job, (later, result) -> ended(later, job, result));
+      jobs.runOnData(seen, job, (later, result) -> ended(later, job, result));
     }
   }
 

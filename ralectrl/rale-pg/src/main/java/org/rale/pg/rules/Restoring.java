@@ -166,8 +166,10 @@ final class Restoring implements Role {
       recovery.start(seen, null);
     } else if (server instanceof Server.Standby standby) {
       compete(seen, standby);
-    } else {
+    } else if (server instanceof Server.Running || server instanceof Server.Undecided) {
       recovery.awaitSession(seen, contest.vacantSince());
+    } else {
+      throw new IllegalStateException("unexpected " + server);
     }
   }
 

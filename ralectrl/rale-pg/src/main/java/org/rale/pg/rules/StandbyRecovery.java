@@ -81,6 +81,8 @@ final class StandbyRecovery {
 
   /** Starts the stopped server as a standby, unless that was tried a moment ago. */
   boolean start(Observation seen, @Nullable Address source) {
+    // A start clears the deadline, which the guard of a running primary needs.
+    Invariant.check(seen.server() instanceof Server.Stopped, "only a stopped server is started");
     out.pollSoon();
     if (!health.startProblem().isEmpty()) {
       out.report(ProblemCode.START_FAILED, health.startProblem());

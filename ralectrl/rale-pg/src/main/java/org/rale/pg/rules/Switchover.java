@@ -127,6 +127,8 @@ final class Switchover {
     } else if (phase.get() instanceof Refusing refusing) {
       preparation.abandon();
       refuse(seen, refusing.request(), refusing.reason());
+    } else if (!(phase.get() instanceof AfterShutdown)) {
+      throw new IllegalStateException("unexpected " + phase.get());
     }
   }
 
@@ -211,6 +213,8 @@ final class Switchover {
           handOver(seen, ChangeCause.SWITCHOVER, handingOver.successor(), shutdown.end(seen)));
     } else if (phase.get() instanceof Canceling canceling) {
       refuse(seen, canceling.request(), canceling.reason());
+    } else if (!(phase.get() instanceof Confirming)) {
+      throw new IllegalStateException("unexpected " + phase.get());
     }
   }
 

@@ -217,7 +217,8 @@ final class SyncStandby {
   }
 
   /**
-   * Even a key with the right value is written again, if that is needed to void an earlier write.
+   * Even a key with the right value may have to be written again. An unconfirmed write could
+   * otherwise arrive later, and name a standby for which commits no longer wait.
    */
   private boolean mustWeakenKey(
       Observation seen, Server.Primary primary, QuorumChange change, String names) {
@@ -404,6 +405,9 @@ final class SyncStandby {
     if (change.term() != 0 && !shortLease.begin(seen, primary, change.wanted())) {
       return false;
     }
+    Invariant.check(setting.isObeyed(), "a standby is named only while commits wait for it (P-05)");
+    Invariant.check(
+        change.term() == 0 || shortLease.active(), "a term needs the short lease (P-09)");
     out.write(
         seen,
         AcknowledgedWal.withPosition(
