@@ -126,8 +126,11 @@ final class LogTail {
     openHeapBytes -= HeapCost.ofArray(entry.memoryBytes());
     if (entry.payload() instanceof Payload.Command command) {
       store.apply(entry.index(), command.bytes());
-    } else {
+    } else if (entry.payload() instanceof Payload.Members
+        || entry.payload() instanceof Payload.Empty) {
       store.skip(entry.index());
+    } else {
+      throw new IllegalStateException("unexpected " + entry.payload().getClass());
     }
     if (entry.payload() instanceof Payload.Members members) {
       memberships.put(entry.index(), members.membership());

@@ -58,8 +58,10 @@ final class CommandExecutor {
       return revision == cas.expected()
           ? store(index, key, cas.value(), cas.lease())
           : new Outcome.Mismatch(revision);
-    } else {
+    } else if (command instanceof StoreCommand.Delete) {
       return new Outcome.Deleted(table.delete(index, key.shared()), index);
+    } else {
+      throw new IllegalStateException("unexpected " + command.getClass());
     }
   }
 

@@ -80,12 +80,20 @@ final class OutcomeCodec {
         || outcome instanceof Outcome.Forgotten) {
       return StoreCodec.FIRST_FORMAT;
     }
-    return outcome instanceof Outcome.Applied
-            || outcome instanceof Outcome.Refused
-            || outcome instanceof Outcome.UnknownRevision
-            || outcome instanceof Outcome.Compacted
-        ? StoreCodec.NESTED_FORMAT
-        : StoreCodec.TXN_FORMAT;
+    if (outcome instanceof Outcome.Txn
+        || outcome instanceof Outcome.LeaseGranted
+        || outcome instanceof Outcome.LeaseEnded
+        || outcome instanceof Outcome.LeaseMissing
+        || outcome instanceof Outcome.LeaseLimit) {
+      return StoreCodec.TXN_FORMAT;
+    }
+    if (outcome instanceof Outcome.Applied
+        || outcome instanceof Outcome.Refused
+        || outcome instanceof Outcome.UnknownRevision
+        || outcome instanceof Outcome.Compacted) {
+      return StoreCodec.NESTED_FORMAT;
+    }
+    throw new IllegalStateException("unexpected " + outcome.getClass());
   }
 
   /** Writes a bare outcome, without its format; the surrounding data has that. */
@@ -115,8 +123,10 @@ final class OutcomeCodec {
       writer.u8(UNKNOWN_REVISION).i64(unknown.revision()).i64(unknown.nearest());
     } else if (outcome instanceof Outcome.Compacted compacted) {
       writer.u8(COMPACTED).i64(compacted.revision());
-    } else {
+    } else if (outcome instanceof Outcome.Forgotten) {
       writer.u8(FORGOTTEN);
+    } else {
+      throw new IllegalStateException("unexpected " + outcome.getClass());
     }
   }
 
@@ -182,8 +192,10 @@ final class OutcomeCodec {
       return 1 + 2 * 8;
     } else if (outcome instanceof Outcome.Refused) {
       return 1 + 1;
-    } else {
+    } else if (outcome instanceof Outcome.Forgotten) {
       return 1;
+    } else {
+      throw new IllegalStateException("unexpected " + outcome.getClass());
     }
   }
 
@@ -236,8 +248,10 @@ final class OutcomeCodec {
       hash.add(UNKNOWN_REVISION).add(unknown.revision()).add(unknown.nearest());
     } else if (outcome instanceof Outcome.Compacted compacted) {
       hash.add(COMPACTED).add(compacted.revision());
-    } else {
+    } else if (outcome instanceof Outcome.Forgotten) {
       hash.add(FORGOTTEN);
+    } else {
+      throw new IllegalStateException("unexpected " + outcome.getClass());
     }
   }
 }

@@ -199,6 +199,8 @@ final class StepRules {
       }
       more.puts.addAll(other.puts);
       more.deletes.addAll(other.deletes);
+    } else if (!(step instanceof Step.Read)) {
+      throw new IllegalStateException("unexpected " + step.getClass());
     }
     return add(more);
   }

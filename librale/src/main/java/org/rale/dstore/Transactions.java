@@ -34,10 +34,12 @@ final class Transactions {
         results.add(new TxnResult.Stored(row.createdRevision(), row.version()));
       } else if (step instanceof TxnOp.Delete) {
         results.add(TxnResult.Deleted.of(table.delete(index, step.key().shared())));
-      } else {
+      } else if (step instanceof TxnOp.Get) {
         TxnResult.Got got = get(step.key(), room);
         room -= got.value() == null ? 0 : got.value().length();
         results.add(got);
+      } else {
+        throw new IllegalStateException("unexpected " + step.getClass());
       }
     }
     return new Outcome.Txn(succeeded, index, results);

@@ -56,11 +56,24 @@ final class TxnCodec {
   }
 
   private static void write(TxnOp op, ByteWriter out) {
-    out.u8(op instanceof TxnOp.Put ? PUT : op instanceof TxnOp.Delete ? DELETE : GET);
+    out.u8(kind(op));
     out.bytes(StoreCodec.checkedKey(op.key()));
     if (op instanceof TxnOp.Put put) {
       out.i64(StoreCodec.checked(put.lease(), "lease")).bytes(StoreCodec.checked(put.value()));
     }
+  }
+
+  private static int kind(TxnOp op) {
+    if (op instanceof TxnOp.Put) {
+      return PUT;
+    }
+    if (op instanceof TxnOp.Delete) {
+      return DELETE;
+    }
+    if (op instanceof TxnOp.Get) {
+      return GET;
+    }
+    throw new IllegalStateException("unexpected " + op.getClass());
   }
 
   static StoreCommand.Txn read(Origin origin, ByteReader in) throws MalformedException {
@@ -154,10 +167,15 @@ final class TxnCodec {
   static int bytes(List<TxnResult> results) {
     int bytes = 1;
     for (TxnResult result : results) {
-      bytes +=
-          result instanceof TxnResult.Stored
-              ? 1 + 2 * 8
-              : result instanceof TxnResult.Deleted ? 1 + 1 : 1 + 3 * 8;
+      if (result instanceof TxnResult.Stored) {
+        bytes += 1 + 2 * 8;
+      } else if (result instanceof TxnResult.Deleted) {
+        bytes += 1 + 1;
+      } else if (result instanceof TxnResult.Got) {
+        bytes += 1 + 3 * 8;
+      } else {
+        throw new IllegalStateException("unexpected " + result.getClass());
+      }
     }
     return bytes;
   }

@@ -238,6 +238,8 @@ final class JsonReplies {
         line.field("command", "DELETE").field("key", key).field("deleted", deleted.count());
       } else if (result instanceof TxnResult.Got got) {
         got(line.field("command", "GET").field("key", key), got);
+      } else {
+        throw new IllegalStateException("unexpected " + result.getClass());
       }
       line.close('}');
     }

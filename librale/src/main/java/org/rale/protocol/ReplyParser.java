@@ -148,10 +148,14 @@ public final class ReplyParser {
     if (command instanceof StoreCommand.Compact) {
       return new Response.Compacted(fields.number("revision"));
     }
-    return command instanceof StoreCommand.LeaseGrant
-        ? new Response.LeaseGranted(fields.number("lease"), fields.number("ttl_ms"))
-        : new Response.LeaseRevoked(
-            fields.number("lease"), (int) fields.number("deleted"), fields.number("revision"));
+    if (command instanceof StoreCommand.LeaseGrant) {
+      return new Response.LeaseGranted(fields.number("lease"), fields.number("ttl_ms"));
+    }
+    if (command instanceof StoreCommand.LeaseRevoke) {
+      return new Response.LeaseRevoked(
+          fields.number("lease"), (int) fields.number("deleted"), fields.number("revision"));
+    }
+    throw new IllegalStateException("unexpected " + command.getClass());
   }
 
   private static TxnResult result(JsonObject fields) throws MalformedException {

@@ -136,8 +136,12 @@ public final class RequestWriter {
       if (join.replace() != null) {
         line.field("replace", join.replace());
       }
+    } else if (request instanceof AccessRequest.ListUsers) {
+      command(line, Verb.USER_LIST);
+    } else if (request instanceof AccessRequest.ListRoles) {
+      command(line, Verb.ROLE_LIST);
     } else {
-      command(line, request instanceof AccessRequest.ListUsers ? Verb.USER_LIST : Verb.ROLE_LIST);
+      throw new IllegalStateException("unexpected " + request.getClass());
     }
     if (timeoutMs.isPresent()) {
       line.field("timeout_ms", timeoutMs.getAsInt());
@@ -232,6 +236,19 @@ public final class RequestWriter {
     throw new IllegalArgumentException("not a client request: " + command);
   }
 
+  private static Verb verb(TxnOp step) {
+    if (step instanceof TxnOp.Put) {
+      return Verb.PUT;
+    }
+    if (step instanceof TxnOp.Delete) {
+      return Verb.DELETE;
+    }
+    if (step instanceof TxnOp.Get) {
+      return Verb.GET;
+    }
+    throw new IllegalStateException("unexpected " + step.getClass());
+  }
+
   private static void change(JsonLine line, StoreCommand command) {
     if (command instanceof StoreCommand.CompareAndSet cas) {
       line.shortField("key", cas.key()).field("revision", cas.expected());
@@ -249,6 +266,8 @@ public final class RequestWriter {
       line.field("lease", revoke.lease());
     } else if (command instanceof StoreCommand.Compact compact) {
       line.field("revision", compact.revision());
+    } else {
+      throw new IllegalStateException("unexpected " + command.getClass());
     }
     Origin origin = command.origin();
     if (!origin.isPresent()) {
@@ -288,10 +307,7 @@ public final class RequestWriter {
   private static void steps(JsonLine line, List<TxnOp> steps) {
     line.open('[');
     for (TxnOp step : steps) {
-      Verb verb =
-          step instanceof TxnOp.Put
-              ? Verb.PUT
-              : step instanceof TxnOp.Delete ? Verb.DELETE : Verb.GET;
+      Verb verb = verb(step);
       line.open('{').field("command", verb.toString()).shortField("key", step.key());
       if (step instanceof TxnOp.Put put) {
         lease(line.shortField("value", put.value()), put.lease());

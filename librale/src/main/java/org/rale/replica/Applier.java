@@ -150,6 +150,8 @@ final class Applier {
       leases.applied(entry, null);
       if (entry.payload() instanceof Payload.Members) {
         gossip.tellAll();
+      } else if (!(entry.payload() instanceof Payload.Empty)) {
+        throw new IllegalStateException("unexpected " + entry.payload().getClass());
       }
     }
   }

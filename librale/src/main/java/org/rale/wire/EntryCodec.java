@@ -65,8 +65,10 @@ public final class EntryCodec {
     } else if (payload instanceof Payload.Members members) {
       out.u8(MEMBERS);
       writeMembership(out, members.membership());
-    } else {
+    } else if (payload instanceof Payload.Empty) {
       out.u8(EMPTY);
+    } else {
+      throw new IllegalStateException("unexpected " + payload.getClass());
     }
   }
 
@@ -77,7 +79,10 @@ public final class EntryCodec {
     } else if (entry.payload() instanceof Payload.Members members) {
       return boundOfMembers(members.membership().size());
     }
-    return HEAD_BYTES;
+    if (entry.payload() instanceof Payload.Empty) {
+      return HEAD_BYTES;
+    }
+    throw new IllegalStateException("unexpected " + entry.payload().getClass());
   }
 
   /** Returns the same number as {@link #boundOf(Entry)}, for an entry that is already encoded. */

@@ -109,6 +109,8 @@ public final class HandshakeCodec {
       out.u8(code(refused.refusal()));
       WireText.write(out, refused.reason());
       Frame.end(out, start, MAX_PAYLOAD_BYTES);
+    } else {
+      throw new IllegalStateException("unexpected " + handshake.getClass());
     }
   }
 

@@ -50,8 +50,10 @@ final class LeaseCodec {
     } else if (message instanceof Report report) {
       out.u8(REPORT).i64(report.term()).i64(report.completeBefore()).i64(report.summaryIndex());
       write(out.i64(report.forgottenTerm()), report.renewals());
-    } else {
+    } else if (message instanceof Query) {
       out.u8(QUERY).i64(message.term());
+    } else {
+      throw new IllegalStateException("unexpected " + message.getClass());
     }
   }
 

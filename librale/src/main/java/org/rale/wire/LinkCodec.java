@@ -127,6 +127,8 @@ public final class LinkCodec {
       out.bool(call.purpose() == Call.Purpose.MEMBER_OF_WORKING_CLUSTER);
     } else if (message instanceof Parting parting) {
       WireText.write(out.u8(HandshakeCodec.code(parting.refusal())), parting.reason());
+    } else {
+      throw new IllegalStateException("unexpected " + message.getClass());
     }
     Frame.end(out, start, MAX_PAYLOAD_BYTES);
   }
@@ -171,7 +173,13 @@ public final class LinkCodec {
     if (message instanceof Call) {
       return CALL;
     }
-    return message instanceof StateDigest ? STATE_DIGEST : KEEP_ALIVE;
+    if (message instanceof StateDigest) {
+      return STATE_DIGEST;
+    }
+    if (message instanceof KeepAlive) {
+      return KEEP_ALIVE;
+    }
+    throw new IllegalStateException("unexpected " + message.getClass());
   }
 
   /**

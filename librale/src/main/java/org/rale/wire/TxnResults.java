@@ -32,6 +32,8 @@ final class TxnResults {
         if (value != null) {
           out.bytes(value);
         }
+      } else {
+        throw new IllegalStateException("unexpected " + result.getClass());
       }
     }
   }

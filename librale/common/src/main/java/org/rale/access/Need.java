@@ -122,6 +122,8 @@ public sealed interface Need {
           parts.add(new Part(Kind.READ, read.range()));
         } else if (step instanceof Step.Branch branch) {
           collect(branch, parts);
+        } else {
+          throw new IllegalStateException("unexpected " + step.getClass());
         }
       }
     }

@@ -371,6 +371,8 @@ public final class Operations {
       out.reply(client.token(), response);
     } else if (requester instanceof Requester.Node node) {
       out.send(node.nodeId(), new PeerMessage.ForwardReply(node.id(), response));
+    } else if (!(requester instanceof Requester.Nobody)) {
+      throw new IllegalStateException("unexpected " + requester);
     }
   }
 }

@@ -63,8 +63,11 @@ public final class Responses {
     if (outcome instanceof Outcome.LeaseLimit limit) {
       return Failures.leaseLimit(limit.lease());
     }
-    return Failures.unknownOutcome(
-        request, "it was sent before, and its outcome is no longer known");
+    if (outcome instanceof Outcome.Forgotten) {
+      return Failures.unknownOutcome(
+          request, "it was sent before, and its outcome is no longer known");
+    }
+    throw new IllegalStateException("unexpected " + outcome.getClass());
   }
 
   public static Response.Txn of(Outcome.Txn txn) {

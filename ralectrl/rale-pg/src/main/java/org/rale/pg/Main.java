@@ -69,6 +69,8 @@ public final class Main {
         preloader.start();
       }
       code = cluster.execute(arguments, terminal);
+    } else if (command != null) {
+      throw new IllegalStateException("unexpected " + command);
     }
     if (code == ExitCode.DONE && terminal.out().checkError()) {
       terminal.err().println("rale-pg: could not write to standard output");

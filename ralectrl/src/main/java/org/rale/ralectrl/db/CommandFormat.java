@@ -162,6 +162,12 @@ record CommandFormat(boolean values) {
     if (command instanceof StoreCommand.SkipLeaseIds) {
       return "SKIP LEASE IDS";
     }
-    return command instanceof StoreCommand.LeaseRevoke ? "LEASE REVOKE" : "LEASE EXPIRE";
+    if (command instanceof StoreCommand.LeaseRevoke) {
+      return "LEASE REVOKE";
+    }
+    if (command instanceof StoreCommand.LeaseExpire) {
+      return "LEASE EXPIRE";
+    }
+    throw new IllegalStateException("unexpected " + command.getClass());
   }
 }

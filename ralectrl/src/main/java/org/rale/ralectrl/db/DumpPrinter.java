@@ -73,8 +73,10 @@ final class DumpPrinter implements Consumer<FileRecord> {
     } else if (record instanceof FileRecord.LogEntry entry) {
       line(record, "entry", entry.entry().index(), entry.entry().term());
       lastIndex = entry.entry().index();
-    } else {
+    } else if (record instanceof FileRecord.Again) {
       line(record, "again", 0, 0);
+    } else {
+      throw new IllegalStateException("unexpected " + record.getClass());
     }
   }
 
@@ -125,7 +127,10 @@ final class DumpPrinter implements Consumer<FileRecord> {
     } else if (payload instanceof Payload.Members members) {
       return "members " + MemberFormat.text(members.membership());
     }
-    return "empty";
+    if (payload instanceof Payload.Empty) {
+      return "empty";
+    }
+    throw new IllegalStateException("unexpected " + payload.getClass());
   }
 
   private JsonLine members(JsonLine line, FileRecord record) {
@@ -139,8 +144,10 @@ final class DumpPrinter implements Consumer<FileRecord> {
         commands.json(line, command.bytes());
       } else if (payload instanceof Payload.Members members) {
         MemberFormat.json(line.field("command", "MEMBERS"), members.membership());
-      } else {
+      } else if (payload instanceof Payload.Empty) {
         line.field("command", "EMPTY");
+      } else {
+        throw new IllegalStateException("unexpected " + payload.getClass());
       }
       if (entry.entry().index() <= lastIndex) {
         line.field("replaces_to", lastIndex);

@@ -159,6 +159,8 @@ final class Supervisor implements AutoCloseable {
     } else if (event instanceof LockEvent.LeaseGone gone) {
       lastFailure = gone.failure();
       schedule.leaseGone();
+    } else if (!(event instanceof LockEvent.Ended)) {
+      throw new IllegalStateException("unexpected " + event);
     }
   }
 

@@ -100,11 +100,19 @@ public final class Permissions {
           "user " + user.name() + " may not write any key, and so may not grant a lease",
           "an administrator can allow it: ROLE GRANT role WRITE prefix");
     }
-    return need instanceof Need.Admin
-        ? forbidden(
-            "user " + user.name() + " is not an administrator",
-            "an administrator can make it one: USER GRANT " + user.name() + " admin")
-        : null;
+    if (need instanceof Need.Admin) {
+      return forbidden(
+          "user " + user.name() + " is not an administrator",
+          "an administrator can make it one: USER GRANT " + user.name() + " admin");
+    }
+    if (need instanceof Need.Nothing
+        || need instanceof Need.State
+        || need instanceof Need.Login
+        || need instanceof Need.AnyWrite
+        || need instanceof Need.KeysOfLease) {
+      return null;
+    }
+    throw new IllegalStateException("unexpected " + need.getClass());
   }
 
   private static Failed lacks(User user, Need.Part part) {

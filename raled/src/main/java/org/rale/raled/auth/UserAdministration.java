@@ -123,6 +123,8 @@ record UserAdministration(
         store(change, revision, made, tries);
       } else if (edit instanceof Edit.Refused refused) {
         change.reply.accept(new Refused(refused.failure()));
+      } else {
+        throw new IllegalStateException("unexpected " + edit.getClass());
       }
     }
   }

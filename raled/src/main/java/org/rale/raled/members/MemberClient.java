@@ -119,6 +119,8 @@ public final class MemberClient implements AutoCloseable {
         dial(found.addresses(), EnumSet.noneOf(Layer.class));
       } else if (answer instanceof HostResolver.Answer.Unknown unknown) {
         result.completeExceptionally(new IOException(unknown.reason()));
+      } else {
+        throw new IllegalStateException("unexpected " + answer);
       }
     }
 

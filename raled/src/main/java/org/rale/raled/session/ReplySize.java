@@ -54,8 +54,10 @@ public final class ReplySize {
       bytes = (long) ROW_BYTES * found.items().size() + found.bytes();
     } else if (result instanceof StepResult.Deleted deleted) {
       bytes = ofRows(deleted.previous());
-    } else if (result instanceof StepResult.Stored stored && stored.previous() != null) {
-      bytes = ofRows(List.of(stored.previous()));
+    } else if (result instanceof StepResult.Stored stored) {
+      bytes = stored.previous() == null ? 0 : ofRows(List.of(stored.previous()));
+    } else {
+      throw new IllegalStateException("unexpected " + result.getClass());
     }
     return bytes;
   }

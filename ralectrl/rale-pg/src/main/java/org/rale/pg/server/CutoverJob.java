@@ -73,6 +73,8 @@ final class CutoverJob {
     // A store that was restored may have forgotten the commit.
     if (job instanceof Job.Install || Files.exists(installing)) {
       install(plan);
+    } else if (!(job instanceof Job.Revert)) {
+      throw new IllegalStateException("unexpected " + job);
     } else if (overwrites(plan) && data.isOverwritten()) {
       revertOverwriting(plan);
     } else {

@@ -160,8 +160,10 @@ public final class JobRun {
       }
     } else if (job instanceof Job.OfCutover step) {
       return new CutoverJob(host, runner, cluster, progress).run(step);
+    } else if (job instanceof Job.Initdb) {
+      return initdb();
     }
-    return initdb();
+    throw new IllegalStateException("unexpected " + job);
   }
 
   private Job.Result inspect(Source source, Divergence divergence, Data local, ClusterState cluster)
