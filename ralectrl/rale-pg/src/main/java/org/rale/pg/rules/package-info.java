@@ -16,17 +16,53 @@
  * <p>A primary that can't renew its lease stops even during maintenance, because it would not hear
  * of {@code rale-pg resume}.
  *
+ * <h2>The classes</h2>
+ *
+ * <p>Begin each group with its first class. docs/ARCHITECTURE.md follows a failover, a switchover,
+ * a rejoin and a restore through them.
+ *
+ * <ul>
+ *   <li><b>The cycle:</b> {@code Agent}, {@code Caretaker}, {@code Components}, {@code Outbox},
+ *       {@code PollSchedule}, {@code StoreExchanges}, {@code JobSlot}, {@code StateMachine}, {@code
+ *       Transitions}, {@code Invariant}
+ *   <li><b>What an agent is told:</b> {@code Input}, {@code Observation}, {@code Policy}, {@code
+ *       Report}, {@code Server}, {@code Sessions}, {@code Data}, {@code Wal}, {@code Consent}
+ *   <li><b>What an agent asks for:</b> {@code Action}, {@code Command}, {@code Job}
+ *   <li><b>The roles:</b> {@code Roles}, {@code Role}, {@code Joining}, {@code Candidate}, {@code
+ *       Follower}, {@code Leader}, {@code Restoring}, {@code CuttingOver}, {@code Leaving}
+ *   <li><b>The lock, and who may take it:</b> {@code PrimaryLock}, {@code LockUpdates}, {@code
+ *       LockContest}, {@code Eligibility}, {@code AcknowledgedWal}, {@code RosterKeeper}
+ *   <li><b>Fast failover, on a standby:</b> {@code FastFailover}, {@code FailureDetector}, {@code
+ *       Grant}, {@code ReplayLag}
+ *   <li><b>Fast failover, on the primary:</b> {@code ShortLease}, {@code LeaseExtension}, {@code
+ *       Grantors}
+ *   <li><b>The primary and its synchronous standbys:</b> {@code PrimaryDuties}, {@code
+ *       SyncStandby}, {@code QuorumChange}, {@code StandbyChoice}, {@code SyncSetting}, {@code
+ *       Receivers}, {@code StandIn}
+ *   <li><b>Faults of a server that still runs:</b> {@code ServerHealth}, {@code SessionHealth},
+ *       {@code DiskHealth}, {@code StandbyProgress}, {@code CommitDeadline}, {@code Witnesses},
+ *       {@code Resignation}
+ *   <li><b>Switchovers, restarts and stops:</b> {@code Switchover}, {@code SwitchoverChecks},
+ *       {@code SwitchoverRehearsal}, {@code Requests}, {@code ShutdownPreparation}, {@code
+ *       Shutdown}, {@code Poolers}
+ *   <li><b>Following and rejoining:</b> {@code Upstream}, {@code StandbyRecovery}, {@code Repair},
+ *       {@code RejoinDecision}, {@code StallDecision}, {@code WalComparison}, {@code CloneRequest}
+ *   <li><b>Status and history:</b> {@code Publisher}, {@code RoleStatus}, {@code Workload}, {@code
+ *       ReplayMeter}, {@code PromotionHistory}, {@code OutageWatch}, {@code Incidents}
+ * </ul>
+ *
  * <h2>Safety rules</h2>
  *
  * <p>These classes enforce the rules of docs/SAFETY.md.
  *
  * <ul>
  *   <li>P-01: {@code PrimaryLock}, {@code Caretaker}
- *   <li>P-03: {@code Leader}
+ *   <li>P-02: {@code PrimaryLock}
+ *   <li>P-03: {@code Leader}, {@code LockUpdates}
  *   <li>P-04: {@code Leader}, {@code Eligibility}
  *   <li>P-05: {@code SyncStandby}, {@code Receivers}
  *   <li>P-06: {@code Eligibility}, {@code AcknowledgedWal}, {@code Switchover}
- *   <li>P-07: {@code Repair}
+ *   <li>P-07: {@code RejoinDecision}, {@code WalComparison}
  *   <li>P-08: {@code Joining}, {@code PrimaryLock}
  *   <li>P-09: {@code ShortLease}, {@code Grantors}, {@code FastFailover}
  *   <li>P-10: {@code FastFailover}, {@code Quorum}
@@ -34,6 +70,8 @@
  *   <li>P-12: {@code StandbyProgress}, {@code Witnesses}, {@code DiskHealth}, {@code Resignation}
  *   <li>P-13: {@code Poolers}
  *   <li>P-14: {@code CuttingOver}, {@code LockUpdates}
+ *   <li>P-15: {@code Consent}, {@code CloneRequest}, {@code Repair}, {@code CuttingOver}
+ *   <li>P-16: {@code Follower}, {@code RejoinDecision}
  * </ul>
  */
 @NullMarked
