@@ -3,6 +3,7 @@ package org.rale.pg.server;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.host.AutoConf;
 import org.rale.pg.host.ControlFile;
@@ -33,9 +34,10 @@ final class WarmStandby {
   private final Host host;
   private final Postmaster postmaster;
   private final WalDirectory wal;
+  private final LongSupplier clock;
 
   private long activity = -1;
-  private long busyAt = Uptime.now();
+  private long busyAt;
   private long receiverPort;
   private long connectedAt;
   private boolean delayed;
@@ -43,9 +45,18 @@ final class WarmStandby {
   private @Nullable WalReader reader;
 
   WarmStandby(Host host, Postmaster postmaster, WalDirectory wal) {
+    this(host, postmaster, wal, Uptime::now);
+  }
+
+  /**
+   * @param clock in milliseconds
+   */
+  WarmStandby(Host host, Postmaster postmaster, WalDirectory wal, LongSupplier clock) {
     this.host = host;
     this.postmaster = postmaster;
     this.wal = wal;
+    this.clock = clock;
+    busyAt = clock.getAsLong();
   }
 
   /**
@@ -57,12 +68,12 @@ final class WarmStandby {
     boolean restoring = !Processes.children(postmaster.startup()).isEmpty();
     // PostgreSQL starts a receiver only at the end of its local WAL.
     if (receivers.isEmpty() && signs.activity() != activity) {
-      busyAt = Uptime.now();
+      busyAt = clock.getAsLong();
     }
     activity = signs.activity();
     boolean waits = !restoring && Processes.status(postmaster.startup()).state() == 'S';
     if (reader == null
-        && (Uptime.now() - busyAt < PATIENCE_MS || (receivers.isEmpty() && !waits))) {
+        && (clock.getAsLong() - busyAt < PATIENCE_MS || (receivers.isEmpty() && !waits))) {
       return Optional.empty();
     }
     try {
@@ -138,11 +149,11 @@ final class WarmStandby {
   private boolean isStreaming(long port) {
     if (port != receiverPort) {
       receiverPort = port;
-      connectedAt = Uptime.now();
+      connectedAt = clock.getAsLong();
     }
     return postmaster.receivesWal()
         || (port != 0
-            && Uptime.now() - connectedAt >= CONNECTED_MS
+            && clock.getAsLong() - connectedAt >= CONNECTED_MS
             && postmaster.titled("walreceiver idle").isEmpty());
   }
 }
