@@ -31,6 +31,7 @@ final class RetentionTest {
           full=9 full-type=time,    3, 1F 2F,       true,  1F,    3 days
           diff=2,                   0, 1F 2I 3D 4I 5D, true, 3D 4I, among the last 2
           diff=2 archive-type=diff, 0, 1F 2D,       false, '',    last 2 backups of the type diff
+          diff=3 full-type=time,    0, 1F 2D 3D 4D, false, 2D,    among the last 3
           """)
   void planFollowsTheRulesOfPgBackRest(
       String options, long keep, String backups, boolean full, String deleted, String words) {
@@ -128,6 +129,63 @@ final class RetentionTest {
     assertThat(Retention.lastSound(model.catalog(), model.lineage())).contains("0");
   }
 
+  @Test
+  void b03BackupWithCorruptPagesIsNotTheLastSoundOne() {
+    Lineage withoutBackups = new Lineage(1, "", 16 << 20, List.of(), List.of());
+
+    assertThat(Retention.lastSound(catalog("1F 2F 3cF"), withoutBackups)).contains("2F");
+    assertThat(Retention.lastSound(catalog("1cF"), withoutBackups)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"2F, true", "2F_3D, true", "2F_4I, true", "2F_5I, false", "1F, false"})
+  void b03BackupMayNeedTheEarlierOnesSinceItsFullBackup(String other, boolean needed) {
+    assertThat(Retention.mayNeed("2F_4I", other)).isEqualTo(needed);
+  }
+
+  @Test
+  void b03ExpiryStaysManualIfPgBackRestIsConfiguredSo() throws OperationException {
+    Retention manual = Retention.parse(" --no-expire-auto --repo1-retention-full=1", 0);
+
+    assertThat(manual.allowingFor(series("1F 2wF", true), day(9)).automatic()).isFalse();
+  }
+
+  @Test
+  void b03LimitsThatAreNotSetAreReset() {
+    assertThat(Retention.EVERYTHING.options())
+        .containsExactly(
+            "--repo1-retention-full=9999999",
+            "--reset-repo1-retention-full-type",
+            "--reset-repo1-retention-diff",
+            "--reset-repo1-retention-archive",
+            "--reset-repo1-retention-archive-type",
+            "--reset-repo1-retention-history");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      textBlock =
+          """
+          # pgBackRest's options,              backups,      the raised options
+          full=3,                              1F 2wF 3F,    full=9999999
+          full=5 full-type=time,               1F 2F 3wF 6F, full=3
+          full=9 full-type=time diff=1,        1F 2wD 3D,    full=9 full-type=time diff=2
+          diff=1,                              1F 2wF 3F,    diff=1
+          archive=1,                           1F 2wF 3D 4F, archive=2
+          archive=1 archive-type=incr,         1F 2wF 3I 4D, archive=3 archive-type=incr
+          diff=9 archive=1 archive-type=diff,  1F 2wF 3I 4D, diff=9 archive=2 archive-type=diff
+          """)
+  void b03EachLimitIsRaisedInItsOwnUnit(String options, String backups, String raised) {
+    assertThat(retention(options, 0).allowingFor(series(backups, true), day(9)))
+        .isEqualTo(retention(raised, 0));
+  }
+
+  @Test
+  void b03PlanSaysThatOlderBackupsAreDeleted() {
+    assertThat(retention("full=2", 0).describe())
+        .isEqualTo("Keep 2 full backups, and delete what is older.");
+  }
+
   private static String deleted(String options, BackupSeries series) {
     return String.join(
         " ", retention(options, 0).allowingFor(series, day(9)).expired(series, day(9)));
@@ -146,7 +204,10 @@ final class RetentionTest {
     return BackupSeries.of(catalog(events), annotated, events.split("promotion", -1).length);
   }
 
-  /** Takes the words promotion and upgrade, and labels. One with a w is marked as a way back. */
+  /**
+   * Takes the words promotion and upgrade, and labels. One with a w is marked as a way back, and
+   * one with a c has corrupt pages.
+   */
   private static Catalog catalog(String events) {
     int database = 1;
     int timeline = 1;
@@ -161,7 +222,8 @@ final class RetentionTest {
                 {"label": "%s", "type": "%s", "database": {"id": %d}, "info": {"size": 1},
                  "archive": {"start": "%08X0000000000000001", "stop": "%<08X0000000000000001"},
                  "lsn": {"start": "0/1000028", "stop": "0/1000100"},
-                 "timestamp": {"start": %d, "stop": %<d}, "annotation": {"%s": "way-back"}}
+                 "timestamp": {"start": %d, "stop": %<d}, "annotation": {"%s": "way-back"},
+                 "error": %s}
                 """
                     .formatted(
                         event,
@@ -169,7 +231,8 @@ final class RetentionTest {
                         database,
                         timeline,
                         day(event.charAt(0) - '0').getEpochSecond(),
-                        event.contains("w") ? "rale-pg-purpose" : "other"));
+                        event.contains("w") ? "rale-pg-purpose" : "other",
+                        event.contains("c")));
       }
     }
     List<String> databases =
