@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -21,8 +22,13 @@ public final class Host {
 
   private static final Pattern VERSION = Pattern.compile("\\(PostgreSQL\\) (\\d{1,4})");
 
+  private static final String RECEIVER_PARAMETERS =
+      LibpqEnvironment.receiverParameters(System.getenv());
+
   private final Logger log;
   private final DataDirectory data;
+  private final LibpqEnvironment libpq = new LibpqEnvironment(this::systemConfigurationDirectory);
+  private volatile List<LoginRole> roles = List.of();
   private volatile Programs programs;
   private volatile Settings settings;
 
@@ -66,6 +72,7 @@ public final class Host {
     this.log = original.log;
     this.data = original.data;
     this.programs = original.programs;
+    this.roles = original.roles;
   }
 
   /** Returns a host for trying other settings, whose {@link Settings#fixed} is unchanged. */
@@ -97,6 +104,19 @@ public final class Host {
   /** Takes reloaded settings, whose {@link Settings#fixed} is unchanged. */
   public void configure(Settings reloaded) {
     settings = reloaded;
+  }
+
+  /** Returns the agent's roles as the server last showed them; empty if it has not yet. */
+  public List<LoginRole> roles() {
+    return roles;
+  }
+
+  public void setRoles(List<LoginRole> seen) {
+    roles = List.copyOf(seen);
+  }
+
+  public LibpqEnvironment libpq() {
+    return libpq;
   }
 
   public Logger log() {
@@ -132,8 +152,18 @@ public final class Host {
     return System.getProperty("user.name", "postgres");
   }
 
-  /** Prepares a process whose messages are not translated, and that finds PostgreSQL's programs. */
+  /** Prepares a process that works for the agent, whatever variables the user has set for libpq. */
   public ProcessBuilder process(List<String> command) {
+    ProcessBuilder builder = inheritingProcess(command);
+    libpq.adjustForProgram(builder.environment());
+    return builder;
+  }
+
+  /**
+   * Prepares a process that passes the agent's environment on to commands of the user. Its messages
+   * are not translated, and it finds PostgreSQL's programs.
+   */
+  public ProcessBuilder inheritingProcess(List<String> command) {
     ProcessBuilder builder = new ProcessBuilder(command).redirectInput(new File("/dev/null"));
     Map<String, String> environment = builder.environment();
     environment.put("LC_ALL", "C");
@@ -156,7 +186,7 @@ public final class Host {
 
   /** Prepares a process that runs commands of the user, and writes to the agent's log. */
   public ProcessBuilder userProcess(List<String> command) {
-    ProcessBuilder builder = process(command);
+    ProcessBuilder builder = inheritingProcess(command);
     JavaOptions.removeDaemonsOwn(builder.environment());
     builder.environment().put("RALE_PG_NODE", settings.node());
     builder.environment().put("RALE_PG_CLUSTER", settings.cluster());
@@ -175,7 +205,8 @@ public final class Host {
             source,
             "connect_timeout=2 keepalives_idle=5"
                 // The slot sync worker needs a database.
-                + (version() >= 17 ? " dbname=postgres" : ""));
+                + (version() >= 17 ? " dbname=postgres" : "")
+                + RECEIVER_PARAMETERS);
   }
 
   /** Returns a connection string for the replication role, with these further parameters. */
@@ -186,6 +217,16 @@ public final class Host {
         + source.port()
         + " "
         + settings.replicationLogin(parameters);
+  }
+
+  private Optional<Path> systemConfigurationDirectory() {
+    try {
+      ProcessBuilder query = inheritingProcess(List.of(program("pg_config"), "--sysconfdir"));
+      Runner.Output output = new Runner(this).run(30, query, line -> true);
+      return output.succeeded() ? Optional.of(Path.of(output.last())) : Optional.empty();
+    } catch (IOException e) {
+      return Optional.empty();
+    }
   }
 
   /** Returns a setting as PostgreSQL reads it from its configuration files. */

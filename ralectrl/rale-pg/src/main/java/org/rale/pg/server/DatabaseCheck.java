@@ -202,8 +202,6 @@ final class DatabaseCheck {
               + "ALTER DATABASE %s REFRESH COLLATION VERSION".formatted(own.get(0).text()));
     }
     try {
-      // With many indexes, compiling the query would take longer than running it.
-      session.query("set jit = off");
       List<String> names = session.query(INDEXED_COLLATIONS).stream().map(Row::text).toList();
       return names.isEmpty()
           ? Optional.empty()

@@ -9,6 +9,7 @@ import org.rale.pg.config.DurabilityExceptions;
 import org.rale.pg.config.Settings;
 import org.rale.pg.rules.Policy;
 import org.rale.pg.server.session.Row;
+import org.rale.pg.server.session.SessionSettings;
 import org.rale.pg.server.session.SqlSession;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
@@ -31,14 +32,15 @@ record Durability(List<Risk> risks, boolean awaitsReplay) {
   private static final String OF_SERVER =
       """
       select current_setting('fsync') as fsync,
-          case when source not in ('global', 'database', 'user', 'database user') then reset_val
+          case when %s then reset_val
             else coalesce((select f.setting from pg_file_settings f
               where lower(f.name) = s.name order by seqno desc limit 1), boot_val) end
             as synchronous_commit,
         exists (select from pg_db_role_setting, unnest(setconfig) item
           where lower(item) = 'synchronous_commit=remote_apply') as any_remote_apply
       from pg_settings s where name = 'synchronous_commit'
-      """;
+      """
+          .formatted(SessionSettings.SET_OVER_SERVER_VALUE);
 
   private static final String OF_OBJECTS =
       """
@@ -77,7 +79,7 @@ record Durability(List<Risk> risks, boolean awaitsReplay) {
   static Durability read(SqlSession session, Policy.Mode mode, boolean primary)
       throws SQLException {
     List<Risk> risks = new ArrayList<>();
-    Row server = session.rowWithServerSettings(OF_SERVER);
+    Row server = session.row(OF_SERVER);
     if (server.text("fsync").equals("off")) {
       risks.add(
           new Risk(

@@ -10,6 +10,8 @@ import org.rale.pg.host.Interval;
 import org.rale.pg.host.Processes;
 import org.rale.pg.host.Uptime;
 import org.rale.pg.server.fencing.Postmaster;
+import org.rale.pg.server.session.LocalLogin;
+import org.rale.pg.server.session.ServerError;
 import org.rale.pg.server.session.SqlSession;
 
 /**
@@ -23,8 +25,8 @@ final class LoginProbe {
   private static final int ENOUGH_FAILURES = 3;
   private static final String UNDEFINED_FILE = "58P01";
 
-  /** A rule or password, a missing or closed database, the connection limit, or a shutdown. */
-  private static final String REJECTIONS = "28...|08004|3D000|55000|53300|57...";
+  /** The connection limit, or a shutdown. */
+  private static final String PASSING = "53300|57...";
 
   /** Consecutive failures, when the first of them ended, and the last one's error. */
   private record Failures(int count, long since, SQLException error) {}
@@ -111,7 +113,8 @@ final class LoginProbe {
   /** Clients on the network do not need the socket's file. */
   private boolean affectsClients(@Nullable SQLException error) {
     return error != null
-        && !String.valueOf(error.getSQLState()).matches(REJECTIONS)
+        && !String.valueOf(error.getSQLState()).matches(PASSING)
+        && !ServerError.of(error).rejectsRole()
         && Files.isWritable(host.socket());
   }
 
@@ -121,7 +124,7 @@ final class LoginProbe {
       return new SQLException("a system catalog is locked", SqlSession.LOCK_NOT_AVAILABLE);
     }
     try {
-      SqlSession.openRegular(host, database).close();
+      LocalLogin.of(host).probe(database);
       troubled &= !database.equals(SqlSession.DATABASE);
       return null;
     } catch (SQLException e) {

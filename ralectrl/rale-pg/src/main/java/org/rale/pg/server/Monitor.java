@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -27,20 +28,19 @@ import org.rale.pg.server.configuration.Configuration;
 import org.rale.pg.server.fencing.Guard;
 import org.rale.pg.server.fencing.LeaseFiles;
 import org.rale.pg.server.fencing.Postmaster;
+import org.rale.pg.server.session.Logins;
 import org.rale.pg.server.session.Row;
+import org.rale.pg.server.session.ServerError;
 import org.rale.pg.server.session.SqlSession;
 import org.rale.postgres.Address;
 import org.rale.postgres.Position;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Text;
 
 /** Watches one run of PostgreSQL through a persistent session. Only the poll thread uses it. */
 final class Monitor {
   private static final long DEFERRAL_MS = 500;
-
-  private static final String SHUTDOWN_CLASS = "57";
-
-  /** The classes of errors about the connection, the login, the database and the limits. */
-  private static final Set<String> REFUSALS = Set.of("08", "28", "3D", "53", "55");
 
   /** PostgreSQL 19 has renamed the wait for a buffer that a reader has pinned. */
   private static final Set<String> BUFFER_PIN_EVENTS = Set.of("bufferpin", "buffercleanup");
@@ -153,6 +153,7 @@ final class Monitor {
   private Map<Long, String> senderNames = Map.of();
   private @Nullable Configuration configuration;
   private @Nullable WarmStandby warm;
+  private @Nullable Problem failure;
   private int crashes;
   private boolean promoted;
   private long deferredUntil;
@@ -199,7 +200,22 @@ final class Monitor {
     return session;
   }
 
+  /** Returns the error of the last poll, if that shows a failing disk or lost shared memory. */
+  Optional<Problem> failure() {
+    return Optional.ofNullable(failure);
+  }
+
   Sample poll() {
+    Problem earlier = failure;
+    failure = null;
+    Sample sample = sample();
+    if (failure != null && !failure.equals(earlier)) {
+      host.log().warn(failure.text());
+    }
+    return sample;
+  }
+
+  private Sample sample() {
     postmaster.refresh();
     archive.enforce(postmaster.startup());
     char state = postmaster.state();
@@ -237,9 +253,16 @@ final class Monitor {
           && cause(e) == Server.Cause.STARTING) {
         return withoutSession(Server.Cause.STARTING, SqlSession.describe(e));
       }
+      if (ServerError.of(e).showsFailure()) {
+        failure =
+            Problem.of(
+                ProblemCode.CONNECTION_REFUSED,
+                "PostgreSQL could not serve rale-pg: " + SqlSession.describe(e),
+                "see the server log, and check the disks and /dev/shm");
+      }
       return SqlSession.isTimeout(e) && postmaster.isOverloaded()
           ? unavailable(Server.Cause.REFUSING, "it is overloaded")
-          : unavailable(cause(e), SqlSession.describe(e));
+          : unavailable(cause(e), explain(e));
     } finally {
       if (promoted) {
         session.leaveSubstitute();
@@ -411,25 +434,24 @@ final class Monitor {
   }
 
   private Server.Cause cause(SQLException e) {
-    String state = String.valueOf(e.getSQLState());
     if (SqlSession.isTimeout(e)) {
       return Server.Cause.SILENT;
     } else if (postmaster.isStopping() || postmaster.state() == 'X' || postmaster.state() == 'Z') {
       return Server.Cause.STOPPING;
     }
+    ServerError error = ServerError.of(e);
     // During a crash, a session may also be cut off without a message.
-    boolean restarting =
-        state.equals(SqlSession.CANNOT_CONNECT_NOW)
-            || state.startsWith(SHUTDOWN_CLASS)
-            || e.getCause() instanceof EOFException;
-    if (restarting) {
+    if (error.showsRestart() || e.getCause() instanceof EOFException) {
       return Server.Cause.STARTING;
     }
-    // Any other error, such as that of a failing disk, would keep clients from working too.
-    return e.getSQLState() == null
-            || REFUSALS.contains(state.substring(0, Math.min(2, state.length())))
-        ? Server.Cause.REFUSING
-        : Server.Cause.SILENT;
+    return error.showsFailure() ? Server.Cause.SILENT : Server.Cause.REFUSING;
+  }
+
+  /** Quotes the error, with the remedy for a rejected login. */
+  private String explain(SQLException e) {
+    return Logins.isRejection(e)
+        ? SqlSession.describe(e) + " (" + Logins.localFailure(host, e).hint() + ")"
+        : SqlSession.describe(e);
   }
 
   /** While a catalog is locked, the poll goes on with the earlier configuration. */

@@ -87,6 +87,7 @@ final class ReadinessCheck {
             postmaster,
             areProgramsReplaced(postmaster),
             catalog,
+            host.roles(),
             host.data().file("postgresql.conf").toFile().lastModified(),
             Disk.list(host.data().file("pg_tblspc")),
             RewindObstacles.unreadable(host.data().path(), 1));
@@ -102,6 +103,7 @@ final class ReadinessCheck {
     boolean examined = databases.run(lockedLogins);
     List<Problem> found = new ArrayList<>(databases.findings());
     boolean complete = tryPeers(peers, found) && examined;
+    found.addAll(Logins.risks(host, cluster));
     checkFiles(postmaster, cluster.servers().size() > 1, found);
     new ArchiveCheck(host).run().ifPresent(found::add);
     if (complete && !peers.isEmpty() && host.settings().policy().usesStandIn()) {

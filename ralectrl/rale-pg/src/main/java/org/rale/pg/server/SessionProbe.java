@@ -9,7 +9,10 @@ import org.rale.pg.host.Interval;
 import org.rale.pg.host.Uptime;
 import org.rale.pg.rules.Server;
 import org.rale.pg.rules.Sessions;
+import org.rale.pg.server.configuration.Configuration;
+import org.rale.pg.server.session.LoginRoles;
 import org.rale.pg.server.session.Row;
+import org.rale.pg.server.session.SqlSession;
 
 /** Finds the {@link Sessions} of one run of PostgreSQL. Only the poll thread uses it. */
 final class SessionProbe {
@@ -29,19 +32,23 @@ final class SessionProbe {
               - current_setting('superuser_reserved_connections')::int
               - coalesce(current_setting('reserved_connections', true)::int, 0) as at_limit,
           (extract(epoch from clock_timestamp() - max(backend_start)
-            filter (where backend_type = 'client backend' and state <> 'starting')) * 1000)::bigint
-            as last_login_ms,
+            filter (where backend_type = 'client backend' and state <> 'starting' and application_name <> '%s'
+              and backend_start <= clock_timestamp())) * 1000)::bigint as last_login_ms,
           lower(current_setting('log_connections')) not in ('', 'off', 'false', 'no', '0')
             as logs_connections
         from pg_stat_get_activity(null)
-      """;
+      """
+          .formatted(SqlSession.APPLICATION);
 
+  private final Host host;
   private final Monitor monitor;
   private final LoginProbe logins;
 
   /** A little less than the time between the polls of an idle server, so that each takes one. */
   private final Interval sampleInterval = new Interval(900);
 
+  private final Interval roleInterval = new Interval(10_000);
+  private String rolesReadAtLoad = "";
   private Map<String, Long> waitingSince = Map.of();
   private int samplesAtLimit;
   private long retryAt;
@@ -49,6 +56,7 @@ final class SessionProbe {
   private Sessions last = Sessions.UNTROUBLED;
 
   SessionProbe(Host host, Monitor monitor, Executor background) {
+    this.host = host;
     this.monitor = monitor;
     this.logins = new LoginProbe(host, monitor.postmaster(), background);
   }
@@ -63,8 +71,24 @@ final class SessionProbe {
         // PostgreSQL logs each error, and the next poll finds out what has become of the session.
         retryAt = Uptime.now() + RETRY_MS;
       }
+      readRoles();
     }
     return last;
+  }
+
+  private void readRoles() {
+    Configuration configuration = monitor.configuration();
+    if (configuration == null || monitor.isMaintenanceDeferred() || Uptime.now() < retryAt) {
+      return;
+    }
+    if (roleInterval.due() || !configuration.loadedAt().equals(rolesReadAtLoad)) {
+      rolesReadAtLoad = configuration.loadedAt();
+      try {
+        LoginRoles.read(host, monitor.session().get());
+      } catch (SQLException e) {
+        // While the catalog is locked, the earlier result stands.
+      }
+    }
   }
 
   private Sessions sample() throws SQLException {

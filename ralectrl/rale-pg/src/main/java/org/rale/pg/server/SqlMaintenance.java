@@ -175,6 +175,7 @@ final class SqlMaintenance {
     Configuration configuration = monitor.configuration();
     List<Problem> all = new ArrayList<>(warnings.values());
     all.addAll(more);
+    monitor.failure().ifPresent(all::add);
     return new Report.Notes(
         configuration == null ? List.of() : configuration.pendingRestart(),
         settings,

@@ -143,29 +143,25 @@ record Database(
 
   /** Runs SQL in the running server, as the agent would: over its socket, as its superuser. */
   Subprocess.Result query(String database, String sql) throws Failure {
-    return run("dbname=" + database, sql);
+    String socket = socket();
+    return socket.isEmpty()
+        ? new Subprocess.Result(1, "", List.of("it has no Unix-domain socket"))
+        : programs.psql(
+            postgres,
+            "%s user=%s dbname=%s".formatted(socket, superuser.name(), database),
+            superuser.password(),
+            sql);
   }
 
-  /** Runs a query that must succeed, in a session with the server's own synchronous_commit. */
+  /** Runs a query that must succeed. */
   List<String> rows(String sql) throws Failure {
-    Subprocess.Result result = run("dbname=postgres options=-csearch_path=pg_catalog", sql);
+    Subprocess.Result result = query("postgres", sql);
     if (!result.succeeded()) {
       throw Failure.failed(
           "could not query " + this + ": " + result.error(),
           "Correct that, and run rale-pg setup again.");
     }
     return result.out().lines().toList();
-  }
-
-  private Subprocess.Result run(String parameters, String sql) throws Failure {
-    String socket = socket();
-    return socket.isEmpty()
-        ? new Subprocess.Result(1, "", List.of("it has no Unix-domain socket"))
-        : programs.psql(
-            postgres,
-            "%s user=%s %s".formatted(socket, superuser.name(), parameters),
-            superuser.password(),
-            sql);
   }
 
   /** Returns libpq's parameters for the running server's socket; empty if it has none. */

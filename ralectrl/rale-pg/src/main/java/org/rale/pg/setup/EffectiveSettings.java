@@ -9,6 +9,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.rale.pg.server.configuration.Secrets;
+import org.rale.pg.server.session.SessionSettings;
 import org.rale.ralectrl.output.Failure;
 
 /**
@@ -26,10 +27,12 @@ record EffectiveSettings(Map<String, String> values, Set<String> chosen) {
   /** A value for the session's role or database hides the server's. */
   private static final String QUERY =
       """
-      select lower(name), source <> 'default', translate(reset_val, E'\\n\\r', '  ')
+      select lower(name), case source when 'session' then reset_val <> boot_val else source <> 'default' end,
+          translate(reset_val, E'\\n\\r', '  ')
         from pg_settings where context <> 'internal'
-          and source in ('default', 'configuration file', 'command line')
-      """;
+          and (source in ('default', 'configuration file', 'command line') or %s)
+      """
+          .formatted(SessionSettings.SET_OVER_SERVER_VALUE);
 
   private static final Pattern OPTION =
       Pattern.compile("\"(?:-c\" \"|-c|--)([\\w.-]+)=(.*?)\"(?= \"|$)");

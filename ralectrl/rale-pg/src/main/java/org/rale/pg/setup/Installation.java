@@ -15,6 +15,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.host.Disk;
+import org.rale.pg.server.session.SessionSettings;
 import org.rale.ralectrl.os.Subprocess;
 import org.rale.ralectrl.output.Failure;
 
@@ -105,10 +106,7 @@ record Installation(Path bin, int version) {
     return bin.resolve(name).toString();
   }
 
-  /**
-   * Runs SQL, which is not visible among the arguments of a process. The conninfo may replace the
-   * options.
-   */
+  /** Runs SQL, which is not visible among the arguments of a process. */
   Subprocess.Result psql(Account postgres, String conninfo, String sql) throws Failure {
     return psql(postgres, conninfo, "", sql);
   }
@@ -116,10 +114,19 @@ record Installation(Path bin, int version) {
   /** The same with a password, which is not among the arguments either. */
   Subprocess.Result psql(Account postgres, String conninfo, String password, String sql)
       throws Failure {
-    String options =
-        "connect_timeout=5 options='-c synchronous_commit=local -c search_path=pg_catalog'";
+    SessionSettings settings = SessionSettings.ofAnyRole(version);
+    Subprocess.Result result = psql(postgres, conninfo, password, sql, settings);
+    return !result.succeeded() && settings.areTooNew(result.error())
+        ? psql(postgres, conninfo, password, sql, settings.forAnyVersion())
+        : result;
+  }
+
+  private Subprocess.Result psql(
+      Account postgres, String conninfo, String password, String sql, SessionSettings settings)
+      throws Failure {
+    String options = "connect_timeout=5 " + SessionSettings.parameter(settings.loginOptions());
     return postgres.pipe(
-        password + "\n" + sql,
+        password + "\n" + settings.statements() + "\n" + sql,
         "sh",
         "-c",
         "IFS= read -r PGPASSWORD; export PGPASSWORD; exec \"$@\"",

@@ -439,7 +439,7 @@ public final class Release {
         new ArrayList<>(List.of(host.program("pg_ctl"), "-D", host.data().path().toString()));
     command.addAll(List.of(arguments));
     return new Runner(host)
-        .run(START_SECONDS, host.process(command).directory(new File("/")), line -> true);
+        .run(START_SECONDS, host.inheritingProcess(command).directory(new File("/")), line -> true);
   }
 
   /** Waits until the server streams or accepts writes, and returns whether it is a standby. */

@@ -62,7 +62,7 @@ public final class TestServer {
   private static final String ROWS =
       """
       select case when l.word = t.word then word else word || ' in only one table' end
-      from ledger l full join twin t using (word) order by id
+      from public.ledger l full join public.twin t using (word) order by id
       """;
 
   private final TestCluster cluster;
@@ -433,7 +433,7 @@ public final class TestServer {
   /** Returns the first column of the result. */
   public List<String> sql(String statement) throws SQLException {
     try (SqlSession session = session()) {
-      session.query("reset lock_timeout; reset search_path");
+      session.query("set lock_timeout = 0; set search_path = public");
       return session.query(statement).stream().map(row -> row.text()).toList();
     }
   }

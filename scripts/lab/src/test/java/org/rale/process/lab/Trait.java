@@ -37,7 +37,17 @@ public enum Trait {
       "synchronous_commit = remote_apply",
       "max_standby_streaming_delay = 2s",
       "max_standby_archive_delay = 2s"),
-  FEEDBACK("hot_standby_feedback = on");
+  FEEDBACK("hot_standby_feedback = on"),
+  /** {@link Users} adds settings for the replication role that no application could live with. */
+  UNUSUAL_SESSIONS(
+      "timezone = '<+1245>-12:45'",
+      "datestyle = 'German, DMY'",
+      "intervalstyle = iso_8601",
+      "bytea_output = escape",
+      "array_nulls = off",
+      "transform_null_equals = on",
+      "work_mem = 64kB",
+      "statement_timeout = 1h");
 
   static final Set<Trait> OF_ORIGIN = EnumSet.range(ADOPTED, OLD_AGE);
 

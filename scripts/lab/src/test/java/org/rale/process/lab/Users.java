@@ -21,7 +21,20 @@ public final class Users {
   private static final int MOST_PREPARED = 3;
 
   private static final Pattern FALSE_ALARM =
-      Pattern.compile("counted bad pages|collation|invalidated the slot");
+      Pattern.compile(
+          "counted bad pages|collation|invalidated the slot|wraparound|read_only is on|has lost a"
+              + " right");
+
+  private static final String RESTRICT_REPLICATION_ROLE =
+      """
+      do $$ begin
+        execute (select string_agg(format('alter role %I set %s', rolname, setting), ';')
+          from pg_roles, unnest(array['default_transaction_isolation = serializable',
+            'default_transaction_read_only = on', 'statement_timeout = 1', 'idle_session_timeout = 1',
+            'client_min_messages = debug5', 'client_encoding = SJIS', 'exit_on_error = on']) setting
+          where rolreplication and not rolsuper);
+      end $$
+      """;
 
   /** The {@link Load} has a judge of its own. */
   private static final String CONTENTS =
@@ -49,6 +62,9 @@ public final class Users {
               Work.SCHEMA);
     } else {
       cluster.primary().sql(Work.SCHEMA);
+    }
+    if (database.has(Trait.UNUSUAL_SESSIONS)) {
+      cluster.primary().sql(RESTRICT_REPLICATION_ROLE);
     }
     removeWhatCheckNames(DatabaseFiles.lostAndFound(database));
   }
@@ -151,7 +167,12 @@ public final class Users {
     assertThat(cluster.store().diagnosis().problems())
         .map(Problem::code)
         .doesNotContain(
+            ProblemCode.BACKUP_MISDATED,
             ProblemCode.BAD_PAGES,
+            ProblemCode.CONFIGURATION_INVALID,
+            ProblemCode.LOGIN_AT_RISK,
+            ProblemCode.READ_ONLY_BY_DEFAULT,
+            ProblemCode.WRAPAROUND_APPROACHING,
             ProblemCode.COLLATION_CHANGED,
             ProblemCode.SLOT_LOST,
             ProblemCode.STORE_TOO_FEW_VOTERS,

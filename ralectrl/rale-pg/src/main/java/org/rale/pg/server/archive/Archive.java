@@ -199,7 +199,7 @@ public final class Archive {
             name,
             target.toString(),
             "0".repeat(24));
-    ProcessBuilder fetch = host.process(command).directory(host.data().path().toFile());
+    ProcessBuilder fetch = host.inheritingProcess(command).directory(host.data().path().toFile());
     return hasCommand() && new Runner(host).run(seconds, fetch, line -> true).succeeded();
   }
 

@@ -21,6 +21,7 @@ import org.rale.pg.host.Runner;
 import org.rale.pg.host.WalDirectory;
 import org.rale.pg.server.backup.RestorePlan.Stop;
 import org.rale.pg.server.data.PrivateServer;
+import org.rale.pg.server.session.SessionSettings;
 import org.rale.pg.server.session.SqlSession;
 import org.rale.postgres.Position;
 import org.rale.postgres.Progress;
@@ -149,11 +150,7 @@ record Replay(
     ProcessBuilder psql =
         run.tools().process(server.psql("--dbname=postgresql:///" + database, "--command=" + sql));
     // What the database's owner has set for it must neither run code nor pass for damage.
-    psql.environment()
-        .put(
-            "PGOPTIONS",
-            "-c search_path=pg_catalog -c role=none -c statement_timeout=0 -c"
-                + " local_preload_libraries= -c session_preload_libraries=");
+    psql.environment().merge("PGOPTIONS", SessionSettings.NO_LIBRARIES, String::concat);
     return run.tools().run(psql);
   }
 

@@ -241,16 +241,17 @@ public final class SideCopy implements AutoCloseable {
   private void start(Path log) throws IOException, OperationException {
     run.progress("starting the copy");
     Tools tools = run.tools();
-    if (!tools
-        .run(
-            tools.process(
-                List.of(
-                    host.program("pg_ctl"),
-                    "start",
-                    "--wait",
-                    "--pgdata=" + host.data().path(),
-                    "--log=" + log)))
-        .succeeded()) {
+    ProcessBuilder pgCtl =
+        tools.process(
+            List.of(
+                host.program("pg_ctl"),
+                "start",
+                "--wait",
+                "--pgdata=" + host.data().path(),
+                "--log=" + log));
+    // The copy's own connections, such as those of postgres_fdw, belong to the user.
+    pgCtl.environment().remove("PGOPTIONS");
+    if (!tools.run(pgCtl).succeeded()) {
       throw new OperationException(
           "the copy did not start: "
               + new Runner.Output(1, Disk.read(log).lines().toList()).error());

@@ -5,7 +5,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.rale.pg.server.session.Row;
+import org.rale.pg.server.session.SessionSettings;
 import org.rale.pg.server.session.SqlSession;
 
 /**
@@ -14,8 +17,8 @@ import org.rale.pg.server.session.SqlSession;
  * @param loadedAt the value of {@link #LOADED_AT}
  * @param pendingRestart includes the limits that the agent had to raise for replay
  * @param archives whether completed segments are archived
- * @param hidden the settings that pgjdbc overrides, with the server's values unless those are the
- *     defaults
+ * @param hidden the settings that the agent's login overrides, with the server's values unless
+ *     those are the defaults
  */
 public record Configuration(
     String loadedAt,
@@ -40,17 +43,30 @@ public record Configuration(
       """
           .formatted(LOADED_AT);
 
-  /** set_config returns the spelling that reset_val has, and its effect ends with the statement. */
+  /**
+   * set_config returns the spelling that reset_val has, and its effect ends with the statement. An
+   * encoding or a timeout would apply to the statement itself.
+   */
   private static final String FROM_FILES =
       """
-      select name, case when name in ('restore_command', 'TimeZone') then setting
-          else set_config(name, setting, true) end as value, boot_val
-        from (select distinct on (s.name) s.name, f.setting, s.boot_val
+      select name, boot_val, unit = 'ms' as is_timeout,
+          case when name in ('DateStyle', 'extra_float_digits') then set_config(name, setting, true)
+            when name = 'client_encoding' then pg_encoding_to_char(pg_char_to_encoding(setting))::text
+            else setting end as value
+        from (select distinct on (s.name) s.name, f.setting, s.boot_val, s.unit
           from pg_file_settings f join pg_settings s on lower(s.name) = lower(f.name)
-          where f.error is null and s.name in
-            ('restore_command', 'TimeZone', 'DateStyle', 'client_encoding', 'extra_float_digits')
+          where f.error is null and (s.name in
+              ('restore_command', 'TimeZone', 'DateStyle', 'client_encoding', 'extra_float_digits')
+            or s.name in ('statement_timeout', 'idle_session_timeout', 'transaction_timeout')
+              and s.name not in %s)
           order by s.name, f.seqno desc) s
-      """;
+      """
+          .formatted(SessionSettings.SET_FOR_ROLE_OR_DATABASE);
+
+  private static final Pattern TIMEOUT = Pattern.compile("\\s*(\\d+(?:\\.\\d*)?)\\s*([a-z]*)\\s*");
+
+  private static final Map<String, Double> MILLISECONDS =
+      Map.of("us", 1e-3, "s", 1e3, "min", 60e3, "h", 3600e3, "d", 86_400e3);
 
   /**
    * Agents of all releases must produce the same text, because status compares them. It allows for
@@ -66,6 +82,7 @@ public record Configuration(
               else reset_val || coalesce(unit, '') end as value
             from pg_settings
             where (source in ('configuration file', 'command line')
+                or %s and name <> 'search_path'
                 or name in ('lock_timeout', 'pgaudit.log')
                   and name in (select lower(name) from pg_file_settings))
               and reset_val is distinct from boot_val
@@ -85,8 +102,10 @@ public record Configuration(
     Row facts = session.row(FACTS);
     Map<String, String> hidden = new TreeMap<>();
     for (Row row : session.query(FROM_FILES)) {
-      if (!row.text("value").equals(row.text("boot_val"))) {
-        hidden.put(row.text("name"), row.text("value"));
+      String value =
+          row.isTrue("is_timeout") ? inMilliseconds(row.text("value")) : row.text("value");
+      if (!value.equals(row.text("boot_val"))) {
+        hidden.put(row.text("name"), value);
       }
     }
     String restoreCommand = Objects.requireNonNullElse(hidden.remove("restore_command"), "");
@@ -101,6 +120,18 @@ public record Configuration(
         hidden);
   }
 
+  /** Spells a timeout as {@link #REPORT} does. */
+  private static String inMilliseconds(String timeout) {
+    Matcher parts = TIMEOUT.matcher(timeout);
+    if (!parts.matches()) {
+      return timeout;
+    }
+    long ms =
+        Math.round(
+            Double.parseDouble(parts.group(1)) * MILLISECONDS.getOrDefault(parts.group(2), 1.0));
+    return ms == 0 ? "0" : ms + "ms";
+  }
+
   /**
    * Returns the settings that should be equal on all servers and are not the defaults, and the
    * rules of pg_hba.conf. A value that is long or may be secret is replaced by a hash.
@@ -111,12 +142,13 @@ public record Configuration(
         (name, value) ->
             more.append(" union all select '" + name + "', " + SqlSession.literal(value)));
     return session
-        .rowWithServerSettings(
+        .row(
             REPORT.formatted(
                 Secrets.NAMES,
                 Secrets.HARMLESS,
                 SqlSession.literal(ArchiveCommand.AGENTS_DIRECTORY),
                 SqlSession.literal(ArchiveCommand.ANY_DIRECTORY),
+                SessionSettings.SET_OVER_SERVER_VALUE,
                 more))
         .text();
   }

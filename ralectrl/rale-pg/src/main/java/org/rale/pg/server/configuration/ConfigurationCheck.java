@@ -12,10 +12,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
+import org.rale.pg.host.LibpqEnvironment;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Runner;
 import org.rale.pg.managers.ServerConfiguration;
 import org.rale.pg.server.session.Passfile;
+import org.rale.pg.server.session.SessionSettings;
 
 /**
  * Starts a {@link ScratchCluster} with the server's configuration files, and logs in as the agent.
@@ -214,7 +216,7 @@ public final class ConfigurationCheck {
     command.addAll(List.of("-c", "hba_file=" + hba, "-c", "ident_file=" + ident));
     options(goal).forEach(option -> command.addAll(List.of("-c", option)));
     Path log = directory.resolve("trial.log");
-    ProcessBuilder process = host.process(command);
+    ProcessBuilder process = host.inheritingProcess(command);
     process.environment().put(DATA_VARIABLE, host.data().path().toString());
     try (IsolatedPostmaster postmaster = new IsolatedPostmaster(process, runner, directory, log)) {
       if (!postmaster.awaitStart(LIMIT_SECONDS * 1000L, segment -> {}) || runner.cancelled()) {
@@ -230,7 +232,8 @@ public final class ConfigurationCheck {
 
   private Optional<String> logIn(Goal goal) throws IOException, OperationException {
     long leastWal = 2 * scratch.segmentMegabytes();
-    Runner.Output login = psql(SERVES_STANDBYS, TOO_LITTLE_WAL + leastWal);
+    String asAgent = SessionSettings.ofSuperuser(host.version()).options();
+    Runner.Output login = psql(asAgent, SERVES_STANDBYS, TOO_LITTLE_WAL + leastWal);
     if (!login.succeeded()) {
       return Optional.of("the agent could not log in: " + login.error());
     } else if (!login.lines().contains("t")) {
@@ -242,11 +245,13 @@ public final class ConfigurationCheck {
     } else if (goal != Goal.WRITES) {
       return Optional.empty();
     }
-    Runner.Output write = psql(WRITE);
+    // This session stands for an application, so it has the settings of the files.
+    Runner.Output write = psql("", WRITE);
     return write.succeeded() ? Optional.empty() : Optional.of(write.error());
   }
 
-  private Runner.Output psql(String... statements) throws IOException, OperationException {
+  private Runner.Output psql(String options, String... statements)
+      throws IOException, OperationException {
     List<String> command =
         new ArrayList<>(
             List.of(
@@ -263,6 +268,8 @@ public final class ConfigurationCheck {
     Map<String, String> environment = psql.directory(directory.toFile()).environment();
     environment.put("PGPASSWORD", Passfile.password(host.settings()));
     environment.put("PGPASSFILE", directory.resolve("no-passfile").toString());
+    environment.put("PGOPTIONS", options);
+    LibpqEnvironment.adjustForSocket(environment);
     Runner.Output output = runner.run(LIMIT_SECONDS, psql, line -> true);
     if (output.code() > 3) {
       throw new OperationException("a trial login did not finish: " + output.error());

@@ -109,11 +109,9 @@ public final class PrivateServer implements AutoCloseable {
             "huge_pages=off",
             "autovacuum=off",
             "wal_log_hints=on",
-            "update_process_title=on",
-            "statement_timeout=0",
-            "idle_session_timeout=0",
-            "default_transaction_read_only=off"));
+            "update_process_title=on"));
     if (host.version() >= 17) {
+      // The sessions of pg_upgrade can't set the first two if the earlier version lacks them.
       settings.addAll(
           List.of("event_triggers=off", "transaction_timeout=0", "sync_replication_slots=off"));
     }

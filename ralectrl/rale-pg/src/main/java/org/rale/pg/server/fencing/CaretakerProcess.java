@@ -60,7 +60,8 @@ public final class CaretakerProcess {
 
   private static boolean launch(Host host, Path launcher) {
     String file = host.settings().file().toString();
-    ProcessBuilder builder = host.process(List.of(launcher.toString(), "--config", file, VERB));
+    ProcessBuilder builder =
+        host.inheritingProcess(List.of(launcher.toString(), "--config", file, VERB));
     Caller.restoreLocale(builder.environment());
     // An option that opens a port, as for JMX, would keep the next agent from starting.
     builder.environment().remove("RALE_PG_JAVA_OPTS");

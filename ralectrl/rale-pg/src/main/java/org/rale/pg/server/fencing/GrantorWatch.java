@@ -15,6 +15,7 @@ import org.rale.pg.host.Runner;
 import org.rale.pg.host.Uptime;
 import org.rale.pg.rules.Action;
 import org.rale.pg.rules.Server;
+import org.rale.pg.server.session.SessionSettings;
 import org.rale.postgres.Address;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
@@ -124,7 +125,12 @@ public final class GrantorWatch {
   }
 
   private void call(Address address) {
-    String connection = host.conninfo(address, "replication=true connect_timeout=2");
+    String connection =
+        host.conninfo(
+            address,
+            "replication=true connect_timeout=2 "
+                + SessionSettings.parameter(
+                    SessionSettings.ofAnyRole(host.version()).loginOptions()));
     try {
       if (new Runner(host)
           .run(CALL_SECONDS, host.program("psql"), "-Xw", "-d", connection, "-c", "IDENTIFY_SYSTEM")

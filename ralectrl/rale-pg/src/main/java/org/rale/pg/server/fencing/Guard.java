@@ -180,6 +180,7 @@ public final class Guard {
     armed = deadline != Action.Deadline.NONE;
     failed = false;
     ProcessBuilder builder = host.userProcess(command);
+    host.libpq().adjustForServer(builder.environment());
     builder.environment().put("RALE_PG_HOOK_SHELL", String.join("\n", RoleHooks.shell()));
     builder.environment().put("RALE_PG_WATCHDOG", Objects.toString(settings.watchdog(), ""));
     builder

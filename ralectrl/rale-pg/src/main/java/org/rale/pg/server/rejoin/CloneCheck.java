@@ -178,7 +178,7 @@ public final class CloneCheck {
     command.addAll(
         source.baseBackup(
             host.version() >= 15 ? List.of("--target=blackhole") : List.of("-Ft", "-D", "-")));
-    command.addAll(List.of("-X", "fetch", "--no-manifest"));
+    command.addAll(List.of("-X", "fetch"));
     return CopyProgress.isBadPage(
         runner
             .run(TRIAL_SECONDS, host.process(command), line -> !CopyProgress.isBadPage(line))

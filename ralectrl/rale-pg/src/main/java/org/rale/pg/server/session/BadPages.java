@@ -25,7 +25,7 @@ public record BadPages(long failures, Instant last) {
       """;
 
   private static final Pattern COUNTED = Pattern.compile("([1-9]\\d{0,17}) (\\d{1,11})");
-  private static final DateTimeFormatter TIME =
+  static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss 'UTC'", Locale.ROOT)
           .withZone(ZoneOffset.UTC);
 

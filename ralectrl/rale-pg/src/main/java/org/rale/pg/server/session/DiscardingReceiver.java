@@ -64,19 +64,19 @@ public final class DiscardingReceiver {
 
   /** Takes a WAL sender for a moment, by the login that needs no access rule of its own. */
   public static void rehearse(LocalLogin login) throws SQLException {
-    login.connect("rale-pg agent", SqlSession.DATABASE, "database").close();
+    login.connect(SqlSession.APPLICATION, SqlSession.DATABASE, "database").close();
   }
 
   /** A connection to a database needs no rule for replication, but keeps it from being dropped. */
   private static Connection connect(LocalLogin login) throws SQLException {
     try {
-      return login.connect(Command.STAND_IN, SqlSession.DATABASE, "true");
+      return login.connectDespiteLibraries(Command.STAND_IN, SqlSession.DATABASE, "true");
     } catch (SQLException e) {
       if (!String.valueOf(e.getSQLState()).startsWith(NO_ACCESS_CLASS)
           && !PSQLState.CONNECTION_REJECTED.getState().equals(e.getSQLState())) {
         throw e;
       }
-      return login.connect(Command.STAND_IN, SqlSession.DATABASE, "database");
+      return login.connectDespiteLibraries(Command.STAND_IN, SqlSession.DATABASE, "database");
     }
   }
 

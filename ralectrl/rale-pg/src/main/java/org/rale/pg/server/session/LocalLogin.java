@@ -16,13 +16,11 @@ import org.rale.pg.host.Host;
  * @param version PostgreSQL's major version
  */
 public record LocalLogin(Path socket, String user, String password, int version) {
-  /**
-   * These must apply from the first statement on, so that the session leaves nothing in the log,
-   * and keeps its rights whatever role a database sets.
-   */
-  private static final String OPTIONS =
-      "-c lc_messages=C -c log_statement=none -c log_duration=off -c log_disconnections=off"
-          + " -c log_min_duration_statement=-1 -c log_min_duration_sample=-1 -c role=none";
+  /** Polls would flood the server's log. */
+  private static final String UNLOGGED =
+      " -clog_statement=none -clog_duration=off -clog_disconnections=off"
+          + " -clog_min_duration_statement=-1 -clog_min_duration_sample=-1"
+          + " -clog_transaction_sample_rate=0";
 
   public static LocalLogin of(Host host) {
     return new LocalLogin(
@@ -32,10 +30,33 @@ public record LocalLogin(Path socket, String user, String password, int version)
         host.version());
   }
 
+  /** Logs in with the libraries that an application's session would load, and out again. */
+  public void probe(String database) throws SQLException {
+    connect(SqlSession.APPLICATION, database, "").close();
+  }
+
+  /** Like {@link #connect}, but a library that keeps new sessions out is not loaded. */
+  Connection connectDespiteLibraries(String application, String database, String replication)
+      throws SQLException {
+    try {
+      return connect(application, database, replication);
+    } catch (SQLException e) {
+      if (!ServerError.of(e).mayBeFromLibrary()) {
+        throw e;
+      }
+      return connect(application, database, replication, SessionSettings.NO_LIBRARIES);
+    }
+  }
+
   /**
    * @param replication libpq's parameter of that name; empty for a regular session
    */
   Connection connect(String application, String database, String replication) throws SQLException {
+    return connect(application, database, replication, "");
+  }
+
+  private Connection connect(
+      String application, String database, String replication, String options) throws SQLException {
     Properties properties = new Properties();
     properties.setProperty("user", user);
     properties.setProperty("password", password);
@@ -47,8 +68,8 @@ public record LocalLogin(Path socket, String user, String password, int version)
     properties.setProperty("assumeMinServerVersion", "14");
     properties.setProperty("socketTimeout", Integer.toString(SqlSession.TIMEOUT_MS / 1000));
     properties.setProperty("ApplicationName", application);
-    // A login trigger may fail, or wait for a standby that only the agent can name.
-    properties.setProperty("options", OPTIONS + (version >= 17 ? " -c event_triggers=off" : ""));
+    properties.setProperty(
+        "options", SessionSettings.ofSuperuser(version).loginOptions() + UNLOGGED + options);
     if (!replication.isEmpty()) {
       properties.setProperty("replication", replication);
     }

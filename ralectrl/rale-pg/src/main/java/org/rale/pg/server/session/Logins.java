@@ -2,6 +2,9 @@ package org.rale.pg.server.session;
 
 import java.io.IOException;
 import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -16,9 +19,6 @@ import org.rale.postgres.ProblemCode;
 
 /** Tries the agent's logins to PostgreSQL, here and on the other servers. It may take seconds. */
 public final class Logins {
-  /** A rule or a password, no password to send, or a database that is missing or closed. */
-  private static final String REJECTIONS = "28...|08004|3D000|55000";
-
   private Logins() {}
 
   /** Returns the other servers that are in service. */
@@ -57,6 +57,57 @@ public final class Logins {
     return failures;
   }
 
+  /**
+   * Returns what endangers the next logins, although the open connections work. All servers have
+   * the same roles, so only the primary reports it.
+   */
+  public static List<Problem> risks(Host host, ClusterState cluster) throws IOException {
+    List<Problem> risks = new ArrayList<>();
+    if (!cluster.holder().equals(host.settings().node())) {
+      return risks;
+    }
+    String superuser = host.settings().superuser();
+    LoginRoles.missingRights(host, superuser).ifPresent(risks::add);
+    LoginRoles.expiry(host, superuser, LoginRoles.NOTICE)
+        .filter(expiry -> agentNeedsPassword(host))
+        .ifPresent(risks::add);
+    if (cluster.servers().size() > 1) {
+      String replicator = host.settings().replicationUser();
+      LoginRoles.missingRights(host, replicator).ifPresent(risks::add);
+      Optional<Problem> expiry = LoginRoles.expiry(host, replicator, LoginRoles.NOTICE);
+      if (expiry.isPresent() && replicationNeedsPassword(host, cluster)) {
+        risks.add(expiry.get());
+      }
+    }
+    return risks.stream().distinct().toList();
+  }
+
+  /** PostgreSQL logs nothing if a client leaves when it is asked for its password. */
+  private static boolean agentNeedsPassword(Host host) {
+    try {
+      new LocalLogin(host.socket(), host.settings().superuser(), "", host.version())
+          .probe(SqlSession.DATABASE);
+      return false;
+    } catch (SQLException e) {
+      return ServerError.of(e).concernsPassword();
+    }
+  }
+
+  private static boolean replicationNeedsPassword(Host host, ClusterState cluster)
+      throws IOException {
+    Collection<Address> peers = peers(host, cluster).values();
+    if (peers.isEmpty()) {
+      // The expiry may be the very reason why no standby is in service.
+      return !Passfile.forReplication(host.settings()).isEmpty();
+    }
+    for (Address address : peers) {
+      if (new Source(host, new Runner(host), address).asksForPassword()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   private static Optional<OperationException> tryPeer(Host host, Address address) {
     try {
       new Source(host, new Runner(host), address).tryLogins();
@@ -70,16 +121,14 @@ public final class Logins {
 
   /** Returns whether a login has failed for a reason that time will not cure. */
   public static boolean isRejection(SQLException e) {
-    return String.valueOf(e.getSQLState()).matches(REJECTIONS);
+    return ServerError.of(e).rejectsRole();
   }
 
   public static Problem localFailure(Host host, SQLException e) {
     return Problem.of(
         ProblemCode.LOGIN_FAILED,
         "the agent could not open a new session (" + SqlSession.describe(e) + ")",
-        ("let pg_hba.conf admit %s to the database postgres over the Unix socket, by peer or with"
-                + " a password from passfile")
-            .formatted(host.settings().superuser()));
+        LoginAdvice.forAgent(host, ServerError.of(e)));
   }
 
   public static Problem peerFailure(String peer, OperationException e) {

@@ -91,7 +91,7 @@ public final class Source {
 
   /** Returns the connection string for a clone, which clone_command may pass through a shell. */
   public String conninfo() {
-    return conninfo(LOCAL_COMMIT);
+    return conninfo("options=" + LOCAL_COMMIT);
   }
 
   /**
@@ -100,25 +100,28 @@ public final class Source {
    */
   public String backupConninfo() {
     long timeoutMs = Math.max(BACKUP_SILENCE_MS, host.settings().policy().ttlMs());
-    return conninfo("'%s -cwal_sender_timeout=%s'".formatted(LOCAL_COMMIT, timeoutMs));
+    return conninfo(
+        SessionSettings.parameter(
+            sessionSettings().options() + " -cwal_sender_timeout=" + timeoutMs));
   }
 
   /** Returns the command that copies the server, with these further options. */
   public List<String> baseBackup(List<String> options) {
     List<String> command = new ArrayList<>(List.of(host.program("pg_basebackup")));
     command.addAll(options);
+    // The server builds the manifest in a temporary file, which temp_file_limit may forbid.
+    command.add("--no-manifest");
     command.addAll(List.of("-w", "-c", "fast", "-d", backupConninfo(), "--label=" + CLONE_LABEL));
     return command;
   }
 
-  /**
-   * Returns the connection string for queries, which must not depend on the settings of the role or
-   * the database. PGOPTIONS would not do: libpq ignores it if the string has options.
-   */
+  /** Returns the connection string for queries and for pg_rewind. */
   public String queryConninfo() {
-    return conninfo(
-        "'%s -cstatement_timeout=0 -cidle_session_timeout=0 -csearch_path=pg_catalog'"
-            .formatted(LOCAL_COMMIT));
+    return conninfo(SessionSettings.parameter(sessionSettings().options()));
+  }
+
+  private SessionSettings sessionSettings() {
+    return SessionSettings.ofAnyRole(host.version());
   }
 
   private String conninfo(String options) {
@@ -127,7 +130,7 @@ public final class Source {
         "dbname=postgres application_name="
             + applicationName(host.settings().node())
             + " connect_timeout=3 keepalives_idle=5 keepalives_interval=2 keepalives_count=3"
-            + " tcp_user_timeout=10000 options="
+            + " tcp_user_timeout=10000 "
             + options);
   }
 
@@ -214,6 +217,19 @@ public final class Source {
   public void tryLogins() throws IOException, OperationException {
     replicationCommand("IDENTIFY_SYSTEM");
     value("1");
+  }
+
+  /** Returns whether either of those logins needs a password. */
+  boolean asksForPassword() throws IOException {
+    String target = queryConninfo() + " password='' passfile=/dev/null/none replication=";
+    for (String replication : List.of("true", "false")) {
+      Runner.Output login =
+          runner.run(10, host.program("psql"), "-Xw", "-c", "SHOW port", target + replication);
+      if (login.lines().stream().anyMatch(line -> line.contains(LoginAdvice.NO_PASSWORD))) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /**
@@ -399,11 +415,10 @@ public final class Source {
 
   private List<String> psql(String sql, boolean replication)
       throws IOException, OperationException {
-    String target =
-        queryConninfo()
-            + (replication ? " replication=true" : asWalSender ? " replication=database" : "");
-    ProcessBuilder psql = host.process(List.of(host.program("psql"), "-XwqAt", "-c", sql, target));
-    Runner.Output output = runner.run(10, psql, line -> true);
+    Runner.Output output = run(sql, replication, sessionSettings());
+    if (!output.succeeded() && sessionSettings().areTooNew(output.error())) {
+      output = run(sql, replication, sessionSettings().forAnyVersion());
+    }
     if (output.succeeded()) {
       return output.lines();
     }
@@ -414,29 +429,17 @@ public final class Source {
           "a query of %s failed on %s (%s): if it lacks a right, grant that in the database postgres"
               .formatted(user, address, error));
     }
-    Path passfile = host.settings().passfile();
-    String advice;
-    if (error.contains("password")) {
-      advice =
-          passfile == null
-              ? "set passfile in " + host.settings().file() + " to a file with its password"
-              : "correct its password in passfile, " + passfile + ", which must have mode 0600";
-    } else if (error.contains("certificate")
-        || error.contains("SSL error")
-        || error.contains("support SSL")) {
-      advice = "check the replication_*_file settings here, and the ssl_*_file settings there";
-    } else if (error.contains("pg_hba.conf")) {
-      advice =
-          "add a line for %s to pg_hba.conf there, or remove an earlier one that rejects it"
-              .formatted(
-                  replication
-                      ? "host replication " + user
-                      : "the database postgres, which pg_rewind needs,");
-    } else {
-      advice = "check that server and the network";
-    }
+    String advice = LoginAdvice.forPeer(host, output.lines(), replication);
     throw new OperationException(
         "%s could not connect to %s: %s (%s)".formatted(user, address, advice, error));
+  }
+
+  private Runner.Output run(String sql, boolean replication, SessionSettings settings)
+      throws IOException {
+    String target =
+        conninfo(SessionSettings.parameter(settings.options()))
+            + (replication ? " replication=true" : asWalSender ? " replication=database" : "");
+    return runner.run(10, host.program("psql"), "-XwqAt", "-c", sql, target);
   }
 
   public OperationException unexpected() {

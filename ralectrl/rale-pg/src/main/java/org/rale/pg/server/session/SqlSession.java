@@ -11,9 +11,7 @@ import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import org.postgresql.util.PSQLException;
 import org.postgresql.util.ServerErrorMessage;
@@ -42,37 +40,27 @@ public final class SqlSession implements AutoCloseable {
    */
   public static final String AUDITED = "set local pgaudit.log to default;";
 
+  /** No node can have this name, so a WAL sender is never mistaken for a standby. */
+  public static final String APPLICATION = "rale-pg agent";
+
   private static final int SSL_REQUEST = 80877103;
 
   private final Connection connection;
-  private final Map<String, String> overrides = new LinkedHashMap<>();
   private final String database;
   private final boolean walSender;
 
-  private SqlSession(Host host, String database, boolean walSender) throws SQLException {
+  private SqlSession(Connection connection, int version, String database, boolean walSender)
+      throws SQLException {
+    this.connection = connection;
     this.database = database;
     this.walSender = walSender;
-    // No node can have this name, so a WAL sender is never mistaken for a standby.
-    connection =
-        LocalLogin.of(host).connect("rale-pg agent", database, walSender ? "database" : "");
-
-    // The session must not depend on the settings of the server, a database or a role.
-    overrides.put("statement_timeout", "0");
-    overrides.put("jit", "off");
-    overrides.put("idle_in_transaction_session_timeout", "0");
-    overrides.put("idle_session_timeout", "0");
-    overrides.put("client_min_messages", "warning");
-    overrides.put("default_transaction_read_only", "off");
-    overrides.put("default_transaction_isolation", "'read committed'");
-    overrides.put("synchronous_commit", "local");
-    if (host.version() >= 17) {
-      overrides.put("transaction_timeout", "0");
-    }
-    // Without pgaudit, its setting is a placeholder that has no effect.
-    StringBuilder sql = new StringBuilder("set pgaudit.log = none; set lock_timeout = 20;");
-    overrides.forEach((name, value) -> sql.append("set " + name + " = " + value + ";"));
     try {
-      query(sql + "set search_path = pg_catalog");
+      // Without pgaudit, its setting is a placeholder that has no effect.
+      query(
+          "set pgaudit.log = none;"
+              + SessionSettings.ofSuperuser(version).statements()
+              + "set lock_timeout = 20");
+      prepareForReloads();
     } catch (SQLException e) {
       close();
       throw e;
@@ -80,23 +68,52 @@ public final class SqlSession implements AutoCloseable {
   }
 
   /**
+   * PostgreSQL inherits PGCLIENTENCODING, and checks it again at each reload. That raises an error
+   * in every session that has not used this encoding yet.
+   */
+  private void prepareForReloads() throws SQLException {
+    String encoding = System.getenv("PGCLIENTENCODING");
+    if (encoding == null) {
+      return;
+    }
+    try {
+      query("set client_encoding = " + literal(encoding) + "; set client_encoding = 'UTF8'");
+    } catch (SQLException e) {
+      // The database may have no conversion to it.
+      if (endsSession(e)) {
+        throw e;
+      }
+    }
+  }
+
+  /**
    * Opens a session. If all connection slots are taken, it connects as a WAL sender, which can run
-   * SQL and does not count against max_connections.
+   * SQL and does not count against max_connections. A broken library of session_preload_libraries
+   * is left out.
    */
   public static SqlSession open(Host host, String database) throws SQLException {
     try {
-      return new SqlSession(host, database, false);
+      return open(host, database, /* walSender= */ false);
     } catch (SQLException e) {
       if (!TOO_MANY_CONNECTIONS.equals(e.getSQLState())) {
         throw e;
       }
-      return new SqlSession(host, database, true);
+      return open(host, database, /* walSender= */ true);
     }
   }
 
-  /** Opens a session that takes a regular connection slot. */
+  private static SqlSession open(Host host, String database, boolean walSender)
+      throws SQLException {
+    Connection connection =
+        LocalLogin.of(host)
+            .connectDespiteLibraries(APPLICATION, database, walSender ? "database" : "");
+    return new SqlSession(connection, host.version(), database, walSender);
+  }
+
+  /** Opens a session that takes a regular connection slot, and loads the usual libraries. */
   public static SqlSession openRegular(Host host, String database) throws SQLException {
-    return new SqlSession(host, database, false);
+    Connection connection = LocalLogin.of(host).connect(APPLICATION, database, "");
+    return new SqlSession(connection, host.version(), database, /* walSender= */ false);
   }
 
   /** Returns whether the postmaster still answers new connections. It takes no slot. */
@@ -150,16 +167,6 @@ public final class SqlSession implements AutoCloseable {
       throw new SQLException("a query returned " + rows.size() + " rows instead of one");
     }
     return rows.get(0);
-  }
-
-  /**
-   * Like {@link #row}, but pg_settings shows what this session's own settings otherwise hide,
-   * except for lock_timeout and pgaudit.log.
-   */
-  public Row rowWithServerSettings(String sql) throws SQLException {
-    StringBuilder reset = new StringBuilder();
-    overrides.keySet().forEach(name -> reset.append("set local " + name + " to default;"));
-    return row(reset + sql);
   }
 
   /** Sets how long to wait for each answer. */

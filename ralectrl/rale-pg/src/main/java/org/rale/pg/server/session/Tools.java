@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
+import org.rale.pg.host.LibpqEnvironment;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Processes;
 import org.rale.pg.host.Runner;
@@ -18,12 +19,17 @@ public record Tools(Host host, Runner runner) {
     return new Tools(host.withPrograms(directory), runner);
   }
 
-  /** Prepares a process that has the agent's password, but not its raised priority. */
+  /**
+   * Prepares a process that has the agent's password and {@link SessionSettings}, but not its
+   * raised priority.
+   */
   public ProcessBuilder process(List<String> command) {
     int raised = Math.max(0, -Processes.status(ProcessHandle.current().pid()).niceness());
     List<String> words = new ArrayList<>(List.of("nice", "-n", Integer.toString(raised)));
     words.addAll(command);
     ProcessBuilder builder = host.process(words).directory(new File("/"));
+    LibpqEnvironment.adjustForSocket(builder.environment());
+    builder.environment().put("PGOPTIONS", SessionSettings.ofSuperuser(host.version()).options());
     builder.environment().put("PGUSER", host.settings().superuser());
     builder.environment().put("PGPASSWORD", Passfile.password(host.settings()));
     return builder;

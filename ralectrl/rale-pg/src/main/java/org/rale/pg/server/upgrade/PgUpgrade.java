@@ -68,9 +68,10 @@ public record PgUpgrade(Tools before, Tools after) {
                         PrivateServer.arguments(
                             after.host(), target, configured, List.of("archive_mode=off")))));
     command.addAll(List.of(options));
+    // Its sessions get only the settings that the earlier version has too.
     // It leaves a script there that would delete the new database once that has the old path.
     Runner.Output output =
-        after.run(after.process(command).directory(Disk.parent(target).toFile()));
+        after.run(before.process(command).directory(Disk.parent(target).toFile()));
     if (!output.succeeded()) {
       Processes.killPostgres(target);
       throw failure(output, target.resolve("pg_upgrade_output.d"));

@@ -188,17 +188,12 @@ public final class Upgrade {
     }
     run.progress("refreshing the statistics");
     List<String> command =
-        new ArrayList<>(
-            List.of(
-                "env",
-                "PGOPTIONS=-c statement_timeout=0 -c lock_timeout=0 -c synchronous_commit=local"));
-    command.addAll(
         run.tools()
             .client(
                 "vacuumdb",
                 "--all",
                 "--quiet",
-                run.host().version() >= 18 ? "--analyze-only" : "--analyze-in-stages"));
+                run.host().version() >= 18 ? "--analyze-only" : "--analyze-in-stages");
     Runner.Output output = run.tools().run(run.tools().process(command));
     if (!output.succeeded()) {
       throw new OperationException("vacuumdb failed: " + output.error());

@@ -465,10 +465,10 @@ public @Tag("slow") class GuardScriptTest {
         "psql",
         """
         cd state; host=${3#host=}; host=${host%% *}; echo "$host" >>connections
-        [[ $3 != *options=* || $(<logs) == true ]] || exit 2
+        [[ $3 != *log_replication* || $(<logs) == true ]] || exit 2
         while read -r line; do
           case $line in
-            'SHOW log'*) [[ -e logs && $3 != *options=* ]] && echo on || echo off ;;
+            'SHOW log'*) [[ -e logs && $3 != *log_replication* ]] && echo on || echo off ;;
             'SHOW in_hot_standby'*) ;;
             *:in_hot_standby) [[ -e promoted ]] && echo standby off || echo standby on ;;
             'SHOW rale.term;')
