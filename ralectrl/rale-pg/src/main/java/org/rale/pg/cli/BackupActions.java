@@ -62,7 +62,7 @@ record BackupActions(
     boolean backedUp =
         inUse
             && state.get(Key.LAST_BACKUP).number() > 0
-            && !"off".equals(running.getOrDefault(primary, Map.of()).get("archive_mode"));
+            && !lacksArchiveMode(running.getOrDefault(primary, Map.of()));
     Collection<Order.Reply> checks;
     try (Orders orders = new Orders(admin, dialog::warn)) {
       checks = orders.run(new TypedOrder.CheckRepository(wanted), servers).values();
@@ -153,6 +153,11 @@ record BackupActions(
               : "A backup is now taken every day at %s UTC.".formatted(policy.dailyAt()));
     }
     dialog.say("Backups are enabled. To prove one, run rale-pg backup verify.");
+  }
+
+  /** A report omits the settings that have their default, and an empty one tells nothing. */
+  private static boolean lacksArchiveMode(Map<String, String> reported) {
+    return !reported.isEmpty() && !reported.containsKey("archive_mode");
   }
 
   /**
