@@ -49,11 +49,13 @@ public final class ArchiveCheck {
           rehearse(command, setting.equals("archive_command"));
         }
       } catch (OperationException e) {
-        String remedy =
-            new RepositoryError(e.text())
+        RepositoryError error = new RepositoryError(e.text());
+        return unusable(
+            setting,
+            error.withoutRemedy(),
+            error
                 .remedy()
-                .orElse("check that the archive is reachable, mounted and correctly configured");
-        return unusable(setting, e.text().replace(": " + remedy, ""), remedy);
+                .orElse("check that the archive is reachable, mounted and correctly configured"));
       }
     }
     return Optional.empty();

@@ -70,11 +70,12 @@ final class BackupSchedule {
      * @param backingUp false if the repository could not even be read
      */
     Findings afterFailure(String reason, boolean backingUp) {
+      RepositoryError error = new RepositoryError(reason);
       Problem failure =
           Problem.of(
               ProblemCode.BACKUP_FAILED,
-              "backups fail (" + reason + ")",
-              "correct that, and run rale-pg backup take");
+              "backups fail (" + error.withoutRemedy() + ")",
+              error.remedy().orElse("correct that") + ", and run rale-pg backup take");
       List<Problem> all = new ArrayList<>(List.of(failure));
       found.stream().filter(each -> each.code() != failure.code()).forEach(all::add);
       return new Findings(last, all, backingUp ? RETRY : LOOK_SOON);

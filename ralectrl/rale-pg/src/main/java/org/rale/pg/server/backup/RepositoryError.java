@@ -37,6 +37,11 @@ record RepositoryError(String reason) {
                 .orElse(first)));
   }
 
+  /** Returns the reason for a problem that has the remedy in its hint. */
+  String withoutRemedy() {
+    return remedy().map(text -> reason.replace(": " + text, "")).orElse(reason);
+  }
+
   /** Returns what to do if a file's permissions are the reason. */
   Optional<String> remedy() {
     Matcher denied = DENIED.matcher(reason);

@@ -44,6 +44,7 @@ class BackupAdviceIT {
     Server primary = enableBackups(cluster, "never");
     primary.shellAsRoot("chown root:root " + REPOSITORY + "/backup/main/backup.info*");
     primary.ralePg("reload", "--all");
+    primary.awaitProblem(ProblemCode.ARCHIVE_UNUSABLE);
     Advice.on(primary, "repeats this test").run("chown").follow("rale-pg reload");
 
     // pgBackRest takes the date of a backup from this function. The agent keeps the true time.
