@@ -160,3 +160,47 @@ older_backups() {
   restore_to_target
   logged "$(primary)" rale-pg backup verify --yes
 }
+
+stand_in_pid() { at "$1" pgrep --uid postgres --full DiscardingReceiver; }
+
+# The agent's own thread acknowledges commits until the process does.
+stand_in_has_taken_over() {
+  stand_in_pid "$1" && ! at "$1" ps -L -o comm= -p "$(main_pid "$1" rale-pg)" | grep -x server-stand-in
+}
+
+# An agent starts these two processes from the files that are installed now, but with its own command lines.
+older_agent() {
+  local primary standby started stand_in
+  value[password]=secret
+  set_up_older
+  follow "$page" 'Connect'
+  start_inserts "$(grep -A 2 '^host=' "$page")"
+  synchronous
+  primary=$(primary) standby=$(standby)
+  started=$(start_time "$primary")
+
+  say "the primary's package is replaced, and policy-rc.d keeps the older agent running"
+  install -m 755 /dev/stdin "$work/machines/$primary/usr/sbin/policy-rc.d" <<<$'#!/bin/sh\nexit 101'
+  apt_get "$primary" install "$package"
+  synchronous
+  ! stand_in_pid "$primary" || fail 'a stand-in runs beside the synchronous standby'
+
+  say 'the standby stops, and the older agent starts the new stand-in'
+  logged "$standby" systemctl stop rale-pg
+  within 60 stand_in_has_taken_over "$primary"
+  stand_in=$(stand_in_pid "$primary")
+  inserts_go_on
+  ! current "$primary" rale-pg || fail 'the older agent has ended too early'
+
+  say 'the older agent hands over to the new caretaker'
+  at "$primary" rm -f /run/rale-pg/caretaker
+  logged "$primary" systemctl restart rale-pg
+  within 30 current "$primary" rale-pg
+  within 30 at "$primary" rale-pg reload
+  at "$primary" test -s /run/rale-pg/caretaker || fail 'the older agent launched no caretaker'
+  ! at "$primary" journalctl -u rale-pg | grep 'no caretaker has started' || fail 'the caretaker did not become ready'
+  inserts_go_on
+  [[ $(stand_in_pid "$primary") == "$stand_in" ]] || fail 'the stand-in did not outlast the restart'
+  [[ $(start_time "$primary") == "$started" ]] || fail 'the upgrade restarted PostgreSQL'
+  no_row_lost
+}
