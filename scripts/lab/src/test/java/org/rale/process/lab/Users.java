@@ -174,6 +174,12 @@ public final class Users {
             ProblemCode.READ_ONLY_BY_DEFAULT,
             ProblemCode.WRAPAROUND_APPROACHING,
             ProblemCode.COLLATION_CHANGED,
+            ProblemCode.CONFIGURATION_INVALID,
+            ProblemCode.READ_ONLY_BY_DEFAULT,
+            ProblemCode.WRAPAROUND_APPROACHING,
+            ProblemCode.WRAPAROUND_STOP,
+            ProblemCode.BACKUP_MISDATED,
+            ProblemCode.LOGIN_AT_RISK,
             ProblemCode.SLOT_LOST,
             ProblemCode.STORE_TOO_FEW_VOTERS,
             ProblemCode.VIRTUAL_ADDRESS_MISSING);

@@ -60,6 +60,25 @@ class ReadinessIT {
   }
 
   @ClusterTest
+  @WithCluster(servers = 2)
+  void reloadFindsARemovedLibraryAndTheAgentNoticesItsReturn(PgCluster cluster) {
+    Server primary = cluster.primary();
+    String libdir = primary.sql("select setting from pg_config where name = 'PKGLIBDIR'");
+    String library = DATA + "/own.so";
+    String install = "cp " + libdir + "/auto_explain.so " + library;
+    primary.shell(install);
+    primary.configure("shared_preload_libraries = '" + library + "'");
+    primary.ralePg("reload").require();
+
+    primary.shell("rm " + library);
+    assertThat(primary.ralePg("reload").requireExit(1)).contains("own.so");
+    awaitWarning(primary, ProblemCode.CONFIGURATION_INVALID);
+
+    primary.shell(install);
+    primary.awaitNoProblem(ProblemCode.CONFIGURATION_INVALID);
+  }
+
+  @ClusterTest
   void reloadFailsIfAgentOrStandbyCouldNotLogIn(PgCluster cluster) {
     Server primary = cluster.primary();
     String role = Server.REPLICATION_USER;
