@@ -55,6 +55,10 @@ record CheckOutput(String cluster, Diagnosis diagnosis) {
           alone
               ? "a primary accepts writes; as accepted, no standby could take over\n"
               : "a primary accepts writes, and a standby could take over\n");
+      // Without this, the first line would promise too much.
+      diagnosis.accepted().stream()
+          .filter(each -> each.code() == ProblemCode.READ_ONLY_BY_DEFAULT)
+          .forEach(each -> text.append("accepted: " + Output.printable(each.summary()) + "\n"));
     }
     for (String line : lines()) {
       text.append(Output.printable(line)).append('\n');

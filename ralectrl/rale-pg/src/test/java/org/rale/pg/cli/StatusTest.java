@@ -280,6 +280,15 @@ class StatusTest {
   }
 
   @Test
+  void checkMentionsAnAcceptedReadOnlyServer() {
+    Problem readOnly = Problem.of(ProblemCode.READ_ONLY_BY_DEFAULT, "read-only").about("pg1");
+
+    assertThat(new CheckOutput("main", new Diagnosis(List.of(), List.of(readOnly), 0)).text())
+        .startsWith("OK: ")
+        .endsWith("\naccepted: pg1: read-only\n");
+  }
+
+  @Test
   void runningCloneIsShownWithItsProgressInTextAndJson() {
     Progress progress = new Progress(Progress.Task.CLONE, 30L << 30, 120L << 30);
     StatusOutput status =
