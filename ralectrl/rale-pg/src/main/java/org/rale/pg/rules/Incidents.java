@@ -106,7 +106,9 @@ final class Incidents {
     if (alone && open == null) {
       write(seen, log.begin(update, beginAlone(seen, standbys)), () -> {});
     } else if (!alone && open != null) {
-      long ms = sawAlone ? Math.max(0, seen.epochMs() - open.epochMs()) : Text.UNKNOWN;
+      // The difference is negative if the clock was set back meanwhile.
+      long elapsedMs = seen.epochMs() - open.epochMs();
+      long ms = sawAlone && elapsedMs >= 0 ? elapsedMs : Text.UNKNOWN;
       write(seen, log.end(update, open.lasting(ms)), () -> sawAlone = false);
     } else if (next != null) {
       // If the reply is lost, this is written twice. Readers drop the copy.

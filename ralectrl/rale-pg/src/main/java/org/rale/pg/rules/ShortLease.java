@@ -102,7 +102,8 @@ final class ShortLease {
 
   /** Notes that this primary has rejected a challenge that no stop of its own had caused. */
   void countChallenge(Observation seen) {
-    challenges = challenges.plus(new NearMisses(0, 1, seen.epochMs() / 1000));
+    // After the clock was set back, NearMisses.plus would keep a time in the future.
+    challenges = new NearMisses(0, challenges.challenges() + 1, seen.epochMs() / 1000);
   }
 
   NearMisses nearMisses(Observation seen) {
