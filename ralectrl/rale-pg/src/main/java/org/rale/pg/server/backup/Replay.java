@@ -205,11 +205,13 @@ record Replay(
       settings.add("recovery_target_time=" + TIMESTAMP.format(at.time()));
     } else if (stop instanceof Stop.AtBackup later && later.end() > backup.end().lsn()) {
       settings.add("recovery_target_lsn=" + Position.format(later.end()));
-    } else if (!(stop instanceof Stop.AtEnd)) {
+    } else if (stop instanceof Stop.AtBackup || stop instanceof Stop.After) {
       settings.add(
           lastRecord(stop)
               .map(commit -> "recovery_target_lsn=" + Position.format(commit.lsn()))
               .orElse("recovery_target=immediate"));
+    } else if (!(stop instanceof Stop.AtEnd)) {
+      throw new IllegalStateException("unexpected " + stop);
     }
     settings.addAll(
         List.of(

@@ -82,6 +82,8 @@ final class SlotSteps {
                     + missing.slot()
                     + ": all replication slots are in use",
                 "raise max_replication_slots, or set slot_size to 0");
+      } else {
+        throw new IllegalStateException("unexpected " + step);
       }
     } catch (SQLException e) {
       if (SqlSession.endsSession(e) || SqlSession.isLocked(e)) {
