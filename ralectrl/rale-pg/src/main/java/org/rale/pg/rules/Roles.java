@@ -242,7 +242,11 @@ final class Roles {
     } else if (seen.paused()) {
       return false;
     } else if (health.hung(seen)) {
-      shutdown.fence(seen, "it has not answered for " + health.silentSeconds(seen) + " s");
+      String detail =
+          server instanceof Server.Unavailable silent && !silent.detail().isEmpty()
+              ? " (" + silent.detail() + ")"
+              : "";
+      shutdown.fence(seen, "it has not answered for " + health.silentSeconds(seen) + " s" + detail);
     } else if (seen.isUnavailable(Server.Cause.STOPPING)
         || seen.isUnavailable(Server.Cause.ARCHIVING)) {
       shutdown.begin(
