@@ -10,9 +10,11 @@ import org.rale.pg.admin.Orders;
 import org.rale.pg.config.ClientSettings;
 import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.ClusterState;
+import org.rale.postgres.Diagnosis;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
 import org.rale.postgres.Order;
+import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Text;
 import org.rale.postgres.TypedOrder;
@@ -58,11 +60,10 @@ record BackupActions(
     List<String> servers = Orders.allServers(state);
     String primary = Orders.primary(state);
     Map<String, Map<String, String>> running = admin.serverSettings(state);
-    // No earlier backup leads past WAL that was never archived.
     boolean backedUp =
         inUse
             && state.get(Key.LAST_BACKUP).number() > 0
-            && !lacksArchiveMode(running.getOrDefault(primary, Map.of()));
+            && !hasGap(running.getOrDefault(primary, Map.of()), Diagnosis.of(state).about(primary));
     Collection<Order.Reply> checks;
     try (Orders orders = new Orders(admin, dialog::warn)) {
       checks = orders.run(new TypedOrder.CheckRepository(wanted), servers).values();
@@ -155,9 +156,14 @@ record BackupActions(
     dialog.say("Backups are enabled. To prove one, run rale-pg backup verify.");
   }
 
-  /** A report omits the settings that have their default, and an empty one tells nothing. */
-  private static boolean lacksArchiveMode(Map<String, String> reported) {
-    return !reported.isEmpty() && !reported.containsKey("archive_mode");
+  /**
+   * Returns whether the primary's reports show WAL that was never archived. No earlier backup leads
+   * past that.
+   */
+  static boolean hasGap(Map<String, String> settings, List<Problem> problems) {
+    // A report omits the settings that have their default, and an empty one tells nothing.
+    return (!settings.isEmpty() && !settings.containsKey("archive_mode"))
+        || problems.stream().anyMatch(each -> each.code() == ProblemCode.ARCHIVE_GAP);
   }
 
   /**
@@ -181,7 +187,7 @@ record BackupActions(
       throw Failure.failed(
           "archive_mode is still off on " + String.join(", ", off),
           "Remove any archive_mode from the server's own configuration, run rale-pg restart --all,"
-              + " and repeat this command.");
+              + " and repeat this command. If that takes no backup, run rale-pg backup take.");
     }
   }
 
@@ -204,7 +210,8 @@ record BackupActions(
       throw Failure.failed(
               "the settings are stored, but no WAL segment has reached the repository",
               "Correct the error, which the primary's PostgreSQL may have logged. Then run rale-pg"
-                  + " reload --all, and rale-pg backup enable.")
+                  + " reload --all, and rale-pg backup enable. If that takes no backup, run rale-pg"
+                  + " backup take.")
           .with(List.of(e.sentence()));
     }
   }

@@ -11,9 +11,21 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.Order;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
 import org.rale.ralectrl.output.Failure;
 
 final class BackupActionsTest {
+  @Test
+  void gapFollowsFromArchiveModeOrFromItsWarning() {
+    Map<String, String> on = Map.of("archive_mode", "on");
+
+    assertThat(BackupActions.hasGap(Map.of("work_mem", "8MB"), List.of())).isTrue();
+    assertThat(BackupActions.hasGap(on, List.of(Problem.of(ProblemCode.ARCHIVE_GAP, "")))).isTrue();
+    assertThat(BackupActions.hasGap(on, List.of(Problem.of(ProblemCode.DISK_SLOW, "")))).isFalse();
+    assertThat(BackupActions.hasGap(Map.of(), List.of())).isFalse();
+  }
+
   @Test
   void ownConfigurationGetsNoRetentionThatNobodyChose() throws Failure {
     var stored = new BackupPolicy(BackupPolicy.Location.DIRECTORY, "/backup", "main", null, 9);
