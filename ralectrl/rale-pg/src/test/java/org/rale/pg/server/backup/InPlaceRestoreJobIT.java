@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Instant;
 import org.junit.jupiter.api.Test;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.rules.Job;
@@ -124,6 +126,21 @@ final class InPlaceRestoreJobIT {
     Files.writeString(server.data().beside(Sibling.INCOMPLETE), "version=1 in-place=true\n");
     server.complete(new Job.Revert());
     assertThat(server.rowsIn(server.data().path())).containsExactly("saved", "last");
+  }
+
+  @Test
+  void tablespacesDatedInTheFutureNeedATouchAndABackup(TestCluster cluster) throws Exception {
+    backUp(cluster, Layout.PLAIN);
+    Path links = server.data().file("pg_tblspc");
+    String[] order = repository.inPlace(/* alone= */ false, "leader=" + server.name());
+    Files.setLastModifiedTime(links, FileTime.from(Instant.now().plusSeconds(86_400)));
+    assertThat(server.complete(Order.Task.CHECK_RESTORE, order).warnings())
+        .anyMatch(each -> each.contains("touch it"));
+
+    Files.setLastModifiedTime(links, FileTime.from(Instant.now()));
+    repository.backUp();
+    assertThat(server.complete(Order.Task.CHECK_RESTORE, order).facts())
+        .containsEntry("archived", "true");
   }
 
   @Test
