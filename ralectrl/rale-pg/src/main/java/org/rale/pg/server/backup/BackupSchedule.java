@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -151,8 +152,11 @@ final class BackupSchedule {
    */
   static boolean hasLeapt(Catalog catalog, Instant now) {
     List<Instant> ends = List.copyOf(catalog.ends().values());
+    IntPredicate followsGap =
+        index -> index > 0 && ends.get(index - 1).plus(OVERDUE).isBefore(ends.get(index));
     return IntStream.range(1, ends.size())
-        .filter(index -> ends.get(index - 1).plus(OVERDUE).isBefore(ends.get(index)))
+        // Backups that always take so long must still expire.
+        .filter(index -> followsGap.test(index) && !followsGap.test(index - 1))
         .anyMatch(index -> Age.of(ends.get(index), now).isWithin(AFTER_LEAP));
   }
 

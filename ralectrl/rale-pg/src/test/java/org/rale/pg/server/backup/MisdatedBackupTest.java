@@ -81,7 +81,9 @@ final class MisdatedBackupTest {
     "29F 30F, false",
     "10F 30F, true",
     "10F 30F 30F_30D, true",
-    "10F 29F 30F, false"
+    "10F 29F 30F, false",
+    "26F 28F 30F, false",
+    "10F 20F 21F 30F, true"
   })
   void leapOfTheDatesHoldsTheExpiryForADay(String labels, boolean held) {
     assertThat(BackupSchedule.hasLeapt(catalog(labels), NOW)).isEqualTo(held);
