@@ -41,7 +41,10 @@ final class SettingsWatch {
       """
           .formatted(READ_ONLY);
 
-  /** A single read-only database or role says nothing about the server. */
+  /**
+   * One read-only database or role among several says nothing about the server. Applications rarely
+   * use the database postgres if there is another.
+   */
   private static final String IN_CATALOG =
       """
       with defaults as (select setdatabase, split_part(item, '=', 2)::boolean as read_only
@@ -49,7 +52,8 @@ final class SettingsWatch {
         where setrole = 0 and split_part(item, '=', 1) = '%s' offset 0)
       select (select read_only from defaults where setdatabase = 0) as all_roles,
         (select bool_and(read_only is true) from pg_database left join defaults on setdatabase = oid
-          where datallowconn and not datistemplate and datconnlimit <> -2) as all_databases
+          where datallowconn and not datistemplate and datconnlimit <> -2
+          group by datname = 'postgres' order by datname = 'postgres' limit 1) as all_databases
       """
           .formatted(READ_ONLY);
 
@@ -105,7 +109,7 @@ final class SettingsWatch {
     String inCatalog = "run BEGIN READ WRITE; ALTER %s RESET " + READ_ONLY + "; COMMIT";
     if (primary && catalog.isTrue("all_databases")) {
       return Optional.of(
-          warning("for every database", inCatalog.formatted("DATABASE name"), primary));
+          warning("for every application database", inCatalog.formatted("DATABASE name"), primary));
     } else if (primary && catalog.isTrue("all_roles")) {
       return Optional.of(warning("for all roles", inCatalog.formatted("ROLE ALL"), primary));
     } else if (!catalog.text("all_roles").isEmpty()) {

@@ -118,15 +118,16 @@ final class RefusedWritesJobIT {
     TestServer primary = cluster.primary(Layout.PLAIN);
     TestServer standby = cluster.standbyOf(primary);
     primary.sql("create database app");
+    primary.sql("create database shop");
     primary.sql("alter database app set default_transaction_read_only = yes");
     primary.sql("create role reader; alter role reader set default_transaction_read_only = on");
 
-    for (String scope : List.of("role all", "database postgres")) {
+    for (String scope : List.of("role all", "database shop")) {
       primary.sql("alter " + scope + " set default_transaction_read_only = on");
       String nextXid = primary.value(NEXT_XID);
       Problem problem = await(primary, READ_ONLY_BY_DEFAULT, "is on for");
       assertThat(primary.value(NEXT_XID)).as("the agent has only read").isEqualTo(nextXid);
-      primary.sql(statement(problem.hint(), "BEGIN.*COMMIT").replace(" name ", " postgres "));
+      primary.sql(statement(problem.hint(), "BEGIN.*COMMIT").replace(" name ", " shop "));
       awaitNo(primary, READ_ONLY_BY_DEFAULT);
     }
     standby.catchUp(primary);
