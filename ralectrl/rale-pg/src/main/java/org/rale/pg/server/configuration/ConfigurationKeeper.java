@@ -47,6 +47,7 @@ public final class ConfigurationKeeper {
   /** All trials use the same directory. */
   private final Object trialLock = new Object();
 
+  private volatile @Nullable Runner backgroundRunner;
   private volatile @Nullable Snapshot parsed;
   private volatile @Nullable Snapshot reloadable;
   private volatile @Nullable Snapshot irreparable;
@@ -114,16 +115,50 @@ public final class ConfigurationKeeper {
    * @throws OperationException if no trial could be made
    */
   public Optional<Problem> test() throws IOException, OperationException {
+    // A reload of files that work does not wait for a trial in the background.
+    return isEdited() || lastFailure().isPresent() ? testIfDue(new Runner(host)) : Optional.empty();
+  }
+
+  private boolean isEdited() throws IOException {
+    Verdict last = trials.last();
+    return !reader.read().snapshot().equals(last == null ? tested.snapshot : last.snapshot());
+  }
+
+  private Optional<Problem> lastFailure() {
+    return Optional.ofNullable(trials.last())
+        .flatMap(Verdict::failure)
+        .map(ConfigurationKeeper::describe);
+  }
+
+  private Optional<Problem> testIfDue(Runner runner) throws IOException, OperationException {
     synchronized (trialLock) {
-      Snapshot now = reader.read().snapshot();
-      Verdict last = trials.last();
-      if (trials.isDue() || !now.equals(last == null ? tested.snapshot : last.snapshot())) {
-        if (now.equals(tested.snapshot)) {
-          ScratchCluster.requireRoom(host);
-        }
-        return testForRestart(new Runner(host));
+      if (!trials.isDue() && !isEdited()) {
+        return lastFailure();
+      } else if (isTested()) {
+        ScratchCluster.requireRoom(host);
       }
-      return last == null ? Optional.empty() : last.failure().map(ConfigurationKeeper::describe);
+      return testForRestart(runner);
+    }
+  }
+
+  /** A trial that can't be made is a problem only after an edit. Otherwise it is a precaution. */
+  private Optional<Problem> testInBackground() throws IOException {
+    Runner runner = new Runner(host);
+    backgroundRunner = runner;
+    synchronized (trialLock) {
+      try {
+        return testIfDue(runner);
+      } catch (OperationException e) {
+        Problem problem = Problem.taskFailed("test PostgreSQL's configuration", e.text());
+        if (isEdited() && !runner.cancelled()) {
+          return Optional.of(problem);
+        }
+        host.log().warn(problem.text());
+        trials.abandon();
+        return lastFailure();
+      } finally {
+        backgroundRunner = null;
+      }
     }
   }
 
@@ -131,11 +166,11 @@ public final class ConfigurationKeeper {
   public Optional<Problem> testAgain() throws IOException, OperationException {
     synchronized (trialLock) {
       trials.request();
-      return test();
+      return testIfDue(new Runner(host));
     }
   }
 
-  /** Makes {@link #test} repeat the trial if keys, libraries or similar files have changed. */
+  /** Makes {@link #review} repeat the trial if keys, libraries or similar files have changed. */
   public void watchFiles() throws IOException {
     synchronized (trialLock) {
       if (answered.get() == null) {
@@ -155,13 +190,7 @@ public final class ConfigurationKeeper {
       }
     }
     List<Problem> found = new ArrayList<>();
-    try {
-      test().ifPresent(found::add);
-    } catch (OperationException e) {
-      found.add(
-          Problem.of(
-              ProblemCode.TASK_FAILED, "could not test PostgreSQL's configuration: " + e.text()));
-    }
+    testInBackground().ifPresent(found::add);
     if (hasReverted()) {
       found.add(
           Problem.of(
@@ -302,11 +331,12 @@ public final class ConfigurationKeeper {
   /** Reverts the edits that explain why the stopped server has failed. It may take seconds. */
   public void recoverFromFailedStart() {
     ConfigurationCheck.Goal goal = ConfigurationCheck.Goal.START_ALONE;
+    Optional.ofNullable(backgroundRunner).ifPresent(Runner::cancel);
     synchronized (trialLock) {
       try (ScratchCluster scratch = new ScratchCluster(host, new Runner(host))) {
         Snapshot now = reader.read().snapshot();
         Verdict last = trials.on(now);
-        if (last == null || (last.failure().isEmpty() && last.goal() != goal)) {
+        if (last == null || last.goal() != goal) {
           last = test(scratch, goal);
         }
         Optional<ConfigurationCheck.Failure> failure = last.failure();

@@ -13,11 +13,16 @@ import org.rale.pg.server.configuration.ConfigurationReader.Reading;
 
 /**
  * Runs trials of the server's files, keeps the last verdict, and notices when that is out of date.
- * One thread at a time may run a trial, and one may call {@link #watchFiles}.
+ * One thread at a time may run, abandon or replace a trial, or call {@link #watchFiles}.
  */
 final class Trials {
   /** Files that change all the time must neither postpone nor repeat a trial forever. */
   private static final int MAX_CHANGES = 3;
+
+  /** After so many calls of {@link #watchFiles}, a trial that has not succeeded is repeated. */
+  private static final int FIRST_RETRY = 6;
+
+  private static final int LAST_RETRY = 96;
 
   /** The result of a trial or of a real start, with all that it depends on. */
   record Verdict(
@@ -36,6 +41,9 @@ final class Trials {
   private @Nullable StartFiles lastSeen;
 
   private int postponements;
+  private boolean abandoned;
+  private int looksSinceTrial;
+  private int retryAfter = FIRST_RETRY;
 
   Trials(Host host, ConfigurationReader reader) {
     this.host = host;
@@ -67,20 +75,37 @@ final class Trials {
     due = true;
   }
 
+  /** Leaves a trial that could not be made for later. The last verdict stays. */
+  void abandon() {
+    due = false;
+    abandoned = true;
+    looksSinceTrial = 0;
+  }
+
   /**
    * Requests a trial once changed files have stayed the same from one call to the next. A renewal
    * replaces the certificate and its key one after the other, and in between they do not match.
    */
   void watchFiles() throws IOException {
     Verdict last = verdict;
+    boolean failed = last != null && last.failure().isPresent();
+    // The cause may pass without the change of any file, as a shortage of memory does.
+    if (!failed && !abandoned) {
+      retryAfter = FIRST_RETRY;
+    } else if (++looksSinceTrial >= retryAfter) {
+      retryAfter = Math.min(2 * retryAfter, LAST_RETRY);
+      request();
+    }
+    if (abandoned) {
+      return;
+    }
     ServerConfiguration configuration = reader.read().configuration();
     // Without a verdict, an earlier agent has started the server, and any file may have changed.
     StartFiles now = last == null ? StartFiles.configured(host, configuration) : last.files().now();
     if (last == null
         || !now.equals(last.files())
         || last.couldLog() != ConfigurationCheck.canLog(host, configuration)) {
-      boolean mayBeRepaired = last != null && last.failure().isPresent();
-      if (!mayBeRepaired && !now.equals(lastSeen) && postponements < MAX_CHANGES) {
+      if (!failed && !now.equals(lastSeen) && postponements < MAX_CHANGES) {
         lastSeen = now;
         postponements++;
         return;
@@ -97,6 +122,7 @@ final class Trials {
    * @param configured the state of {@link StartFiles#configured} before that start
    */
   void started(Reading reading, StartFiles configured) {
+    abandoned = false;
     StartFiles installed = StartFiles.installed(host, reading.configuration());
     StartFiles files = configured.and(installed).and(inUse(reading.configuration()));
     verdict =
@@ -127,6 +153,8 @@ final class Trials {
         Verdict next = new Verdict(before.snapshot(), files, couldLog, goal, failure);
         verdict = next;
         due = false;
+        abandoned = false;
+        looksSinceTrial = 0;
         return next;
       }
     }

@@ -1,13 +1,16 @@
 package org.rale.pg.server.configuration;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -21,6 +24,7 @@ import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
+import org.rale.process.Until;
 import org.slf4j.helpers.NOPLogger;
 
 /** The laboratory's faults typo and unstartable test the trial with real PostgreSQL. */
@@ -89,6 +93,47 @@ class ConfigurationKeeperTest {
     assertThat(keeper.warnings())
         .extracting(Problem::code)
         .containsExactly(ProblemCode.CONFIGURATION_REVERTED);
+  }
+
+  @Test
+  void precautionThatCannotBeTakenIsRepeatedLessOftenAndRaisesNoWarning() throws Exception {
+    Path initdb =
+        Files.writeString(home.resolve("initdb"), "#!/bin/sh\nprintf x >>$0.runs; exit 1");
+    assertThat(initdb.toFile().setExecutable(true)).isTrue();
+
+    for (int look = 1; look <= 20; look++) {
+      keeper.watchFiles();
+      assertThat(keeper.test()).as("a reload by signal").isEmpty();
+      keeper.review();
+      assertThat(keeper.warnings()).isEmpty();
+    }
+    assertThat(home.resolve("initdb.runs")).as("at the looks 2, 8 and 20").hasContent("xxx");
+  }
+
+  @Test
+  void neitherAReloadNorAFailedStartWaitsForAHungPrecaution() throws Exception {
+    Path initdb =
+        Files.writeString(home.resolve("initdb"), "#!/bin/sh\nmkdir $0.hangs && exec sleep 600");
+    assertThat(initdb.toFile().setExecutable(true)).isTrue();
+    keeper.watchFiles();
+    keeper.watchFiles();
+    FutureTask<List<Problem>> review =
+        new FutureTask<>(
+            () -> {
+              keeper.review();
+              return keeper.warnings();
+            });
+    new Thread(review).start();
+    Until.holds("the trial hangs", () -> Files.exists(home.resolve("initdb.hangs")));
+
+    // Left alone, the trial would end after a minute.
+    assertTimeoutPreemptively(
+        Duration.ofSeconds(50),
+        () -> {
+          assertThat(keeper.test()).isEmpty();
+          keeper.recoverFromFailedStart();
+          assertThat(review.get()).isEmpty();
+        });
   }
 
   @Test

@@ -69,6 +69,30 @@ final class TrialJobIT {
     }
   }
 
+  @Test
+  void passingFailureEndsByItselfAndCostsNoEdit(TestCluster cluster) throws Exception {
+    TestServer server = cluster.primary(Layout.PLAIN);
+    Path phrase = Files.writeString(server.data().file("phrase"), "secret\n");
+    issue(server, "server.crt");
+    // The pattern hides the file from the agent, like a service that the command asks.
+    server.configure("ssl = on", "ssl_passphrase_command = 'cat phras?'");
+    ConfigurationKeeper keeper = restart(server);
+    Files.delete(phrase);
+    assertThat(keeper.testAgain()).isPresent();
+    Files.writeString(phrase, "secret\n");
+    assertThat(look(keeper, 5)).hasSize(1);
+    assertThat(look(keeper, 1)).isEmpty();
+
+    Files.delete(phrase);
+    server.configure("work_mem = 9MB");
+    assertThat(keeper.test()).isPresent();
+    Files.writeString(phrase, "secret\n");
+    server.stop();
+    keeper.recoverFromFailedStart();
+    assertThat(keeper.isBroken()).isFalse();
+    assertThat(server.data().file("postgresql.conf")).content().contains("work_mem = 9MB");
+  }
+
   private static ConfigurationKeeper restart(TestServer server) throws Exception {
     ConfigurationKeeper keeper = new ConfigurationKeeper(server.host());
     server.stop();
