@@ -97,11 +97,22 @@ public final class StoreCodec {
     if (command instanceof StoreCommand.SkipLeaseIds) {
       return LEASE_IDS_FORMAT;
     }
-    boolean first =
-        command instanceof StoreCommand.Delete
-            || (command instanceof StoreCommand.Put put && put.lease() == 0)
-            || (command instanceof StoreCommand.CompareAndSet cas && cas.lease() == 0);
-    return first ? FIRST_FORMAT : TXN_FORMAT;
+    if (command instanceof StoreCommand.Put put) {
+      return put.lease() == 0 ? FIRST_FORMAT : TXN_FORMAT;
+    }
+    if (command instanceof StoreCommand.CompareAndSet cas) {
+      return cas.lease() == 0 ? FIRST_FORMAT : TXN_FORMAT;
+    }
+    if (command instanceof StoreCommand.Delete) {
+      return FIRST_FORMAT;
+    }
+    if (command instanceof StoreCommand.Txn
+        || command instanceof StoreCommand.LeaseGrant
+        || command instanceof StoreCommand.LeaseRevoke
+        || command instanceof StoreCommand.LeaseExpire) {
+      return TXN_FORMAT;
+    }
+    throw new IllegalStateException("unexpected " + command.getClass());
   }
 
   /**

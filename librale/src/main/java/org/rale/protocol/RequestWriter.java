@@ -61,18 +61,25 @@ public final class RequestWriter {
       }
     } else if (request instanceof Request.Transfer transfer && transfer.id() != 0) {
       line.field("node_id", transfer.id());
-    }
-    if (request instanceof Request.LeaseKeepAlive keepAlive) {
+    } else if (request instanceof Request.LeaseKeepAlive keepAlive) {
       line.field("lease", keepAlive.lease());
     } else if (request instanceof Request.LeaseTime time) {
       line.field("lease", time.lease());
-    }
-    if (request instanceof Request.Backup backup && backup.local()) {
+    } else if (request instanceof Request.Backup backup && backup.local()) {
       line.field("local", true);
     } else if (request instanceof Request.WatchLeader watch && watch.term() >= 0) {
       line.field("leader_id", watch.leaderId()).field("term", watch.term());
     } else if (request instanceof Request.BackupPiece piece) {
       line.field("backup_id", piece.id()).field("piece", piece.piece());
+    } else if (!(request instanceof Request.Ping
+        || request instanceof Request.Status
+        || request instanceof Request.ListNodes
+        || request instanceof Request.Leases
+        || request instanceof Request.Stop
+        || request instanceof Request.Transfer
+        || request instanceof Request.Backup
+        || request instanceof Request.WatchLeader)) {
+      throw new IllegalStateException("unexpected " + request.getClass());
     }
     if (timeoutMs.isPresent()) {
       line.field("timeout_ms", timeoutMs.getAsInt());

@@ -50,7 +50,25 @@ public final class UsersKey {
     } else if (request instanceof Request.Change change) {
       return hide(change);
     }
-    return request;
+    if (request instanceof Request.Ping
+        || request instanceof Request.Status
+        || request instanceof Request.ListNodes
+        || request instanceof Request.WatchLeader
+        || request instanceof Request.Watch
+        || request instanceof Request.Leases
+        || request instanceof Request.LeaseKeepAlive
+        || request instanceof Request.LeaseTime
+        || request instanceof Request.Backup
+        || request instanceof Request.BackupPiece
+        || request instanceof Request.Add
+        || request instanceof Request.Remove
+        || request instanceof Request.Move
+        || request instanceof Request.Transfer
+        || request instanceof Request.Probe
+        || request instanceof Request.Stop) {
+      return request;
+    }
+    throw new IllegalStateException("unexpected " + request.getClass());
   }
 
   private static @Nullable Request hide(Request.Change change) {
@@ -65,7 +83,15 @@ public final class UsersKey {
           ? null
           : new Request.Change(new StoreCommand.NestedTxn(nested.origin(), txn));
     }
-    return change;
+    if (command instanceof StoreCommand.NestedTxn
+        || command instanceof StoreCommand.Compact
+        || command instanceof StoreCommand.Advance
+        || command instanceof StoreCommand.LeaseGrant
+        || command instanceof StoreCommand.LeaseRevoke
+        || command instanceof StoreCommand.OfLeader) {
+      return change;
+    }
+    throw new IllegalStateException("unexpected " + command.getClass());
   }
 
   private static boolean names(StoreCommand.Txn txn) {

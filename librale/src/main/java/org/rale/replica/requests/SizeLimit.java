@@ -190,18 +190,27 @@ public final class SizeLimit {
     if (command instanceof StoreCommand.NestedTxn nested) {
       return growth(nested.txn(), lookUp);
     }
-    return command instanceof StoreCommand.LeaseGrant
-        ? new Growth(LEASE_BYTES, HeapCost.LEASE_BYTES)
-        : Growth.NONE;
+    if (command instanceof StoreCommand.LeaseGrant) {
+      return new Growth(LEASE_BYTES, HeapCost.LEASE_BYTES);
+    }
+    if (command instanceof StoreCommand.Delete
+        || command instanceof StoreCommand.Compact
+        || command instanceof StoreCommand.Advance
+        || command instanceof StoreCommand.LeaseRevoke
+        || command instanceof StoreCommand.OfLeader) {
+      return Growth.NONE;
+    }
+    throw new IllegalStateException("unexpected " + command.getClass());
   }
 
   private Growth growth(Step step, boolean lookUp) {
     if (step instanceof Step.Put put) {
       return growth(put.key(), put.value(), put.lease(), lookUp);
     }
-    if (!(step instanceof Step.Branch branch)) {
+    if (step instanceof Step.Delete || step instanceof Step.Read) {
       return Growth.NONE;
     }
+    Step.Branch branch = (Step.Branch) step;
     Growth then = Growth.NONE;
     Growth otherwise = Growth.NONE;
     for (Step each : branch.then()) {
