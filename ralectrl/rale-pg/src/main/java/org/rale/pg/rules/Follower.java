@@ -112,32 +112,26 @@ final class Follower implements Role {
     Server server = seen.server();
     if (repair.step(seen, source)) {
       healthyAt = seen.now();
-    } else if (server instanceof Server.Foreign foreign) {
+      return;
+    }
+    Optional<RejoinDecision> clone =
+        RejoinDecision.withoutInspection(seen, repair.request.isPending());
+    if (server instanceof Server.Foreign foreign) {
       out.report(ProblemCode.INVALID_DATA_DIRECTORY, foreign.problem());
-    } else if (server instanceof Server.Empty) {
-      repair.replace(seen, source, /* keep= */ false);
+    } else if (clone.isPresent()) {
+      repair.replace(seen, source, clone.get());
     } else if (seen.isOtherSystem()) {
-      otherSystem(seen, source);
-    } else if (seen.data().role() == Data.Role.HALF_REWOUND) {
-      repair.replace(seen, source, /* keep= */ false);
+      out.report(
+          ProblemCode.SYSTEM_ID_MISMATCH,
+          Eligibility.otherSystem(seen),
+          "correct data_directory or, if the primary was upgraded, run rale-pg reinit here, which"
+              + " keeps the old data");
     } else if (server instanceof Server.Running running) {
       stream(seen, running, source);
     } else if (server instanceof Server.Stopped stopped) {
       start(seen, stopped, source);
     } else if (!(server instanceof Server.Undecided)) {
       throw new IllegalStateException("unexpected " + server);
-    }
-  }
-
-  private void otherSystem(Observation seen, Upstream source) {
-    if (repair.request.isPending()) {
-      repair.replace(seen, source, /* keep= */ true);
-    } else {
-      out.report(
-          ProblemCode.SYSTEM_ID_MISMATCH,
-          Eligibility.otherSystem(seen),
-          "correct data_directory or, if the primary was upgraded, run rale-pg reinit here, which"
-              + " keeps the old data");
     }
   }
 

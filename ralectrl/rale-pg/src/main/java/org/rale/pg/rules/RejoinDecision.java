@@ -1,18 +1,25 @@
 package org.rale.pg.rules;
 
+import java.util.Optional;
 import org.rale.postgres.Address;
 import org.rale.postgres.KnownServer;
 import org.rale.postgres.Position;
 
 /**
- * Whether an inspected server follows its source as it is, is rewound, or is cloned (P-07, P-16).
- * The decision depends only on the arguments of {@link #of}. {@link Repair} carries it out.
+ * Whether a server follows its source as it is, is rewound, or is cloned (P-07, P-16). The decision
+ * depends only on the arguments of {@link #withoutInspection} or {@link #of}. {@link Repair}
+ * carries it out.
  *
- * @param fork where the timeline histories of the two servers part; see {@link Wal#forkFrom}
+ * @param fork where the timeline histories of the two servers part; see {@link Wal#forkFrom}. It is
+ *     {@link Position#ZERO} without an inspection
  */
 record RejoinDecision(Verdict verdict, Reason reason, Position fork) {
   private static final int MAX_REWINDS = 3;
 
+  /**
+   * A clone treats the old data as described here, unless an administrator has consented to
+   * overwriting them (P-15).
+   */
   enum Verdict {
     FOLLOW,
     REWIND,
@@ -25,6 +32,9 @@ record RejoinDecision(Verdict verdict, Reason reason, Position fork) {
   /** What is wrong with the data; {@link RejoinDecision#explain} has the words. */
   enum Reason {
     NONE,
+    NO_DATABASE,
+    OTHER_DATABASE,
+    UNUSABLE_DATA,
     DIFFERENT_WAL,
     DIFFERENT_HISTORY,
     DIVERGED,
@@ -42,6 +52,28 @@ record RejoinDecision(Verdict verdict, Reason reason, Position fork) {
     STALLED,
     RECOVERY_FAILS,
     REINIT
+  }
+
+  /**
+   * Returns the clone for data that can't be compared with the source's; empty if none is due.
+   *
+   * @param requested whether an administrator or a cutover has asked for a clone
+   */
+  static Optional<RejoinDecision> withoutInspection(Observation seen, boolean requested) {
+    if (seen.server() instanceof Server.Empty) {
+      return Optional.of(new RejoinDecision(Verdict.CLONE, Reason.NO_DATABASE, Position.ZERO));
+    }
+    if (seen.isOtherSystem()) {
+      // A wrong data_directory must not cost another cluster its database.
+      return requested
+          ? Optional.of(
+              new RejoinDecision(Verdict.CLONE_AND_KEEP_DATA, Reason.OTHER_DATABASE, Position.ZERO))
+          : Optional.empty();
+    }
+    // An interrupted rewind leaves a mix of both servers' files, which no recovery can repair.
+    return seen.data().role() == Data.Role.HALF_REWOUND
+        ? Optional.of(new RejoinDecision(Verdict.CLONE, Reason.UNUSABLE_DATA, Position.ZERO))
+        : Optional.empty();
   }
 
   /**
@@ -116,6 +148,9 @@ record RejoinDecision(Verdict verdict, Reason reason, Position fork) {
         "this server may have written beyond " + fork + ", where the primary's history forks";
     return switch (reason) {
       case NONE -> "the data need no repair";
+      case NO_DATABASE -> "this server has no database yet, so it is cloned";
+      case OTHER_DATABASE -> "the cluster has another database than this server";
+      case UNUSABLE_DATA -> "the server has no usable data";
       case DIFFERENT_WAL ->
           "this server and the primary have different WAL on timeline "
               + fork.timeline()

@@ -287,16 +287,10 @@ final class Repair {
   }
 
   /** Plans a clone of data that need no inspection. */
-  void replace(Observation seen, Upstream source, boolean keep) {
+  void replace(Observation seen, Upstream source, RejoinDecision decision) {
     reportWaiting();
     if (isAttemptDue(seen, source)) {
-      plan(
-          seen.isOtherSystem()
-              ? "the cluster has another database than this server"
-              : seen.server() instanceof Server.Empty
-                  ? "this server has no database yet, so it is cloned"
-                  : "the server has no usable data",
-          new Job.Clone(source.address(), null, keep));
+      plan(decision, source);
     }
   }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -13,6 +14,7 @@ import org.rale.pg.rules.RejoinDecision.Suspicion;
 import org.rale.pg.rules.RejoinDecision.Verdict;
 import org.rale.postgres.Address;
 import org.rale.postgres.ClusterState;
+import org.rale.postgres.Key;
 import org.rale.postgres.Position;
 import org.rale.postgres.States;
 
@@ -142,6 +144,37 @@ final class RejoinDecisionTest {
 
     assertThat(new RejoinDecision(verdict, reason, FORK).job(source))
         .isEqualTo(new Job.Clone(source, savesWal ? FORK : null, keepsData));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          # system | role         | requested | verdict             | reason
+          ''       | STANDBY      | false     | CLONE               | NO_DATABASE
+          1        | STANDBY      | true      |                     |
+          1        | HALF_REWOUND | false     | CLONE               | UNUSABLE_DATA
+          2        | STANDBY      | false     |                     |
+          2        | HALF_REWOUND | false     |                     |
+          2        | STANDBY      | true      | CLONE_AND_KEEP_DATA | OTHER_DATABASE
+          2        | HALF_REWOUND | true      | CLONE_AND_KEEP_DATA | OTHER_DATABASE
+          """)
+  void judgesDataThatCannotBeCompared(
+      String system,
+      Data.Role role,
+      boolean requested,
+      @Nullable Verdict verdict,
+      @Nullable Reason reason) {
+    Server server = system.isEmpty() ? new Server.Empty() : Observations.server("shut down");
+    Observation seen =
+        Observations.of(
+            server, new Data(system, Wal.NONE, 0, role), States.of(Key.SYSTEM.path() + "=1"));
+
+    Optional<RejoinDecision> decision = RejoinDecision.withoutInspection(seen, requested);
+
+    assertThat(decision.map(RejoinDecision::verdict)).isEqualTo(Optional.ofNullable(verdict));
+    assertThat(decision.map(RejoinDecision::reason)).isEqualTo(Optional.ofNullable(reason));
   }
 
   private static Evidence evidence(String server, Position end, @Nullable String words) {
