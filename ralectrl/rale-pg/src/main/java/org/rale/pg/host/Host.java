@@ -115,10 +115,6 @@ public final class Host {
     roles = List.copyOf(seen);
   }
 
-  public LibpqEnvironment libpq() {
-    return libpq;
-  }
-
   public Logger log() {
     return log;
   }
@@ -191,6 +187,30 @@ public final class Host {
     builder.environment().put("RALE_PG_NODE", settings.node());
     builder.environment().put("RALE_PG_CLUSTER", settings.cluster());
     return builder.redirectOutput(ProcessBuilder.Redirect.INHERIT).redirectErrorStream(true);
+  }
+
+  /** Like {@link #userProcess}, for the guard and PostgreSQL, whose WAL receiver uses libpq too. */
+  public ProcessBuilder serverProcess(List<String> command) throws IOException {
+    ProcessBuilder builder = userProcess(command);
+    libpq.adjustForServer(builder.environment());
+    // The primary would reject the receiver, and no parameter overrides this variable.
+    String zone = builder.environment().get("PGTZ");
+    if (zone != null && !knowsTimeZone(zone)) {
+      builder.environment().remove("PGTZ");
+    }
+    return builder;
+  }
+
+  private boolean knowsTimeZone(String zone) throws IOException {
+    return new Runner(this)
+        .run(
+            30,
+            program("postgres"),
+            "-Ctimezone",
+            "-D/",
+            "--config-file=/dev/null",
+            "--timezone=" + zone)
+        .succeeded();
   }
 
   /**

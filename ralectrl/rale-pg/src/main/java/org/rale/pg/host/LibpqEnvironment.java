@@ -82,7 +82,7 @@ public final class LibpqEnvironment {
    * a service that no parameter of {@link #receiverParameters} can make harmless: one that is not
    * defined, or that would replace the name under which a standby streams.
    */
-  public void adjustForServer(Map<String, String> environment) {
+  void adjustForServer(Map<String, String> environment) {
     service(environment)
         .filter(parameters -> parameters.isEmpty() || parameters.containsKey("application_name"))
         .ifPresent(parameters -> replaceService(environment, parameters));

@@ -16,6 +16,7 @@ public record LoginRole(
     boolean superuser,
     boolean replication,
     boolean mayConnect,
+    boolean hasPassword,
     @Nullable Instant validUntil) {
 
   public boolean expiresBefore(Instant time) {

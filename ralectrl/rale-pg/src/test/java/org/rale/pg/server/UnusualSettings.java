@@ -131,7 +131,7 @@ final class UnusualSettings {
     server.configure("idle_session_timeout = 200");
     // The server's value also limits every login, before the client's options apply.
     if (values.containsKey("transaction_timeout")) {
-      server.configure("transaction_timeout = 2s");
+      server.configure("transaction_timeout = 6s");
     }
     server.stop();
     server.resume();

@@ -50,7 +50,7 @@ final class UnusualSettingsJobIT {
       umask 000
       export TZ=IST LANGUAGE=de LC_MESSAGES=de_DE.UTF-8 PG_COLOR=always PGSERVICE=app PGAPPNAME=app
       export PGHOST=/nowhere PGHOSTADDR=127.0.0.2 PGPORT=1 PGUSER=app PGDATABASE=app PGDATA=/nowhere
-      export PGOPTIONS=-crole=app PGTZ=XYZ-5 PGDATESTYLE=German PGCLIENTENCODING=SJIS
+      export PGOPTIONS=-crole=app PGTZ=IST PGDATESTYLE=German PGCLIENTENCODING=SJIS
       export PGTARGETSESSIONATTRS=standby PGCTLTIMEOUT=0
       exec "$@"
       """;

@@ -179,8 +179,7 @@ public final class Guard {
     command.addAll(postgres);
     armed = deadline != Action.Deadline.NONE;
     failed = false;
-    ProcessBuilder builder = host.userProcess(command);
-    host.libpq().adjustForServer(builder.environment());
+    ProcessBuilder builder = host.serverProcess(command);
     builder.environment().put("RALE_PG_HOOK_SHELL", String.join("\n", RoleHooks.shell()));
     builder.environment().put("RALE_PG_WATCHDOG", Objects.toString(settings.watchdog(), ""));
     builder

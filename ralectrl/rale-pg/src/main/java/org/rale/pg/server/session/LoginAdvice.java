@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import org.rale.pg.host.Host;
+import org.rale.pg.host.LoginRole;
 import org.rale.postgres.Problem;
 
 /** Says what to do about a login that has failed. */
@@ -82,13 +83,22 @@ final class LoginAdvice {
     if (expired.isPresent()) {
       return expired.get().text();
     }
+    Optional<LoginRole> known = LoginRoles.find(host, role);
+    String setPassword = "run \\password \"%s\" in psql on the primary".formatted(role);
+    if (known.isEmpty() && !host.roles().isEmpty()) {
+      return "the role %s does not exist: create it, and %s".formatted(role, setPassword);
+    } else if (known.isPresent() && !known.get().hasPassword()) {
+      return "the role %s has no password: %s, and put the same password in passfile"
+          .formatted(role, setPassword);
+    }
     Path passfile = host.settings().passfile();
     String advice =
         passfile == null
             ? "set passfile in " + host.settings().file() + " to a file with its password"
             : "correct its password in passfile, " + passfile + ", which must have mode 0600";
-    return LoginRoles.find(host, role).isPresent()
-        ? advice
+    // The stored secret may be one for MD5, under a rule for SCRAM.
+    return known.isPresent()
+        ? advice + "; if the password is right, " + setPassword
         : advice + "; if the password is right, it may have expired: see rolvaliduntil in pg_roles";
   }
 }

@@ -25,8 +25,8 @@ public final class LoginRoles {
       select rolname, rolcanlogin, rolsuper, rolreplication, rolconnlimit <> 0 as may_connect,
           case when rolvaliduntil < 'infinity'
             then floor(extract(epoch from greatest(rolvaliduntil, 'epoch')))::bigint end as valid_until,
-          has_table_privilege('pg_hba_file_rules', 'select') as may_read_rules
-        from pg_roles where rolname in (%s, %s) order by rolname
+          rolpassword is not null as has_password
+        from %s where rolname in (%s, %s) order by rolname
       """;
 
   /** LDAP and PAM ignore the expiry. A group or a pattern may include the role. */
@@ -41,16 +41,29 @@ public final class LoginRoles {
 
   /** Updates {@link Host#roles}. */
   public static void read(Host host, SqlSession session) throws SQLException {
+    try {
+      host.setRoles(query(host, session, /* privileged= */ true));
+    } catch (SQLException e) {
+      if (!ServerError.INSUFFICIENT_PRIVILEGE.equals(e.getSQLState())) {
+        throw e;
+      }
+      host.setRoles(query(host, session, /* privileged= */ false));
+    }
+  }
+
+  private static List<LoginRole> query(Host host, SqlSession session, boolean privileged)
+      throws SQLException {
     List<LoginRole> roles = new ArrayList<>();
     for (Row row :
         session.query(
             ROLES.formatted(
+                privileged ? "pg_authid" : "pg_roles",
                 SqlSession.literal(host.settings().superuser()),
                 SqlSession.literal(host.settings().replicationUser())))) {
       String name = row.text("rolname");
       boolean expires =
           !row.text("valid_until").isEmpty()
-              && row.isTrue("may_read_rules")
+              && privileged
               && session.row(HAS_PASSWORD_RULE.formatted(SqlSession.literal(name))).isTrue();
       roles.add(
           new LoginRole(
@@ -59,9 +72,10 @@ public final class LoginRoles {
               row.isTrue("rolsuper"),
               row.isTrue("rolreplication"),
               row.isTrue("may_connect"),
+              row.isTrue("has_password"),
               expires ? Instant.ofEpochSecond(row.number("valid_until")) : null));
     }
-    host.setRoles(roles);
+    return roles;
   }
 
   /**

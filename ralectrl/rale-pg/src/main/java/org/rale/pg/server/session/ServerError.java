@@ -15,8 +15,9 @@ import org.postgresql.util.ServerErrorMessage;
  * @param state the SQLSTATE; empty if there is none
  * @param file the source file that raised it; empty if the error is the driver's
  * @param routine likewise, the function
+ * @param namesDirectory whether the message has the path of a database's directory
  */
-public record ServerError(String state, String file, String routine) {
+public record ServerError(String state, String file, String routine, boolean namesDirectory) {
   private static final String NO_PASSWORD = "08004";
   private static final String WRONG_PASSWORD = "28P01";
   static final String INSUFFICIENT_PRIVILEGE = "42501";
@@ -31,20 +32,27 @@ public record ServerError(String state, String file, String routine) {
       Pattern.compile("(md|fd|slru|bufmgr|relmapper|controldata_utils|xlog\\w*|dsm\\w*)\\.c");
 
   /**
-   * These apply the configuration to a session: libraries, authentication, settings and locales.
+   * Further sources whose internal errors show damage. Libraries, extensions and authentication
+   * raise such errors too, merely to reject a login.
    */
-  private static final Pattern CONFIGURATION =
-      Pattern.compile("(dfmgr|auth[\\w-]*|hba|crypt|guc\\w*|variable|mbutils|pg_locale\\w*)\\.c");
+  private static final Pattern CATALOGS_AND_MEMORY =
+      Pattern.compile(
+          "(\\w+cache|relation|namespace|fmgr|nbt\\w+|heap\\w*|(gen|index|trans)am|\\w*toast\\w*|bufpage|smgr|aio\\w*"
+              + "|clog|subtrans|multixact|xact|pg_controldata|(post|misc)init"
+              + "|dsa|dshash|\\w*shmem|\\w+_sema|lwlock|s_lock|mcxt|pgstat\\w*)\\.c");
+
+  private static final Pattern DIRECTORY = Pattern.compile("\\b(base|pg_tblspc)/\\d");
 
   public static ServerError of(SQLException e) {
     String state = Objects.toString(e.getSQLState(), "");
     ServerErrorMessage server = e instanceof PSQLException p ? p.getServerErrorMessage() : null;
     return server == null
-        ? new ServerError(state, "", "")
+        ? new ServerError(state, "", "", false)
         : new ServerError(
             state,
             Objects.toString(server.getFile(), ""),
-            Objects.toString(server.getRoutine(), ""));
+            Objects.toString(server.getRoutine(), ""),
+            DIRECTORY.matcher(String.valueOf(server.getMessage())).find());
   }
 
   /** Returns whether the server is starting, stopping, or recovering from a crash. */
@@ -61,12 +69,15 @@ public record ServerError(String state, String file, String routine) {
       return true;
     } else if (state.startsWith("58") || state.startsWith("XX")) {
       // A locale that the system lacks is reported without a code of its own.
-      return !CONFIGURATION.matcher(file).matches() && !routine.equals("CheckMyDatabase");
+      return (STORAGE.matcher(file).matches() || CATALOGS_AND_MEMORY.matcher(file).matches())
+          && !routine.equals("CheckMyDatabase");
     } else if (routine.equals("ValidatePgVersion")) {
       // Class 53 is a limit, such as that on open files.
       return !state.startsWith("53");
     }
-    return FILE_ACCESS.contains(state) && STORAGE.matcher(file).matches();
+    // InitPostgres checks both privileges and the directory.
+    return FILE_ACCESS.contains(state)
+        && (STORAGE.matcher(file).matches() || (routine.equals("InitPostgres") && namesDirectory));
   }
 
   /**

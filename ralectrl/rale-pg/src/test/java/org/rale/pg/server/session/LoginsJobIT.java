@@ -67,6 +67,11 @@ final class LoginsJobIT {
       Path map = primary.data().file("base/" + oid + "/pg_filenode.map");
       admin.query(END_OTHERS);
 
+      Path base = primary.data().file("base");
+      var permissions = Files.getPosixFilePermissions(base);
+      Files.setPosixFilePermissions(base, Set.of());
+      awaitUnavailable(Server.Cause.SILENT, "could not access directory");
+      Files.setPosixFilePermissions(base, permissions);
       // A read-only disk has the same code.
       Files.setPosixFilePermissions(map, Set.of());
       awaitUnavailable(Server.Cause.SILENT, "Permission denied");
@@ -137,6 +142,11 @@ final class LoginsJobIT {
       assertThat(failures())
           .hasSize(2)
           .allMatch(text -> text.contains("correct its password") && !text.contains("expired"));
+
+      admin.query("alter role postgres password null; alter role replicator rename to other");
+      LoginRoles.read(primary.host(), admin);
+      assertThat(failures().toString())
+          .contains("postgres has no password", "replicator does not exist");
     }
   }
 

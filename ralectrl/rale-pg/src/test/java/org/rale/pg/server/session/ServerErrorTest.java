@@ -15,7 +15,7 @@ final class ServerErrorTest {
   @Test
   void errorOfAnyOtherClassIsAnAnswer() {
     for (String errorClass : CLASSES.split(" ")) {
-      ServerError error = new ServerError(errorClass + "000", "postinit.c", "InitPostgres");
+      ServerError error = new ServerError(errorClass + "000", "postinit.c", "InitPostgres", false);
       assertThat(error.showsFailure() || error.showsRestart()).as(errorClass).isFalse();
     }
   }
@@ -31,6 +31,7 @@ final class ServerErrorTest {
     "a lost PG_VERSION,        22023, miscinit.c,  ValidatePgVersion,      true",
     "too many open files,      53000, miscinit.c,  ValidatePgVersion,      false",
     "a missing library,        58P01, dfmgr.c,     internal_load_library,  false",
+    "an extension that says no, XX000, gate.c,     check_client,           false",
     "a missing locale,         XX000, postinit.c,  CheckMyDatabase,        false",
     "an unknown time zone,     22023, guc.c,       call_string_check_hook, false",
     "a missing privilege,      42501, guc.c,       set_config_option,      false",
@@ -39,12 +40,12 @@ final class ServerErrorTest {
   })
   void onlyTheDiskAndSharedMemoryCountAsFailures(
       String what, String state, String file, String routine, boolean failure) {
-    assertThat(new ServerError(state, file, routine).showsFailure()).isEqualTo(failure);
+    assertThat(new ServerError(state, file, routine, false).showsFailure()).isEqualTo(failure);
   }
 
   @ParameterizedTest
   @CsvSource({"57P01, true", "57P02, true", "57P03, true", "57014, false", "57P05, false"})
   void canceledStatementIsNoRestart(String state, boolean restart) {
-    assertThat(new ServerError(state, "postgres.c", "").showsRestart()).isEqualTo(restart);
+    assertThat(new ServerError(state, "postgres.c", "", false).showsRestart()).isEqualTo(restart);
   }
 }
