@@ -106,6 +106,14 @@ final class Details {
           .strings("failover_slots", states.failover())
           .strings("invalid_slots", states.invalid())
           .field("slot_limit", states.limit());
+      if (!states.clients().isEmpty()) {
+        // Repeating the names of the slots could exceed MAX_CHARS.
+        json.strings(
+            "slot_clients",
+            inventory.physicalSlots().stream()
+                .map(slot -> inventory.client(slot).encode())
+                .toList());
+      }
     }
     json.name("settings").open('{');
     inventory
@@ -198,11 +206,18 @@ final class Details {
     for (String slot : reported.members().keySet()) {
       positions.put(slot, reported.number(slot));
     }
+    Map<String, SlotClient> clients = new HashMap<>();
+    List<String> slots = json.texts("physical_slots");
+    List<String> encoded = json.has("slot_clients") ? json.texts("slot_clients") : List.of();
+    for (int index = 0; index < Math.min(slots.size(), encoded.size()); index++) {
+      clients.put(slots.get(index), SlotClient.parse(encoded.get(index)));
+    }
     return new Inventory.SlotStates(
         positions,
         json.texts("failover_slots"),
         json.texts("invalid_slots"),
-        json.has("slot_limit") ? json.number("slot_limit") : Inventory.FORMER_MAX_SLOTS);
+        json.has("slot_limit") ? json.number("slot_limit") : Inventory.FORMER_MAX_SLOTS,
+        clients);
   }
 
   private static Progress readProgress(JsonObject json) throws MalformedException {

@@ -3,6 +3,7 @@ package org.rale.postgres;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -93,7 +94,8 @@ public record Diagnosis(
               "maintenance: there is no failover",
               "run rale-pg resume to end it"));
     }
-    Map<Problem, String> risks = FailoverRisks.of(state);
+    Map<Problem, String> risks = new LinkedHashMap<>(SlotRisks.ofStalledClients(state));
+    risks.putAll(FailoverRisks.of(state));
     problems.addAll(risks.keySet());
     List<Problem> accepted =
         problems.stream()

@@ -45,11 +45,16 @@ public record Inventory(
    *     copies that would survive its promotion
    * @param invalid the slots with that option that PostgreSQL has invalidated
    * @param limit the reporter's {@link #MAX_SLOTS}
+   * @param clients those of the physical slots; empty on a standby, and before release 0.8
    */
   public record SlotStates(
-      Map<String, Long> positions, List<String> failover, List<String> invalid, long limit) {
+      Map<String, Long> positions,
+      List<String> failover,
+      List<String> invalid,
+      long limit,
+      Map<String, SlotClient> clients) {
     public SlotStates(Map<String, Long> positions, List<String> failover, List<String> invalid) {
-      this(positions, failover, invalid, MAX_SLOTS);
+      this(positions, failover, invalid, MAX_SLOTS, Map.of());
     }
 
     public SlotStates {
@@ -59,6 +64,9 @@ public record Inventory(
       failover = valid(failover);
       invalid = valid(invalid);
       limit = Math.max(1, Math.min(MAX_SLOTS, limit));
+      Map<String, SlotClient> known = new TreeMap<>(clients);
+      known.keySet().retainAll(positions.keySet());
+      clients = Collections.unmodifiableMap(known);
     }
   }
 
@@ -93,6 +101,13 @@ public record Inventory(
     return slotStates == null
         ? Text.UNKNOWN
         : slotStates.positions().getOrDefault(slot, Text.UNKNOWN);
+  }
+
+  /** Returns one of {@link SlotStates#clients}; its state is unknown if it is not reported. */
+  public SlotClient client(String slot) {
+    return slotStates == null
+        ? SlotClient.UNKNOWN
+        : slotStates.clients().getOrDefault(slot, SlotClient.UNKNOWN);
   }
 
   /** Returns {@link SlotStates#failover}; empty if that is not reported. */

@@ -105,8 +105,12 @@ public enum ProblemCode {
   UNKNOWN_WAL_RECEIVER,
   /** A setting can lose commits. */
   DURABILITY_RISK,
-  /** An unused replication slot retains WAL. */
+  /**
+   * An unused replication slot retains WAL, or a slot approaches {@code max_slot_wal_keep_size}.
+   */
   SLOT_RETAINS_WAL,
+  /** The client of a physical slot was following the primary, and no longer makes progress. */
+  SLOT_STALLED,
   /** An unused replication slot on a standby has an xmin. */
   SLOT_HOLDS_BACK_VACUUM,
   /** {@code max_replication_slots} is too low. */
@@ -309,6 +313,7 @@ public enum ProblemCode {
           COLLATION_CHANGED,
           HOOK_FAILED,
           VIRTUAL_ADDRESS_MISSING,
+          SLOT_STALLED,
           SLOT_LOST,
           STORE_TOO_FEW_VOTERS,
           STANDBY_DELAYS_COMMITS,

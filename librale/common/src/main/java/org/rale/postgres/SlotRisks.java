@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/** Judges the replication slots of other clients by the copies that the standbys report. */
+/** Judges the replication slots of other clients by what the primary and the standbys report. */
 public final class SlotRisks {
   private static final String HOW_TO_SYNCHRONIZE =
       "let its client consume changes until PostgreSQL has synchronized it, and keep slot_size"
@@ -42,6 +42,32 @@ public final class SlotRisks {
         .filter(each -> ofSwitchover(primary, each).isEmpty())
         .map(Member::name)
         .toList();
+  }
+
+  /** Returns a warning for each stalled client, with the entry that accepts only that one. */
+  static Map<Problem, String> ofStalledClients(ClusterState state) {
+    Map<Problem, String> warnings = new LinkedHashMap<>();
+    SlotClient.of(state)
+        .forEach(
+            (slot, client) -> {
+              if (client.state() == SlotClient.State.STALLED) {
+                String entry = ProblemCode.SLOT_STALLED.word() + ":" + slot;
+                String message =
+                    "the client of the slot %s has made no progress for at least %d minutes"
+                        .formatted(slot, SlotClient.PATIENCE.toMinutes());
+                String remedy =
+                    "see the client's log or, if the client is gone for good, run select pg_drop_replication_slot('%s')"
+                        .formatted(slot);
+                warnings.put(
+                    Problem.of(
+                            ProblemCode.SLOT_STALLED,
+                            message,
+                            remedy + Diagnosis.howToAccept(entry))
+                        .about(state.holder()),
+                    entry);
+              }
+            });
+    return warnings;
   }
 
   /** Returns the risk for each slot that has one. */

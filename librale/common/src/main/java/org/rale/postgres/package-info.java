@@ -20,7 +20,8 @@
  *       {@code progress} with {@code task}, {@code done} and {@code total}, and {@code inventory}
  *       with {@code postgres}, {@code physical_slots}, {@code logical_slots} and {@code settings}.
  *       Release 0.6 adds {@code slot_positions}, {@code failover_slots} and {@code invalid_slots}
- *       to that
+ *       to that. Release 0.8 adds {@code slot_clients}: the state and the lag for each of {@code
+ *       physical_slots}, in the same order
  *   <li>{@code detail/switchover-refusal}: those of a problem: {@code code}, {@code severity},
  *       {@code message} (up to 1,200 characters) and {@code hint} (600)
  *   <li>{@code detail/request}: {@code message}, and {@code outcome}: {@code done}, {@code

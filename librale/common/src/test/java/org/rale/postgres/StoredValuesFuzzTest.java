@@ -29,6 +29,7 @@ final class StoredValuesFuzzTest {
       {"version":1,"state":"leader/primary","unarchived_seconds":9,"failover_seconds":10,\
       "progress":{"task":"restore","done":1,"total":2},"inventory":{"postgres":170002,\
       "physical_slots":["p"],"logical_slots":["l"],"slot_positions":{"p":5,"l":6},\
+      "slot_clients":["stalled 85"],\
       "failover_slots":["l"],"invalid_slots":[],"settings":{"ttl":"10","maximum_lag":"1"}},\
       "warnings":[{"code":"task_failed","severity":"warning","message":"m","hint":"h"}]}\
       """;

@@ -21,6 +21,7 @@ import org.rale.postgres.Member;
 import org.rale.postgres.NearMisses;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
+import org.rale.postgres.SlotClient;
 import org.rale.raled.io.CachedValue;
 import org.rale.raled.postgres.PostgresCluster;
 import org.rale.raled.postgres.PostgresCluster.Agent;
@@ -55,7 +56,10 @@ final class PostgresSnapshots {
     LAST_BACKUP_TIMESTAMP_SECONDS("When the last backup ended, in seconds since 1970."),
     STANDBY_STREAMING("1 if a server other than the primary streams WAL."),
     STANDBY_LAG_BYTES("The WAL that a standby has not replayed."),
-    STANDBY_LAG_SECONDS("How long a standby has been behind the primary.");
+    STANDBY_LAG_SECONDS("How long a standby has been behind the primary."),
+    SLOT_STREAMING(
+        "1 if another client streams WAL through its physical slot, and is not stalled."),
+    SLOT_LAG_BYTES("The WAL that the client of a physical slot has not received.");
 
     private final String help;
 
@@ -205,6 +209,8 @@ final class PostgresSnapshots {
       number(Gauge.UNARCHIVED_WAL_AGE_SECONDS, labels, cluster.diagnosis().unarchivedSeconds());
       if (cluster.agent() == Agent.RALE_PG) {
         number(Gauge.SERVERS_MISSING, labels, cluster.missing().size());
+        SlotClient.of(cluster.state())
+            .forEach((name, client) -> slot(client, labels.add("slot", name)));
         for (Member member : cluster.state().members()) {
           Optional.ofNullable(member.agent().nearMisses())
               .ifPresent(
@@ -230,6 +236,17 @@ final class PostgresSnapshots {
           number(Gauge.STANDBY_LAG_SECONDS, standby, server.lagSeconds());
         }
       }
+    }
+
+    private void slot(SlotClient client, Labels labels) {
+      SlotClient.State state = client.state();
+      if (state != SlotClient.State.UNKNOWN) {
+        flag(
+            Gauge.SLOT_STREAMING,
+            labels,
+            state == SlotClient.State.STREAMING || state == SlotClient.State.BACKUP);
+      }
+      number(Gauge.SLOT_LAG_BYTES, labels, client.lagBytes());
     }
 
     private void problems(Diagnosis diagnosis, Labels cluster) {

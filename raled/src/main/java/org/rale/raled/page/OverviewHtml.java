@@ -5,6 +5,7 @@ import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.stream.Collectors;
 import org.rale.diagnosis.Cluster;
 import org.rale.diagnosis.ExaminedNode;
@@ -12,6 +13,7 @@ import org.rale.postgres.Age;
 import org.rale.postgres.Cause;
 import org.rale.postgres.Phrases;
 import org.rale.postgres.ServerSummary;
+import org.rale.postgres.SlotClient;
 import org.rale.postgres.StoreNodes;
 import org.rale.raled.page.Finding.Level;
 import org.rale.raled.postgres.PostgresCluster;
@@ -301,6 +303,7 @@ final class OverviewHtml {
       summary(cluster);
       html.add("</summary>");
       servers(cluster);
+      slots(SlotClient.of(cluster.state()));
       if (cluster.diagnosis().lastBackup() != 0) {
         html.add(
             "<p class=\"note\">Backups are enabled, and {}.</p>",
@@ -401,6 +404,26 @@ final class OverviewHtml {
     if (more > 0) {
       html.add("<p class=\"note\">And {} more.</p>", more);
     }
+  }
+
+  private void slots(Map<String, SlotClient> clients) {
+    if (clients.isEmpty() || html.length() > MAX_CHARS) {
+      return;
+    }
+    html.add(
+        "<table><thead><tr><th scope=\"col\">Slot</th><th scope=\"col\">State</th>"
+            + "<th scope=\"col\" class=\"number\">Behind</th></tr></thead><tbody>\n");
+    clients.forEach(
+        (slot, client) -> {
+          html.add(
+              "<tr><th scope=\"row\">{}</th><td class=\"{}\">{}</td>",
+              slot,
+              client.needsAttention() ? "wrong" : "",
+              client.state().word());
+          number(client.lagBytes() < 0 ? "–" : Phrases.bytes(client.lagBytes()));
+          html.add("</tr>\n");
+        });
+    html.add("</tbody></table>");
   }
 
   private static String state(Server server, String chosen) {

@@ -76,6 +76,16 @@ class ExpositionTest {
   }
 
   @Test
+  void slotsOfOtherClientsHaveSeries() throws Exception {
+    table.reportingSlots();
+    assertThat(postgres(true))
+        .contains(
+            "slot_streaming{slot=\"barman\"} 1.0",
+            "slot_streaming{slot=\"far\"} 0.0",
+            "slot_lag_bytes{slot=\"far\"} 2048.0");
+  }
+
+  @Test
   void exportsNodeMetricsUnderTheirNames() {
     assertThat(write(null))
         .contains(
@@ -118,7 +128,7 @@ class ExpositionTest {
 
   @Test
   void documentationListsExactlyTheExportedRaleMetrics() throws Exception {
-    table.reporting(Problem.of(ProblemCode.ARCHIVE_LAGGING, "slow"));
+    table.reportingSlots();
     table.put("pg/main/last-backup", "1600000000");
     Set<String> own =
         series().stream()

@@ -76,6 +76,14 @@ class OverviewHtmlTest {
   }
 
   @Test
+  void slotsHaveATableOnlyIfThereAreAny() throws Exception {
+    FakeTable table = new FakeTable().healthy();
+    assertThat(render(List.of(table.cluster()), "a")).doesNotContain("Slot");
+    assertThat(render(List.of(table.reportingSlots().cluster()), "a"))
+        .contains("far</th><td class=\"wrong\">stalled</td><td class=\"number\">2.0 kB");
+  }
+
+  @Test
   void untrustedTextIsEscaped() {
     String html = render(List.of(cluster(EVIL, 2)), EVIL);
     assertThat(html)

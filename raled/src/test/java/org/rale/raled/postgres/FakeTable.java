@@ -56,6 +56,21 @@ public final class FakeTable {
             .field("hint", "")
             .close('}')
             .end();
+    return reporting(details);
+  }
+
+  /** Like {@link #reporting(Problem)}, for a primary with the slots of two other clients. */
+  public FakeTable reportingSlots() throws Exception {
+    return reporting(
+        """
+        {"version":1,"state":"primary","warnings":[],"unarchived_seconds":42,"freezes":13,\
+        "challenges":3,"last_near_miss":1,"inventory":{"postgres":180000,\
+        "physical_slots":["barman","far"],"logical_slots":[],"slot_positions":{"barman":1,"far":1},\
+        "failover_slots":[],"invalid_slots":[],"slot_clients":["streaming 0","stalled 2048"]}}\
+        """);
+  }
+
+  private FakeTable reporting(String details) throws Exception {
     List<TxnOp> puts =
         List.of(
             new TxnOp.Put(

@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +26,7 @@ import org.rale.postgres.Phrases;
 import org.rale.postgres.PrimaryChange;
 import org.rale.postgres.Progress;
 import org.rale.postgres.ServerSummary;
+import org.rale.postgres.SlotClient;
 import org.rale.postgres.StoreNodes;
 import org.rale.postgres.Successors;
 import org.rale.ralectrl.output.Columns;
@@ -34,6 +36,7 @@ record ListOutput(Screen screen, String cluster, StoreNodes store, Instant now) 
   private static final List<String> HEADER =
       List.of("Server", "Address", "Role", "State", "Version", "Timeline", "Lag");
   private static final int NUMBERS = 3;
+  private static final List<String> SLOT_HEADER = List.of("Slot", "State", "Lag");
 
   private static final Duration RECENT = Duration.ofDays(7);
 
@@ -59,6 +62,7 @@ record ListOutput(Screen screen, String cluster, StoreNodes store, Instant now) 
         "Cluster " + cluster + " " + verdict(state, diagnosis, causes));
     screen.skipLine();
     servers(state, causes);
+    slots(SlotClient.of(state));
     screen.skipLine();
     voters();
     screen.entry(Color.NONE, "Backups", backups(diagnosis));
@@ -156,7 +160,25 @@ record ListOutput(Screen screen, String cluster, StoreNodes store, Instant now) 
     if (columns(rows).row(HEADER).length() > Screen.WIDTH) {
       rows.replaceAll(ListOutput::withoutAddress);
     }
-    Columns columns = columns(rows);
+    table(rows, columns(rows));
+  }
+
+  private void slots(Map<String, SlotClient> clients) {
+    if (clients.isEmpty()) {
+      return;
+    }
+    List<Row> rows = new ArrayList<>(List.of(new Row(SLOT_HEADER, Color.BOLD)));
+    clients.forEach(
+        (slot, client) ->
+            rows.add(
+                new Row(
+                    List.of(slot, client.state().word(), lag(client.lagBytes())),
+                    client.needsAttention() ? Color.YELLOW : Color.NONE)));
+    screen.skipLine();
+    table(rows, Columns.fitting(SLOT_HEADER, rows.stream().map(Row::cells).toList(), 1));
+  }
+
+  private void table(List<Row> rows, Columns columns) {
     rows.forEach(row -> screen.line(row.color(), columns.row(row.cells()).stripTrailing()));
   }
 
@@ -180,8 +202,12 @@ record ListOutput(Screen screen, String cluster, StoreNodes store, Instant now) 
             summary.state(),
             member.agent().inventory().versionText(),
             member.timeline() > 0 ? Long.toString(member.timeline()) : "",
-            summary.lagBytes() < 0 ? "" : Phrases.bytes(summary.lagBytes())),
+            lag(summary.lagBytes())),
         summary.well() ? Color.NONE : Color.YELLOW);
+  }
+
+  private static String lag(long bytes) {
+    return bytes < 0 ? "" : Phrases.bytes(bytes);
   }
 
   private static String address(@Nullable Address address) {

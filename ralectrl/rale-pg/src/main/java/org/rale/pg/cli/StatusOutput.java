@@ -18,6 +18,7 @@ import org.rale.postgres.Member;
 import org.rale.postgres.Position;
 import org.rale.postgres.Problem;
 import org.rale.postgres.Progress;
+import org.rale.postgres.SlotClient;
 import org.rale.postgres.Successors;
 import org.rale.postgres.Text;
 import org.rale.postgres.Traits;
@@ -201,12 +202,28 @@ record StatusOutput(
                   .close('}'));
       json.close(']');
     }
+    addSlots(json);
     if (!check.diagnosis().accepted().isEmpty()) {
       json.strings(
           "accepted_warnings",
           check.diagnosis().accepted().stream().map(Problem::summary).toList());
     }
     return check.addDiagnosis(json).end() + "\n";
+  }
+
+  private void addSlots(JsonLine json) {
+    Map<String, SlotClient> clients = SlotClient.of(state);
+    if (!clients.isEmpty()) {
+      json.name("slots").open('[');
+      clients.forEach(
+          (slot, client) ->
+              json.open('{')
+                  .field("slot", slot)
+                  .field("state", client.state().word())
+                  .fieldOrNull("lag_bytes", client.lagBytes())
+                  .close('}'));
+      json.close(']');
+    }
   }
 
   private CheckOutput check() {

@@ -22,7 +22,10 @@ record AcceptedWarnings(Set<String> entries, List<String> unknown) {
 
   /** The codes that can be followed by the name of one slot or setting. */
   private static final List<String> WITH_NAME =
-      List.of(ProblemCode.SLOT_LOST_AT_FAILOVER.word(), ProblemCode.AGENT_SETTING_DIFFERS.word());
+      List.of(
+          ProblemCode.SLOT_STALLED.word(),
+          ProblemCode.SLOT_LOST_AT_FAILOVER.word(),
+          ProblemCode.AGENT_SETTING_DIFFERS.word());
 
   private static final List<String> CODES =
       Stream.of(ProblemCode.values())
@@ -53,8 +56,8 @@ record AcceptedWarnings(Set<String> entries, List<String> unknown) {
       }
       if (parts.length == 2 && !(WITH_NAME.contains(parts[0]) && parts[1].matches("\\w{1,63}"))) {
         throw new BadValueException(
-            "Only %s take the name of a slot or setting."
-                .formatted(String.join(" and ", WITH_NAME)));
+            "Only these codes take the name of a slot or setting: %s."
+                .formatted(String.join(", ", WITH_NAME)));
       }
       entries.add(entry);
     }

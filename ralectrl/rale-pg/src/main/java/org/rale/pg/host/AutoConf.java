@@ -30,6 +30,12 @@ public final class AutoConf {
   /** Lists the physical slots of other clients that have been on both a primary and a standby. */
   public static final String COPIED_SLOTS = "rale.copied_slots";
 
+  /** Lists the physical slots whose clients have been seen to follow a primary. */
+  public static final String FOLLOWING_SLOTS = "rale.following_slots";
+
+  /** Lists those of {@link #FOLLOWING_SLOTS} whose clients no longer make progress. */
+  public static final String STALLED_SLOTS = "rale.stalled_slots";
+
   private static final Pattern NAME_END = Pattern.compile("[ \\t=']");
 
   private final Path file;
@@ -170,6 +176,14 @@ public final class AutoConf {
   /** Returns {@link #COPIED_SLOTS}. On a standby these are copies, and on a primary originals. */
   public List<String> copiedSlots() {
     return names(COPIED_SLOTS, "[a-z0-9_]+");
+  }
+
+  public List<String> followingSlots() {
+    return names(FOLLOWING_SLOTS, "[a-z0-9_]+");
+  }
+
+  public List<String> stalledSlots() {
+    return names(STALLED_SLOTS, "[a-z0-9_]+");
   }
 
   private List<String> names(String setting, String pattern) {

@@ -96,6 +96,26 @@ class ListOutputTest {
   }
 
   @Test
+  void slotsOfOtherClientsFollowTheServers() throws IOException {
+    String slots =
+        """
+        "physical_slots":["barman","far"],"slot_positions":{"barman":1,"far":1},\
+        "failover_slots":[],"invalid_slots":[],"slot_clients":["streaming 0","stalled 2048"]\
+        """;
+
+    assertThat(list(recorded("healthy").replace("\"physical_slots\":[]", slots)))
+        .contains("needs attention", "slot_stalled:far")
+        .contains(
+            """
+
+            Slot    State         Lag
+            barman  streaming     0 B
+            far     stalled    2.0 kB
+
+            """);
+  }
+
+  @Test
   void halfFinishedReplacementIsOneCauseWithTheCommandsThatFinishIt() {
     StoreNodes store =
         new StoreNodes(

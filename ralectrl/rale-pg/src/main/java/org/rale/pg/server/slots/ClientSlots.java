@@ -1,6 +1,7 @@
 package org.rale.pg.server.slots;
 
 import java.io.IOException;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -11,11 +12,13 @@ import java.util.stream.Stream;
 import org.rale.pg.config.SlotLimits;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
+import org.rale.pg.server.session.SqlSession;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Inventory;
 import org.rale.postgres.Member;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
+import org.rale.postgres.SlotClient;
 import org.rale.postgres.Text;
 
 /** The replication slots that one server has for other clients than rale-pg, at one moment. */
@@ -38,7 +41,7 @@ public final class ClientSlots {
   }
 
   /** Returns an inventory with the slots and the version, but without settings. */
-  Inventory inventory() {
+  Inventory inventory(Map<String, SlotClient> clients) {
     Map<String, Long> positions = new TreeMap<>();
     List<String> logical = new ArrayList<>();
     List<String> failover = new ArrayList<>();
@@ -64,7 +67,17 @@ public final class ClientSlots {
         List.copyOf(positions.keySet()),
         logical,
         Map.of(),
-        new Inventory.SlotStates(positions, failover, invalid));
+        new Inventory.SlotStates(positions, failover, invalid, Inventory.MAX_SLOTS, clients));
+  }
+
+  /** Asks a primary how far the clients of the physical slots have come. */
+  List<ClientProgress.Sample> samples(SqlSession session) throws SQLException {
+    List<String> names = inventory(Map.of()).physicalSlots();
+    return names.isEmpty()
+        ? List.of()
+        : ClientProgress.Sample.list(session).stream()
+            .filter(sample -> names.contains(sample.name()))
+            .toList();
   }
 
   /**
@@ -167,6 +180,18 @@ public final class ClientSlots {
                 ProblemCode.SLOT_LOST,
                 "PostgreSQL has invalidated the slot " + name + ", so its client cannot continue",
                 drop + ", create it again if it is needed, and resynchronize its client"));
+      } else if (primary && approachesLimit(row)) {
+        warnings.put(
+            name + " limit",
+            Problem.of(
+                ProblemCode.SLOT_RETAINS_WAL,
+                "the slot %s %s %s of WAL, and max_slot_wal_keep_size lets PostgreSQL invalidate it beyond %s"
+                    .formatted(
+                        name,
+                        row.active() ? "retains" : "is unused and retains",
+                        retained(row),
+                        Text.size(limit())),
+                "let its client catch up, raise max_slot_wal_keep_size, or " + drop));
       } else if (primary && retainsExtraWal(row)) {
         warnings.put(
             name,
@@ -210,6 +235,22 @@ public final class ClientSlots {
     return !row.active()
         && row.restart() > 0
         && facts.walEnd() - row.restart() > facts.keepBytes() + facts.maxWalBytes();
+  }
+
+  /**
+   * Returns whether a physical slot has used half of its limit. Even a client that keeps up can
+   * retain a whole segment.
+   */
+  private boolean approachesLimit(SlotRow row) {
+    return row.physical()
+        && row.restart() > 0
+        && !facts.unlimited()
+        && facts.walEnd() - row.restart() > Math.max(limit() / 2, facts.segmentBytes());
+  }
+
+  /** PostgreSQL invalidates no slot whose WAL it keeps for wal_keep_size. */
+  private long limit() {
+    return Math.max(facts.slotKeepBytes(), facts.keepBytes());
   }
 
   private String retained(SlotRow row) {

@@ -59,6 +59,7 @@ public final class Slots {
   private List<Object> circumstances = List.of();
   private Set<String> own = Set.of();
   private KeptSlots kept = KeptSlots.NONE;
+  private ClientProgress progress = new ClientProgress(List.of(), List.of());
   private boolean synchronizing;
 
   /** Whether logical slots are to survive a failover. */
@@ -106,7 +107,7 @@ public final class Slots {
   public Inventory inventory(SqlSession session, boolean primary) throws SQLException {
     return new ClientSlots(
             host, primary, SlotFacts.read(session), SlotRow.list(session, host.version()), own)
-        .inventory();
+        .inventory(progress.clients());
   }
 
   /**
@@ -177,6 +178,9 @@ public final class Slots {
   /** Starts from the data directory, so that a primary's first report names its slots. */
   public void forget() {
     own = new TreeSet<>(host.data().autoConf().ownSlots());
+    progress =
+        new ClientProgress(
+            host.data().autoConf().followingSlots(), host.data().autoConf().stalledSlots());
     Path directory = host.data().file("pg_replslot");
     kept =
         new KeptSlots(
@@ -230,6 +234,13 @@ public final class Slots {
     register(wanted, rows);
     Inventory originals = originals(report, cluster);
     ClientSlots clients = new ClientSlots(host, primary, facts, rows, own);
+    if (primary) {
+      progress.update(clients.samples(session), clients.ofServers(cluster), Uptime.now());
+    } else {
+      progress.inherit(originals);
+    }
+    record(AutoConf.FOLLOWING_SLOTS, progress.following());
+    record(AutoConf.STALLED_SLOTS, progress.stalled());
     Set<String> copied = clients.copied(originals, cluster);
     List<String> missing = clients.missing(originals, cluster);
     copied.addAll(missing);
