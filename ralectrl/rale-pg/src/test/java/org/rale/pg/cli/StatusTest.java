@@ -37,6 +37,24 @@ class StatusTest {
   }
 
   @Test
+  void jsonHasTheSlotsOfOtherClients() {
+    String report =
+        """
+        detail/node/pg1={"version":1,"state":"any","warnings":[],"inventory":{"postgres":180000,\
+        "physical_slots":["far","new"],"logical_slots":[],"slot_positions":{"far":1,"new":0},\
+        "failover_slots":[],"invalid_slots":[],"slot_clients":["streaming 7","unused -1"]}}\
+        """;
+
+    assertThat(
+            new StatusOutput("main", States.healthy(report), Map.of(), Map.of(), Map.of()).json())
+        .contains(
+            """
+            "slots":[{"slot":"far","state":"streaming","lag_bytes":7},\
+            {"slot":"new","state":"unused","lag_bytes":null}]\
+            """);
+  }
+
+  @Test
   void textAndJsonOutputFormatsAreStable() {
     StatusOutput status =
         new StatusOutput(
