@@ -30,6 +30,14 @@ public record Configuration(
   /** An expression that changes with each reload. */
   public static final String LOADED_AT = "extract(epoch from pg_conf_load_time())";
 
+  /**
+   * A condition on pg_file_settings: the line has an error. Two settings name an object that only
+   * the application's database needs to have, so the agent's session can't judge them.
+   */
+  public static final String HAS_ERROR =
+      "(error is not null and lower(concat(name)) not in ('default_table_access_method',"
+          + " 'default_text_search_config'))";
+
   private static final String FACTS =
       """
       select %s as loaded_at,

@@ -29,7 +29,7 @@ record SharedEffect(
       """
       select distinct lower(name) from pg_file_settings
         where lower(name) = any (%s)
-          and (error is not null or not (select bool_or(applied) from pg_file_settings))
+          and (%s or not (select bool_or(applied) from pg_file_settings))
           and lower(name) not in (select lower(name) from pg_settings where context = 'postmaster')
       """;
 
@@ -57,7 +57,7 @@ record SharedEffect(
             .collect(Collectors.joining(",", "array[", "]::text[]"));
     return new SharedEffect(
         Configuration.read(session).pendingRestart(),
-        column(session, REJECTED.formatted(array)),
+        column(session, REJECTED.formatted(array, Configuration.HAS_ERROR)),
         column(session, OVERRIDES.formatted(array)),
         byName(column(session, FOR_ALL_ROLES)));
   }

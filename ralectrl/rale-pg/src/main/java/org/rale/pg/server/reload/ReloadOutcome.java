@@ -37,10 +37,11 @@ public record ReloadOutcome(List<String> errors, List<String> notes) {
       select sourcefile, sourceline, name, error,
           lower(name) in (select lower(name) from pg_settings where context = 'postmaster')
             as needs_restart
-        from pg_file_settings where error is not null
+        from pg_file_settings where %s
       union all select current_setting('hba_file'), line_number, null, error, false
         from pg_hba_file_rules where error is not null
-      """;
+      """
+          .formatted(Configuration.HAS_ERROR);
 
   private static final String IDENT_ERRORS =
       """
