@@ -314,6 +314,7 @@ public enum ProblemCode {
           HOOK_FAILED,
           VIRTUAL_ADDRESS_MISSING,
           SLOT_STALLED,
+          SLOT_RETAINS_WAL,
           SLOT_LOST,
           STORE_TOO_FEW_VOTERS,
           STANDBY_DELAYS_COMMITS,
