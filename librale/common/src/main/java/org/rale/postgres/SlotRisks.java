@@ -56,7 +56,7 @@ public final class SlotRisks {
                     "the client of the slot %s has made no progress for at least %d minutes"
                         .formatted(slot, SlotClient.PATIENCE.toMinutes());
                 String remedy =
-                    "see the client's log or, if the client is gone for good, run select pg_drop_replication_slot('%s')"
+                    "see the client's log or, if the client will not return, run select pg_drop_replication_slot('%s')"
                         .formatted(slot);
                 warnings.put(
                     Problem.of(
