@@ -75,6 +75,8 @@ final class CopyCommandsJobIT {
     return copy.tools()
         .run(
             copy.tools()
-                .process(List.of("sh", "-fc", "unset PGUSER; exec env PGUSER=postgres " + line)));
+                .process(
+                    List.of(
+                        "sh", "-fc", "unset PGUSER PGOPTIONS; exec env PGUSER=postgres " + line)));
   }
 }

@@ -433,7 +433,7 @@ public final class TestServer {
   /** Returns the first column of the result. */
   public List<String> sql(String statement) throws SQLException {
     try (SqlSession session = session()) {
-      session.query("set lock_timeout = 0; set search_path = public");
+      session.query("set lock_timeout = 0; set search_path = public; reset work_mem");
       return session.query(statement).stream().map(row -> row.text()).toList();
     }
   }

@@ -211,7 +211,7 @@ final class Life {
     List<Path> before = segments();
     try (PrivateServer server = PrivateServer.start(tools, copy, copy, settings)) {
       server.awaitReady(segment -> {});
-      server.query("insert into ledger (word) values ('stray')");
+      server.query("insert into public.ledger (word) values ('stray')");
       server.stop();
     }
     Disk.delete(copy);

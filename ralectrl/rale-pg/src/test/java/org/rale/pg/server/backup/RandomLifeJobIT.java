@@ -266,7 +266,7 @@ final class RandomLifeJobIT {
         PrivateServer.start(
             tools, database, database, List.of("archive_mode=on", "shared_buffers=8MB"))) {
       opened.awaitReady(segment -> {});
-      List<String> contents = opened.query(CONTENTS);
+      List<String> contents = opened.query("set search_path = public; " + CONTENTS);
       opened.stop();
       return contents;
     }

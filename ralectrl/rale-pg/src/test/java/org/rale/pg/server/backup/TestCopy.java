@@ -48,8 +48,10 @@ public record TestCopy(Tools tools, Path directory) implements AutoCloseable {
   }
 
   List<String> sql(String statement) throws Exception {
+    // A user's session has none of the agent's settings.
     return tools.require(
-        tools.client("psql", "-XqAt", "--dbname=postgres", "--command=" + statement));
+        tools.client(
+            "psql", "-XqAt", "--dbname=dbname=postgres options=''", "--command=" + statement));
   }
 
   @Override

@@ -435,7 +435,7 @@ final class RewindJobIT {
             data,
             List.of("restore_command=false", "hot_standby=off", "shared_buffers=8MB"))) {
       postgres.awaitReady(segment -> {});
-      postgres.query(statement);
+      postgres.query("set search_path = public; " + statement);
       postgres.stop();
     }
   }
