@@ -32,8 +32,8 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
 /**
- * Which package of librale and rale-common may use which, and what each may use of the JDK and of libraries.
- * docs/ARCHITECTURE.md says why. A new package needs a row in {@link #LAYERS}.
+ * Which package of librale and rale-common may use which, and what each may use of the JDK and of
+ * libraries. docs/ARCHITECTURE.md says why. A new package needs a row in {@link #LAYERS}.
  */
 @AnalyzeClasses(packages = "org.rale", importOptions = ImportOption.DoNotIncludeTests.class)
 final class ArchitectureTest {
