@@ -129,9 +129,12 @@ discard() {
 
 main_pid() { at "$1" systemctl show --value -p MainPID "$2"; }
 
-# logged MACHINE COMMAND...: runs it there, keeps its output in $work/output.MACHINE, and shows that if it fails.
+# logged MACHINE COMMAND...: runs it there, keeps its output in $work/output.MACHINE and $record, and shows that if it fails.
 logged() {
-  at "$@" </dev/null >"$work/output.$1" 2>&1 || { tail -n 40 "$work/output.$1" >&2; fail "on $1: ${*:2}"; }
+  local code=0
+  at "$@" </dev/null >"$work/output.$1" 2>&1 || code=$?
+  printf '%s# %s\n%s\n(exit code %d)\n\n' "$1" "${*:2}" "$(<"$work/output.$1")" $code >>"$record"
+  ((code == 0)) || { tail -n 40 "$work/output.$1" >&2; fail "on $1: ${*:2}"; }
 }
 said() { grep -q -e "$2" "$work/output.$1" || { tail -n 40 "$work/output.$1" >&2; fail "the output on $1 lacks \"$2\""; }; }
 apt_get() { logged "$1" apt-get -q -y "${@:2}"; }
