@@ -35,6 +35,14 @@ public record Summary(Settings settings, ClusterState state, Origin origin) {
       serve stale reads for a moment; see FAILOVER.md.
       """;
 
+  private static final String PAUSES =
+      """
+
+      If the primary's machine pauses for one second, as a virtual machine can during a snapshot or a
+      live migration, a standby replaces the primary. To allow longer pauses, set pause_tolerance in
+      rale-pg.conf on every server, and run rale-pg reload --all. PRODUCTION.md has the full checklist.
+      """;
+
   private boolean isPrimary() {
     return state.holder().equals(settings.node());
   }
@@ -71,6 +79,9 @@ public record Summary(Settings settings, ClusterState state, Origin origin) {
             ? GUARANTEE
             : "The guarantees depend on synchronous_mode and failover of all servers: see"
                 + " POSTGRESQL.md.\n");
+    if (policy.fast() && policy.pauseToleranceMs() == Policy.SHORTEST_TOLERANCE_MS) {
+      text.append(PAUSES);
+    }
     text.append("\nThis server's postgresql.conf and pg_hba.conf are in ");
     text.append(settings.dataDirectory()).append(".\n");
     return text

@@ -1,0 +1,40 @@
+package org.rale.pg.setup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.rale.pg.config.Settings;
+import org.rale.pg.config.SettingsFile;
+import org.rale.postgres.ClusterState;
+import org.rale.ralectrl.output.Failure;
+
+class SummaryTest {
+  private static String summary(Map<String, String> changes) throws Failure {
+    Map<String, String> values = new HashMap<>();
+    values.put("node", "pg1");
+    values.put("data_directory", "/srv/data");
+    values.put("synchronous_mode", "on");
+    values.put("failover", "fast");
+    values.putAll(changes);
+    Settings settings = Settings.of(SettingsFile.of(Path.of("rale-pg.conf"), values));
+    return new Summary(settings, ClusterState.EMPTY, Summary.Origin.EXISTING).text();
+  }
+
+  @Test
+  void fastFailoverComesWithAdviceOnPauses() throws Failure {
+    for (String mode : new String[] {"on", "strict"}) {
+      assertThat(summary(Map.of("synchronous_mode", mode)))
+          .contains("pauses for one second", "pause_tolerance", "PRODUCTION.md");
+    }
+    assertThat(Path.of("../../docs/PRODUCTION.md")).content().contains("pause_tolerance");
+  }
+
+  @Test
+  void serverThatToleratesPausesGetsNoSuchAdvice() throws Failure {
+    assertThat(summary(Map.of("pause_tolerance", "5s"))).doesNotContain("pauses for one second");
+    assertThat(summary(Map.of("failover", "lease"))).doesNotContain("pauses for one second");
+  }
+}
