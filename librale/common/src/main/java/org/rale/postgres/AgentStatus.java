@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param unarchivedSeconds for how long the oldest completed WAL segment has waited for the
  *     archiver; {@link Text#UNKNOWN} unless this is a primary that archives
  * @param nearMisses null before release 0.7
+ * @param site null before release 0.8
  */
 public record AgentStatus(
     String state,
@@ -28,7 +29,8 @@ public record AgentStatus(
     long failoverSeconds,
     Inventory inventory,
     long unarchivedSeconds,
-    @Nullable NearMisses nearMisses) {
+    @Nullable NearMisses nearMisses,
+    @Nullable SiteStatus site) {
   static final int MAX_WARNINGS = 9;
 
   public AgentStatus {
@@ -62,7 +64,7 @@ public record AgentStatus(
       @Nullable Progress progress,
       long failoverSeconds,
       Inventory inventory) {
-    this(state, problem, warnings, progress, failoverSeconds, inventory, Text.UNKNOWN, null);
+    this(state, problem, warnings, progress, failoverSeconds, inventory, Text.UNKNOWN, null, null);
   }
 
   public AgentStatus(String state, @Nullable Problem problem, List<Problem> warnings) {

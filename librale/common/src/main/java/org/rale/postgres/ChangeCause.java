@@ -30,6 +30,12 @@ public record ChangeCause(Code code, String message) {
     RESTART,
     /** No standby could confirm commits. */
     STANDBY_UNAVAILABLE,
+    /** The primary was stopped, because its site is to follow the other one. */
+    SITE_DEMOTED,
+    /** The site was promoted with all WAL of the other one. */
+    SITE_PROMOTED,
+    /** The site was promoted without that proof. */
+    SITE_FORCED,
     /** A code of a later release, or a cause of an earlier one that has no code. */
     UNKNOWN;
 
@@ -49,6 +55,15 @@ public record ChangeCause(Code code, String message) {
       new ChangeCause(
           Code.DATABASE_ADOPTED, "adoption of this server's data in place of the former database");
 
+  public static final ChangeCause SITE_DEMOTED =
+      new ChangeCause(Code.SITE_DEMOTED, "demotion of this site");
+
+  public static final ChangeCause SITE_PROMOTED =
+      new ChangeCause(Code.SITE_PROMOTED, "planned switch from the other site");
+
+  public static final ChangeCause SITE_FORCED =
+      new ChangeCause(Code.SITE_FORCED, "promotion of this site, forced by an administrator");
+
   static ChangeCause parse(String code, String message) {
     ChangeCause legacy = LegacyMessages.cause(message);
     return new ChangeCause(Text.constant(code, legacy.code), legacy.message);
@@ -56,7 +71,11 @@ public record ChangeCause(Code code, String message) {
 
   /** Returns whether it is known that no failure was involved. */
   public boolean isPlanned() {
-    return code == Code.FIRST_START || code == Code.SWITCHOVER || replacesDatabase();
+    return code == Code.FIRST_START
+        || code == Code.SWITCHOVER
+        || code == Code.SITE_DEMOTED
+        || code == Code.SITE_PROMOTED
+        || replacesDatabase();
   }
 
   /** Returns whether an administrator brought it about, as by a switchover or a reboot. */
@@ -65,6 +84,10 @@ public record ChangeCause(Code code, String message) {
         || code == Code.AGENT_STOPPED
         || code == Code.RESTART
         || code == Code.CUTOVER_CANCELED;
+  }
+
+  public boolean promotesSite() {
+    return code == Code.SITE_PROMOTED || code == Code.SITE_FORCED;
   }
 
   public boolean replacesDatabase() {

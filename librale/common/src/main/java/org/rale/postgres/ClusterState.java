@@ -43,6 +43,8 @@ public final class ClusterState {
   private final Position position;
   private final Quorum quorum;
   private final long term;
+  private final Site site;
+  private final OtherSite otherSite;
 
   /**
    * @param entries the existing keys, by their names below {@code pg/CLUSTER/}
@@ -69,6 +71,8 @@ public final class ClusterState {
     }
     lock = LockOwner.parse(get(Key.PRIMARY));
     position = position(Key.POSITION);
+    site = Site.parse(get(Key.SITE).value());
+    otherSite = OtherSite.parse(get(Key.OTHER_SITE).value());
     Entry sync = get(Key.SYNC);
     quorum = Quorum.parse(sync.word(1));
     String third = sync.word(2);
@@ -249,6 +253,15 @@ public final class ClusterState {
   /** Returns the target of the requested switchover, which may be "any"; empty if there is none. */
   public String switchoverTarget() {
     return SwitchoverRequest.target(get(Key.SWITCHOVER));
+  }
+
+  /** Returns {@link Site#NONE} if the cluster has never been paired with another. */
+  public Site site() {
+    return site;
+  }
+
+  public OtherSite otherSite() {
+    return otherSite;
   }
 
   public LockOwner lock() {

@@ -25,6 +25,7 @@ final class Details {
   private static final int MAX_MESSAGE_CHARS = 1200;
   private static final int MAX_HINT_CHARS = 600;
   private static final int MAX_STATE_CHARS = 80;
+  private static final int MAX_SILENCE_CHARS = 160;
 
   private interface Reader<T> {
     T read(JsonObject json) throws MalformedException;
@@ -64,6 +65,9 @@ final class Details {
     }
     if (!status.inventory().equals(Inventory.NONE)) {
       write(json.name("inventory").open('{'), status.inventory()).close('}');
+    }
+    if (status.site() != null) {
+      write(json.name("site").open('{'), status.site()).close('}');
     }
     json.name("warnings").open('[');
     for (Problem warning : status.warnings()) {
@@ -127,6 +131,29 @@ final class Details {
     return json.close('}');
   }
 
+  private static JsonLine write(JsonLine json, SiteStatus site) {
+    if (site.equals(SiteStatus.NONE)) {
+      return json;
+    }
+    json.field("marked", site.marked());
+    if (site.lossSeconds() >= 0) {
+      json.field("loss_seconds", site.lossSeconds());
+    }
+    write(json, site.received()).name("remote").open('[');
+    for (SiteStatus.Remote server : site.remote()) {
+      write(json.open('{'), server.position())
+          .field("name", server.name())
+          .field("condition", server.condition().word())
+          .field("silence", Text.printable(server.silence(), MAX_SILENCE_CHARS))
+          .close('}');
+    }
+    return json.close(']');
+  }
+
+  private static JsonLine write(JsonLine json, Position position) {
+    return json.field("timeline", position.timeline()).field("lsn", position.lsn());
+  }
+
   /** Other servers copy a setting, so it is left out rather than truncated or cleaned. */
   private static boolean isExact(String value) {
     return Text.printable(value, MAX_MESSAGE_CHARS).equals(value);
@@ -170,6 +197,7 @@ final class Details {
     Object problem = json.members().get("problem");
     Object progress = json.members().get("progress");
     Object inventory = json.members().get("inventory");
+    Object site = json.members().get("site");
     return new AgentStatus(
         Text.printable(json.text("state"), MAX_STATE_CHARS),
         problem == null ? null : readProblem(JsonObject.of(problem)),
@@ -181,7 +209,35 @@ final class Details {
         json.has("freezes")
             ? new NearMisses(
                 json.number("freezes"), json.number("challenges"), json.number("last_near_miss"))
-            : null);
+            : null,
+        site == null ? null : readSite(JsonObject.of(site)));
+  }
+
+  private static SiteStatus readSite(JsonObject json) throws MalformedException {
+    if (!json.has("marked")) {
+      return SiteStatus.NONE;
+    }
+    List<SiteStatus.Remote> remote = new ArrayList<>();
+    for (Object each : json.list("remote")) {
+      JsonObject server = JsonObject.of(each);
+      if (Text.isName(server.text("name"))) {
+        remote.add(
+            new SiteStatus.Remote(
+                server.text("name"),
+                Text.constant(server.text("condition"), SiteStatus.Condition.UNKNOWN),
+                readPosition(server),
+                Text.printable(server.text("silence"), MAX_SILENCE_CHARS)));
+      }
+    }
+    return new SiteStatus(
+        json.number("marked"),
+        remote,
+        json.has("loss_seconds") ? json.number("loss_seconds") : Text.UNKNOWN,
+        readPosition(json));
+  }
+
+  private static Position readPosition(JsonObject json) throws MalformedException {
+    return new Position(json.number("timeline"), json.number("lsn"));
   }
 
   private static Inventory readInventory(JsonObject json) throws MalformedException {

@@ -67,7 +67,13 @@ public enum Key {
    * While backups are enabled, when the last one ended, in epoch seconds. No decision depends on
    * it. It is 0 after backups were disabled.
    */
-  LAST_BACKUP("last-backup");
+  LAST_BACKUP("last-backup"),
+
+  /** The {@link Site}, once the cluster has been paired with another. */
+  SITE("site"),
+
+  /** The {@link OtherSite}. */
+  OTHER_SITE("other-site");
 
   private final String path;
 

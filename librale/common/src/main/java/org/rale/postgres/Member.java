@@ -94,7 +94,8 @@ public record Member(
       return word;
     }
 
-    static State of(String word) {
+    /** Reverses {@link #word}. */
+    public static State of(String word) {
       for (State state : ALL) {
         if (state.word.equals(word)) {
           return state;

@@ -38,6 +38,12 @@ public enum ProblemCode {
   /** The disk is full, read-only or broken. */
   DISK_FAILING(Severity.CRITICAL),
 
+  // Two sites.
+  /** The other site was promoted after this one, which therefore elects no primary. */
+  SITE_SUPERSEDED(Severity.CRITICAL),
+  /** The other site has restored or upgraded its database, and this one keeps the former. */
+  SITE_DATABASE_REPLACED,
+
   // The store.
   /** No raled answers. This is critical if {@code check} itself gets no answer. */
   STORE_UNREACHABLE,

@@ -28,6 +28,7 @@ import org.rale.pg.rules.Input;
 import org.rale.pg.rules.Policy;
 import org.rale.pg.rules.Report;
 import org.rale.pg.rules.RoleStatus;
+import org.rale.pg.rules.SiteMark;
 import org.rale.pg.server.LocalServer;
 import org.rale.pg.server.fencing.CaretakerProcess;
 import org.rale.pg.server.reload.SettingsReload;
@@ -207,7 +208,8 @@ final class AgentLoop {
         server.instance(),
         server.formerInstance(),
         server.inheritance(),
-        roster.read());
+        roster.read(),
+        SiteMark.NONE);
   }
 
   private int loop() throws InterruptedException {

@@ -86,6 +86,21 @@ public sealed interface Action {
   /** Lets the PgBouncers go on, whether they are paused or not; see {@link PausePoolers}. */
   record ResumePoolers() implements Action {}
 
+  /**
+   * Asks a server of the other site for its report; yields {@link Input.SiteReplied} within {@link
+   * SiteReply#TIMEOUT_MS}. At most one is under way for each address.
+   */
+  record AskSite(Address server) implements Action {}
+
+  /**
+   * Writes the mark durably, and then replaces the report that PostgreSQL serves to the other site;
+   * yields {@link Input.SitePublished}. At most one is under way. From this action on, commands and
+   * jobs log in to the mark's remote servers as to the other site.
+   *
+   * @param report null removes the report, as a start of PostgreSQL does too
+   */
+  record PublishSite(SiteMark mark, @Nullable SiteReport report) implements Action {}
+
   /** Begins a job; yields {@link Input.JobEnded}. */
   record Run(Job job) implements Action {}
 

@@ -18,7 +18,7 @@ import org.rale.postgres.Roster;
 public final class Agent {
   /** A change of one of these keys is likely to be followed by others. */
   private static final List<Key> EVENT_KEYS =
-      List.of(Key.PRIMARY, Key.SWITCHOVER, Key.SUSPECT, Key.RESTORED);
+      List.of(Key.PRIMARY, Key.SWITCHOVER, Key.SUSPECT, Key.RESTORED, Key.SITE);
 
   /**
    * What an agent takes over from its predecessor, whose guard and PostgreSQL still run.
@@ -46,6 +46,7 @@ public final class Agent {
   private final Poolers poolers;
   private final StoreExchanges exchanges;
   private final Roles roles;
+  private final Sites sites;
   private Observation seen;
   private boolean takingOver;
   private long firstStepAt = Long.MAX_VALUE;
@@ -56,14 +57,17 @@ public final class Agent {
    *     and that is certainly dead; empty if unknown
    * @param inheritance null if no PostgreSQL runs
    * @param roster that of the last {@link Action.Remember}
+   * @param mark that of the last {@link Action.PublishSite}
    */
   public Agent(
       Policy policy,
       String instance,
       String formerInstance,
       @Nullable Inheritance inheritance,
-      Roster roster) {
-    Components parts = new Components(policy, inheritance, roster);
+      Roster roster,
+      SiteMark mark) {
+    Components parts = new Components(policy, inheritance, roster, mark);
+    sites = parts.sites;
     polls = parts.polls;
     out = parts.out;
     witnesses = parts.witnesses;
@@ -98,6 +102,7 @@ public final class Agent {
     polls.advanceTo(now);
     disk.step(seen);
     accept(input);
+    sites.ask(seen);
     roles.leaveIfRequested(seen);
     protect();
     if (seen.fresh() && !exchanges.isWriting() && !out.hasWrite() && !out.hasExited()) {
@@ -157,6 +162,7 @@ public final class Agent {
   /** Returns when the next {@link Input.Tick} is due. It may change with each step. */
   public long wakeAt() {
     long at = Math.min(seen.now() + PollSchedule.INTERVAL_MS, Math.min(nextPoll(), disk.dueAt()));
+    at = Math.min(at, sites.remote.dueAt());
     if (lock.held() && lock.validUntil() > seen.now()) {
       at = Math.min(at, lock.validUntil());
     }
@@ -192,7 +198,7 @@ public final class Agent {
             && seen.cluster().quorum().standbys().size() > 1,
         seen.position(),
         replayed,
-        standby == null ? 0 : Math.max(0, seen.cluster().position().lsn() - replayed),
+        standby == null ? 0 : Math.max(0, sites.primaryPosition(seen).lsn() - replayed),
         !seen.report().notes().pendingRestart().isEmpty(),
         seen.data().wal().forks());
   }
@@ -233,6 +239,12 @@ public final class Agent {
       shutdown.noteDrained(drained);
     } else if (input instanceof Input.PoolersAnswered answer) {
       poolers.answered(seen, answer);
+    } else if (input instanceof Input.SiteReplied replied) {
+      sites.replied(replied.reply());
+    } else if (input instanceof Input.SiteCalled called) {
+      sites.remote.called(called.servers());
+    } else if (input instanceof Input.SitePublished published) {
+      sites.published(published);
     } else if (input instanceof Input.Reloaded reloaded) {
       seen = seen.withPolicy(reloaded.policy());
       out.info(reloaded.answer().message());
@@ -290,6 +302,7 @@ public final class Agent {
     repair.observe(seen);
     syncSetting.observe(seen);
     health.observe(seen, shutdown.isFencing());
+    sites.observe(seen);
     if (!seen.running() && !polls.isReportOutdated()) {
       shutdown.completed();
       lock.disarm();

@@ -17,13 +17,18 @@ public sealed interface Command {
   String ALONE = "ANY 1 (\"" + STAND_IN + "\")";
 
   /**
-   * Starts PostgreSQL as a standby, below a new guard, with restore_command in use, and without a
-   * {@link Grant}.
+   * Starts PostgreSQL as a standby, below a new guard, and without a {@link Grant}.
    *
    * @param source the server to stream from; null for none
    * @param syncNames synchronous_standby_names, for the time after a promotion
+   * @param usesArchive see {@link UseArchive}
    */
-  record Start(@Nullable Address source, String syncNames) implements Command {}
+  record Start(@Nullable Address source, String syncNames, boolean usesArchive) implements Command {
+
+    public Start(@Nullable Address source, String syncNames) {
+      this(source, syncNames, true);
+    }
+  }
 
   /**
    * Starts a cleanly shut down primary without recovery, below a new guard. It continues its

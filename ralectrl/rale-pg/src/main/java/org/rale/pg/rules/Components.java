@@ -30,8 +30,15 @@ final class Components {
   final DiskHealth disk;
   final Witnesses witnesses;
   final Resignation resignation;
+  final Sites sites;
 
+  /** Creates the parts for a server that has no mark of a site. */
   Components(Policy policy, Agent.@Nullable Inheritance inheritance, Roster keptRoster) {
+    this(policy, inheritance, keptRoster, SiteMark.NONE);
+  }
+
+  Components(
+      Policy policy, Agent.@Nullable Inheritance inheritance, Roster keptRoster, SiteMark mark) {
     polls = new PollSchedule();
     out = new Outbox(polls);
     lock = new PrimaryLock(out, inheritance);
@@ -41,9 +48,10 @@ final class Components {
     shutdown = new Shutdown(out, health);
     syncSetting = new SyncSetting(out, inheritance != null && inheritance.syncObeyed());
     grant = new Grant(out, shutdown);
-    recovery = new StandbyRecovery(out, jobs, health, shutdown, syncSetting, grant);
+    sites = new Sites(out, lock, health, mark);
+    recovery = new StandbyRecovery(out, jobs, health, shutdown, syncSetting, grant, sites);
     eligibility = new Eligibility();
-    contest = new LockContest(out, lock);
+    contest = new LockContest(out, lock, sites);
 
     failover = new FastFailover(out, lock, recovery, grant);
     repair = new Repair(out, jobs, health, shutdown);

@@ -37,6 +37,7 @@ final class Follower implements Role {
   private final LockContest contest;
   private final FastFailover failover;
   private final Repair repair;
+  private final Sites sites;
   private final StateMachine<Phase> phase;
 
   private boolean sourceServed;
@@ -55,12 +56,20 @@ final class Follower implements Role {
     contest = parts.contest;
     failover = parts.failover;
     repair = parts.repair;
+    sites = parts.sites;
     phase = new StateMachine<>(out, new Connecting());
     healthyAt = seen.now();
   }
 
-  boolean isStreaming() {
+  @Override
+  public boolean isStreaming() {
     return phase.get() instanceof Streaming;
+  }
+
+  /** Notes that the server has no source at the moment. */
+  void interrupt() {
+    phase.enter(new Connecting());
+    sourceServed = false;
   }
 
   @Override
@@ -88,6 +97,10 @@ final class Follower implements Role {
       if (seen.server() instanceof Server.Stopped && failover.applies(seen)) {
         recovery.startWithoutSource(seen);
       }
+    } else if (sites.isMarkedAsFollowing()) {
+      // If this standby acknowledged commits and the store were then lost, its mark could make the
+      // site follow again (P-17).
+      out.pollSoon();
     } else if (!out.hasActed()) {
       Upstream.lockHolder(seen).ifPresent(source -> follow(seen, source));
     }
@@ -107,7 +120,7 @@ final class Follower implements Role {
   }
 
   /** Takes the next step towards streaming from the source. */
-  private void follow(Observation seen, Upstream source) {
+  void follow(Observation seen, Upstream source) {
     repair.request.obstacle().ifPresent(out::report);
     Server server = seen.server();
     if (repair.step(seen, source)) {
@@ -193,6 +206,7 @@ final class Follower implements Role {
     prepareForPromotion(seen, standby);
     if (seen.policy().mode() == Policy.Mode.STRICT
         && source.acceptsWrites()
+        && !seen.cluster().site().hasNoLeader()
         && seen.cluster().synchronousStandby().isEmpty()
         && !(streaming && seen.position().timeline() == source.timeline())) {
       // Commits wait for a standby, and the WAL receiver starts only when replay has caught up.

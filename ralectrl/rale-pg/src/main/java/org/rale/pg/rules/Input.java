@@ -1,6 +1,8 @@
 package org.rale.pg.rules;
 
+import java.util.Map;
 import java.util.Set;
+import org.rale.postgres.Address;
 import org.rale.postgres.Answer;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Position;
@@ -81,6 +83,21 @@ public sealed interface Input {
    * @param mayBePaused false if it is certain that this agent has left none of them paused
    */
   record PoolersAnswered(String problem, boolean mayBePaused) implements Input {}
+
+  record SiteReplied(SiteReply reply) implements Input {}
+
+  /**
+   * The agents of the other site that are asking this server have changed. This is how a site
+   * learns of the first servers of the other one.
+   *
+   * @param servers the addresses of their servers, by name
+   */
+  record SiteCalled(Map<String, Address> servers) implements Input {}
+
+  /**
+   * @param error why a file could not be written; empty if both were
+   */
+  record SitePublished(String error) implements Input {}
 
   /** The configuration is to be reloaded. */
   record ReloadRequested() implements Input {}

@@ -419,9 +419,12 @@ final class Leader implements Role {
     ClusterState cluster = seen.cluster();
     long own = seen.position().timeline();
     long next =
-        1
-            + Math.max(
-                cluster.get(Key.TIMELINE).number(), Math.max(own, seen.data().highestTimeline()));
+        cluster
+            .site()
+            .timelineAfter(
+                Math.max(
+                    cluster.get(Key.TIMELINE).number(),
+                    Math.max(own, seen.data().highestTimeline())));
     if (next - own > MAX_SKIPPED_TIMELINES) {
       release(
           seen,

@@ -20,6 +20,7 @@ final class LockContest {
 
   private final Outbox out;
   private final PrimaryLock lock;
+  private final Sites sites;
 
   /** The revision of {@link Key#LAST} during this vacancy; -1 while the lock is held. */
   private long vacancy = -1;
@@ -28,7 +29,8 @@ final class LockContest {
   private long lastHolderAwayAt;
   private long releasedAt = LONG_AGO;
 
-  LockContest(Outbox out, PrimaryLock lock) {
+  LockContest(Outbox out, PrimaryLock lock, Sites sites) {
+    this.sites = sites;
     this.out = out;
     this.lock = lock;
   }
@@ -155,17 +157,22 @@ final class LockContest {
           "start another server, or turn may_lead on");
       return;
     }
-    out.info("requesting the lock");
-    out.write(seen, LockUpdates.takeLock(seen, lock));
+    if (sites.mayElect(seen)) {
+      out.info("requesting the lock");
+      out.write(seen, LockUpdates.takeLock(seen, lock));
+    }
   }
 
   /** The last primary carries on if it is back in time: no other server has more WAL. */
   void reclaim(Observation seen) {
-    if (seen.data().role() == Data.Role.PRIMARY && seen.policy().mayLead() && !yields(seen)) {
+    if (seen.data().role() != Data.Role.PRIMARY
+        || !seen.policy().mayLead()
+        || yields(seen)
+        || sites.staysOut(seen)) {
+      out.write(seen, LockUpdates.discardLock(seen));
+    } else if (sites.mayElect(seen)) {
       out.info("reclaiming this server's lock");
       out.write(seen, LockUpdates.retakeLock(seen, lock));
-    } else {
-      out.write(seen, LockUpdates.discardLock(seen));
     }
   }
 }

@@ -6,6 +6,7 @@ import org.rale.postgres.ClusterState;
 import org.rale.postgres.Cutover;
 import org.rale.postgres.Key;
 import org.rale.postgres.KnownServer;
+import org.rale.postgres.Member;
 import org.rale.postgres.Position;
 import org.rale.postgres.PrimaryChange;
 import org.rale.postgres.Quorum;
@@ -31,6 +32,9 @@ public final class LockUpdates {
           Key.ARCHIVE_BACKLOG,
           Key.RESUMED,
           Key.ABANDONED);
+
+  /** The primary that {@link Key#SYNC} names at a following site. No server can have this name. */
+  private static final String OTHER_SITE = "other.site";
 
   private LockUpdates() {}
 
@@ -116,7 +120,14 @@ public final class LockUpdates {
     Update update =
         Update.NONE
             .ifUnchanged(
-                state, Key.PRIMARY, Key.LAST, Key.SYNC, Key.POSITION, Key.PAUSE, Key.CUTOVER)
+                state,
+                Key.PRIMARY,
+                Key.LAST,
+                Key.SYNC,
+                Key.POSITION,
+                Key.PAUSE,
+                Key.CUTOVER,
+                Key.SITE)
             .putFor(Key.HANDOVER, server, reservedMs);
     return state.has(Key.SYNC) ? update.put(Key.SYNC, Quorum.NONE.encode(server, 0)) : update;
   }
@@ -153,12 +164,79 @@ public final class LockUpdates {
     return update;
   }
 
+  /**
+   * Withdraws what the keys say about the last primary of a site that follows. They would go stale.
+   */
+  static Update leaveToOtherSite(ClusterState state) {
+    return promiseNoServer(Update.NONE.ifUnchanged(state, Key.PRIMARY))
+        .delete(Key.POSITION)
+        .delete(Key.HANDOVER)
+        .delete(Key.SUSPECT)
+        .delete(Key.SWITCHOVER)
+        .delete(Key.ARCHIVE_BACKLOG);
+  }
+
+  /** With this, not even an agent that knows no sites promotes its server. */
+  static Update promiseNoServer(Update update) {
+    return update.put(Key.SYNC, Quorum.NONE.encode(OTHER_SITE, 0));
+  }
+
+  static boolean isLeftToOtherSite(ClusterState state) {
+    return state.syncPrimary().equals(OTHER_SITE);
+  }
+
+  /** Makes the database of the other site's primary that of this site too. */
+  static Update followOtherDatabase(ClusterState state, SiteReport primary) {
+    return withDatabase(Update.NONE, state, primary.system());
+  }
+
+  /**
+   * Ends the promotion of a site in favor of this server (P-18).
+   *
+   * @param replayed the end of the WAL that this server has replayed
+   */
+  static Update openSite(Observation seen, Position replayed, long reservedMs) {
+    ClusterState state = seen.cluster();
+    boolean forced = Position.ZERO.equals(state.site().required());
+    long timeline =
+        state.members().stream()
+            .mapToLong(Member::timeline)
+            .reduce(Math.max(state.get(Key.TIMELINE).number(), replayed.timeline()), Math::max);
+    ChangeCause cause = forced ? ChangeCause.SITE_FORCED : ChangeCause.SITE_PROMOTED;
+    Update update =
+        Update.NONE
+            .ifUnchanged(
+                state, Key.PRIMARY, Key.LAST, Key.TIMELINE, Key.ABANDONED, Key.PAUSE, Key.SYSTEM)
+            .put(Key.SITE, state.site().requiring(null).encode())
+            .put(Key.SYNC, Quorum.NONE.encode(seen.node(), 0))
+            .put(Key.TIMELINE, timeline)
+            .put(Key.POSITION, replayed.encode())
+            .put(
+                new KnownServer(
+                    seen.node(), seen.policy().address(), seen.policy().traits().zone(), replayed))
+            .put(Key.REASON, cause.encode(state.get(Key.LAST).revision()))
+            .delete(Key.SUSPECT)
+            .delete(Key.SWITCHOVER)
+            .putFor(Key.HANDOVER, seen.node(), reservedMs);
+    // A server that was left out may have the only copy of a commit, and must keep its data (P-07).
+    return forced
+        ? update.put(Key.ABANDONED, Math.max(timeline, state.get(Key.ABANDONED).number()))
+        : update;
+  }
+
   /** Begins a cutover, unless another server has become the primary since the state was read. */
   public static Update beginCutover(ClusterState state, Cutover cutover) {
     return cutover
         .replacing(state)
         .ifUnchanged(
-            state, Key.LAST, Key.SYSTEM, Key.PAUSE, Key.RESTORED, Key.SWITCHOVER, Key.HANDOVER);
+            state,
+            Key.LAST,
+            Key.SYSTEM,
+            Key.PAUSE,
+            Key.RESTORED,
+            Key.SWITCHOVER,
+            Key.HANDOVER,
+            Key.SITE);
   }
 
   /** Releases any lock for a cutover. No process of PostgreSQL may be left. */
@@ -192,6 +270,11 @@ public final class LockUpdates {
             .delete(Key.SUSPECT)
             .delete(Key.SWITCHOVER)
             .putFor(Key.HANDOVER, seen.node(), reservedMs);
+    if (state.site().isPaired()) {
+      // The other site keeps the former database until an administrator asks for this one (P-21).
+      long restoredOn = cutover.kind() == Cutover.Kind.UPGRADE ? 0 : converted.end().timeline();
+      update = update.put(Key.SITE, state.site().withRestoredOn(restoredOn).encode());
+    }
     if (cutover.kind() == Cutover.Kind.UPGRADE) {
       return withDatabase(
           because(update, seen, cutover.cause(), stoppedAt), state, converted.system());

@@ -119,12 +119,14 @@ final class Outbox {
 
   /**
    * Writes to the store. An update that is not confirmed may still be applied at any later time, so
-   * its conditions must make that harmless. None is applied across a restore of the store, or a
-   * step of a cutover.
+   * its conditions must make that harmless. None is applied across a restore of the store, a step
+   * of a cutover, or a change of the site.
    */
   void write(Observation seen, Update update, Consumer<Observation> confirmed) {
     Invariant.check(write == null, "a decision writes one update");
-    write = new Write(update.ifUnchanged(seen.cluster(), Key.RESTORED, Key.CUTOVER), confirmed);
+    write =
+        new Write(
+            update.ifUnchanged(seen.cluster(), Key.RESTORED, Key.CUTOVER, Key.SITE), confirmed);
   }
 
   void exit(int code, long revoke) {

@@ -79,11 +79,15 @@ final class PromotionHistory {
   /** Notes the circumstances of a promotion while the store still shows them. */
   void promoting(Observation seen, long timeline) {
     KnownServer reporter = seen.cluster().reporter();
+    ChangeCause cause = cause(seen);
     String from =
         reporter != null
             ? reporter.name()
-            : cause(seen).code() == ChangeCause.Code.FIRST_START ? "" : predecessor.name();
-    planned = new PrimaryChange(0, timeline, from, seen.node(), Text.UNKNOWN, cause(seen));
+            : cause.code() == ChangeCause.Code.FIRST_START ? "" : predecessor.name();
+    // The last primary was at the other site, so the time without writes is not known here.
+    planned =
+        new PrimaryChange(
+            0, timeline, cause.promotesSite() ? "" : from, seen.node(), Text.UNKNOWN, cause);
   }
 
   private ChangeCause cause(Observation seen) {

@@ -45,6 +45,7 @@ final class Publisher {
   private final PromotionHistory history;
   private final ShortLease shortLease;
   private final Workload workload;
+  private final Sites sites;
 
   private long lease;
   private long publishedAt = LONG_AGO;
@@ -69,6 +70,7 @@ final class Publisher {
     history = parts.history;
     shortLease = parts.shortLease;
     workload = new Workload(jobs);
+    sites = parts.sites;
   }
 
   /**
@@ -226,7 +228,7 @@ final class Publisher {
       Observation seen, String stateName, long revoked, List<Problem> roleWarnings) {
     long last = seen.cluster().position().timeline();
     Position position =
-        seen.cluster().isRestored()
+        seen.cluster().isRestored() || seen.cluster().site().hasNoLeader()
             ? seen.position()
             : revoked == 0
                 ? Eligibility.comparablePosition(seen)
@@ -251,6 +253,7 @@ final class Publisher {
       warnings.replaceAll(each -> each.code() == ProblemCode.REINIT_PENDING ? OVERWRITING : each);
     }
     warnings.addAll(roleWarnings);
+    warnings.addAll(sites.warnings());
     return new Member(
         seen.node(),
         seen.instance(),
@@ -283,13 +286,14 @@ final class Publisher {
             workload.failoverSeconds(seen),
             seen.report().notes().inventory(),
             seen.report().notes().archived().unarchivedSeconds(),
-            shortLease.nearMisses(seen)),
+            shortLease.nearMisses(seen),
+            sites.status(seen, SiteElection.received(seen))),
         seen.report().notes().durabilityRisks(),
         seen.report().notes().slots(),
         seen.policy().traits());
   }
 
-  private Member.State state(Observation seen) {
+  Member.State state(Observation seen) {
     Server server = seen.server();
     if (CuttingOver.occupiesData(seen, jobs)) {
       return Member.State.DEAD;
@@ -323,7 +327,7 @@ final class Publisher {
    * and grows even if no WAL arrives.
    */
   private long lagSeconds(Observation seen, Server.@Nullable Standby standby) {
-    long wanted = seen.cluster().position().lsn();
+    long wanted = sites.primaryPosition(seen).lsn();
     if (standby == null || standby.replayed() >= wanted) {
       behindLsn = 0;
       return 0;

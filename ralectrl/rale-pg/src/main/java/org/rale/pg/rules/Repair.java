@@ -10,6 +10,7 @@ import org.rale.pg.rules.RejoinDecision.Suspicion;
 import org.rale.pg.rules.RejoinDecision.Verdict;
 import org.rale.postgres.Address;
 import org.rale.postgres.Key;
+import org.rale.postgres.Member;
 import org.rale.postgres.Position;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
@@ -231,7 +232,13 @@ final class Repair {
 
   /** No server is stopped for a clone that would be refused. */
   private void proceed(Observation seen, Job job) {
-    if (seen.running() && job instanceof Job.Clone clone && !findings.checked) {
+    Optional<String> cloning = job instanceof Job.Clone ? clonesFirst(seen) : Optional.empty();
+    if (cloning.isPresent()) {
+      out.reportQuietly(
+          Problem.of(
+              ProblemCode.WAITING_FOR_OTHER_SERVER,
+              "this server is cloned from the other site after " + cloning.get()));
+    } else if (seen.running() && job instanceof Job.Clone clone && !findings.checked) {
       jobs.run(new Job.CheckClone(clone), (later, result) -> checked(later, job, result));
     } else if (seen.running()) {
       shutdown.begin(seen, "the data directory is to be repaired");
@@ -244,6 +251,26 @@ final class Repair {
       request.retryNow();
       jobs.runOnData(seen, job, (later, result) -> ended(later, job, result));
     }
+  }
+
+  /**
+   * Returns a server whose turn it is to be cloned from the other site. Several clones would share
+   * a slow link, and leave this site without a running server.
+   */
+  private static Optional<String> clonesFirst(Observation seen) {
+    if (!seen.cluster().site().hasNoLeader()) {
+      return Optional.empty();
+    }
+    String planned = "/" + Transitions.nameOf(Cloning.class);
+    return seen.cluster().members().stream()
+        .filter(
+            member ->
+                member.state() == Member.State.CLONE
+                    ? !member.name().equals(seen.node())
+                    : member.agent().state().endsWith(planned)
+                        && member.name().compareTo(seen.node()) < 0)
+        .map(Member::name)
+        .findFirst();
   }
 
   /**

@@ -8,7 +8,7 @@ import org.rale.postgres.Problem;
  * nothing that a role has noted outlasts it.
  */
 sealed interface Role
-    permits Joining, Follower, Candidate, Leader, Restoring, CuttingOver, Leaving {
+    permits Joining, Follower, Candidate, Leader, Restoring, CuttingOver, FollowingSite, Leaving {
   /** Runs before each decision, even while the store is unreachable or PostgreSQL is stopping. */
   default void observe(Observation seen) {}
 
@@ -20,6 +20,11 @@ sealed interface Role
   /** Returns the name of the state within the role; empty if it has none. */
   default String phase() {
     return "";
+  }
+
+  /** Returns whether the server streams steadily from a primary. */
+  default boolean isStreaming() {
+    return false;
   }
 
   /** Returns what needs attention, but does not keep the role waiting. */

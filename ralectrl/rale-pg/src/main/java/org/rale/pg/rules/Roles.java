@@ -28,6 +28,7 @@ final class Roles {
   private final Poolers poolers;
   private final PromotionHistory history;
   private final RosterKeeper roster;
+  private final Sites sites;
   private final Publisher publisher;
   private final SessionHealth sessions;
   private final StateMachine<Role> role;
@@ -51,6 +52,7 @@ final class Roles {
     poolers = parts.poolers;
     history = parts.history;
     roster = parts.roster;
+    sites = parts.sites;
     publisher = new Publisher(parts);
     sessions = new SessionHealth(parts);
     role = new StateMachine<>(out, new Joining(parts));
@@ -96,6 +98,7 @@ final class Roles {
     if (!out.hasExited()) {
       stepPoolers(seen);
       publish(seen);
+      sites.publish(seen, publisher.state(seen));
     }
   }
 
@@ -172,6 +175,11 @@ final class Roles {
           cutover == null ? null : "the " + cutover.describe() + " is replacing the database");
       return;
     }
+    if (sites.site().hasNoLeader() || (ownsLock && role.get() instanceof FollowingSite)) {
+      Leader leader = role.get() instanceof Leader last ? last : null;
+      become(FollowingSite.class, () -> new FollowingSite(parts, seen, leader));
+      return;
+    }
     if (role.get() instanceof Restoring
         || (ownsLock && role.get() instanceof Leader leader && leader.token() != seen.token())) {
       role.enter(new Joining(parts), "the keys were replaced");
@@ -210,18 +218,19 @@ final class Roles {
       if (joining.hasTimedOut(seen)) {
         leave(1);
       }
+    } else if (sites.isStoreBehind(seen)) {
+      sites.record(seen);
     } else if (lock.held() || seen.cluster().member(seen.node()) != null) {
       requests.step(
-          seen,
-          health.isServing(seen)
-              || (current instanceof Follower follower
-                  && follower.isStreaming()
-                  && seen.server().answers()));
+          seen, health.isServing(seen) || (current.isStreaming() && seen.server().answers()));
       if (!out.hasActed()) {
         current.step(seen);
       }
       if (!out.hasActed()) {
         sessions.repair(seen);
+      }
+      if (!out.hasActed()) {
+        sites.record(seen);
       }
     }
   }
@@ -278,6 +287,9 @@ final class Roles {
 
   /** Returns the value for {@link Member#revoked}. */
   private long revoked(Observation seen) {
+    if (role.get() instanceof FollowingSite following) {
+      return following.election().revoked();
+    }
     if (!seen.cluster().isRestored()) {
       return failover.revoked();
     }

@@ -9,6 +9,7 @@ import org.rale.postgres.ClusterState;
 import org.rale.postgres.Cutover;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
+import org.rale.postgres.Pairing;
 import org.rale.postgres.Position;
 
 /** Stops PostgreSQL: by a fast shutdown for as long as that makes progress, or else by a fence. */
@@ -81,11 +82,24 @@ final class Shutdown {
   }
 
   void begin(Observation seen, String reason, ArchiveWait archive) {
+    begin(seen, reason, allStandbys(seen), archive, new Command.Stop());
+  }
+
+  /** Begins a shutdown that also waits for the servers of the other site. */
+  void beginDemotion(Observation seen) {
+    Set<String> standbys = allStandbys(seen);
+    seen.cluster().otherSite().servers().keySet().stream()
+        .map(Pairing::receiverName)
+        .forEach(standbys::add);
+    begin(seen, "the site was demoted", standbys, ArchiveWait.LAST_SEGMENT, new Command.Stop());
+  }
+
+  private static Set<String> allStandbys(Observation seen) {
     // A session that exits may still commit, to drop its temporary tables.
     Set<String> standbys = new TreeSet<>(Set.of(Command.STAND_IN));
     seen.cluster().members().forEach(member -> standbys.add(member.name()));
     seen.cluster().servers().forEach(server -> standbys.add(server.name()));
-    begin(seen, reason, standbys, archive, new Command.Stop());
+    return standbys;
   }
 
   /**

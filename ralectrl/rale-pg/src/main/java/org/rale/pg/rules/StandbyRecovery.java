@@ -31,6 +31,7 @@ final class StandbyRecovery {
   private final Shutdown shutdown;
   private final SyncSetting syncSetting;
   private final Grant grant;
+  private final Sites sites;
 
   /** Whether this run of PostgreSQL is known never to have had a primary_conninfo. */
   private boolean neverFollowed;
@@ -59,7 +60,9 @@ final class StandbyRecovery {
       ServerHealth health,
       Shutdown shutdown,
       SyncSetting syncSetting,
-      Grant grant) {
+      Grant grant,
+      Sites sites) {
+    this.sites = sites;
     this.grant = grant;
     this.syncSetting = syncSetting;
     this.out = out;
@@ -96,10 +99,10 @@ final class StandbyRecovery {
     out.emit(new Action.Deadline(Action.Deadline.NONE));
     syncNames = firstSyncNames(seen);
     syncSetting.starting(syncNames);
-    health.start(seen, new Command.Start(source, syncNames));
+    health.start(seen, new Command.Start(source, syncNames, mayUseArchive()));
     grant.starting();
     neverFollowed = source == null;
-    archiveUsed = true;
+    archiveUsed = mayUseArchive();
     advances = 0;
     return true;
   }
@@ -131,7 +134,13 @@ final class StandbyRecovery {
     }
   }
 
-  void useArchive(boolean use) {
+  /** The archive of a following site may have the very timelines that the site has given up. */
+  private boolean mayUseArchive() {
+    return !sites.site().hasNoLeader();
+  }
+
+  void useArchive(boolean wanted) {
+    boolean use = wanted && mayUseArchive();
     if (archiveUsed == null || archiveUsed != use) {
       archiveUsed = use;
       out.command(new Command.UseArchive(use));

@@ -21,12 +21,22 @@ final class Transitions {
       List.of(
           new Rule(
               "role",
-              from(Joining.class, Candidate.class, Leader.class, CuttingOver.class),
+              from(
+                  Joining.class,
+                  Candidate.class,
+                  Leader.class,
+                  CuttingOver.class,
+                  FollowingSite.class),
               Follower.class,
               "another server holds the lock"),
           new Rule(
               "role",
-              from(Joining.class, Follower.class, Leader.class, CuttingOver.class),
+              from(
+                  Joining.class,
+                  Follower.class,
+                  Leader.class,
+                  CuttingOver.class,
+                  FollowingSite.class),
               Candidate.class,
               "the lock is free"),
           new Rule(
@@ -42,11 +52,13 @@ final class Transitions {
                   Candidate.class,
                   Leader.class,
                   Restoring.class,
-                  CuttingOver.class),
+                  CuttingOver.class,
+                  FollowingSite.class),
               Joining.class,
               "the keys were replaced, or the name is in use"),
           new Rule(
               "role", ANY, CuttingOver.class, "a restore or an upgrade is replacing the database"),
+          new Rule("role", ANY, FollowingSite.class, "this site follows the other one"),
           new Rule("role", ANY, Leaving.class, "rale-pg is stopping"),
           new Rule(
               "cutover",
@@ -305,6 +317,7 @@ final class Transitions {
           new Event(Leader.class, Level.INFO, ""),
           new Event(Restoring.class, Level.WARN, ""),
           new Event(CuttingOver.class, Level.INFO, ""),
+          new Event(FollowingSite.class, Level.INFO, ""),
           new Event(Joining.class, Level.WARN, "joining the cluster again: "),
           new Event(Leaving.class, Level.INFO, ""),
           new Event(Leaving.Archiving.class, Level.INFO, "waiting for the archive first: "),

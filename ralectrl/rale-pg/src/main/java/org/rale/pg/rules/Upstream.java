@@ -29,16 +29,30 @@ record Upstream(String name, Address address, long timeline, State state, long t
     if (leader == null || address == null || leader.name().equals(seen.node())) {
       return Optional.empty();
     }
-    State state =
-        switch (leader.state()) {
-          case PRIMARY -> State.PRIMARY;
-          case PROMOTED -> State.PROMOTED;
-          case BUSY -> State.BUSY;
-          case EMPTY, FOREIGN, DEAD, STARTING, HUNG, REPLICA, INITDB, CLONE, REWIND, UNKNOWN ->
-              State.NOT_READY;
-        };
     return Optional.of(
-        new Upstream(leader.name(), address, leader.timeline(), state, seen.token()));
+        new Upstream(
+            leader.name(), address, leader.timeline(), stateOf(leader.state()), seen.token()));
+  }
+
+  /** Returns the primary of the other site. Its tenure is negative, unlike those of this site. */
+  static Upstream atOtherSite(SiteReply.Answer primary) {
+    SiteReport report = primary.report();
+    return new Upstream(
+        report.node() + " at the other site",
+        primary.address(),
+        report.wal().end().timeline(),
+        stateOf(report.state()),
+        Long.MIN_VALUE + report.token());
+  }
+
+  private static State stateOf(Member.State reported) {
+    return switch (reported) {
+      case PRIMARY -> State.PRIMARY;
+      case PROMOTED -> State.PROMOTED;
+      case BUSY -> State.BUSY;
+      case EMPTY, FOREIGN, DEAD, STARTING, HUNG, REPLICA, INITDB, CLONE, REWIND, UNKNOWN ->
+          State.NOT_READY;
+    };
   }
 
   /** Returns whether the source can be inspected and cloned, and its timeline is final. */

@@ -25,6 +25,11 @@ public record Wal(Position end, List<Position> forks) {
     return 0;
   }
 
+  /** Returns whether the server has all WAL up to a position. */
+  public boolean includes(Position position) {
+    return endOn(position.timeline()) >= position.lsn();
+  }
+
   /**
    * Returns where this history and another one part: the last timeline that they share, and the LSN
    * at which the first of them leaves it. The LSN is {@link Long#MAX_VALUE} if neither does.

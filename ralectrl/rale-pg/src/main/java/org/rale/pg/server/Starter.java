@@ -78,6 +78,7 @@ final class Starter {
 
   void start(Command.Start start, long fencesSeen) throws IOException, OperationException {
     ControlFile control = prepare(start.source(), start.syncNames());
+    archive.use(start.usesArchive());
     archive.beginOnOwnTimeline(mayHaveDiverged(control));
     data.markStarting(control);
     keepFromStrayFiles(control);

@@ -11,6 +11,7 @@ import org.rale.pg.rules.Agent;
 import org.rale.pg.rules.Caretaker;
 import org.rale.pg.rules.Input;
 import org.rale.pg.rules.Policy;
+import org.rale.pg.rules.SiteMark;
 import org.rale.postgres.Address;
 import org.rale.postgres.ArchiveRetention;
 import org.rale.postgres.Inventory;
@@ -297,7 +298,9 @@ final class Machine {
     world.trace(this, "agent starts with", inheritance);
     policy = configured;
     agent =
-        new AgentProcess(this, new Agent(policy, instance(), formerInstance, inheritance, roster));
+        new AgentProcess(
+            this,
+            new Agent(policy, instance(), formerInstance, inheritance, roster, SiteMark.NONE));
     agent.deliver(new Input.Tick());
   }
 

@@ -1,0 +1,104 @@
+package org.rale.postgres;
+
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * This cluster as one of two sites: the value of {@link Key#SITE}.
+ *
+ * @param serial rises with every change, including those that keep the state
+ * @param required while a promotion chooses the first primary, the WAL that this server must have.
+ *     It is {@link Position#ZERO} if the promotion was forced, and null at all other times
+ * @param restoredOn the timeline with which the last restore of the database began; 0 if none
+ */
+public record Site(
+    SiteState state, long serial, Pairing pairing, @Nullable Position required, long restoredOn) {
+
+  public static final Site NONE = new Site(SiteState.NONE, 0, Pairing.NONE, null, 0);
+
+  /** Reverses {@link #encode}; returns {@link #NONE} for an empty text. */
+  public static Site parse(String value) {
+    if (value.isEmpty()) {
+      return NONE;
+    }
+    Map<String, String> fields = Text.fields(value);
+    return new Site(
+        SiteState.parse(fields),
+        number(fields, "serial"),
+        new Pairing(
+            name(fields, "pairing"),
+            !"second".equals(fields.get("side")),
+            number(fields, "paired-on"),
+            name(fields, "salt")),
+        fields.containsKey("required-tl")
+            ? new Position(number(fields, "required-tl"), number(fields, "required-lsn"))
+            : null,
+        number(fields, "restored-on"));
+  }
+
+  private static long number(Map<String, String> fields, String field) {
+    return Math.max(0, Text.number(fields.getOrDefault(field, "")));
+  }
+
+  private static String name(Map<String, String> fields, String field) {
+    String text = fields.getOrDefault(field, "");
+    return Text.isName(text) ? text : "";
+  }
+
+  public String encode() {
+    return "version=1 "
+        + state.encode()
+        + (" serial=" + serial)
+        + (" pairing=" + pairing.id())
+        + (" side=" + (pairing.first() ? "first" : "second"))
+        + (" paired-on=" + pairing.timeline())
+        + (" salt=" + pairing.salt())
+        + (" restored-on=" + restoredOn)
+        + (required == null
+            ? ""
+            : " required-tl=" + required.timeline() + " required-lsn=" + required.lsn());
+  }
+
+  public boolean isPaired() {
+    return state.role() != SiteState.Role.UNPAIRED;
+  }
+
+  /** Returns whether the site has been promoted, but has yet to choose its first primary. */
+  public boolean isChoosing() {
+    return state.writes() && required != null;
+  }
+
+  /** Returns whether no server may take the lock. */
+  public boolean hasNoLeader() {
+    return state.follows() || isChoosing();
+  }
+
+  public boolean isNewerThan(Site other) {
+    return state.number() != other.state.number()
+        ? state.number() > other.state.number()
+        : serial > other.serial;
+  }
+
+  /** Returns the number for a promotion that follows this timeline (P-04). */
+  public long timelineAfter(long highest) {
+    return isPaired() ? pairing.next(highest) : highest + 1;
+  }
+
+  /** Returns the site in this role, with a number above its own and above the other site's. */
+  public Site become(SiteState.Role role, SiteState other) {
+    long number = pairing.next(Math.max(state.number(), other.number()));
+    return new Site(new SiteState(role, number), serial + 1, pairing, null, restoredOn);
+  }
+
+  public Site requiring(@Nullable Position wal) {
+    return new Site(state, serial + 1, pairing, wal, restoredOn);
+  }
+
+  public Site withPairing(Pairing next) {
+    return new Site(state, serial + 1, next, required, restoredOn);
+  }
+
+  public Site withRestoredOn(long timeline) {
+    return new Site(state, serial + 1, pairing, required, timeline);
+  }
+}

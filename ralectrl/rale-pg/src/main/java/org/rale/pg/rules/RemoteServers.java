@@ -1,0 +1,181 @@
+package org.rale.pg.rules;
+
+import static org.rale.pg.rules.Observation.LONG_AGO;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.rale.postgres.Address;
+import org.rale.postgres.OtherSite;
+import org.rale.postgres.Position;
+import org.rale.postgres.SiteStatus;
+import org.rale.postgres.SiteStatus.Condition;
+
+/**
+ * Asks each server of the other site about once a second, and keeps its last reply. Each has its
+ * own question, so a lost machine does not delay the answers of the others.
+ */
+final class RemoteServers {
+
+  private static final long INTERVAL_MS = 1000;
+
+  /** The interval while this site waits for the other one to elect a primary or to settle. */
+  private static final long URGENT_MS = 100;
+
+  /** A reply to an older question says nothing about the present. */
+  private static final long VALID_MS = 2 * SiteReply.TIMEOUT_MS + INTERVAL_MS;
+
+  private static final class Question {
+    boolean open;
+    long askedAt = LONG_AGO;
+    @Nullable SiteReply reply;
+
+    /** When the question was asked that {@link #reply} belongs to. */
+    long replyAskedAt = LONG_AGO;
+  }
+
+  private final Outbox out;
+  private final Map<Address, Question> questions = new HashMap<>();
+  private String pairing = "";
+  private List<Address> addresses = List.of();
+  private Map<String, Address> callers = Map.of();
+  private boolean urgent;
+
+  RemoteServers(Outbox out) {
+    this.out = out;
+  }
+
+  /**
+   * Asks the questions that are due.
+   *
+   * @param hurry whether to ask the servers that answer more often
+   */
+  void ask(Observation seen, SiteMark known, boolean hurry) {
+    urgent = hurry;
+    pairing = known.site().pairing().id();
+    addresses = known.site().isPaired() ? List.copyOf(known.other().servers().values()) : List.of();
+    questions
+        .entrySet()
+        .removeIf(each -> !each.getValue().open && !addresses.contains(each.getKey()));
+    for (Address address : addresses) {
+      Question question = questions.computeIfAbsent(address, unused -> new Question());
+      if (seen.now() >= dueAt(question)) {
+        question.open = true;
+        question.askedAt = seen.now();
+        out.emit(new Action.AskSite(address));
+      }
+    }
+  }
+
+  long dueAt() {
+    return questions.values().stream().mapToLong(this::dueAt).min().orElse(Long.MAX_VALUE);
+  }
+
+  private long dueAt(Question question) {
+    boolean soon = urgent && question.reply instanceof SiteReply.Answer;
+    return question.open ? Long.MAX_VALUE : question.askedAt + (soon ? URGENT_MS : INTERVAL_MS);
+  }
+
+  /** Takes a reply, and returns when its question was asked. */
+  long replied(SiteReply reply) {
+    Question question = questions.getOrDefault(reply.address(), new Question());
+    question.open = false;
+    question.reply = reply;
+    question.replyAskedAt = question.askedAt;
+    return question.askedAt;
+  }
+
+  void called(Map<String, Address> agents) {
+    callers = agents;
+  }
+
+  /** Returns whether each server has just answered, or has had its time to do so. */
+  boolean haveReplied(Observation seen) {
+    return addresses.stream().allMatch(address -> replyOf(seen, address) != null);
+  }
+
+  private @Nullable SiteReply replyOf(Observation seen, Address address) {
+    Question question = questions.get(address);
+    if (question == null || seen.since(question.replyAskedAt) >= VALID_MS) {
+      return null;
+    }
+    // The cluster may have been paired again since the question.
+    return question.reply instanceof SiteReply.Answer answer
+            && !answer.report().pairing().equals(pairing)
+        ? null
+        : question.reply;
+  }
+
+  /** Returns the recent answers, in the order of the servers' names. */
+  List<SiteReply.Answer> answers(Observation seen) {
+    List<SiteReply.Answer> answers = new ArrayList<>();
+    for (Address address : addresses) {
+      if (replyOf(seen, address) instanceof SiteReply.Answer answer) {
+        answers.add(answer);
+      }
+    }
+    return answers;
+  }
+
+  /**
+   * Returns the primary of the other site. A late answer can show a primary that has been replaced,
+   * or one whose site has been demoted since. A rewind to its WAL would undo its successor's
+   * (P-18).
+   */
+  Optional<SiteReply.Answer> primary(Observation seen, OtherSite other) {
+    return answers(seen).stream()
+        .filter(answer -> answer.isPrimary() && answer.report().site().equals(other.state()))
+        .max(Comparator.comparingLong(answer -> answer.report().wal().end().timeline()));
+  }
+
+  /**
+   * Returns the other site with what the answers and the callers have shown.
+   *
+   * @param edits whether servers may also be moved and removed. Only one agent does that, because
+   *     two that hear different answers would undo each other's changes
+   */
+  OtherSite learn(Observation seen, OtherSite known, boolean edits) {
+    List<SiteReply.Answer> answers = answers(seen);
+    OtherSite other = known;
+    for (SiteReply.Answer answer : answers) {
+      other = other.raisedTo(answer.report().site());
+    }
+    Map<String, Address> shown = new TreeMap<>();
+    answers.stream()
+        .filter(SiteReply.Answer::hasAgent)
+        .forEach(answer -> shown.putAll(answer.report().servers()));
+    boolean replaces = edits && !shown.isEmpty();
+    shown.putAll(callers);
+    Map<String, Address> servers = new TreeMap<>(replaces ? Map.of() : other.servers());
+    shown.forEach(edits ? servers::put : servers::putIfAbsent);
+    // An agent logs in to such an address as to the other site, which would break its replication.
+    seen.cluster().servers().forEach(local -> servers.values().remove(local.address()));
+    return other.withServers(servers);
+  }
+
+  List<SiteStatus.Remote> describe(Observation seen, OtherSite other) {
+    List<SiteStatus.Remote> rows = new ArrayList<>();
+    other.servers().forEach((name, address) -> rows.add(describe(name, replyOf(seen, address))));
+    return rows;
+  }
+
+  private SiteStatus.Remote describe(String name, @Nullable SiteReply reply) {
+    if (reply == null) {
+      return new SiteStatus.Remote(name, Condition.UNKNOWN, Position.ZERO, "");
+    }
+    if (reply instanceof SiteReply.Answer answer) {
+      Condition standby = answer.report().streaming() ? Condition.STREAMING : Condition.WAITING;
+      return new SiteStatus.Remote(
+          name, answer.writable() ? Condition.PRIMARY : standby, answer.wal().end(), "");
+    }
+    SiteReply.Silence silence = (SiteReply.Silence) reply;
+    Condition absent = callers.containsKey(name) ? Condition.PREPARING : Condition.UNREACHABLE;
+    return new SiteStatus.Remote(
+        name, silence.rejected() ? Condition.REJECTING : absent, Position.ZERO, silence.reason());
+  }
+}

@@ -1,0 +1,213 @@
+package org.rale.pg.rules;
+
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Key;
+import org.rale.postgres.Member;
+import org.rale.postgres.Pairing;
+import org.rale.postgres.Position;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
+import org.rale.postgres.SiteStatus;
+
+/**
+ * Chooses the first primary of a site that has been promoted (P-18). The keys say nothing about who
+ * has which WAL, so each server stops receiving and reports its position. The most advanced one
+ * then reserves the lock for itself, and is promoted as usual.
+ *
+ * <p>A server whose agent does not run is left out. {@code rale-pg site promote} has either checked
+ * that all servers have the required WAL, or named the missing ones before it was forced.
+ */
+final class SiteElection {
+
+  /** How long to wait for a server that is not known to have more WAL. */
+  private static final long PATIENCE_MS = 10_000;
+
+  private static final long HANDOVER_MS = 30_000;
+
+  /**
+   * A server that still has the history of a drill is on a higher timeline than a server that has
+   * followed the other site since. So the WAL of the other site counts first.
+   */
+  private static final Comparator<Member> BY_WAL =
+      Comparator.comparing(SiteElection::receivedBy).thenComparing(Member::position);
+
+  private static final Comparator<Member> BY_PRECEDENCE =
+      BY_WAL
+          .thenComparing(Member::isFit)
+          .thenComparingLong(Member::replayed)
+          .thenComparingLong(member -> member.traits().priority())
+          .thenComparing(Member::name, Comparator.reverseOrder());
+
+  private final Outbox out;
+  private final JobSlot jobs;
+  private final StandbyRecovery recovery;
+  private final FastFailover failover;
+  private final Sites sites;
+
+  /** The revision of {@link Key#SITE}, and when this agent first read it. */
+  private long revision;
+
+  private long since;
+  private boolean positionIsFinal;
+
+  SiteElection(Components parts) {
+    out = parts.out;
+    jobs = parts.jobs;
+    recovery = parts.recovery;
+    failover = parts.failover;
+    sites = parts.sites;
+  }
+
+  void observe(Observation seen) {
+    positionIsFinal = false;
+    if (revision != seen.cluster().get(Key.SITE).revision() || seen.cluster().has(Key.PRIMARY)) {
+      revision = seen.cluster().get(Key.SITE).revision();
+      since = seen.now();
+    }
+  }
+
+  /** Returns the value for {@link Member#revoked}. */
+  long revoked() {
+    return positionIsFinal ? revision : 0;
+  }
+
+  /** Returns the value for {@link SiteStatus#received}. */
+  static Position received(Observation seen) {
+    if (!seen.cluster().site().isChoosing() || seen.data().role() == Data.Role.UNMANAGED) {
+      // A promotion by hand may have taken a number of the other site.
+      return Position.ZERO;
+    }
+    Pairing pairing = seen.cluster().site().pairing();
+    Position received = Position.ZERO;
+    for (Position fork : seen.data().wal().forks()) {
+      received = pairing.ownsTimeline(fork.timeline()) ? received : fork;
+    }
+    return pairing.ownsTimeline(seen.position().timeline()) ? received : seen.position();
+  }
+
+  private static Position receivedBy(Member member) {
+    SiteStatus status = member.agent().site();
+    return status == null ? Position.ZERO : status.received();
+  }
+
+  void step(Observation seen) {
+    out.pollSoon();
+    if (jobs.isReplacingData()) {
+      // Unlike a rewind, such a clone has left the old data whole, and they may be the best.
+      if (jobs.current() instanceof Job.Clone clone && !clone.overwrites()) {
+        jobs.cancel();
+      }
+      return;
+    }
+    jobs.cancel();
+    Server server = seen.server();
+    if (seen.paused()) {
+      out.report(
+          ProblemCode.BLOCKED_BY_MAINTENANCE,
+          "the site was promoted, but no server is promoted during maintenance",
+          "run rale-pg resume");
+    } else if (server instanceof Server.Foreign foreign) {
+      out.report(ProblemCode.INVALID_DATA_DIRECTORY, foreign.problem());
+    } else if (seen.isOtherSystem()) {
+      out.report(ProblemCode.SYSTEM_ID_MISMATCH, Eligibility.otherSystem(seen));
+    } else if (server instanceof Server.Empty || seen.data().role() == Data.Role.HALF_REWOUND) {
+      out.report(
+          ProblemCode.NO_CLONE_SOURCE,
+          "the site was promoted, but this server has no usable data",
+          "start a server that has the data");
+    } else if (server instanceof Server.Stopped) {
+      recovery.start(seen, null);
+    } else if (server instanceof Server.Standby standby) {
+      compete(seen, standby);
+    } else if (server instanceof Server.Running || server instanceof Server.Undecided) {
+      recovery.awaitSession(seen, since);
+    } else {
+      throw new IllegalStateException("unexpected " + server);
+    }
+  }
+
+  private void compete(Observation seen, Server.Standby standby) {
+    // After a demotion that was taken back, the last primary may still rely on this standby's
+    // grant.
+    boolean withdrawn = failover.hasWithdrawn(seen, standby);
+    if (!recovery.detach(seen, standby) || !withdrawn || !sites.isMarked()) {
+      out.reportQuietly(
+          standby.replay() == Server.Replay.PAUSED
+              ? Problem.of(
+                  ProblemCode.REPLAY_PAUSED,
+                  "the site was promoted, and this server must replay its WAL",
+                  "run select pg_wal_replay_resume()")
+              : Problem.of(
+                  ProblemCode.WAITING_FOR_REPLAY,
+                  "the site was promoted, and this server is still replaying WAL"));
+      return;
+    }
+    Position required = Objects.requireNonNull(seen.cluster().site().required());
+    if (!seen.data().wal().includes(required)) {
+      out.report(
+          ProblemCode.MISSING_WAL,
+          "this server may not be promoted: it lacks the other site's WAL up to " + required,
+          "start a server that has this WAL, or accept the loss with rale-pg site promote --force");
+      return;
+    }
+    positionIsFinal = true;
+    if (!out.hasActed()) {
+      choose(seen, standby);
+    }
+  }
+
+  private void choose(Observation seen, Server.Standby standby) {
+    ClusterState cluster = seen.cluster();
+    List<Member> candidates = cluster.members().stream().filter(Member::mayLead).toList();
+    Member best =
+        candidates.stream()
+            .filter(member -> member.revoked() == revision)
+            .max(BY_PRECEDENCE)
+            .orElse(null);
+    if (best == null) {
+      if (!seen.policy().mayLead()) {
+        out.report(
+            ProblemCode.MAY_LEAD_OFF,
+            "the site was promoted, but may_lead is off here",
+            "start another server, or turn may_lead on");
+      }
+      return;
+    }
+    Optional<Member> awaited =
+        candidates.stream().filter(member -> isAwaited(seen, member, best)).findFirst();
+    if (awaited.isPresent()) {
+      out.reportQuietly(
+          Problem.of(
+              ProblemCode.WAITING_FOR_OTHER_SERVER,
+              "the site was promoted: waiting for %s, which may have more WAL"
+                  .formatted(awaited.get().name()),
+              "to go on without that WAL, stop the agent of " + awaited.get().name()));
+    } else if (best.name().equals(seen.node())) {
+      Position replayed = new Position(seen.position().timeline(), standby.replayed());
+      out.info("the site was promoted, and this server has the most WAL: up to " + seen.position());
+      out.write(seen, LockUpdates.openSite(seen, replayed, HANDOVER_MS));
+    }
+  }
+
+  private boolean isAwaited(Observation seen, Member member, Member best) {
+    if (member.revoked() == revision) {
+      return false;
+    }
+    boolean early = seen.since(since) < PATIENCE_MS;
+    return switch (member.state()) {
+      case EMPTY, FOREIGN, INITDB, UNKNOWN -> false;
+      case DEAD, HUNG, CLONE, REWIND, BUSY, PROMOTED, PRIMARY -> early;
+      case STARTING, REPLICA ->
+          // With the required WAL on the best server, nothing can be lost.
+          early || (isForced(seen) && BY_WAL.compare(member, best) > 0);
+    };
+  }
+
+  private static boolean isForced(Observation seen) {
+    return Position.ZERO.equals(seen.cluster().site().required());
+  }
+}

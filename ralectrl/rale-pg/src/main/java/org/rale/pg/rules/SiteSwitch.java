@@ -1,0 +1,346 @@
+package org.rale.pg.rules;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.rale.postgres.Address;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Cutover;
+import org.rale.postgres.Key;
+import org.rale.postgres.KnownServer;
+import org.rale.postgres.Member;
+import org.rale.postgres.OtherSite;
+import org.rale.postgres.Position;
+import org.rale.postgres.Site;
+import org.rale.postgres.SiteState;
+import org.rale.postgres.Update;
+
+/**
+ * The decisions of {@code rale-pg site demote} and {@code promote} (P-17, P-18). A command reads
+ * the store, then asks the servers, and then writes once. The agents do the rest, so the command
+ * may be killed and repeated. The model {@code src/test/promela/sites.pml} must agree with this
+ * class.
+ *
+ * @param cluster as it was read before the questions. The write is void if the site has changed
+ *     since, so no answer is used after the demotion that it has reported was used or taken back
+ * @param replies to questions of this very command, from the servers of the other site
+ */
+public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
+
+  /** A promotion replays this much WAL in about a second. */
+  private static final long MAX_UNREPLAYED_BYTES = 64 << 20;
+
+  /** What the command is to do. */
+  public sealed interface Verdict {}
+
+  /** The site has the wanted role already. */
+  public record Unchanged() implements Verdict {}
+
+  /**
+   * @param passing whether the obstacle usually ends by itself within seconds
+   * @param message a phrase without a final period
+   * @param hint a sentence
+   */
+  public record Refusal(boolean passing, String message, String hint) implements Verdict {}
+
+  /** If the conditions of the update do not hold, the command must read and ask again. */
+  public record Change(Update update, Risk risk) implements Verdict {}
+
+  /** What the administrator must confirm. */
+  public enum Risk {
+    /** The other site has been checked, and no commit is lost. */
+    NONE,
+    /**
+     * The other site writes, or may write. This site sets aside the commits that the other lacks.
+     */
+    COMMITS_SET_ASIDE,
+    /** This site may lack commits, and nothing keeps the other site from writing. */
+    COMMITS_LOST,
+    /** Like {@link #COMMITS_LOST}, and a server of the other site has said that it writes. */
+    BOTH_WRITE
+  }
+
+  public Verdict demote(boolean force) {
+    Site site = cluster.site();
+    if (site.state().follows() && !cluster.isRestored()) {
+      return new Unchanged();
+    }
+    Refusal refusal = obstacleHere();
+    if (refusal != null) {
+      return refusal;
+    }
+    OtherSite other = other();
+    Risk risk = force || other.state().writes() ? Risk.COMMITS_SET_ASIDE : Risk.NONE;
+    if (!force && answers().isEmpty()) {
+      return new Refusal(
+          false,
+          "no server of the other site answers" + silences(),
+          "Repair the connection. To stop the writes here in any case, add --force.");
+    }
+    refusal = risk == Risk.NONE ? obstacleToHandover() : null;
+    if (refusal != null) {
+      return refusal;
+    }
+    // Nothing makes sure that the next primary has this site's commits (P-07).
+    long abandoned =
+        Math.max(cluster.get(Key.ABANDONED).number(), cluster.get(Key.TIMELINE).number());
+    Site demoted = site.become(SiteState.Role.FOLLOWING, other.state());
+    return new Change(write(demoted).put(Key.ABANDONED, abandoned), risk);
+  }
+
+  /** Returns why {@code promote} at the other site would refuse, or take long; null if neither. */
+  private @Nullable Refusal obstacleToHandover() {
+    Member primary = cluster.leader();
+    if (primary == null || !primary.acceptsWrites()) {
+      return new Refusal(
+          true,
+          "this site has no primary, so its WAL cannot be compared with the other site's",
+          "See rale-pg list. To demote this site in any case, add --force.");
+    }
+    for (KnownServer server : cluster.servers()) {
+      Member member = cluster.member(server.name());
+      if (member == null || !(member.equals(primary) || member.streaming())) {
+        return new Refusal(
+            member != null,
+            server.name() + " does not stream, and the other site will need its answer",
+            "Start or repair that server. If it is gone, run rale-pg forget --node %s."
+                .formatted(server.name()));
+      }
+    }
+    Refusal incomplete = obstacleInAnswers();
+    if (incomplete != null) {
+      return incomplete;
+    }
+    Position written = cluster.position();
+    for (SiteReply.Answer answer : answers()) {
+      if (!answer.hasAgent()) {
+        return there(false, "the agent of " + answer.node(), "does not run");
+      } else if (!answer.report().system().equals(cluster.system())) {
+        return there(false, answer.node(), "has another database");
+      } else if (!answer.report().streaming()
+          || answer.wal().end().timeline() != primary.timeline()) {
+        return there(true, answer.node(), "does not stream from this site's primary");
+      } else if (!answer.wal().includes(written)) {
+        return there(true, answer.node(), "has not received the WAL up to " + written);
+      }
+    }
+    List<SiteReply.Answer> ready =
+        answers().stream().filter(each -> each.report().ready()).toList();
+    if (ready.isEmpty()) {
+      return there(true, "no server", "could be promoted");
+    }
+    return ready.stream().anyMatch(each -> written.lsn() - each.replayed() <= MAX_UNREPLAYED_BYTES)
+        ? null
+        : there(true, "each server", "lags in replay, which would prolong the time without writes");
+  }
+
+  /**
+   * @param local the replies of this site's own servers, to questions that followed {@link
+   *     #replies}
+   */
+  public Verdict promote(List<SiteReply> local) {
+    Site site = cluster.site();
+    OtherSite other = other();
+    if (site.state().writes() && !cluster.isRestored()) {
+      return other.state().supersedes(site.state()) && !cluster.hasPrimary()
+          ? new Refusal(
+              false,
+              "the other site was promoted after this one",
+              "To follow it, run rale-pg site demote here. If its promotion was a drill, run"
+                  + " rale-pg site demote there.")
+          : new Unchanged();
+    }
+    Refusal refusal = obstacleHere();
+    refusal = refusal != null ? refusal : obstacleInAnswers();
+    if (refusal != null) {
+      return refusal;
+    }
+    if (!site.state().mayPromoteBeside(other.state())) {
+      return new Refusal(
+          false,
+          "this site was demoted last, so it is the other site's turn",
+          "Run rale-pg site promote there. If that site has failed, take the demotion back with"
+              + " rale-pg site promote --force here.");
+    }
+    Position required = Position.ZERO;
+    for (SiteReply.Answer answer : answers()) {
+      if (!answer.report().settled()) {
+        return there(true, answer.node(), "has not replayed all its WAL yet");
+      }
+      required = answer.wal().end().isAfter(required) ? answer.wal().end() : required;
+    }
+    for (KnownServer server : cluster.servers()) {
+      refusal = obstacleOn(server, local);
+      if (refusal != null) {
+        return refusal;
+      }
+    }
+    return candidateless()
+        .orElse(
+            new Change(
+                write(site.become(SiteState.Role.WRITING, other.state()).requiring(required)),
+                Risk.NONE));
+  }
+
+  /** Any server may become the primary later, and one may still have the history of a drill. */
+  private @Nullable Refusal obstacleOn(KnownServer server, List<SiteReply> local) {
+    SiteReply.Answer own = answerOf(server.name(), local);
+    if (own == null) {
+      return new Refusal(
+          true,
+          server.name() + " does not answer, so it is not known to have all WAL",
+          "Start that server. If it is gone, run rale-pg forget --node %s."
+              .formatted(server.name()));
+    }
+    if (own.mayWrite() || !own.report().settled()) {
+      return new Refusal(true, server.name() + " does not follow yet", "See rale-pg list.");
+    }
+    for (SiteReply.Answer answer : answers()) {
+      if (!own.report().system().equals(answer.report().system())
+          || !own.wal().includes(answer.wal().end())) {
+        return new Refusal(
+            true,
+            "%s lacks WAL of the other site: it ends at %s, and %s there at %s"
+                .formatted(server.name(), own.wal().end(), answer.node(), answer.wal().end()),
+            "To lose nothing, take the demotion back with rale-pg site promote --force at the other"
+                + " site, and switch again when this site follows.");
+      }
+    }
+    return null;
+  }
+
+  public Verdict promoteByForce() {
+    Site site = cluster.site();
+    OtherSite other = other();
+    boolean superseded = other.state().supersedes(site.state());
+    boolean waitsForWal = site.isChoosing() && !Position.ZERO.equals(site.required());
+    if (site.state().writes() && !superseded && !waitsForWal && !cluster.isRestored()) {
+      return new Unchanged();
+    }
+    Refusal refusal = obstacleHere();
+    if (refusal != null) {
+      return refusal;
+    }
+    Site promoted = site.become(SiteState.Role.WRITING, other.state());
+    // A site that has only stayed out still knows which servers have its commits.
+    promoted = site.hasNoLeader() ? promoted.requiring(Position.ZERO) : promoted;
+    // A site between two primaries will write again in a moment, so its role counts.
+    boolean bothWrite = answers().stream().anyMatch(SiteReply.Answer::mayWrite);
+    return candidateless()
+        .orElse(new Change(write(promoted), bothWrite ? Risk.BOTH_WRITE : Risk.COMMITS_LOST));
+  }
+
+  private Optional<Verdict> candidateless() {
+    boolean hasCandidate =
+        cluster.members().stream().anyMatch(each -> each.mayLead() && each.timeline() > 0);
+    return hasCandidate
+        ? Optional.empty()
+        : Optional.of(
+            new Refusal(
+                false,
+                "no server of this site could be promoted",
+                "Start a server that has the data and may lead. See rale-pg list."));
+  }
+
+  private @Nullable Refusal obstacleHere() {
+    if (cluster.isRestored()) {
+      return new Refusal(
+          true,
+          "raled was restored or emptied, and the servers have yet to agree on the site's state",
+          "See rale-pg list.");
+    } else if (!cluster.site().isPaired()) {
+      return new Refusal(false, "this cluster has no other site", "See rale-pg site add.");
+    } else if (cluster.has(Key.PAUSE)) {
+      return new Refusal(false, "the cluster is in maintenance", "Run rale-pg resume first.");
+    } else if (Cutover.underWay(cluster) != null) {
+      return new Refusal(false, "a restore or an upgrade is under way", "Wait until it has ended.");
+    }
+    return SitePairing.olderAgent(cluster);
+  }
+
+  /**
+   * Returns null only if every server of the other site has answered "following", with one number.
+   * A server that was away may still report a demotion that its site has taken back.
+   */
+  private @Nullable Refusal obstacleInAnswers() {
+    SiteState state = other().state();
+    for (SiteReply.Answer answer : answers()) {
+      if (answer.mayWrite() && state.writes()) {
+        return new Refusal(
+            true, "the other site has not been demoted", "Run rale-pg site demote there first.");
+      } else if (answer.mayWrite() || !answer.report().site().equals(state)) {
+        return there(true, answer.node(), "has yet to take part in the last change of its site");
+      }
+    }
+    Map<String, Address> servers = new TreeMap<>();
+    answers().forEach(answer -> servers.putAll(answer.report().servers()));
+    if (servers.isEmpty()) {
+      return new Refusal(
+          true,
+          "no server of the other site answers" + silences(),
+          "Repair the connection, and see rale-pg list there.");
+    }
+    for (String name : servers.keySet()) {
+      if (answerOf(name, replies) == null) {
+        return new Refusal(
+            true,
+            "at the other site, " + name + " does not answer" + silences(),
+            "Start that server. If it is gone, run rale-pg forget --node %s there."
+                .formatted(name));
+      }
+    }
+    return null;
+  }
+
+  private static Refusal there(boolean passing, String subject, String predicate) {
+    return new Refusal(
+        passing, "at the other site, " + subject + " " + predicate, "See rale-pg list there.");
+  }
+
+  private Update write(Site next) {
+    return new SiteMark(next, other())
+        .replacing(cluster)
+        .ifUnchanged(cluster, Key.RESTORED, Key.CUTOVER, Key.PAUSE, Key.TIMELINE, Key.ABANDONED);
+  }
+
+  /** Returns the other site with the highest number that is known. */
+  public OtherSite other() {
+    OtherSite other = cluster.otherSite();
+    for (SiteReply.Answer answer : answers()) {
+      other = other.raisedTo(answer.report().site());
+    }
+    return other;
+  }
+
+  private List<SiteReply.Answer> answers() {
+    List<SiteReply.Answer> answers = new ArrayList<>();
+    for (SiteReply reply : replies) {
+      if (reply instanceof SiteReply.Answer answer) {
+        answers.add(answer);
+      }
+    }
+    return answers;
+  }
+
+  private static SiteReply.@Nullable Answer answerOf(String node, List<SiteReply> among) {
+    for (SiteReply reply : among) {
+      if (reply instanceof SiteReply.Answer answer && answer.node().equals(node)) {
+        return answer;
+      }
+    }
+    return null;
+  }
+
+  private String silences() {
+    List<String> reasons = new ArrayList<>();
+    for (SiteReply reply : replies) {
+      if (reply instanceof SiteReply.Silence silence) {
+        reasons.add(silence.address().display() + ": " + silence.reason());
+      }
+    }
+    return reasons.isEmpty() ? "" : " (" + String.join("; ", reasons) + ")";
+  }
+}

@@ -1,0 +1,267 @@
+package org.rale.pg.rules;
+
+import static org.rale.pg.rules.Observation.LONG_AGO;
+
+import java.util.List;
+import java.util.Optional;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Member;
+import org.rale.postgres.OtherSite;
+import org.rale.postgres.Position;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
+import org.rale.postgres.Site;
+import org.rale.postgres.SiteState;
+import org.rale.postgres.SiteStatus;
+import org.rale.postgres.Text;
+
+/**
+ * What an agent does in every role while its cluster is one of two sites (P-17, P-20). It keeps the
+ * two keys, the server's {@link SiteMark} and the other site's answers in agreement, and says
+ * whether the site may elect a primary. The model {@code src/test/promela/sites.pml} must agree
+ * with this class. In a cluster that has never been paired, it does nothing.
+ */
+final class Sites {
+
+  /** An election that follows a primary within this time is an ordinary failover. */
+  private static final long FAILOVER_MS = 60_000;
+
+  /** Bounds the writes to the store if the answers keep changing. */
+  private static final long RECORD_AGAIN_MS = 200;
+
+  final RemoteServers remote;
+
+  private final Outbox out;
+  private final PrimaryLock lock;
+  private final ServerHealth health;
+  private final SiteFiles files;
+  private final SiteLag lag = new SiteLag();
+
+  /** The newest of all that this agent has read in the store, on its disk and in answers. */
+  private SiteMark known;
+
+  /** The WAL of the other site's servers as they have last shown it, however long ago. */
+  private List<Wal> remoteWal = List.of();
+
+  private Position remotePrimary = Position.ZERO;
+  private long primaryAt = LONG_AGO;
+  private long recordedAt = LONG_AGO;
+
+  /** Since when an election has waited for the other site; {@link Long#MAX_VALUE} if none does. */
+  private long askingSince = Long.MAX_VALUE;
+
+  Sites(Outbox out, PrimaryLock lock, ServerHealth health, SiteMark mark) {
+    this.out = out;
+    this.lock = lock;
+    this.health = health;
+    remote = new RemoteServers(out);
+    files = new SiteFiles(out, health, mark);
+    known = mark;
+  }
+
+  /** Runs in every step, because neither the store nor a poll may hold up a question. */
+  void ask(Observation seen) {
+    SiteMark before = known;
+    known = seen.fresh() ? SiteMark.of(seen.cluster()).merge(known) : known;
+    if (!known.site().state().equals(before.site().state())) {
+      lag.forget();
+      remoteWal = List.of();
+      remotePrimary = Position.ZERO;
+    }
+    if (known.site().isPaired()) {
+      boolean waits = known.site().state().follows() && !isStreamingFromPrimary(seen);
+      remote.ask(seen, known, waits);
+      known = new SiteMark(known.site(), remote.learn(seen, known.other(), isEditor(seen)));
+    } else if (before.site().isPaired()) {
+      remote.ask(seen, known, false);
+    }
+  }
+
+  private boolean isStreamingFromPrimary(Observation seen) {
+    return seen.server() instanceof Server.Standby standby
+        && standby.streaming()
+        && primary(seen)
+            .filter(each -> each.address().equals(standby.vitals().source()))
+            .isPresent();
+  }
+
+  private static boolean isEditor(Observation seen) {
+    ClusterState cluster = seen.cluster();
+    String first = cluster.members().stream().map(Member::name).findFirst().orElse("");
+    return seen.node().equals(cluster.holder().isEmpty() ? first : cluster.holder());
+  }
+
+  void replied(SiteReply reply) {
+    long askedAt = remote.replied(reply);
+    if (reply instanceof SiteReply.Answer answer
+        && answer.isPrimary()
+        && known.site().state().follows()) {
+      remotePrimary = answer.wal().end();
+      lag.written(askedAt, remotePrimary);
+    }
+  }
+
+  void published(Input.SitePublished result) {
+    files.published(result);
+  }
+
+  /** Takes a new report of the local server. */
+  void observe(Observation seen) {
+    // A store that has restarted shows its last primary for another ttl, so that proves nothing.
+    boolean streamsLocally =
+        seen.server() instanceof Server.Standby standby
+            && standby.streaming()
+            && seen.cluster().hasPrimary()
+            && !known.site().hasNoLeader();
+    if (streamsLocally || isServing(seen)) {
+      primaryAt = seen.reportedAt();
+      askingSince = Long.MAX_VALUE;
+    }
+    if (known.site().isPaired() && isServing(seen)) {
+      lag.written(seen.reportedAt(), seen.position());
+    }
+  }
+
+  private boolean isServing(Observation seen) {
+    return health.isServing(seen) && seen.writable();
+  }
+
+  /**
+   * Writes what the store lacks: a higher number or new servers of the other site, or a state that
+   * only this server's mark has kept through a restore of the store.
+   */
+  void record(Observation seen) {
+    SiteMark stored = SiteMark.of(seen.cluster());
+    boolean urgent =
+        !known.site().equals(stored.site())
+            || !known.other().state().equals(stored.other().state());
+    if (!known.equals(stored) && (urgent || seen.since(recordedAt) >= RECORD_AGAIN_MS)) {
+      recordedAt = seen.now();
+      out.write(seen, known.replacing(seen.cluster()));
+    }
+  }
+
+  /** Returns whether the store has an older state of this site than the server's mark. */
+  boolean isStoreBehind(Observation seen) {
+    return known.site().isNewerThan(seen.cluster().site());
+  }
+
+  /** Brings the mark and the report for the other site up to date. */
+  void publish(Observation seen, Member.State state) {
+    if (known.equals(SiteMark.NONE)) {
+      return;
+    }
+    // The other site takes the answer "following" as proof that this server writes nothing more.
+    boolean mayWrite = lock.armed() || seen.writable();
+    Site site = known.site().state().follows() && mayWrite ? files.intended() : known.site();
+    files.publish(seen, new SiteMark(site, known.other()), state);
+  }
+
+  /** Returns the site, even while the store is unreachable. */
+  Site site() {
+    return known.site();
+  }
+
+  OtherSite other() {
+    return known.other();
+  }
+
+  /** Returns whether the disk and the report have the site's present state. */
+  boolean isMarked() {
+    return !known.site().isPaired() || files.has(known.site().state());
+  }
+
+  /** Returns whether the server still says that its site follows, although that has changed. */
+  boolean isMarkedAsFollowing() {
+    return files.mark().site().state().follows();
+  }
+
+  /**
+   * Returns whether the store and the mark know that the other site has reached this state. A
+   * promotion here then takes a higher number than that of any WAL which this server receives.
+   */
+  boolean hasRecorded(Observation seen, SiteState other) {
+    return seen.cluster().otherSite().state().number() >= other.number()
+        && files.mark().other().state().number() >= other.number();
+  }
+
+  Optional<SiteReply.Answer> primary(Observation seen) {
+    return remote.primary(seen, known.other());
+  }
+
+  /** Returns the last known position of the primary, at whichever site it runs. */
+  Position primaryPosition(Observation seen) {
+    return known.site().state().follows() ? remotePrimary : seen.cluster().position();
+  }
+
+  /** Returns whether this server may take the lock, and otherwise reports why not. */
+  boolean mayElect(Observation seen) {
+    if (!isMarked()) {
+      // A server that still answers "following" would let the other site promote too.
+      out.reportQuietly(files.failure());
+      return false;
+    }
+    if (!known.site().isPaired() || seen.since(primaryAt) < FAILOVER_MS) {
+      return true;
+    }
+    if (staysOut(seen)) {
+      out.report(superseded());
+      return false;
+    }
+    if (remote.haveReplied(seen)) {
+      askingSince = Long.MAX_VALUE;
+      return true;
+    }
+    askingSince = Math.min(askingSince, seen.now());
+    return seen.since(askingSince) >= SiteReply.TIMEOUT_MS;
+  }
+
+  /** Returns whether the other site was promoted while this one had no primary (P-20). */
+  boolean staysOut(Observation seen) {
+    return seen.since(primaryAt) >= FAILOVER_MS
+        && known.other().state().supersedes(known.site().state());
+  }
+
+  private static Problem superseded() {
+    return Problem.of(
+        ProblemCode.SITE_SUPERSEDED,
+        "the other site was promoted after this one, so no primary is elected here",
+        "to follow the other site, run rale-pg site demote here; if its promotion was a drill, run"
+            + " rale-pg site demote there");
+  }
+
+  List<Problem> warnings() {
+    Problem failure = files.failure();
+    return failure == null ? List.of() : List.of(failure);
+  }
+
+  /**
+   * @param received see {@link SiteStatus#received}
+   */
+  SiteStatus status(Observation seen, Position received) {
+    if (!known.site().isPaired()) {
+      return SiteStatus.NONE;
+    }
+    return new SiteStatus(
+        files.mark().site().state().number(),
+        remote.describe(seen, known.other()),
+        lossSeconds(seen),
+        received);
+  }
+
+  private long lossSeconds(Observation seen) {
+    if (known.site().state().follows()) {
+      lag.received(seen.data().wal());
+      return lag.seconds(seen.now());
+    }
+    List<Wal> shown =
+        remote.answers(seen).stream()
+            .filter(answer -> answer.report().system().equals(seen.data().system()))
+            .map(SiteReply.Answer::wal)
+            .toList();
+    // A quiet primary has nothing to lose, even while the link is down.
+    remoteWal = shown.isEmpty() ? remoteWal : shown;
+    remoteWal.forEach(lag::received);
+    return isServing(seen) ? lag.seconds(seen.reportedAt()) : Text.UNKNOWN;
+  }
+}
