@@ -14,20 +14,21 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Every link of the manual leads to a file and a heading, in a clone and in an installation. */
+/** Every link of the manual leads to a file and a heading, in a checkout and in an installation. */
 class ManualLinksTest {
-  private static final Path CLONE = Path.of("..").toAbsolutePath().normalize();
+  private static final Path CHECKOUT = Path.of("..").toAbsolutePath().normalize();
   private static final Pattern CODE_BLOCK = Pattern.compile("(?ms)^ *```.*?^ *```");
   private static final Pattern LINK = Pattern.compile("(?:]\\(|src=\")(?!https?:)([^)\"\\s]+)");
   private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)");
+  private static final Pattern EXPLICIT_ANCHOR = Pattern.compile("<a id=\"([^\"]+)\">");
 
   @TempDir Path temporary;
 
   @Test
-  void linksWorkInClone() throws IOException {
+  void linksWorkInCheckout() throws IOException {
     List<Path> pages = new ArrayList<>();
     for (String directory : List.of("", "docs", "scripts", "librale/src/test")) {
-      pages.addAll(pagesIn(CLONE.resolve(directory)));
+      pages.addAll(pagesIn(CHECKOUT.resolve(directory)));
     }
 
     assertThat(brokenLinks(pages)).isEmpty();
@@ -40,7 +41,7 @@ class ManualLinksTest {
     copy("conf/ansible", "share/rale/ansible");
     copy("scripts/postgresql/examples", "lib/rale/postgresql/examples");
     Process process =
-        new ProcessBuilder(CLONE + "/scripts/packaging/documents", temporary.toString())
+        new ProcessBuilder(CHECKOUT + "/scripts/packaging/documents", temporary.toString())
             .redirectErrorStream(true)
             .start();
     String output = new String(process.getInputStream().readAllBytes(), UTF_8);
@@ -55,11 +56,11 @@ class ManualLinksTest {
 
   @Test
   void indexListsEveryPage() throws IOException {
-    Path index = CLONE.resolve("docs/README.md");
+    Path index = CHECKOUT.resolve("docs/README.md");
 
     assertThat(find(LINK, index))
         .containsAll(
-            pagesIn(CLONE.resolve("docs")).stream()
+            pagesIn(CHECKOUT.resolve("docs")).stream()
                 .filter(page -> !page.equals(index))
                 .map(page -> page.getFileName().toString())
                 .toList());
@@ -73,6 +74,7 @@ class ManualLinksTest {
             """
             ## The node's `cluster.db`
             [good](#the-nodes-clusterdb), [good](A.md), [bad](B.md), [bad](A.md#comment)
+            <a id="former-heading"></a> [good](#former-heading)
             ```sh
             # comment
             ```
@@ -83,7 +85,7 @@ class ManualLinksTest {
 
   private void copy(String source, String installed) throws IOException {
     Path directory = Files.createDirectories(temporary.resolve(installed));
-    try (Stream<Path> files = Files.list(CLONE.resolve(source))) {
+    try (Stream<Path> files = Files.list(CHECKOUT.resolve(source))) {
       for (Path file : files.toList()) {
         Files.copy(file, directory.resolve(file.getFileName()));
       }
@@ -110,11 +112,13 @@ class ManualLinksTest {
     return broken;
   }
 
-  /** Returns the anchors that GitHub derives from the headings. */
+  /** Returns the anchors that GitHub derives from the headings, and those that the page sets. */
   private static List<String> anchors(Path page) throws IOException {
-    return find(HEADING, page).stream()
-        .map(text -> text.toLowerCase(Locale.ROOT).replaceAll("[^\\w -]", "").replace(' ', '-'))
-        .toList();
+    List<String> anchors = new ArrayList<>(find(EXPLICIT_ANCHOR, page));
+    for (String heading : find(HEADING, page)) {
+      anchors.add(heading.toLowerCase(Locale.ROOT).replaceAll("[^\\w -]", "").replace(' ', '-'));
+    }
+    return anchors;
   }
 
   /** Returns the first group of each match outside the page's code blocks. */
