@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -162,10 +163,21 @@ class MessageCodesTest {
       assertThat(entry)
           .containsIgnoringCase("\n\n**" + code.severity().word() + ".** ")
           .contains("\n\n**Remedy:** ");
-      assertThat(entry.contains("#intended-states"))
-          .as("whether the entry of %s says that it can be accepted", code.word())
-          .isEqualTo(code.canBeIntended());
     }
+  }
+
+  @Test
+  void manualListsExactlyTheWarningsThatCanBeAccepted() throws IOException {
+    String manual = Files.readString(Path.of("../../docs/DIAGNOSIS.md"));
+    String list = manual.split("### Warnings that can be accepted\n\n")[1].split("\n\n")[0];
+
+    assertThat(Pattern.compile("`(\\w+)`").matcher(list).results().map(match -> match.group(1)))
+        .as("the warnings that can be accepted, in docs/DIAGNOSIS.md")
+        .containsExactlyInAnyOrderElementsOf(
+            Stream.of(ProblemCode.values())
+                .filter(ProblemCode::canBeIntended)
+                .map(ProblemCode::word)
+                .toList());
   }
 
   @Test
