@@ -50,6 +50,8 @@ public enum Sibling {
   PROBE(".probe"),
   BAD_PAGES(".bad-pages"),
   PATRONI_LEADER(".patroni-leader"),
+  /** A directory with the state of the site, and the password for the other site. */
+  SITE(".site"),
 
   // Without systemd, and after leaving rale-pg.
   STATE(".rale"),
@@ -68,6 +70,11 @@ public enum Sibling {
 
   public Path of(Path dataDirectory, String ending) {
     return Path.of(dataDirectory + suffix + ending);
+  }
+
+  /** Returns the file in {@link #SITE} from which libpq takes the password for the other site. */
+  public static Path sitePassfile(Path dataDirectory) {
+    return SITE.of(dataDirectory).resolve("passfile");
   }
 
   /** Returns the local time as YYYYMMDD-HHMMSS, for the name of a directory. */

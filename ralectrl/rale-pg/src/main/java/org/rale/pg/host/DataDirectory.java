@@ -24,6 +24,9 @@ import org.rale.pg.rules.Data;
  * it, where pg_rewind and pg_basebackup don't copy or remove them. It is thread-safe.
  */
 public final class DataDirectory {
+  /** The file that PostgreSQL serves to the other site. It exists only while the server runs. */
+  public static final String SITE_REPORT = "rale-pg.site";
+
   /** The deepest files are pg_tblspc/OID/VERSION/DATABASE/RELATION. */
   private static final int MAX_DEPTH = 5;
 

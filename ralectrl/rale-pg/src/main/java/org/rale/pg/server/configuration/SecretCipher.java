@@ -75,6 +75,15 @@ public final class SecretCipher {
     return "Mock authentication nonce: " + HexFormat.of().formatHex(seed) + "\n";
   }
 
+  /** Returns the password with which the two sites of this database log in to each other. */
+  public String sitePassword(String salt) {
+    try {
+      return HexFormat.of().formatHex(derive("site password " + salt));
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("every Java has HMAC-SHA256", e);
+    }
+  }
+
   public SharedConfiguration encrypt(SharedConfiguration shared) {
     return Secrets.replace(shared, this::encrypt);
   }
