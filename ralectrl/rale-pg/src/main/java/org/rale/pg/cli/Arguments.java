@@ -74,6 +74,10 @@ public record Arguments(
     if (given.getOrDefault(CommonOptions.INTO.name(), "/").isBlank()) {
       throw usage(verb, "--into needs a directory");
     }
+    // Nor may it make a new database where one was to be followed.
+    if (given.getOrDefault(SetupCommand.FOLLOW.name(), "-").isBlank()) {
+      throw usage(verb, "--follow needs a token, or - to read one from standard input");
+    }
     given.values().removeAll(Set.of(""));
     requireOwnOptions(verb, given.keySet());
     if (command != null) {

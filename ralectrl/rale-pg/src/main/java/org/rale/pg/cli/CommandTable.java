@@ -40,6 +40,7 @@ public final class CommandTable {
           new HistoryCommand(),
           new SwitchoverCommand(),
           new FailoverCommand(),
+          new SiteCommand(),
           new RestartCommand(),
           new ConfigCommand(),
           new BackupCommand(),

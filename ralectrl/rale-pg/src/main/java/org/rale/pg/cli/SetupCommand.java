@@ -5,10 +5,16 @@ import static org.rale.pg.cli.CommonOptions.OUTPUT;
 import static org.rale.pg.cli.CommonOptions.RALED_CONFIG;
 import static org.rale.pg.cli.CommonOptions.YES;
 
+import java.io.FileInputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.admin.SiteToken;
 import org.rale.pg.config.Setting;
 import org.rale.pg.config.Settings;
 import org.rale.pg.setup.Setup;
@@ -29,6 +35,11 @@ public final class SetupCommand implements Subcommand {
       Option.flag("With --adopt: replace the cluster's database with that one.", "--replace");
   private static final Option FROM_PATRONI =
       Option.text("FILE", "Take over from the Patroni with this configuration.", "--from-patroni");
+  static final Option FOLLOW =
+      Option.text(
+          "TOKEN|-",
+          "Follow the site whose rale-pg site add printed this token; - reads standard input.",
+          "--follow");
   private static final Option CERTIFICATES =
       Option.text(
           "DIRECTORY",
@@ -51,6 +62,7 @@ public final class SetupCommand implements Subcommand {
         YES,
         ADOPT,
         REPLACE,
+        FOLLOW,
         OUTPUT,
         Option.flag(
             "Stop a local database that has data, and use its port. Its files are kept.",
@@ -90,6 +102,11 @@ public final class SetupCommand implements Subcommand {
     if (arguments.has(SUPERUSER) && !arguments.has(ADOPT) && !arguments.has(FROM_PATRONI)) {
       throw arguments.usage("--superuser needs --adopt DIRECTORY");
     }
+    for (Option option : List.of(ADOPT, FROM_PATRONI)) {
+      if (arguments.has(FOLLOW) && arguments.has(option)) {
+        throw arguments.usage("--follow and " + option.name() + " exclude each other");
+      }
+    }
     for (Option option : List.of(ADOPT, PASSFILE, CERTIFICATES)) {
       if (arguments.has(FROM_PATRONI) && arguments.has(option)) {
         throw arguments.usage("--from-patroni and " + option.name() + " exclude each other");
@@ -109,14 +126,16 @@ public final class SetupCommand implements Subcommand {
    */
   public void execute(Arguments arguments, Terminal terminal, Path scripts)
       throws Failure, InterruptedException {
-    SetupOutput output = new SetupOutput(arguments, terminal);
+    boolean piped = "-".equals(arguments.options().get(FOLLOW.name())) && !terminal.isInteractive();
+    SetupOutput output = new SetupOutput(arguments, piped ? withKeyboard(terminal) : terminal);
     try {
       if (arguments.has(DRY_RUN)) {
         output.print(Setup.planTakeover(arguments.config(), options(arguments), output, scripts));
       } else {
+        SiteToken token = token(arguments, terminal);
         ShutdownAction onSignal = new ShutdownAction(() -> reportInterruption(arguments, terminal));
         try {
-          output.print(Setup.run(arguments.config(), options(arguments), output, scripts));
+          output.print(Setup.run(arguments.config(), options(arguments), token, output, scripts));
         } finally {
           onSignal.cancel();
         }
@@ -124,6 +143,32 @@ public final class SetupCommand implements Subcommand {
     } catch (Failure e) {
       output.print(e);
       throw e;
+    }
+  }
+
+  /** Returns the token of --follow; null without that option. */
+  static @Nullable SiteToken token(Arguments arguments, Terminal terminal) throws Failure {
+    String text = arguments.options().get(FOLLOW.name());
+    if (text == null || !text.equals("-")) {
+      return text == null ? null : SiteToken.parse(text);
+    } else if (terminal.isInteractive()) {
+      return SiteToken.parse(Objects.toString(terminal.ask("Token: "), ""));
+    }
+    try {
+      byte[] bytes = terminal.in().readNBytes(SiteToken.MAX_CHARS + 1);
+      return SiteToken.parse(new String(bytes, StandardCharsets.ISO_8859_1));
+    } catch (IOException e) {
+      throw arguments.usage("could not read the token from standard input: " + e.getMessage());
+    }
+  }
+
+  /** The token takes all of standard input, so questions are answered at the terminal. */
+  private static Terminal withKeyboard(Terminal terminal) {
+    try {
+      return new Terminal(new FileInputStream("/dev/tty"), terminal.out(), terminal.err());
+    } catch (IOException e) {
+      // A script has no terminal, and confirms with --yes.
+      return terminal;
     }
   }
 
@@ -135,7 +180,9 @@ public final class SetupCommand implements Subcommand {
     }
     for (Option option : syntax().options()) {
       String value = arguments.options().get(option.name());
-      if (value != null) {
+      if (value != null && option.equals(FOLLOW)) {
+        command.append(" --follow - <<<'TOKEN'");
+      } else if (value != null) {
         command.append(' ').append(option.name());
         command.append(option.isFlag() ? "" : " " + Shell.word(value));
       }
@@ -169,6 +216,8 @@ public final class SetupCommand implements Subcommand {
           };
       options.put(name, value.toString());
     }
+    // The token has a password, and is passed on by itself.
+    options.remove(FOLLOW.name());
     return options;
   }
 }

@@ -1,16 +1,19 @@
 package org.rale.pg.cli;
 
-import java.io.BufferedReader;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.output.Output;
 
 /** The standard streams of a command. */
 public record Terminal(InputStream in, PrintStream out, PrintStream err) {
+  private static final int MAX_LINE_BYTES = 64 << 10;
 
   /** Writes a failure, and returns its exit code. */
   public int report(Failure failure) {
@@ -37,21 +40,50 @@ public record Terminal(InputStream in, PrintStream out, PrintStream err) {
    * @throws Failure unless the answer is "yes"
    */
   public void confirm(String question) throws Failure {
-    err.print(question + " Type yes to continue: ");
-    err.flush();
-    String answer;
-    try {
-      answer = new BufferedReader(new InputStreamReader(in, StandardCharsets.UTF_8)).readLine();
-    } catch (IOException e) {
-      answer = null;
-    }
+    String answer = ask(question + " Type yes to continue: ");
     if (answer == null) {
-      err.println();
       throw Failure.failed("no answer, so nothing was changed", "A script can confirm with --yes.");
     }
-    if (!answer.strip().equalsIgnoreCase("yes")) {
+    if (!answer.equalsIgnoreCase("yes")) {
       throw Failure.failed(
           "not confirmed, so nothing was changed", "To confirm, type yes in full.");
+    }
+  }
+
+  /** Returns the answer without surrounding blanks; null if there is none. */
+  @Nullable String ask(String prompt) {
+    err.print(prompt);
+    err.flush();
+    String answer = readLine();
+    if (answer == null) {
+      err.println();
+      return null;
+    }
+    return answer.strip();
+  }
+
+  /** Reads nothing beyond the line, since the next one may answer another question. */
+  @Nullable String readLine() {
+    ByteArrayOutputStream line = new ByteArrayOutputStream();
+    try {
+      for (int next; line.size() < MAX_LINE_BYTES && (next = in.read()) != '\n'; line.write(next)) {
+        if (next < 0) {
+          return line.size() == 0 ? null : line.toString(StandardCharsets.UTF_8);
+        }
+      }
+    } catch (IOException e) {
+      return null;
+    }
+    return line.toString(StandardCharsets.UTF_8);
+  }
+
+  /** Returns whether a person types the input. */
+  boolean isInteractive() {
+    try {
+      String device = Files.readSymbolicLink(Path.of("/proc/self/fd/0")).toString();
+      return in.equals(System.in) && device.matches("/dev/(pts/.*|tty.*|console|hvc.*)");
+    } catch (IOException e) {
+      return false;
     }
   }
 }

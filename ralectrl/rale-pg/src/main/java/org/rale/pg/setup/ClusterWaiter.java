@@ -14,6 +14,7 @@ import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
 import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Text;
 import org.rale.ralectrl.client.Deadline;
 import org.rale.ralectrl.os.Subprocess;
@@ -125,7 +126,9 @@ record ClusterWaiter(
       } else if (self.state() == Member.State.PRIMARY && state.holder().equals(self.name())) {
         return state;
       } else if (self.isHotStandby() && self.streaming()) {
-        return forFailover(state);
+        return state.site().state().follows() ? state : forFailover(state);
+      } else if (hasProblem(self, ProblemCode.SITE_DATABASE_REPLACED)) {
+        throw Failure.failed(self.agent().problemText(), null);
       } else {
         doing = self.startFailure().map(Problem::text).orElse(activity(self));
         if (self.startFailure().isEmpty()) {
@@ -135,7 +138,9 @@ record ClusterWaiter(
         }
         // A copy takes as long as the database is large, and the agent reports if it fails.
         boolean copying = self.state() == Member.State.CLONE || self.state() == Member.State.REWIND;
-        if ((copying && self.agent().problemText().isEmpty()) || self.replayed() > replayed) {
+        if ((copying && self.agent().problemText().isEmpty())
+            || awaitsTurn(self, state)
+            || self.replayed() > replayed) {
           replayed = Math.max(replayed, self.replayed());
           deadline = Deadline.in(PATIENCE);
         }
@@ -147,6 +152,22 @@ record ClusterWaiter(
       listener.waiting(doing);
       Thread.sleep(POLL_MS);
     }
+  }
+
+  private static boolean hasProblem(Member member, ProblemCode code) {
+    Problem problem = member.agent().problem();
+    return problem != null && problem.code() == code;
+  }
+
+  /** The servers of a following site are cloned one at a time. */
+  private static boolean awaitsTurn(Member self, ClusterState state) {
+    return state.site().state().follows()
+        && state.members().stream()
+            .anyMatch(
+                other ->
+                    !other.equals(self)
+                        && other.state() == Member.State.CLONE
+                        && other.agent().problemText().isEmpty());
   }
 
   private static String activity(Member self) {

@@ -10,17 +10,21 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.rale.pg.admin.SiteRefusal;
+import org.rale.pg.admin.SiteToken;
 import org.rale.pg.config.MembersFile;
 import org.rale.pg.config.StoreSettings;
 import org.rale.pg.host.Disk;
 import org.rale.pg.managers.DebianCluster;
 import org.rale.pg.managers.Program;
 import org.rale.pg.rules.Policy;
+import org.rale.pg.server.site.SiteDirectory;
 import org.rale.pg.store.ClusterStore;
 import org.rale.pg.store.ConfigurationStore;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
 import org.rale.postgres.SetupClaim;
+import org.rale.postgres.Update;
 import org.rale.ralectrl.config.NodeConfiguration;
 import org.rale.ralectrl.output.Failure;
 import org.rale.request.Enrollment;
@@ -38,6 +42,7 @@ public final class Setup {
   private final LocalRaled raled;
   private final Account postgres;
   private final @Nullable PatroniTakeover patroni;
+  private final @Nullable SiteToken token;
   private final Set<String> agreed = new HashSet<>();
 
   /**
@@ -59,11 +64,13 @@ public final class Setup {
   private Setup(
       Path config,
       Map<String, String> options,
+      @Nullable SiteToken token,
       SetupListener listener,
       Path scripts,
       LocalRaled raled)
       throws Failure {
 
+    this.token = token;
     this.listener = listener;
     this.scripts = scripts.toAbsolutePath();
     this.raled = raled;
@@ -81,13 +88,18 @@ public final class Setup {
    * Sets this machine up, and waits until its server is running.
    *
    * @param options the options of the command by long name, with absolute paths
+   * @param token that of --follow; null without that option
    * @param scripts the directory with the launcher of rale-pg
    */
   public static Summary run(
-      Path config, Map<String, String> options, SetupListener listener, Path scripts)
+      Path config,
+      Map<String, String> options,
+      @Nullable SiteToken token,
+      SetupListener listener,
+      Path scripts)
       throws Failure, InterruptedException {
     try (LocalRaled raled = connect(path(options, "--raled-config"))) {
-      Setup setup = new Setup(config, options, listener, scripts, raled);
+      Setup setup = new Setup(config, options, token, listener, scripts, raled);
       setup.requireSingleCluster();
       return setup.patroni == null ? setup.carryOut(setup.plan()) : setup.takeOver(setup.patroni);
     }
@@ -98,7 +110,7 @@ public final class Setup {
       Path config, Map<String, String> options, SetupListener listener, Path scripts)
       throws Failure, InterruptedException {
     try (LocalRaled raled = connect(path(options, "--raled-config"))) {
-      Setup setup = new Setup(config, options, listener, scripts, raled);
+      Setup setup = new Setup(config, options, null, listener, scripts, raled);
       setup.requireSingleCluster();
       DraftSettings draft = setup.draft();
       return Objects.requireNonNull(setup.patroni).plan(draft, setup.store(draft).read(), options);
@@ -173,14 +185,16 @@ public final class Setup {
     return value == null ? null : Path.of(value);
   }
 
-  private Plan plan() throws Failure {
+  private Plan plan() throws Failure, InterruptedException {
     while (true) {
       DraftSettings draft = draft();
       String cluster = draft.get("cluster");
       ClusterStore store = new ClusterStore(raled, cluster);
-      ClusterState state = store.read();
+      // A set-up with --follow writes both at once, so its claim is never seen without its site.
       Founder founder = Founder.read(raled, cluster);
-      boolean founds = founder.admits(draft.get("node"), state);
+      ClusterState state = store.read();
+      FollowedSite followed = followed(draft, state, founder);
+      boolean founds = followed == null && founder.admits(draft.get("node"), state);
       if (!founds) {
         BackupCheck.run(new ConfigurationStore(raled, cluster), postgres, listener);
       }
@@ -204,8 +218,14 @@ public final class Setup {
                 superuser(draft),
                 installations,
                 founds,
-                state.get(Key.SYSTEM).value(),
+                token == null || state.has(Key.SYSTEM) ? state.system() : token.system(),
                 managers);
+      }
+      if (token != null) {
+        requireFitToFollow(token, draft, installations, databases);
+        if (token.strict() && !state.site().isPaired()) {
+          draft.chooseStrict();
+        }
       }
       DatabaseAdoption adoption = databases.adoption();
       DatabaseReplacement replacement =
@@ -249,12 +269,80 @@ public final class Setup {
         listener.changed("made " + draft.get("data_directory") + " the cluster's database");
         listener.warn(DatabaseReplacement.NEXT_STEPS);
       }
+      if (followed != null
+          && !follow(
+              followed, store, state, new SetupClaim(draft.get("node"), certificates, strict))) {
+        continue;
+      }
       // If another set-up was faster, this server is to clone, which needs another plan.
       if (!founds || founder.claim(store, draft.get("node"), certificates, strict)) {
         return new Plan(
             draft, installations, databases, review, inherited, founder, founds, certificates);
       }
     }
+  }
+
+  /** Returns null without --follow, and fails if the site's state rules this set-up out. */
+  private @Nullable FollowedSite followed(DraftSettings draft, ClusterState state, Founder founder)
+      throws Failure, InterruptedException {
+    if (token != null) {
+      FollowedSite.check(token, state, founder, draft.get("node"));
+      return FollowedSite.reach(token, listener);
+    }
+    boolean isSetUp =
+        !draft.fresh && Files.exists(draft.path("data_directory").resolve("PG_VERSION"));
+    if (state.site().state().follows() && (!isSetUp || options.containsKey("--adopt"))) {
+      throw Failure.failed(
+          "this site follows another, from which its servers get the database",
+          "Run rale-pg site add at the writing site, and then here the command that it prints.");
+    } else if (!isSetUp || options.containsKey("--adopt")) {
+      SiteRefusal.requireOwnPrimary(state);
+    }
+    return null;
+  }
+
+  private void requireFitToFollow(
+      SiteToken issued,
+      DraftSettings draft,
+      List<Installation> installations,
+      LocalDatabases databases)
+      throws Failure {
+    if (draft.fresh
+        ? !raled.hasTls() || options.containsKey("--passfile")
+        : draft.settings().serverTls() == null && databases.version() == Installation.NEWEST) {
+      throw Failure.failed(
+          "the link between sites needs TLS, which this server's PostgreSQL would lack",
+          !draft.fresh
+              ? "Set ssl_cert_file and ssl_key_file in " + draft.file + "."
+              : raled.hasTls()
+                  ? "Leave out --passfile."
+                  : "Turn on TLS for this site's raled, as SECURITY.md describes.");
+    }
+    if (databases.version() == Installation.NEWEST) {
+      var unused = Installation.choose(installations, issued.version());
+    }
+  }
+
+  /** Writes what the store lacks, and returns false if another set-up was faster. */
+  private boolean follow(
+      FollowedSite followed, ClusterStore store, ClusterState state, SetupClaim claim)
+      throws Failure {
+    Update update = followed.update(state, claim);
+    if (update.equals(Update.NONE)) {
+      return true;
+    } else if (!store.write(update)) {
+      return false;
+    }
+    if (state.site().pairing().id().equals(followed.token().pairing().id())) {
+      listener.changed("changed the password with which the sites log in");
+      return true;
+    }
+    if (!state.site().isPaired()) {
+      // An earlier database of this name may have left its settings.
+      new ConfigurationStore(raled, draft().get("cluster")).deleteAll();
+    }
+    listener.changed("made this cluster follow the other site");
+    return true;
   }
 
   /** Returns the login that the agent will have. */
@@ -281,6 +369,8 @@ public final class Setup {
     boolean certificates;
     if (!draft.fresh) {
       certificates = !draft.get("replication_cert_file").isEmpty();
+    } else if (token != null) {
+      certificates = true;
     } else if (!founds && founder.revision() != 0) {
       certificates = founder.certificates();
       if (options.containsKey(certificates ? "--passfile" : "--certificates")) {
@@ -327,7 +417,14 @@ public final class Setup {
     waiter.forName();
     provideFiles(plan);
     int version = plan.databases().version();
-    if (version == Installation.NEWEST && !plan.founds() && !service.isRunning()) {
+    if (token != null) {
+      SitePassword.store(
+          draft.path("data_directory"),
+          new SiteDirectory.Password(token.pairing().salt(), token.password()),
+          postgres,
+          listener);
+      version = version == Installation.NEWEST ? token.version() : version;
+    } else if (version == Installation.NEWEST && !plan.founds() && !service.isRunning()) {
       version =
           waiter.forPrimary(Installation.choose(plan.installations(), version), plan.founder());
     }

@@ -70,6 +70,9 @@ public record Summary(Settings settings, ClusterState state, Origin origin) {
   }
 
   public String text() {
+    if (state.site().state().follows()) {
+      return ofFollowingSite();
+    }
     Policy policy = settings.policy();
     StringBuilder text = new StringBuilder("\n" + settings.node());
     text.append(isPrimary() ? " is the primary" : " is a standby of " + state.holder());
@@ -88,6 +91,32 @@ public record Summary(Settings settings, ClusterState state, Origin origin) {
         + (origin == Origin.PATRONI
             ? "When this command has finished on all servers, run ralectrl DOCTOR.\n"
             : firstSteps());
+  }
+
+  private String ofFollowingSite() {
+    return """
+
+    %s is a standby in the cluster %s, which follows the other site.
+
+    This site has no primary, and its servers accept only reads. Replication between the sites is
+    asynchronous: rale-pg list shows how many seconds of commits a disaster would lose.
+    To move the writes here, run rale-pg site demote at the other site, and then rale-pg site promote
+    here. Nothing does that automatically. SECOND_SITE.md says what to do after a disaster.
+
+    This server's postgresql.conf and pg_hba.conf are in %s.
+    The sites share no configuration, so make later changes at both.
+    %s\
+    """
+        .formatted(
+            settings.node(),
+            settings.cluster(),
+            settings.dataDirectory(),
+            (caFile().isEmpty()
+                    ? ""
+                    : "Clients need this site's authority too, which is in " + caFile() + ".\n")
+                + (Servers.of(settings, state).all().size() == 1
+                    ? "\nNext, run the same command on the other servers of this site.\n"
+                    : ""));
   }
 
   private String firstRole() {

@@ -1,0 +1,301 @@
+package org.rale.pg.admin;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.rules.SiteReply;
+import org.rale.pg.rules.SiteSwitch;
+import org.rale.postgres.Address;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Key;
+import org.rale.postgres.Member;
+import org.rale.postgres.Pairing;
+import org.rale.postgres.Site;
+import org.rale.postgres.SiteState;
+import org.rale.postgres.SiteStatus;
+import org.rale.ralectrl.client.Deadline;
+import org.rale.ralectrl.output.Failure;
+
+/**
+ * Carries out what {@link SiteSwitch} decides. It reads the store, then asks the servers, and then
+ * writes once (P-18).
+ */
+public final class SiteRoleChange implements AutoCloseable {
+
+  /** How long an obstacle that usually passes may last without any progress of the WAL. */
+  private static final Duration OBSTACLE = Duration.ofSeconds(10);
+
+  private static final Duration QUIET = Duration.ofSeconds(2);
+  private static final long RETRY_MS = 50;
+
+  /** The time beyond this site's own answers for a server that no agent reaches either. */
+  private static final Duration FOR_LOST_SERVER = Duration.ofMillis(300);
+
+  /** The limit for waits in which no agent judges the progress. */
+  private static final Duration PATIENCE = Duration.ofMinutes(1);
+
+  /** The commands. */
+  public enum Kind {
+    DEMOTE,
+    DEMOTE_BY_FORCE,
+    PROMOTE,
+    PROMOTE_BY_FORCE;
+
+    public boolean promotes() {
+      return this == PROMOTE || this == PROMOTE_BY_FORCE;
+    }
+  }
+
+  /**
+   * A change that the rules allow.
+   *
+   * @param local the replies of this site's servers; empty for a demotion
+   */
+  public record Proposal(SiteSwitch basis, List<SiteReply> local, SiteSwitch.Risk risk) {}
+
+  /** The administrator's part. */
+  public interface Consent {
+    /**
+     * Fails unless the change is agreed to.
+     *
+     * @return whether a person was asked, so that the answers are too old now
+     */
+    boolean obtain(Proposal proposal) throws Failure;
+  }
+
+  /**
+   * @param changed false if the site had the role already
+   */
+  public record Result(ClusterState state, boolean changed) {}
+
+  private record Reading(SiteSwitch basis, List<SiteReply> local, SiteSwitch.Verdict verdict) {}
+
+  private final ClusterAdmin admin;
+  private final Kind kind;
+  private final Pairing pairing;
+  private final SiteSurvey here;
+  private final SiteSurvey there;
+  private boolean hasAsked;
+
+  /**
+   * @param password the one for the salt of this pairing
+   */
+  public SiteRoleChange(ClusterAdmin admin, Kind kind, Pairing pairing, String password) {
+    this.admin = admin;
+    this.kind = kind;
+    this.pairing = pairing;
+    here = new SiteSurvey(password, pairing);
+    there = new SiteSurvey(password, pairing.opposite());
+  }
+
+  /** Changes the site's role unless it has the wanted one, and waits for the effect. */
+  public Result run(Consent consent) throws Failure, InterruptedException {
+    Deadline deadline = Deadline.in(OBSTACLE);
+    Deadline quiet = Deadline.in(QUIET);
+    long leastBacklog = Long.MAX_VALUE;
+    while (true) {
+      boolean first = !hasAsked;
+      Reading reading = read();
+      ClusterState cluster = reading.basis().cluster();
+      if (reading.verdict() instanceof SiteSwitch.Change change) {
+        if (consent.obtain(new Proposal(reading.basis(), reading.local(), change.risk()))) {
+          deadline = Deadline.in(OBSTACLE);
+          quiet = Deadline.in(QUIET);
+        } else if (admin.tryWrite(change.update())) {
+          return new Result(awaitEffect(admin.state()), true);
+        } else if (deadline.isOver()) {
+          throw Failure.failed(
+              "the cluster keeps changing, so nothing was done", "See rale-pg list and try again.");
+        }
+      } else if (reading.verdict() instanceof SiteSwitch.Refusal refusal) {
+        long backlog = backlog(reading);
+        if (backlog < leastBacklog) {
+          leastBacklog = backlog;
+          deadline = Deadline.in(OBSTACLE);
+        }
+        // On a busy machine, the first login of a process can take longer than a question may.
+        boolean passing = refusal.passing() || (first && isUnanswered(reading.basis()));
+        if (!passing || deadline.isOver()) {
+          throw refused(refusal);
+        } else if (quiet.isOver()) {
+          admin.progress("waiting: " + refusal.message());
+          quiet = Deadline.in(QUIET);
+        }
+        Thread.sleep(RETRY_MS);
+      } else {
+        return new Result(awaitEffect(cluster), false);
+      }
+    }
+  }
+
+  public static Failure refused(SiteSwitch.Refusal refusal) {
+    return Failure.failed("nothing was changed: " + refusal.message(), refusal.hint());
+  }
+
+  private static boolean isUnanswered(SiteSwitch basis) {
+    return !basis.replies().isEmpty() && SiteSurvey.answers(basis.replies()).isEmpty();
+  }
+
+  private Reading read() throws Failure, InterruptedException {
+    ClusterState cluster = admin.state();
+    if (!cluster.site().pairing().equals(pairing)) {
+      throw Failure.failed(
+          "the pairing or its password has just changed, so nothing was done", "Try again.");
+    }
+    boolean first = !hasAsked;
+    hasAsked = true;
+    Deadline prompt = Deadline.in(Duration.ofMillis(SiteReply.TIMEOUT_MS / 2));
+    SiteSurvey.Round remote = there.begin(cluster.otherSite().servers().values(), true);
+    List<Address> own = SiteSurvey.running(cluster);
+    if (kind == Kind.DEMOTE) {
+      SiteSwitch basis = new SiteSwitch(cluster, remote.await());
+      return new Reading(basis, List.of(), basis.demote(false));
+    } else if (kind == Kind.PROMOTE) {
+      // These logins need not wait, but only answers that follow the other site's count.
+      SiteSurvey.Round logins = here.begin(first ? own : List.of(), false);
+      SiteSwitch basis = new SiteSwitch(cluster, remote.await());
+      var unused = logins.await();
+      List<SiteReply> local = here.begin(own, false).await();
+      return new Reading(basis, local, basis.promote(local));
+    }
+    List<SiteReply> local = here.begin(own, false).await();
+    boolean slow = first && prompt.isOver();
+    Set<Address> lost = lostServers(cluster);
+    SiteSwitch basis = new SiteSwitch(cluster, remote.await(lost, FOR_LOST_SERVER));
+    if (kind == Kind.DEMOTE_BY_FORCE) {
+      return new Reading(basis, List.of(), basis.demote(true));
+    }
+    // This machine's own delay must not pass for the silence of a site that writes.
+    boolean doubtful =
+        SiteSurvey.silences(basis.replies()).stream()
+            .anyMatch(each -> !lost.contains(each.address()));
+    return slow && doubtful ? read() : new Reading(basis, local, basis.promoteByForce());
+  }
+
+  /** Returns the servers of the other site that every running agent finds unreachable. */
+  static Set<Address> lostServers(ClusterState cluster) {
+    Set<Address> lost = new HashSet<>();
+    cluster
+        .otherSite()
+        .servers()
+        .forEach(
+            (name, address) -> {
+              if (!cluster.members().isEmpty()
+                  && cluster.members().stream().allMatch(each -> misses(each, name))) {
+                lost.add(address);
+              }
+            });
+    return lost;
+  }
+
+  private static boolean misses(Member member, String remote) {
+    SiteStatus status = member.agent().site();
+    return status != null
+        && status.remote().stream()
+            .anyMatch(
+                each ->
+                    each.name().equals(remote)
+                        && each.condition() == SiteStatus.Condition.UNREACHABLE);
+  }
+
+  /**
+   * Returns the bytes of WAL that the standbys have yet to replay. A rising position alone is no
+   * progress, since a primary may write faster than they follow.
+   */
+  private static long backlog(Reading reading) {
+    List<SiteReply.Answer> answers = new ArrayList<>(SiteSurvey.answers(reading.local()));
+    answers.addAll(SiteSurvey.answers(reading.basis().replies()));
+    long end =
+        answers.stream()
+            .mapToLong(SiteReply.Answer::lsn)
+            .reduce(reading.basis().cluster().position().lsn(), Math::max);
+    return answers.stream()
+        .filter(each -> !each.writable())
+        .mapToLong(each -> end - each.replayed())
+        .reduce(Long::sum)
+        .orElse(Long.MAX_VALUE);
+  }
+
+  /**
+   * A shutdown or a promotion may take any time, since its agent gives up if it stalls. Only the
+   * time in which no server holds the lock or replays WAL is limited.
+   */
+  private ClusterState awaitEffect(ClusterState first) throws Failure, InterruptedException {
+    Deadline deadline = Deadline.in(PATIENCE);
+    Deadline quiet = Deadline.in(QUIET);
+    long replayed = 0;
+    for (ClusterState state = first; ; state = admin.next()) {
+      SiteState site = state.site().state();
+      if (!(kind.promotes() ? site.writes() : site.follows())) {
+        throw Failure.failed("another command has changed the site's role", "See rale-pg list.");
+      }
+      String awaited = kind.promotes() ? awaitedByPromotion(state) : awaitedByDemotion(state);
+      if (awaited == null) {
+        return state;
+      }
+      Member leader = state.leader();
+      long sum = state.members().stream().mapToLong(Member::replayed).sum();
+      if ((leader != null && leader.agent().problem() == null)
+          || (kind.promotes() && sum > replayed)) {
+        replayed = Math.max(replayed, sum);
+        deadline = Deadline.in(PATIENCE);
+      }
+      String waiting = "waiting for " + awaited + problems(state);
+      if (deadline.isOver()) {
+        throw Failure.failed(
+            "the %s is recorded, but it is still %s"
+                .formatted(kind.promotes() ? "promotion" : "demotion", waiting),
+            "The agents go on by themselves. See rale-pg list, or repeat the command to wait"
+                + " again.");
+      } else if (quiet.isOver()) {
+        admin.progress(waiting);
+      }
+    }
+  }
+
+  /** Returns null once the primary has stopped, and each running agent has the new mark. */
+  static @Nullable String awaitedByDemotion(ClusterState state) {
+    if (state.has(Key.PRIMARY)) {
+      return state.holder() + " to stop";
+    }
+    return state.members().stream()
+        .filter(member -> !isMarked(member, state.site()))
+        .map(member -> member.name() + " to record the demotion")
+        .findFirst()
+        .orElse(null);
+  }
+
+  /** Returns null once a primary accepts writes, and is not the one that a demotion is stopping. */
+  static @Nullable String awaitedByPromotion(ClusterState state) {
+    Member leader = state.leader();
+    if (leader == null || state.site().isChoosing()) {
+      return "the servers to choose a primary";
+    }
+    return leader.acceptsWrites() && isMarked(leader, state.site())
+        ? null
+        : leader.name() + " to accept writes";
+  }
+
+  private static boolean isMarked(Member member, Site site) {
+    SiteStatus status = member.agent().site();
+    return status != null && status.marked() == site.state().number();
+  }
+
+  private static String problems(ClusterState state) {
+    List<String> problems =
+        state.members().stream()
+            .filter(member -> member.agent().problem() != null)
+            .map(member -> member.name() + ": " + member.agent().problemText())
+            .toList();
+    return problems.isEmpty() ? "" : " (" + String.join("; ", problems) + ")";
+  }
+
+  @Override
+  public void close() {
+    here.close();
+    there.close();
+  }
+}

@@ -1,0 +1,151 @@
+package org.rale.pg.setup;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.rale.pg.admin.SiteRoleChange;
+import org.rale.pg.admin.SiteSurvey;
+import org.rale.pg.admin.SiteToken;
+import org.rale.pg.rules.SitePairing;
+import org.rale.pg.rules.SiteReply;
+import org.rale.pg.rules.SiteSwitch;
+import org.rale.postgres.Address;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Key;
+import org.rale.postgres.OtherSite;
+import org.rale.postgres.Pairing;
+import org.rale.postgres.SetupClaim;
+import org.rale.postgres.SiteState;
+import org.rale.postgres.Update;
+import org.rale.ralectrl.client.Deadline;
+import org.rale.ralectrl.output.Failure;
+
+/**
+ * The site that {@code rale-pg setup --follow} is to follow.
+ *
+ * @param live its state and servers, as its primary has just reported them
+ */
+record FollowedSite(SiteToken token, OtherSite live) {
+
+  /** Outlasts a failover there. */
+  private static final Duration PATIENCE = Duration.ofSeconds(15);
+
+  /** Each failed login leaves a line in the server's log. */
+  private static final long LOGIN_POLL_MS = 1000;
+
+  private static final String NEW_TOKEN =
+      "Run rale-pg site add at the writing site, and use the token that it prints.";
+
+  /** Logs in to the site that has issued the token, and finds its primary. */
+  static FollowedSite reach(SiteToken token, SetupListener listener)
+      throws Failure, InterruptedException {
+    Deadline deadline = Deadline.in(PATIENCE);
+    try (SiteSurvey survey = new SiteSurvey(token.password(), token.pairing())) {
+      while (true) {
+        List<SiteReply> replies = survey.ask(token.issuer().servers().values());
+        for (SiteReply.Answer answer : SiteSurvey.answers(replies)) {
+          if (answer.isPrimary()) {
+            return of(token, answer);
+          }
+        }
+        boolean rejected =
+            SiteSurvey.silences(replies).stream().filter(SiteReply.Silence::rejected).count()
+                == replies.size();
+        if (rejected || deadline.isOver()) {
+          throw noPrimary(replies);
+        }
+        listener.waiting("waiting for the primary of the other site");
+        Thread.sleep(LOGIN_POLL_MS);
+      }
+    }
+  }
+
+  private static FollowedSite of(SiteToken token, SiteReply.Answer primary) throws Failure {
+    if (!primary.report().system().equals(token.system())) {
+      throw Failure.failed(
+          "the database of the other site has been replaced since the token was made", NEW_TOKEN);
+    }
+    Map<String, Address> servers = new TreeMap<>(primary.report().servers());
+    servers.putIfAbsent(primary.node(), primary.address());
+    return new FollowedSite(token, new OtherSite(primary.report().site(), servers));
+  }
+
+  static Failure noPrimary(List<SiteReply> replies) {
+    String reasons = " (" + SiteSurvey.reasons(replies) + ")";
+    if (SiteSurvey.silences(replies).stream().anyMatch(SiteReply.Silence::rejected)) {
+      return Failure.failed(
+          "the other site rejects the token's login" + reasons,
+          "Its password may have been changed, or the pairing removed. " + NEW_TOKEN);
+    }
+    return SiteSurvey.answers(replies).isEmpty()
+        ? Failure.failed(
+            "no server of the other site answers" + reasons,
+            "Let this machine reach PostgreSQL's port on those servers, and repeat the command.")
+        : Failure.failed(
+            "no primary of the other site answers"
+                + (SiteSurvey.silences(replies).isEmpty() ? "" : reasons),
+            "See rale-pg list there, and repeat the command when it has a primary.");
+  }
+
+  /** Fails unless the cluster follows the token's site already, or may begin to. */
+  static void check(SiteToken token, ClusterState state, Founder founder, String node)
+      throws Failure {
+    Pairing own = state.site().pairing();
+    boolean samePairing = own.id().equals(token.pairing().id());
+    SiteSwitch.Refusal older = SitePairing.olderAgent(state);
+    if (samePairing && own.first() == token.pairing().first()) {
+      throw Failure.failed(
+          "this machine's raled belongs to the site that has made the token",
+          "A second site needs a store of its own: run ralectrl INIT on its first machine, and"
+              + " JOIN on the others. To add a server to this site, run rale-pg setup alone.");
+    } else if (older != null) {
+      throw SiteRoleChange.refused(older);
+    } else if (state.isRestored()) {
+      throw Failure.failed(
+          "raled was restored, and the servers have yet to agree on the site's state",
+          "See rale-pg list.");
+    } else if (samePairing && state.site().state().writes()) {
+      throw Failure.failed(
+          "this site does not follow the other site",
+          "To add a server here, run rale-pg setup without --follow. To make this site follow,"
+              + " run rale-pg site demote here first.");
+    } else if (state.site().state().follows() && (samePairing || mayPairAgain(token, state))) {
+      return;
+    } else if (!state.knowsNoDatabase() || !state.members().isEmpty()) {
+      throw Failure.failed(
+          "the cluster in this machine's raled has a database of its own, which is left as it is",
+          "A second site begins with a new store: run ralectrl INIT on its first machine, and JOIN"
+              + " on the others. To keep both databases in this store, add --cluster NAME.");
+    } else if (!founder.admits(node, state)) {
+      throw Failure.failed(
+          "rale-pg setup on " + founder.node() + " has begun to make a database",
+          "Run this command there first.");
+    }
+  }
+
+  /** After site remove and site add at the writing site, this one still has the former pairing. */
+  private static boolean mayPairAgain(SiteToken token, ClusterState state) {
+    return state.system().equals(token.system())
+        && state.get(Key.TIMELINE).number() <= token.pairing().timeline();
+  }
+
+  /**
+   * Returns what the store lacks, after {@link #check}; {@link Update#NONE} if nothing.
+   *
+   * @param claim tells later set-ups how the servers of this site log in to each other
+   */
+  Update update(ClusterState state, SetupClaim claim) {
+    Pairing own = state.site().pairing();
+    if (own.id().equals(token.pairing().id()) && state.site().isPaired()) {
+      return own.salt().equals(token.pairing().salt())
+          ? Update.NONE
+          : SitePairing.changeSalt(state, token.pairing().salt());
+    }
+    // A lost site that is built again may have been promoted and demoted since the token was made.
+    SiteState earlier = live.raisedTo(token.follower()).state();
+    Update follow =
+        SitePairing.follow(state, token.pairing().opposite(), live, earlier, token.system());
+    return state.site().isPaired() ? follow : claim.addTo(follow);
+  }
+}
