@@ -35,7 +35,7 @@ final class ArchitectureTest {
           List.of("pg.server.session", "pg.managers"),
           List.of("pg.server.configuration", "pg.server.fencing", "pg.server.poolers"),
           List.of("pg.server.data", "pg.server.archive", "pg.server.slots", "pg.server.reload"),
-          List.of("pg.server.backup"),
+          List.of("pg.server.backup", "pg.server.site"),
           List.of("pg.server.rejoin", "pg.server.upgrade"),
           List.of("pg.server"),
           List.of("pg.admin", "pg.clients"),

@@ -28,7 +28,6 @@ import org.rale.pg.rules.Input;
 import org.rale.pg.rules.Policy;
 import org.rale.pg.rules.Report;
 import org.rale.pg.rules.RoleStatus;
-import org.rale.pg.rules.SiteMark;
 import org.rale.pg.server.LocalServer;
 import org.rale.pg.server.fencing.CaretakerProcess;
 import org.rale.pg.server.reload.SettingsReload;
@@ -209,7 +208,7 @@ final class AgentLoop {
         server.formerInstance(),
         server.inheritance(),
         roster.read(),
-        SiteMark.NONE);
+        server.host().remote().mark());
   }
 
   private int loop() throws InterruptedException {
@@ -344,6 +343,10 @@ final class AgentLoop {
       server.pausePoolers(pause.notAfter());
     } else if (action instanceof Action.ResumePoolers) {
       server.resumePoolers();
+    } else if (action instanceof Action.AskSite ask) {
+      server.sites().ask(ask.server());
+    } else if (action instanceof Action.PublishSite publish) {
+      server.sites().publish(publish.mark(), publish.report());
     } else if (action instanceof Action.Run run) {
       server.run(run.job());
     } else if (action instanceof Action.Cancel) {

@@ -72,6 +72,11 @@ public enum Sibling {
     return Path.of(dataDirectory + suffix + ending);
   }
 
+  /** Returns the file in {@link #SITE} that says whether the site writes or follows. */
+  public static Path siteMark(Path dataDirectory) {
+    return SITE.of(dataDirectory).resolve("mark");
+  }
+
   /** Returns the file in {@link #SITE} from which libpq takes the password for the other site. */
   public static Path sitePassfile(Path dataDirectory) {
     return SITE.of(dataDirectory).resolve("passfile");

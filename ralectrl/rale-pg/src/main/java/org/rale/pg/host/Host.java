@@ -12,6 +12,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.config.Settings;
 import org.rale.postgres.Address;
+import org.rale.postgres.Pairing;
 import org.rale.proc.JavaOptions;
 import org.slf4j.Logger;
 
@@ -27,6 +28,7 @@ public final class Host {
 
   private final Logger log;
   private final DataDirectory data;
+  private final RemoteSite remote;
   private final LibpqEnvironment libpq = new LibpqEnvironment(this::systemConfigurationDirectory);
   private volatile List<LoginRole> roles = List.of();
   private volatile Programs programs;
@@ -41,6 +43,7 @@ public final class Host {
     this.settings = settings;
     this.log = log;
     this.data = new DataDirectory(this, settings.dataDirectory());
+    this.remote = new RemoteSite(settings.dataDirectory());
     this.programs = new Programs(settings.programs(), 0);
     usePrograms(programs.directory());
   }
@@ -71,6 +74,7 @@ public final class Host {
     this.settings = settings;
     this.log = original.log;
     this.data = original.data;
+    this.remote = original.remote;
     this.programs = original.programs;
     this.roles = original.roles;
   }
@@ -121,6 +125,10 @@ public final class Host {
 
   public DataDirectory data() {
     return data;
+  }
+
+  public RemoteSite remote() {
+    return remote;
   }
 
   /** Returns the major version of the programs. */
@@ -216,27 +224,44 @@ public final class Host {
   /**
    * Returns the primary_conninfo for a source; empty for null. It has no application_name, which
    * every copy of the data directory would inherit. The WAL receiver uses cluster_name instead, and
-   * that is only on the command line.
+   * that is only on the command line. The other site may have a server of that name, so it gets
+   * another (P-19).
    */
   public String primaryConninfo(@Nullable Address source) {
-    return source == null
-        ? ""
-        : conninfo(
-            source,
-            "connect_timeout=2 keepalives_idle=5"
-                // The slot sync worker needs a database.
-                + (version() >= 17 ? " dbname=postgres" : "")
-                + RECEIVER_PARAMETERS);
+    if (source == null) {
+      return "";
+    }
+    boolean otherSite = remote.has(source);
+    return conninfo(
+        source,
+        otherSite,
+        "connect_timeout=2 keepalives_idle=5"
+            // The slot sync worker needs a database.
+            + (version() >= 17 ? " dbname=postgres" : "")
+            + (otherSite ? " application_name=" + Pairing.receiverName(settings.node()) : "")
+            + RECEIVER_PARAMETERS);
+  }
+
+  /** Returns the application_name under which this server streams from a source. */
+  public String receiverName(Address source) {
+    return remote.has(source) ? Pairing.receiverName(settings.node()) : settings.node();
   }
 
   /** Returns a connection string for the replication role, with these further parameters. */
   public String conninfo(Address source, String parameters) {
+    return conninfo(source, /* otherSite= */ false, parameters);
+  }
+
+  /** Like {@link #conninfo(Address, String)}, or for the sites' login. */
+  public String conninfo(Address source, boolean otherSite, String parameters) {
     return "host="
         + source.host()
         + " port="
         + source.port()
         + " "
-        + settings.replicationLogin(parameters);
+        + (otherSite
+            ? remote.login(version()) + " " + parameters
+            : settings.replicationLogin(parameters));
   }
 
   private Optional<Path> systemConfigurationDirectory() {

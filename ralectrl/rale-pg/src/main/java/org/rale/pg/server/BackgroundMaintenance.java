@@ -19,8 +19,10 @@ import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Runner;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Server;
+import org.rale.pg.rules.SiteMark;
 import org.rale.pg.server.archive.UnarchivedWal;
 import org.rale.pg.server.configuration.ConfigurationKeeper;
+import org.rale.pg.server.configuration.SiteRule;
 import org.rale.pg.server.data.Replacement;
 import org.rale.pg.server.fencing.HookResults;
 import org.rale.pg.server.fencing.Postmaster;
@@ -60,6 +62,8 @@ final class BackgroundMaintenance {
   private final Interval poolersInterval = new Interval(15_000);
   private final Interval savedWalInterval = new Interval(10_000);
   private final Interval slotInterval = new Interval(3000);
+  private final Interval siteRuleInterval = new Interval(5000);
+  private boolean hasSiteRule;
   private final Interval managersInterval = new Interval(60_000);
   private volatile List<Problem> managerWarnings = List.of();
   private volatile List<Problem> debianWarnings = List.of();
@@ -154,6 +158,7 @@ final class BackgroundMaintenance {
     if (!(server instanceof Server.Unavailable) && certificateInterval.due()) {
       watchCertificates();
     }
+    keepSiteRule();
     if (reloadWanted) {
       reloadWanted = false;
       monitor.postmaster().reload();
@@ -200,6 +205,21 @@ final class BackgroundMaintenance {
       start(
           "rehearse a failover",
           () -> rehearsal.runIfDue(cluster, databases, postmaster::lockedLogins));
+    }
+  }
+
+  private void keepSiteRule() {
+    SiteMark mark = host.remote().mark();
+    boolean paired = mark.site().isPaired();
+    if (!mark.equals(SiteMark.NONE) && (siteRuleInterval.due() || paired != hasSiteRule)) {
+      hasSiteRule = paired;
+      start(
+          "update the rule for the other site in pg_hba.conf",
+          () -> {
+            if (SiteRule.keep(configuration, paired)) {
+              reloadWanted = true;
+            }
+          });
     }
   }
 
@@ -348,7 +368,7 @@ final class BackgroundMaintenance {
               select from pg_stat_replication r
                 where r.pid = s.active_pid and application_name <> '%s'))
           """
-              .formatted(slot, host.settings().node());
+              .formatted(slot, host.receiverName(source));
       if (new Source(host, new Runner(host), source).value(usable).equals("0")) {
         host.log()
             .warn("clearing primary_slot_name: %s has no free slot %s".formatted(source, slot));

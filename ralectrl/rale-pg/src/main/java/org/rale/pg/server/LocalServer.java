@@ -34,6 +34,8 @@ import org.rale.pg.server.fencing.InstanceFile;
 import org.rale.pg.server.fencing.RoleHooks;
 import org.rale.pg.server.poolers.PgBouncers;
 import org.rale.pg.server.reload.SettingsReload;
+import org.rale.pg.server.site.SiteDirectory;
+import org.rale.pg.server.site.SiteWork;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Member;
 import org.rale.postgres.Problem;
@@ -59,6 +61,7 @@ public final class LocalServer implements AutoCloseable {
   private final Guard guard;
   private final Path launcher;
   private final Archive archive;
+  private final SiteWork sites;
   private final Replacement replacement;
   private final ConfigurationKeeper configuration;
   private final ServerPoller poller;
@@ -99,10 +102,11 @@ public final class LocalServer implements AutoCloseable {
     this.configuration = new ConfigurationKeeper(host);
     this.pgbouncers = new PgBouncers(host, background, () -> cluster);
     this.sharedFiles = new SharedFiles(host, configuration, () -> replacingData);
+    this.sites = new SiteWork(host, background, inputs, () -> cluster);
     SessionPriority sessions = new SessionPriority(host, guard);
     this.poller =
         new ServerPoller(
-            host, guard, archive, replacement, configuration, sessions, background, inputs);
+            host, guard, archive, sites, replacement, configuration, sessions, background, inputs);
     this.priority = threads("priority").newThread(sessions);
     priority.start();
     this.probe = new DiskProbe(host.data().path());
@@ -164,6 +168,7 @@ public final class LocalServer implements AutoCloseable {
                 + " /run");
       }
       MovedDirectory.adoptMarks(host);
+      host.remote().setMark(new SiteDirectory(settings.dataDirectory()).readMark());
       locks = new DirectoryLocks(host);
       return new LocalServer(host, locks, scripts.toAbsolutePath(), inputs);
     } catch (IOException e) {
@@ -319,6 +324,11 @@ public final class LocalServer implements AutoCloseable {
   /** See {@link Action.ResumePoolers}. */
   public void resumePoolers() {
     poolers.execute(() -> inputs.accept(pgbouncers.resume()));
+  }
+
+  /** Returns what carries out the actions that concern the other site. */
+  public SiteWork sites() {
+    return sites;
   }
 
   /** Returns the files that hold the shared configuration. Their methods block. */

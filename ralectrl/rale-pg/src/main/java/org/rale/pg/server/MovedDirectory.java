@@ -12,6 +12,7 @@ import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Processes;
+import org.rale.pg.server.site.SiteDirectory;
 
 /**
  * Brings the marks of a data directory along if it was moved without them. A former primary would
@@ -49,6 +50,9 @@ final class MovedDirectory {
             "%s was moved or copied without %s, which belongs to unfinished work: move %s.* too or, if this is an intact copy from before that work, remove its postmaster.opts"
                 .formatted(data.path(), work.of(former), former));
       }
+    }
+    if (Files.exists(Sibling.SITE.of(former))) {
+      new SiteDirectory(data.path()).copyFrom(new SiteDirectory(former));
     }
     for (Sibling mark : MARKS) {
       if (Files.exists(mark.of(former))) {

@@ -26,6 +26,7 @@ import org.rale.pg.server.fencing.Guard;
 import org.rale.pg.server.reload.Reload;
 import org.rale.pg.server.reload.SettingsReload;
 import org.rale.pg.server.session.SqlSession;
+import org.rale.pg.server.site.SiteWork;
 import org.rale.pg.server.slots.Slots;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Inventory;
@@ -41,6 +42,7 @@ final class ServerPoller {
   private final Host host;
   private final Guard guard;
   private final Archive archive;
+  private final SiteWork sites;
   private final ConfigurationKeeper configuration;
   private final SessionPriority priority;
   private final Executor background;
@@ -65,6 +67,7 @@ final class ServerPoller {
       Host host,
       Guard guard,
       Archive archive,
+      SiteWork sites,
       Replacement replacement,
       ConfigurationKeeper configuration,
       SessionPriority priority,
@@ -74,13 +77,14 @@ final class ServerPoller {
     this.host = host;
     this.guard = guard;
     this.archive = archive;
+    this.sites = sites;
     this.configuration = configuration;
     this.priority = priority;
     this.background = background;
     this.inputs = inputs;
     ServerLog log = new ServerLog(host);
     this.wal = new WalDirectory(host.data().file("pg_wal"), background);
-    this.starter = new Starter(host, wal, guard, archive, log, configuration);
+    this.starter = new Starter(host, wal, guard, archive, sites, log, configuration);
     this.observer = new Observer(host, guard, wal, archive, log, configuration);
     this.slots = new Slots(host);
     this.standIn =
@@ -122,7 +126,8 @@ final class ServerPoller {
       sqlMaintenance = null;
       sessionProbe = null;
     } else if (sqlMaintenance == null || !sqlMaintenance.belongsTo(monitor)) {
-      sqlMaintenance = new SqlMaintenance(host, monitor, wal, slots, archive, background);
+      sqlMaintenance =
+          new SqlMaintenance(host, monitor, wal, slots, archive, sites.newRole(), background);
       sessionProbe = new SessionProbe(host, monitor, background);
     }
     List<Problem> warnings = new ArrayList<>(backgroundMaintenance.warnings());

@@ -23,8 +23,10 @@ import org.rale.pg.server.archive.Archive;
 import org.rale.pg.server.archive.ArchiveLag;
 import org.rale.pg.server.archive.BackgroundArchiving;
 import org.rale.pg.server.configuration.Configuration;
+import org.rale.pg.server.session.LoginRoles;
 import org.rale.pg.server.session.Row;
 import org.rale.pg.server.session.SqlSession;
+import org.rale.pg.server.site.SiteRole;
 import org.rale.pg.server.slots.ArchiveSlot;
 import org.rale.pg.server.slots.Slots;
 import org.rale.postgres.ArchiveBacklog;
@@ -39,26 +41,6 @@ import org.rale.postgres.Text;
 
 /** The routine work on one run of PostgreSQL that needs a session. Only the poll thread uses it. */
 final class SqlMaintenance {
-
-  /** Creates the role that standbys connect as, with the privileges that pg_rewind needs. */
-  private static final String ROLE =
-      """
-      do $$ declare what text; begin
-        if not exists (select from pg_roles where rolname = '%1$s') then
-          %2$s create role "%1$s" with login replication;
-        end if;
-        if not has_database_privilege('%1$s', 'postgres', 'connect') then
-          %2$s grant connect on database postgres to "%1$s";
-        end if;
-        foreach what in array array['pg_ls_dir(text, boolean, boolean)',
-            'pg_stat_file(text, boolean)', 'pg_read_binary_file(text)',
-            'pg_read_binary_file(text, bigint, bigint, boolean)'] loop
-          if not has_function_privilege('%1$s', 'pg_catalog.' || what, 'execute') then
-            %2$s execute 'grant execute on function pg_catalog.' || what || ' to "%1$s"';
-          end if;
-        end loop;
-      end $$
-      """;
 
   /** Lets the guard keep its ten questions a second out of a standby's log. */
   private static final String QUIET_LEASE =
@@ -101,6 +83,7 @@ final class SqlMaintenance {
   private final WalDirectory wal;
   private final Slots slots;
   private final Archive archive;
+  private final SiteRole siteRole;
   private final Executor background;
   private final DamageWatch damage;
   private final SettingsWatch settingsWatch;
@@ -139,6 +122,7 @@ final class SqlMaintenance {
       WalDirectory wal,
       Slots slots,
       Archive archive,
+      SiteRole siteRole,
       Executor background) {
     this.slots = slots;
     this.damage = new DamageWatch(host.data());
@@ -148,6 +132,7 @@ final class SqlMaintenance {
     this.monitor = monitor;
     this.wal = wal;
     this.archive = archive;
+    this.siteRole = siteRole;
     this.background = background;
   }
 
@@ -164,6 +149,7 @@ final class SqlMaintenance {
 
   /** Ends the work in the background, because the server has stopped. */
   void close() {
+    siteRole.close();
     if (archiving != null) {
       archiving.close();
     }
@@ -222,6 +208,9 @@ final class SqlMaintenance {
 
     if (monitor.isMaintenanceDeferred() || (!primary && cluster.has(Key.SUSPECT))) {
       return;
+    }
+    if (siteRole.isDue()) {
+      attempt("keep the login of the other site", session -> siteRole.maintain(session, primary));
     }
     if (primary && archiveInterval.due() && !cluster.servers().isEmpty()) {
       attempt("complete the archive", session -> completeArchive(session, report.data(), cluster));
@@ -300,7 +289,7 @@ final class SqlMaintenance {
   }
 
   private void createRole(SqlSession session) throws SQLException {
-    session.query(ROLE.formatted(host.settings().replicationUser(), SqlSession.AUDITED));
+    LoginRoles.provide(session, host.settings().replicationUser());
     hasRole = true;
   }
 

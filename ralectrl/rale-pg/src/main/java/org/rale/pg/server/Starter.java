@@ -28,6 +28,7 @@ import org.rale.pg.server.data.UnmanagedFiles;
 import org.rale.pg.server.fencing.Guard;
 import org.rale.pg.server.rejoin.Divergence;
 import org.rale.pg.server.rejoin.StrayFiles;
+import org.rale.pg.server.site.SiteWork;
 import org.rale.postgres.Address;
 import org.rale.postgres.Position;
 import org.rale.postgres.Text;
@@ -44,6 +45,7 @@ final class Starter {
   private final WalDirectory wal;
   private final Guard guard;
   private final Archive archive;
+  private final SiteWork sites;
   private final ServerLog log;
   private final ConfigurationKeeper configuration;
 
@@ -52,6 +54,7 @@ final class Starter {
       WalDirectory wal,
       Guard guard,
       Archive archive,
+      SiteWork sites,
       ServerLog log,
       ConfigurationKeeper configuration) {
     this.host = host;
@@ -59,6 +62,7 @@ final class Starter {
     this.wal = wal;
     this.guard = guard;
     this.archive = archive;
+    this.sites = sites;
     this.log = log;
     this.configuration = configuration;
   }
@@ -77,8 +81,7 @@ final class Starter {
   }
 
   void start(Command.Start start, long fencesSeen) throws IOException, OperationException {
-    ControlFile control = prepare(start.source(), start.syncNames());
-    archive.use(start.usesArchive());
+    ControlFile control = prepare(start.source(), start.syncNames(), start.usesArchive());
     archive.beginOnOwnTimeline(mayHaveDiverged(control));
     data.markStarting(control);
     keepFromStrayFiles(control);
@@ -146,7 +149,7 @@ final class Starter {
   }
 
   void resume(Command.Resume resume, long fencesSeen) throws IOException, OperationException {
-    ControlFile control = prepare(null, resume.syncNames());
+    ControlFile control = prepare(null, resume.syncNames(), /* usesArchive= */ true);
     if (control.state() != ControlFile.State.SHUT_DOWN || Files.exists(data.file("backup_label"))) {
       throw new OperationException(
           "the database was not shut down cleanly, so it must start in recovery");
@@ -166,7 +169,7 @@ final class Starter {
     }
   }
 
-  private ControlFile prepare(@Nullable Address source, String syncNames)
+  private ControlFile prepare(@Nullable Address source, String syncNames, boolean usesArchive)
       throws IOException, OperationException {
     if (guard.isRunning() || !Processes.killPostgres(data.path())) {
       throw new OperationException(
@@ -177,6 +180,7 @@ final class Starter {
     new UnmanagedFiles(data.path()).putBack();
     ControlFile control = requireStartable();
     data.removeLockFiles();
+    sites.prepareStart();
     Disk.deleteEntry(data.file("recovery.signal"));
     Disk.deleteEntry(data.file(DataDirectory.REPLACED_MARK));
     // A promotion request that the last postmaster did not act on.
@@ -192,7 +196,7 @@ final class Starter {
       conf.set(ServerCommands.GRANT, "0");
     }
     archive.setCommand(host.configured("restore_command", ""));
-    archive.use(true);
+    archive.use(usesArchive);
     return control;
   }
 

@@ -44,6 +44,7 @@ import org.rale.pg.server.fencing.Guard;
 import org.rale.pg.server.fencing.RoleHooks;
 import org.rale.pg.server.session.SqlSession;
 import org.rale.pg.server.session.Tools;
+import org.rale.pg.server.site.SiteWork;
 import org.rale.postgres.Address;
 import org.rale.postgres.Key;
 import org.rale.postgres.Order;
@@ -72,6 +73,7 @@ public final class TestServer {
   private final Queue<Runnable> background = new ArrayDeque<>();
   private Host host;
   private Archive archive;
+  private SiteWork sites;
   private Replacement replacement;
   private ConfigurationKeeper configuration;
   private ServerPoller poller;
@@ -131,11 +133,13 @@ public final class TestServer {
     replacement = new Replacement(host);
     replacement.recover();
     configuration = new ConfigurationKeeper(host);
+    sites = new SiteWork(host, Runnable::run, input -> {}, cluster::state);
     poller =
         new ServerPoller(
             host,
             guard,
             archive,
+            sites,
             replacement,
             configuration,
             new SessionPriority(host, guard),
@@ -172,6 +176,10 @@ public final class TestServer {
 
   public Host host() {
     return host;
+  }
+
+  public SiteWork sites() {
+    return sites;
   }
 
   public DataDirectory data() {

@@ -7,6 +7,7 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.rale.postgres.Pairing;
 
 /**
  * A line of pg_hba.conf, and the connections that it matches. What only the server knows, such as
@@ -42,6 +43,20 @@ public record AccessRule(
           "hostnossl", List.of("plain", "gss"),
           "hostgssenc", List.of("gss"),
           "hostnogssenc", List.of("plain", "ssl"));
+
+  /**
+   * Returns the lines with which the servers of a cluster admit each other. They name no address,
+   * so they hold for every machine that is added later.
+   */
+  public static String forReplication(String user, boolean certificates) {
+    return """
+    # The servers of the cluster, for replication and pg_rewind. Keep these rules first.
+    %1$-7s replication %2$-11s all     %3$s
+    %1$-7s postgres    %2$-11s all     %3$s
+    """
+        .formatted(
+            certificates ? "hostssl" : "host", user, certificates ? "cert" : "scram-sha-256");
+  }
 
   /** Returns the rules of a file. */
   public static List<AccessRule> in(String file) {
@@ -97,9 +112,15 @@ public record AccessRule(
     return method.indexOf("reject") == 0;
   }
 
-  /** Returns whether it concerns only replication, or only the role that standbys use. */
+  /** Returns whether it concerns only replication, or only a role that standbys use. */
   public boolean isForReplication(String replicationUser) {
-    return databases.equals(List.of(REPLICATION)) || users.equals(List.of(NAME + replicationUser));
+    return databases.equals(List.of(REPLICATION))
+        || users.equals(List.of(NAME + replicationUser))
+        || isForOtherSite();
+  }
+
+  boolean isForOtherSite() {
+    return users.equals(List.of(NAME + Pairing.LOGIN));
   }
 
   boolean mentionsReplication() {

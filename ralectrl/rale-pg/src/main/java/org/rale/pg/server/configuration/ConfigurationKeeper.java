@@ -44,6 +44,9 @@ public final class ConfigurationKeeper {
   private final Kept tested;
   private final Kept started;
 
+  /** Held while one of the agent's threads edits pg_hba.conf. */
+  final Object editLock = new Object();
+
   /** All trials use the same directory. */
   private final Object trialLock = new Object();
 

@@ -45,7 +45,7 @@ public final class HiddenRules {
     return (rule.rejects() ? earlier : covering)
         .stream()
             .filter(other -> !other.transports().isEmpty() && other.conflictsWith(rule))
-            .filter(other -> !other.rejects() && !rule.covers(other))
+            .filter(other -> !other.rejects() && !rule.covers(other) && !other.isForOtherSite())
             .filter(other -> rule.mentionsReplication() || !other.isForReplication(replicationUser))
             .findFirst()
             .map(

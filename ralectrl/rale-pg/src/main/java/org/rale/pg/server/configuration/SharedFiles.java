@@ -299,6 +299,12 @@ public final class SharedFiles {
   }
 
   private void write(Texts present, Texts wanted) throws IOException, OperationException {
+    synchronized (keeper.editLock) {
+      replace(present, wanted);
+    }
+  }
+
+  private void replace(Texts present, Texts wanted) throws IOException, OperationException {
     if (!read().equals(present)) {
       throw new OperationException("the files were edited during the test");
     }

@@ -51,8 +51,12 @@ public final class ConfigurationFiles {
     }
   }
 
-  /** Puts them into a directory. A restore_command that clone_command has set is kept. */
-  public void restore(Path directory) throws IOException {
+  /**
+   * Puts them into a directory.
+   *
+   * @param byCommand whether clone_command may have set a restore_command there, which is kept
+   */
+  public void restore(Path directory, boolean byCommand) throws IOException {
     if (!Files.exists(saved.resolve("postgresql.conf"))) {
       return;
     }
@@ -60,7 +64,7 @@ public final class ConfigurationFiles {
     String restoreCommand = autoConf.get("restore_command");
     copy(saved, directory);
     if (restoreCommand != null
-        && !host.settings().cloneCommand().isEmpty()
+        && byCommand
         && autoConf.get("restore_command") == null
         && Disk.read(directory.resolve("postgresql.conf"))
             .lines()

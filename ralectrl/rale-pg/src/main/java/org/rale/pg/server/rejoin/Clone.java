@@ -156,7 +156,7 @@ public final class Clone {
 
   /** Makes the complete copy the data directory. */
   private Job.Result install(Path target) throws IOException, OperationException {
-    own.restore(target);
+    own.restore(target, source.isClonedByCommand());
     // A clone follows the primary, whatever recovery target its tool has set.
     Disk.unmark(target.resolve("recovery.signal"));
     UnmanagedFiles unmanagedFiles = new UnmanagedFiles(host.data().path());
@@ -201,8 +201,12 @@ public final class Clone {
   }
 
   private void copy(Path target, Source.Facts primary) throws IOException, OperationException {
-    if (host.settings().cloneCommand().isEmpty() || !tryCommand(target, primary)) {
+    if (!source.isClonedByCommand() || !tryCommand(target, primary)) {
       baseBackup(target);
+    }
+    if (source.isAtOtherSite()) {
+      InheritedSettings.adapt(host, target);
+      Disk.delete(target.resolve(UnarchivedWal.DIRECTORY));
     }
   }
 

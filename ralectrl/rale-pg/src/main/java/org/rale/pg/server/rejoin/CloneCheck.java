@@ -117,6 +117,9 @@ public final class CloneCheck {
 
   /** Returns the source as messages name it. */
   String primaryName() {
+    if (source.isAtOtherSite()) {
+      return "the other site's primary at " + job.source().display();
+    }
     Member leader = cluster.leader();
     return leader != null && job.source().equals(leader.address())
         ? leader.name()
@@ -147,7 +150,7 @@ public final class CloneCheck {
               .findAny()
               .map(each -> primaryName() + " has reported bad pages");
     }
-    if (found.isEmpty()) {
+    if (found.isEmpty() && !source.isAtOtherSite()) {
       // PostgreSQL does not count what pgBackRest reads.
       found =
           StandbyBackup.damagedOfPrimary(new Tools(host, runner), source.inspect())
@@ -188,6 +191,10 @@ public final class CloneCheck {
   /** Returns the backup from which a clone in place would fetch the files that differ. */
   public Optional<StandbyBackup> findBackup(Predicate<String> allowed, Consumer<String> warn)
       throws IOException {
+    if (source.isAtOtherSite()) {
+      // Such a backup would need WAL from the archive, which a following site does not read.
+      return Optional.empty();
+    }
     try {
       return StandbyBackup.find(new Tools(host, runner), source, source.inspect(), allowed);
     } catch (OperationException e) {
@@ -206,8 +213,7 @@ public final class CloneCheck {
 
   /** What an earlier attempt has claimed will be released first. */
   private void requireLocations() throws IOException, OperationException {
-    if (host.settings().cloneCommand().isEmpty()
-        && Disk.read(host.data().beside(Sibling.MAKING)).isEmpty()) {
+    if (!source.isClonedByCommand() && Disk.read(host.data().beside(Sibling.MAKING)).isEmpty()) {
       Map<String, Path> wanted = source.tablespaces();
       host.data().layout().links().stream()
           .filter(DataLayout.Link::isWal)
@@ -227,7 +233,7 @@ public final class CloneCheck {
     DataDirectory data = host.data();
     Map<String, Path> locations = source.tablespaces();
     boolean unpredictable =
-        !host.settings().cloneCommand().isEmpty()
+        source.isClonedByCommand()
             && (!locations.isEmpty()
                 || SHARING_BLOCKS.contains(Files.getFileStore(Disk.parent(data.place())).type()));
 
@@ -283,6 +289,10 @@ public final class CloneCheck {
   }
 
   private boolean mayBeSynchronous() {
+    if (source.isAtOtherSite()) {
+      // The setting there may name another server that is called like this one.
+      return false;
+    }
     try {
       return List.of(
               source

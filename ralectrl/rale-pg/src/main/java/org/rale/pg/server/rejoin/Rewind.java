@@ -141,7 +141,7 @@ public final class Rewind {
     if (obstacle.isPresent()) {
       return needsClone(obstacle.get());
     }
-    own.restore(data.path());
+    own.restore(data.path(), source.isClonedByCommand());
     data.markCopied();
     own.discard();
     host.log().info("rewound to the primary");

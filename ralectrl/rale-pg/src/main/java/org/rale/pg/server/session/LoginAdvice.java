@@ -78,6 +78,23 @@ final class LoginAdvice {
         .orElse("see that server's log");
   }
 
+  /** Like {@link #forPeer}, for the login to a server of the other site. */
+  static String forOtherSite(List<String> output) {
+    String text = String.join("\n", output);
+    if (text.contains(NO_PASSWORD) || text.contains(WRONG_PASSWORD)) {
+      return "run rale-pg site add at the writing site, and the command that it prints at the"
+          + " other";
+    } else if (ABOUT_TLS.matcher(text).find()) {
+      return "check the ssl_*_file settings there, since the sites need TLS";
+    } else if (!FROM_SERVER.matcher(text).find()) {
+      return "check that server and the network";
+    }
+    return text.contains("pg_hba.conf")
+        ? "check that its site is still paired, and that no rule in its pg_hba.conf rejects this"
+            + " role"
+        : "see that server's log";
+  }
+
   private static String forPassword(Host host, String role) {
     Optional<Problem> expired = LoginRoles.expiry(host, role, Duration.ZERO);
     if (expired.isPresent()) {

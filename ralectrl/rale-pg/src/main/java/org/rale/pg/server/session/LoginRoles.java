@@ -37,7 +37,32 @@ public final class LoginRoles {
           and (name in ('all', %s) or name ~ '^[+/]'))
       """;
 
+  /** Creates a role that standbys connect as, with the privileges that pg_rewind needs. */
+  private static final String PROVIDE =
+      """
+      do $$ declare what text; begin
+        if not exists (select from pg_roles where rolname = '%1$s') then
+          %2$s create role "%1$s" with login replication;
+        end if;
+        if not has_database_privilege('%1$s', 'postgres', 'connect') then
+          %2$s grant connect on database postgres to "%1$s";
+        end if;
+        foreach what in array array['pg_ls_dir(text, boolean, boolean)',
+            'pg_stat_file(text, boolean)', 'pg_read_binary_file(text)',
+            'pg_read_binary_file(text, bigint, bigint, boolean)'] loop
+          if not has_function_privilege('%1$s', 'pg_catalog.' || what, 'execute') then
+            %2$s execute 'grant execute on function pg_catalog.' || what || ' to "%1$s"';
+          end if;
+        end loop;
+      end $$
+      """;
+
   private LoginRoles() {}
+
+  /** Creates a role for replication on the primary, or restores its privileges. */
+  public static void provide(SqlSession session, String role) throws SQLException {
+    session.query(PROVIDE.formatted(role, SqlSession.AUDITED));
+  }
 
   /** Updates {@link Host#roles}. */
   public static void read(Host host, SqlSession session) throws SQLException {

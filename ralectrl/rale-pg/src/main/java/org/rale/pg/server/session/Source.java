@@ -25,6 +25,7 @@ import org.rale.pg.host.WalExcerpt;
 import org.rale.pg.rules.Job;
 import org.rale.pg.rules.Wal;
 import org.rale.postgres.Address;
+import org.rale.postgres.Pairing;
 import org.rale.postgres.Position;
 import org.rale.postgres.Text;
 
@@ -60,6 +61,7 @@ public final class Source {
   private final Host host;
   private final Runner runner;
   private final Address address;
+  private final boolean otherSite;
   private final boolean asWalSender;
 
   /**
@@ -76,7 +78,19 @@ public final class Source {
     this.host = host;
     this.runner = runner;
     this.address = address;
+    // A following site has no primary of its own, and its mark may lack a new remote server.
+    this.otherSite = host.remote().has(address) || host.remote().own().state().follows();
     this.asWalSender = asWalSender;
+  }
+
+  /** Returns whether the server belongs to the other site, and is asked with the sites' login. */
+  public boolean isAtOtherSite() {
+    return otherSite;
+  }
+
+  /** Returns whether clone_command makes a copy of this server. It knows only this site. */
+  public boolean isClonedByCommand() {
+    return !otherSite && !host.settings().cloneCommand().isEmpty();
   }
 
   /** Returns this server as asked through WAL senders, which max_connections does not limit. */
@@ -127,6 +141,7 @@ public final class Source {
   private String conninfo(String options) {
     return host.conninfo(
         address,
+        otherSite,
         "dbname=postgres application_name="
             + applicationName(host.settings().node())
             + " connect_timeout=3 keepalives_idle=5 keepalives_interval=2 keepalives_count=3"
@@ -423,13 +438,16 @@ public final class Source {
       return output.lines();
     }
     String error = output.error().replaceFirst("^connection to server .*? failed: ", "");
-    String user = host.settings().replicationUser();
+    String user = otherSite ? Pairing.LOGIN : host.settings().replicationUser();
     if (output.code() == STATEMENT_FAILED) {
       throw new OperationException(
           "a query of %s failed on %s (%s): if it lacks a right, grant that in the database postgres"
               .formatted(user, address, error));
     }
-    String advice = LoginAdvice.forPeer(host, output.lines(), replication);
+    String advice =
+        otherSite
+            ? LoginAdvice.forOtherSite(output.lines())
+            : LoginAdvice.forPeer(host, output.lines(), replication);
     throw new OperationException(
         "%s could not connect to %s: %s (%s)".formatted(user, address, advice, error));
   }

@@ -58,7 +58,7 @@ public record SiteDirectory(Path dataDirectory) {
 
   /** Returns the file with the text of {@link SiteMark#encode}. */
   public Path markFile() {
-    return path().resolve("mark");
+    return Sibling.siteMark(dataDirectory);
   }
 
   public Path passfile() {
@@ -122,6 +122,18 @@ public record SiteDirectory(Path dataDirectory) {
 
   public void removePassword() throws IOException {
     Disk.unmark(passfile());
+  }
+
+  /** Takes over the files of a data directory that was moved here. */
+  public void copyFrom(SiteDirectory former) throws IOException, OperationException {
+    SiteMark mark = former.readMark();
+    if (mark.site().isNewerThan(readMark().site())) {
+      Optional<Password> password = former.readPassword();
+      if (password.isPresent()) {
+        writePassword(password.get());
+      }
+      writeMark(mark);
+    }
   }
 
   private void write(Path file, String text) throws IOException {

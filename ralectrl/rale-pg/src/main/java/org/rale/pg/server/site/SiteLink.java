@@ -13,6 +13,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
@@ -84,6 +85,7 @@ public final class SiteLink implements AutoCloseable {
           });
 
   private Future<?> last = CompletableFuture.completedFuture(null);
+  private volatile boolean started;
 
   /** Only the worker uses it. */
   private @Nullable Connection connection;
@@ -133,12 +135,16 @@ public final class SiteLink implements AutoCloseable {
       last.get(WAIT_MS, TimeUnit.MILLISECONDS);
       Future<SiteReply> reply = worker.submit(this::exchange);
       last = reply;
+      started = true;
       return reply.get(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
     } catch (TimeoutException e) {
       return silence(false, "no answer within " + SiteReply.TIMEOUT_MS / 1000 + " s");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return silence(false, "the question was interrupted");
+    } catch (RejectedExecutionException | OutOfMemoryError e) {
+      // The link is closed, or sessions have used up the limit of tasks.
+      return silence(false, "no thread is available to ask it");
     } catch (ExecutionException e) {
       throw new IllegalStateException(e);
     }
@@ -261,9 +267,9 @@ public final class SiteLink implements AutoCloseable {
   /** Ends the session as soon as a question that is under way has ended. It does not wait. */
   @Override
   public void close() {
-    if (!worker.isShutdown()) {
+    if (started && !worker.isShutdown()) {
       worker.execute(this::disconnect);
-      worker.shutdown();
     }
+    worker.shutdown();
   }
 }

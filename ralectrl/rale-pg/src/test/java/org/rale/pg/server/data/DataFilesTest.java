@@ -114,7 +114,7 @@ class DataFilesTest {
     Path file = write(home.resolve("data.new/postgresql.conf"), "primary");
     ConfigurationFiles own = new ConfigurationFiles(host);
     own.save(system);
-    own.restore(file.getParent());
+    own.restore(file.getParent(), /* byCommand= */ false);
     return file;
   }
 

@@ -1,0 +1,82 @@
+package org.rale.pg.host;
+
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import org.rale.pg.config.Sibling;
+import org.rale.pg.rules.SiteMark;
+import org.rale.pg.rules.SiteReply;
+import org.rale.postgres.Address;
+import org.rale.postgres.Pairing;
+import org.rale.postgres.Site;
+
+/** What the work on the local server needs to know of the other site. It is thread-safe. */
+public final class RemoteSite {
+
+  /** No file can have this name, so libpq does without one, whatever its variables say. */
+  private static final String NO_FILE = "/dev/null/none";
+
+  private final Path passfile;
+  private final Map<Address, SiteReply.Answer> answers = new ConcurrentHashMap<>();
+  private volatile SiteMark mark;
+  private volatile Map<String, Address> callers = Map.of();
+
+  RemoteSite(Path dataDirectory) {
+    passfile = Sibling.sitePassfile(dataDirectory);
+    mark = SiteMark.parse(Disk.read(Sibling.siteMark(dataDirectory)));
+  }
+
+  public SiteMark mark() {
+    return mark;
+  }
+
+  /** Returns this site, as the mark has it. */
+  public Site own() {
+    return mark.site();
+  }
+
+  public void setMark(SiteMark next) {
+    mark = next;
+    answers.keySet().removeIf(address -> !has(address));
+  }
+
+  /** Returns whether the address is that of a server of the other site. */
+  public boolean has(Address address) {
+    return mark.other().has(address);
+  }
+
+  /** Returns the server's last reply, if that was an answer. */
+  public Optional<SiteReply.Answer> answerOf(Address address) {
+    return Optional.ofNullable(answers.get(address));
+  }
+
+  public void replied(SiteReply reply) {
+    if (reply instanceof SiteReply.Answer answer) {
+      answers.put(reply.address(), answer);
+    } else {
+      answers.remove(reply.address());
+    }
+  }
+
+  /** Returns the servers whose agents have a session with the local server, by name. */
+  public Map<String, Address> callers() {
+    return callers;
+  }
+
+  public void setCallers(Map<String, Address> servers) {
+    callers = Map.copyOf(servers);
+  }
+
+  /**
+   * Returns libpq's parameters for the sites' login. The password proves both sides, so neither a
+   * client certificate nor an authority of this site may take part.
+   */
+  String login(int version) {
+    String quoted = passfile.toString().replace("\\", "\\\\").replace("'", "\\'");
+    return ("user=%s password='' passfile='%s' sslmode=require channel_binding=require"
+                + " gssencmode=disable sslrootcert=%s sslcert=%s")
+            .formatted(Pairing.LOGIN, quoted, NO_FILE, NO_FILE)
+        + (version >= 16 ? " sslcertmode=disable require_auth=scram-sha-256" : "");
+  }
+}
