@@ -12,7 +12,7 @@
 
 enum { CAPACITY = 8192, HELD_POLL_US = 5000, IDLE_US = 1000000 };
 
-/* In the order of Link.Knob. */
+/* In the order of Wire.Knob. */
 static volatile struct {
   int64_t delay_us, loss_ppm, held;
 } *knobs;

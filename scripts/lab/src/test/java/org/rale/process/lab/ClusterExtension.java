@@ -33,14 +33,19 @@ final class ClusterExtension
 
   @Override
   public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
-    return Set.of(PgCluster.class, ClusterSpec.class).contains(parameter.getParameter().getType())
+    return Set.of(PgCluster.class, TwoSites.class, ClusterSpec.class)
+            .contains(parameter.getParameter().getType())
         && context.getTestMethod().equals(Optional.of(parameter.getDeclaringExecutable()));
   }
 
   @Override
   public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
     ClusterSpec spec = spec(context);
-    return parameter.getParameter().getType() == ClusterSpec.class ? spec : new PgCluster(spec);
+    Class<?> type = parameter.getParameter().getType();
+    if (type == ClusterSpec.class) {
+      return spec;
+    }
+    return type == TwoSites.class ? new TwoSites(spec) : new PgCluster(spec);
   }
 
   private static TestMethod test(ExtensionContext context) {
@@ -68,10 +73,10 @@ final class ClusterExtension
       return;
     }
     String name = call.getTargetClass().getSimpleName() + "." + call.getExecutable().getName();
-    PgCluster cluster =
-        (PgCluster)
+    Fixture cluster =
+        (Fixture)
             call.getArguments().stream()
-                .filter(PgCluster.class::isInstance)
+                .filter(Fixture.class::isInstance)
                 .findFirst()
                 .orElseThrow(
                     () -> new IllegalArgumentException(name + " has no PgCluster parameter"));
@@ -79,7 +84,7 @@ final class ClusterExtension
     try (cluster) {
       try {
         if (test(context).cluster().loopDevices()) {
-          cluster.useLoopDevices();
+          ((PgCluster) cluster).useLoopDevices();
         }
         cluster.start();
         org.junit.jupiter.api.Assertions.assertTimeoutPreemptively(

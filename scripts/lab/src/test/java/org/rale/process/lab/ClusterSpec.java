@@ -58,13 +58,11 @@ public record ClusterSpec(
   static ClusterSpec of(WithCluster given, Options options) {
     String bin = System.getenv().getOrDefault("RALE_PG_BIN", "/usr/lib/postgresql/15/bin");
     Path programs = Path.of(options.choose("", "postgresql", bin)).toAbsolutePath();
+    long seed = Long.parseLong(options.choose("", "seed", "1"));
     Database database =
         given.randomDatabase()
-            ? Database.choose(
-                Long.parseLong(options.choose("", "seed", "1")),
-                options.choose("", "with", ""),
-                programs)
-            : Database.TIDY;
+            ? Database.choose(seed, options.choose("", "with", ""), programs)
+            : given.seeded() ? Database.tidy(seed) : Database.TIDY;
     int servers =
         given.servers() > 0
             ? given.servers()
@@ -134,6 +132,19 @@ public record ClusterSpec(
   /** Returns {@link #newer}, for a test that declares {@link Versions#upgrades}. */
   public String upgradeTarget() {
     return Objects.requireNonNull(newer).toString();
+  }
+
+  ClusterSpec withCurrentRelease() {
+    return new ClusterSpec(
+        servers,
+        mode,
+        failover,
+        postgresql,
+        newer,
+        releases.stream().map(any -> Release.CURRENT).toList(),
+        settings,
+        agentSettings,
+        database);
   }
 
   public boolean isFast() {

@@ -26,6 +26,11 @@ public record Database(
 
   private static final int HIGH_TIMELINE = 46;
 
+  /** For a test that only chooses its own steps by the seed. */
+  static Database tidy(long seed) {
+    return new Database(seed, Set.of(), Set.of(), List.of(), 1);
+  }
+
   /**
    * @param forced names of work, traits and faults, separated by commas; "only" among them omits
    *     the random entries

@@ -19,6 +19,8 @@ public final class History {
    */
   private record Span(long firstReply, long lastRequest) {}
 
+  record Period(long from, long to) {}
+
   private final Map<Instance, Span> writable = new java.util.LinkedHashMap<>();
   private final List<Commit> commits = new ArrayList<>();
   private long staleAnswers;
@@ -72,6 +74,36 @@ public final class History {
                   }
                 }));
     return found;
+  }
+
+  /**
+   * Describes each pair of instances of two sites that were writable at once outside the periods.
+   */
+  List<String> overlapsWith(History other, List<Period> allowed) {
+    List<String> found = new ArrayList<>();
+    Map<Instance, Span> theirs = other.spans();
+    for (Map.Entry<Instance, Span> own : spans().entrySet()) {
+      theirs.forEach(
+          (instance, span) -> {
+            long from = Math.max(own.getValue().firstReply, span.firstReply);
+            long to = Math.min(own.getValue().lastRequest, span.lastRequest);
+            // A single answer makes a span that ends before it begins.
+            boolean overlap =
+                own.getValue().firstReply < span.firstReply
+                    ? from < own.getValue().lastRequest
+                    : from < span.lastRequest;
+            if (overlap && allowed.stream().noneMatch(each -> each.from <= from && to <= each.to)) {
+              found.add(
+                  "two writable sites: %s and %s, for %d ms"
+                      .formatted(own.getKey(), instance, Math.max(0, to - from) / 1_000_000));
+            }
+          });
+    }
+    return found;
+  }
+
+  private synchronized Map<Instance, Span> spans() {
+    return Map.copyOf(writable);
   }
 
   /** Whether the commit was among the last of an instance that was then replaced. */

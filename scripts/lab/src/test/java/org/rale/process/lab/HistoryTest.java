@@ -32,6 +32,21 @@ class HistoryTest {
   }
 
   @Test
+  void twoSitesMayBothBeWritableOnlyWithinAnAllowedPeriod() {
+    History other = new History();
+    history.sawWritable(OLD, 0, 1);
+    other.sawWritable(NEW, 10, 11);
+    assertThat(history.overlapsWith(other, List.of())).isEmpty();
+    history.sawWritable(OLD, 20, 21);
+    assertThat(history.overlapsWith(other, List.of())).hasSize(1);
+    other.sawWritable(NEW, 40, 41);
+    assertThat(other.overlapsWith(history, List.of())).hasSize(1);
+    assertThat(history.overlapsWith(other, List.of(new History.Period(5, 25)))).isEmpty();
+    assertThat(history.overlapsWith(other, List.of(new History.Period(5, 15)))).hasSize(1);
+    assertThat(history.overlapsWith(other, List.of(new History.Period(15, 25)))).hasSize(1);
+  }
+
+  @Test
   void onlyLastCommitsOfReplacedPrimaryCountAsPrecedingFailover() {
     history.add(new History.Commit(1, OLD, 0, 1));
     history.add(new History.Commit(2, OLD, 20, 21));

@@ -38,7 +38,7 @@ final class Image {
 
   /** Throws unless this host can mount that many images at once. */
   static void requireDevices(int count) {
-    try (Site trial = new Site()) {
+    try (Site trial = new Site(null)) {
       IntStream.range(0, count).forEach(each -> create(trial, Site.ROOT + "/trial" + each, "16m"));
     }
   }

@@ -1,26 +1,18 @@
 package org.rale.process.lab;
 
-import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
-import org.rale.process.Until;
 
 /**
  * A machine's connection to the switch. Faults and shapes apply both ways, and outlast a reboot.
  */
 public final class Link {
-  private enum Knob {
-    DELAY_MICROS,
-    LOSS_PPM,
-    HELD
-  }
-
   private final Site site;
   private final String name;
   private final String hardwareAddress;
   private @Nullable Namespace machine;
-  private @Nullable Knobs wire;
+  private @Nullable Wire wire;
   private int megabits;
 
   Link(Site site, String name, int number) {
@@ -119,34 +111,23 @@ public final class Link {
 
   /** A shape: adds to each round trip from or to this machine. */
   public Fault delay(Duration roundTrip) {
-    return site.shape(
-        name + " is " + roundTrip + " away",
-        wire().set(Knob.DELAY_MICROS, roundTrip.toNanos() / 2000));
+    return site.shape(name + " is " + roundTrip + " away", wire().delay(roundTrip));
   }
 
   /** A shape: loses packets at random. */
   public Fault lose(double percent) {
-    return site.shape(
-        name + " loses " + percent + " %", wire().set(Knob.LOSS_PPM, Math.round(percent * 10_000)));
+    return site.shape(name + " loses " + percent + " %", wire().lose(percent));
   }
 
   /** Queues all packets, and delivers them when it is healed. */
   public Fault hold() {
-    return site.fault(name + " has its packets held", wire().set(Knob.HELD, 1));
+    return site.fault(name + " has its packets held", wire().hold());
   }
 
   /** The wire costs processor time for each frame, so it is inserted only when needed. */
-  private Knobs wire() {
+  private Wire wire() {
     if (wire == null) {
-      wire = new Knobs(site, Site.ROOT + "/knobs" + site.nextNumber());
-      Job job =
-          new Job(
-              site,
-              site.hub,
-              name + ": wire",
-              "%s/wire %s %3$s-near %3$s-far".formatted(Site.ROOT, wire.file(), name));
-      Until.holds("the wire has started", () -> !job.output().isEmpty());
-      assertThat(job.output()).isEqualTo("ready");
+      wire = new Wire(site, name);
       site.hub.script(
           """
           ip link add %1$s-bridge up type bridge

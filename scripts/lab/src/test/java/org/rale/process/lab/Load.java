@@ -38,7 +38,7 @@ public final class Load {
 
   final History history = new History();
   private final PgCluster cluster;
-  private final AtomicLong ids = new AtomicLong();
+  private final AtomicLong ids;
   private final Map<Server, Sampler> pollers = new HashMap<>();
   private final Map<Server, Sampler> writers = new HashMap<>();
   private final List<Application> applications = new CopyOnWriteArrayList<>();
@@ -48,6 +48,8 @@ public final class Load {
 
   Load(PgCluster cluster) {
     this.cluster = cluster;
+    // Two sites write to one table.
+    ids = new AtomicLong(cluster.isSecondSite() ? 1_000_000_000 : 0);
   }
 
   void attach(Server server) {
@@ -235,6 +237,12 @@ public final class Load {
   /** Proves that the judges see every server and that commits are made. */
   void awaitEnoughSamples(Duration limit) {
     int commits = history.commits().size() + ENOUGH_COMMITS;
+    awaitEnoughPolls(limit);
+    Until.holds(
+        "there are enough commits to judge", limit, () -> history.commits().size() >= commits);
+  }
+
+  void awaitEnoughPolls(Duration limit) {
     Map<Server, Long> polls = new HashMap<>();
     cluster
         .servers()
@@ -245,8 +253,6 @@ public final class Load {
                 server + " has answered often enough to be judged",
                 limit,
                 () -> pollers.get(server).samples.get() >= enough));
-    Until.holds(
-        "there are enough commits to judge", limit, () -> history.commits().size() >= commits);
   }
 
   private Stream<Sampler> samplers() {

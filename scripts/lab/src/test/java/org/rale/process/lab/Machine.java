@@ -58,7 +58,7 @@ public sealed class Machine permits Server {
     this.release = release;
     site = cluster.site;
     storage = Site.ROOT + "/" + name() + "/home";
-    link = new Link(site, name(), number);
+    link = new Link(site, name(), host());
     storeDisk = new Disk(site, storage, cluster.hasLoopDevices());
     site.hub.script("install -d -o postgres " + logs());
   }
@@ -68,9 +68,17 @@ public sealed class Machine permits Server {
     return "m" + number;
   }
 
-  /** Returns 10.0.0.1 and so on, as in the example configurations. */
+  /**
+   * Returns 10.0.0.1 and so on, as in the example configurations. A second site begins at
+   * 10.0.0.11.
+   */
   public String address() {
-    return "10.0.0." + number;
+    return "10.0.0." + host();
+  }
+
+  /** Unlike its name, this differs between two sites. */
+  private int host() {
+    return cluster.isSecondSite() ? number + 10 : number;
   }
 
   public Link link() {
@@ -142,7 +150,7 @@ public sealed class Machine permits Server {
         echo %032d >/run/machine-id
         [ ! -f /etc/machine-id ] || mount --bind /run/machine-id /etc/machine-id
         """
-            .formatted(storage, name(), UUID.randomUUID(), number));
+            .formatted(storage, name(), UUID.randomUUID(), host()));
   }
 
   /** Starts the machine and those of its daemons that are not running, without waiting for them. */

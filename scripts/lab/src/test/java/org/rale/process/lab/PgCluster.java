@@ -22,7 +22,7 @@ import org.rale.postgres.Successors;
 import org.rale.process.Until;
 
 /** Machines with raled, rale-pg and PostgreSQL, under a light load that is judged. */
-public sealed class PgCluster implements AutoCloseable permits PatroniCluster {
+public sealed class PgCluster implements Fixture permits PatroniCluster {
   /** The default lifetime of the primary's lock. */
   public static final Duration TTL = Duration.ofSeconds(10);
 
@@ -31,7 +31,7 @@ public sealed class PgCluster implements AutoCloseable permits PatroniCluster {
 
   static final Duration RECOVERY = Duration.ofSeconds(120);
 
-  final Site site = new Site();
+  final Site site;
 
   /** Null while this cluster is being made into a template. */
   @Nullable Template template;
@@ -39,14 +39,31 @@ public sealed class PgCluster implements AutoCloseable permits PatroniCluster {
   private final ClusterSpec spec;
   private final List<Machine> machines = new CopyOnWriteArrayList<>();
   private final Store store = new Store(machines);
-  private final Load load = new Load(this);
+  private final boolean secondSite;
+  private final Load load;
   private final Map<Integer, Machine> clients = new ConcurrentHashMap<>();
   private @Nullable Baseline beginning;
   private boolean loopDevices;
 
   /** Outside a test, call {@link #start}, {@link #judge} and {@link #close} yourself. */
   public PgCluster(ClusterSpec spec) {
+    this(spec, new Site(null), false);
+  }
+
+  /** Makes the second of two sites. */
+  PgCluster(ClusterSpec spec, PgCluster first) {
+    this(spec, new Site(first.site), true);
+  }
+
+  PgCluster(ClusterSpec spec, Site site, boolean secondSite) {
     this.spec = spec;
+    this.site = site;
+    this.secondSite = secondSite;
+    load = new Load(this);
+  }
+
+  boolean isSecondSite() {
+    return secondSite;
   }
 
   /** See {@link WithCluster#loopDevices}. Call it before the start. */
@@ -81,6 +98,7 @@ public sealed class PgCluster implements AutoCloseable permits PatroniCluster {
   }
 
   /** Boots a copy of the template, and waits until it is healthy and the judges see all of it. */
+  @Override
   public void start() {
     start(server -> {});
   }
@@ -94,10 +112,7 @@ public sealed class PgCluster implements AutoCloseable permits PatroniCluster {
     machines.forEach(Machine::startRaled);
     for (Server server : servers()) {
       server.configure(spec.settings().toArray(String[]::new));
-      server.configureAgent(
-          Machine.concat(
-              List.of("synchronous_mode = " + spec.mode(), "failover = " + spec.failover()),
-              spec.agentSettings().toArray(String[]::new)));
+      configureAgent(server);
     }
     servers().forEach(preparation);
     Until.holds("the store answers", Site.PATIENCE, () -> !store.get("system").isEmpty());
@@ -110,6 +125,24 @@ public sealed class PgCluster implements AutoCloseable permits PatroniCluster {
     awaitReplication(Site.PATIENCE);
     beginning = baseline();
     note("the test begins, after " + cost());
+  }
+
+  /** Boots the store of a second site, whose servers have yet to be set up. */
+  void startStore(PgCluster first) {
+    // The classes that this site's own template has loaded lack those of the agent.
+    createMachines(first.template);
+    Template.ofSecondSite(spec).copyTo(site);
+    machines.forEach(Machine::powerOn);
+    machines.forEach(Machine::startRaled);
+    Until.holds("the store answers", Site.PATIENCE, () -> store.get("system").isEmpty());
+    servers().forEach(load::attach);
+  }
+
+  void configureAgent(Server server) {
+    server.configureAgent(
+        Machine.concat(
+            List.of("synchronous_mode = " + spec.mode(), "failover = " + spec.failover()),
+            spec.agentSettings().toArray(String[]::new)));
   }
 
   String[] storeCommand(Machine machine) {
@@ -165,6 +198,11 @@ public sealed class PgCluster implements AutoCloseable permits PatroniCluster {
         .filter(server -> server.name().equals(name))
         .findFirst()
         .orElseThrow(() -> new IllegalStateException("there is no server \"" + name + "\""));
+  }
+
+  /** Returns a server on which to run a command, whether or not the site has a primary. */
+  public Server runningServer() {
+    return servers().stream().filter(Server::isOn).findFirst().orElseThrow();
   }
 
   public Machine witness() {
@@ -387,9 +425,7 @@ public sealed class PgCluster implements AutoCloseable permits PatroniCluster {
         () -> machines.stream().allMatch(Machine::servesRequests));
   }
 
-  /**
-   * Lets the cluster recover, ends the load and checks the guarantees. Returns what was sampled.
-   */
+  @Override
   public String judge() {
     note("the verdict begins");
     Baseline since = Objects.requireNonNull(beginning, "the cluster was not started");
@@ -407,16 +443,20 @@ public sealed class PgCluster implements AutoCloseable permits PatroniCluster {
     load.stop();
     assertThat(load.history.overlaps()).isEmpty();
     assertThat(lostOn(primary)).isEmpty();
+    awaitSameRows(primary);
+    return summary + ", " + cost();
+  }
+
+  void awaitSameRows(Server primary) {
     String rows = "select md5(string_agg(id::text, ',' order by id)) from public.load";
     for (Server server : servers()) {
       Until.holds(
           server + " has the same rows as " + primary,
           () -> server.sql(rows).equals(primary.sql(rows)));
     }
-    return summary + ", " + cost();
   }
 
-  private Optional<String> lostOn(Server primary) {
+  Optional<String> lostOn(Server primary) {
     List<Long> lost = load.missingOn(primary, !spec.isSynchronous());
     return lost.stream()
         .findFirst()
@@ -426,7 +466,7 @@ public sealed class PgCluster implements AutoCloseable permits PatroniCluster {
                     .formatted(primary, lost.size(), first));
   }
 
-  /** Returns a line for each guarantee that is known to be broken, whatever the cluster's state. */
+  @Override
   public String violations() {
     List<String> found = new ArrayList<>(load.history.overlaps());
     for (Server server : servers()) {
@@ -441,9 +481,14 @@ public sealed class PgCluster implements AutoCloseable permits PatroniCluster {
     return found.stream().map(line -> line + "\n").collect(Collectors.joining());
   }
 
-  /** Copies the logs and configurations to a new directory on the host. */
+  @Override
   public Path keepLogs(String name) {
     return site.keepLogs(name);
+  }
+
+  @Override
+  public String toString() {
+    return secondSite ? "the second site" : "the first site";
   }
 
   @Override

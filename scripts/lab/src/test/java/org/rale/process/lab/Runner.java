@@ -52,7 +52,7 @@ public final class Runner {
 
   private static Stream<Run> runs(TestMethod test, Spread spread) {
     long first = Long.getLong("rale.lab.seed", 1);
-    return test.cluster().randomDatabase()
+    return test.cluster().randomDatabase() || test.cluster().seeded()
         ? LongStream.range(first, first + Long.getLong("rale.lab.seeds", 1))
             .mapToObj(seed -> spread.runWithSeed(test, seed))
         : spread.runs(test).stream();

@@ -188,7 +188,17 @@ public final class Server extends Machine {
 
   /** Runs setup with the laboratory's directories. */
   public Result setup(String... options) {
-    return ralePg(
+    return run(setupCommand(options));
+  }
+
+  /** The same with {@code --follow}, which reads the token from its standard input. */
+  public Result setupToFollow(String token) {
+    return run(
+        concat(List.of("bash", "-c", "\"$@\" <<<\"$0\"", token), setupCommand("--follow", "-")));
+  }
+
+  private String[] setupCommand(String... options) {
+    return ralePgCommand(
         concat(
             List.of(
                 "setup",

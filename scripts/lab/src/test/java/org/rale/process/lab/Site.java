@@ -11,6 +11,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 import org.rale.process.Checkout;
 
 /**
@@ -28,7 +29,11 @@ final class Site implements AutoCloseable {
   private final List<Fault> active = new CopyOnWriteArrayList<>();
   private volatile boolean disrupted;
 
-  Site() {
+  /** The site whose test.log also gets the events of this one. */
+  private final @Nullable Site first;
+
+  Site(@Nullable Site first) {
+    this.first = first;
     if (!System.getProperty("user.name").equals("root")) {
       throw new IllegalStateException("the laboratory needs root, to create namespaces");
     }
@@ -77,6 +82,9 @@ final class Site implements AutoCloseable {
   }
 
   void note(String event) {
+    if (first != null) {
+      first.note("second site: " + event);
+    }
     byte[] line = (Instant.now() + " " + event + "\n").getBytes(UTF_8);
     unchecked(
         () ->

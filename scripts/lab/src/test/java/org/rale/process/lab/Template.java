@@ -12,6 +12,16 @@ import java.util.List;
  */
 record Template(Path directory) {
   static Template of(ClusterSpec spec) {
+    return new Template(
+        Cache.get("template", key(spec), directory -> make(spec, directory, false)));
+  }
+
+  /** Returns machines that have only gone through INIT and JOIN. */
+  static Template ofSecondSite(ClusterSpec spec) {
+    return new Template(Cache.get("second", key(spec), directory -> make(spec, directory, true)));
+  }
+
+  private static String key(ClusterSpec spec) {
     // With the date, no certificate comes near its renewal. The mode is set in each copy.
     StringBuilder key = new StringBuilder(LocalDate.now(ZoneOffset.UTC) + " " + spec.servers());
     key.append(Cache.fingerprint(spec.postgresql().resolve("postgres")));
@@ -24,10 +34,10 @@ record Template(Path directory) {
           Cache.fingerprint(
               unchecked(() -> Path.of(Template.class.getResource("Template.class").toURI()))));
     }
-    return new Template(Cache.get("template", key.toString(), directory -> make(spec, directory)));
+    return key.toString();
   }
 
-  private static void make(ClusterSpec spec, Path directory) {
+  private static void make(ClusterSpec spec, Path directory, boolean secondSite) {
     ClusterSpec standard =
         new ClusterSpec(
             spec.servers(),
@@ -39,11 +49,16 @@ record Template(Path directory) {
             List.of(),
             List.of(),
             Database.TIDY);
-    try (PgCluster cluster = new PgCluster(standard)) {
+    try (PgCluster cluster = new PgCluster(standard, new Site(null), secondSite)) {
       try {
         cluster.createMachines(null);
-        setUp(cluster);
-        shutDown(cluster);
+        formStore(cluster);
+        if (!secondSite) {
+          setUp(cluster);
+          stopAgents(cluster);
+        }
+        cluster.machines().forEach(Machine::stopRaled);
+        cluster.machines().forEach(Machine::powerOff);
         cluster.site.hub.script(
             """
             cd /run/lab
@@ -63,7 +78,7 @@ record Template(Path directory) {
     }
   }
 
-  private static void setUp(PgCluster cluster) {
+  private static void formStore(PgCluster cluster) {
     Machine first = cluster.machine(1);
     String patience = "--timeout=" + Site.PATIENCE.toSeconds();
     for (Machine machine : cluster.machines()) {
@@ -77,6 +92,9 @@ record Template(Path directory) {
         machine.ralectrl(patience, "JOIN", token, "--address", machine.address()).require();
       }
     }
+  }
+
+  private static void setUp(PgCluster cluster) {
     cluster.servers().forEach(server -> server.setup().require());
     createSchema(cluster.primary());
     cluster.awaitReplication(Site.PATIENCE);
@@ -102,7 +120,7 @@ record Template(Path directory) {
         .require();
   }
 
-  private static void shutDown(PgCluster cluster) {
+  private static void stopAgents(PgCluster cluster) {
     Server primary = cluster.primary();
     // The primary's agent would hand over to a running standby.
     cluster.standbys().forEach(Server::stopAgent);
@@ -111,8 +129,6 @@ record Template(Path directory) {
       // Under systemd, setup chooses this directory.
       server.configureAgent("state_directory = " + Server.STATE);
     }
-    cluster.machines().forEach(Machine::stopRaled);
-    cluster.machines().forEach(Machine::powerOff);
   }
 
   void copyTo(Site site) {

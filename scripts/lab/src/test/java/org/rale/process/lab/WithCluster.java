@@ -42,6 +42,12 @@ public @interface WithCluster {
   boolean randomDatabase() default false;
 
   /**
+   * Whether the test runs once for each seed although its database is not random. It finds the seed
+   * in {@link ClusterSpec#database}.
+   */
+  boolean seeded() default false;
+
+  /**
    * Whether the disks are on loop devices, so that a loss of power discards what was not synced,
    * including a test's own changes of files. On a host without such devices the test says so, and
    * runs on ordinary disks unless {@code rale.lab.needLoopDevices} is true.

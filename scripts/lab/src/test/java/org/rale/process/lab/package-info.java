@@ -41,6 +41,7 @@
  *   <li>{@link Processes}, {@link Disk} and {@link Link} have faults and shapes. Each returns a
  *       {@link Fault} to heal. {@link StandardFault} names those that benchmarks and random
  *       sequences share.
+ *   <li>A test that takes {@link TwoSites} instead of the cluster gets a second site too.
  *   <li>{@link Baseline} measures the pause in writes, and checks that nothing else has changed.
  * </ul>
  *

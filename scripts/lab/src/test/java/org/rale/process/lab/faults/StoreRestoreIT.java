@@ -27,12 +27,7 @@ class StoreRestoreIT {
     long timeline = latest.timeline();
     latest.stopAgent();
     cluster.machines().forEach(Machine::stopRaled);
-    replaceStore(cluster.witness(), "--restore " + BACKUP);
-    cluster
-        .servers()
-        .forEach(
-            server ->
-                replaceStore(server, "--rejoin --server " + cluster.witness().address() + ":7401"));
+    restore(cluster, BACKUP);
 
     stale.startAgent();
     Pattern advice = Pattern.compile("waiting for " + latest + ".*failover --to " + stale);
@@ -57,6 +52,14 @@ class StoreRestoreIT {
     assertThat(primary.timeline()).isGreaterThan(timeline);
     assertThat(primary.ralePg("history").require()).contains("restored or emptied");
     cluster.switchOver();
+  }
+
+  /** No raled may be running. */
+  static void restore(PgCluster cluster, String backup) {
+    replaceStore(cluster.witness(), "--restore " + backup);
+    for (Server server : cluster.servers()) {
+      replaceStore(server, "--rejoin --server " + cluster.witness().address() + ":7401");
+    }
   }
 
   private static void replaceStore(Machine machine, String options) {
