@@ -24,7 +24,12 @@ import org.rale.request.NodeInfo;
 final class DraftSettings {
   /** How the SHA-256 of conf/package/rale-pg.conf begins, in each release. */
   private static final Set<String> TEMPLATES =
-      Set.of("f93ef68472881b7f", "4156977284624753", "74e91baca0550f02", "faddbf99f1078df5");
+      Set.of(
+          "f93ef68472881b7f",
+          "4156977284624753",
+          "74e91baca0550f02",
+          "faddbf99f1078df5",
+          "88f1e516a36fe891");
 
   /** The setting that each option gives. */
   private static final Map<String, String> OPTIONS =
