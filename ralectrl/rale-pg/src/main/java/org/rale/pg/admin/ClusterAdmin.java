@@ -184,7 +184,9 @@ public final class ClusterAdmin implements AutoCloseable {
     if (reporter != null && reporter.name().equals(node)) {
       throw Failure.failed(
           node + " was the last primary, and its record says which WAL a successor needs",
-          "Wait for a new primary, or use rale-pg failover.");
+          SiteRefusal.staysOut(state)
+              ? "If this site is to follow the other, run rale-pg site demote first."
+              : "Wait for a new primary, or use rale-pg failover.");
     }
     // A primary writes its own record with each position, so these conditions fail if this server
     // has reported since. One on the position would also fail at every report of another primary.

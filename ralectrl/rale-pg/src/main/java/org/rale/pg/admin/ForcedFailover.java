@@ -27,17 +27,27 @@ public record ForcedFailover(ClusterState state, Member target) {
     return new ForcedFailover(state, requireStandby(state, standby));
   }
 
-  /** Promotes the target, and waits until it accepts writes. */
-  public void run(ClusterAdmin admin) throws Failure, InterruptedException {
+  /**
+   * Promotes the target, and waits until it accepts writes.
+   *
+   * @return false if that has only ended the restore of the store, because the site follows another
+   */
+  public boolean run(ClusterAdmin admin) throws Failure, InterruptedException {
     // The confirmation may have taken long. The conditions of the update cover the other keys.
     requireStandby(admin.state(), target.name());
     admin.write(update());
     admin.hide(target);
-    PlannedSwitchover.requirePrimary(
-        PlannedSwitchover.awaitPrimary(admin, admin.next()), target.name());
+    String primary = PlannedSwitchover.awaitPrimary(admin, admin.next());
+    if (!primary.isEmpty()) {
+      PlannedSwitchover.requirePrimary(primary, target.name());
+    }
+    return !primary.isEmpty();
   }
 
   private static Member requireStandby(ClusterState state, String name) throws Failure {
+    if (!state.isRestored()) {
+      SiteRefusal.requireOwnPrimary(state);
+    }
     // The lock in a restored store is that of the backup.
     if (state.has(Key.PRIMARY) && !state.isRestored()) {
       throw Failure.failed(
@@ -65,6 +75,11 @@ public record ForcedFailover(ClusterState state, Member target) {
     lines.add(target.name() + " has WAL up to " + has + ".");
     if (state.isRestored()) {
       lines.add("raled was restored, so it does not know what the last primary acknowledged.");
+      if (state.site().state().follows()) {
+        lines.add(
+            "This site follows the other site, so this only ends the wait for the missing"
+                + " servers.");
+      }
     } else {
       addReports(lines, state, has);
     }

@@ -37,6 +37,7 @@ public final class PlannedSwitchover {
   public static Result run(ClusterAdmin admin, String standby, boolean force)
       throws Failure, InterruptedException {
     ClusterState before = admin.store.read();
+    SiteRefusal.requireOwnPrimary(before);
     if (!before.has(Key.PRIMARY)) {
       throw Failure.failed("there is no primary", "See rale-pg list.");
     }
@@ -60,6 +61,9 @@ public final class PlannedSwitchover {
       return new Result.Refused(before.holder(), refusal(before, after));
     }
     String primary = awaitPrimary(admin, after);
+    if (primary.isEmpty()) {
+      throw Failure.failed("no switchover: the site was demoted meanwhile", "See rale-pg list.");
+    }
     if (standby.isEmpty() && primary.equals(before.holder())) {
       throw Failure.failed(
           "no switchover: " + primary + " is primary again", "See the agents' logs.");
@@ -127,13 +131,18 @@ public final class PlannedSwitchover {
   /**
    * Waits until a server accepts writes, and returns its name. A promotion may take any time, since
    * its agent gives up if it stalls. Only the time in which no server holds the lock is limited.
+   *
+   * @return empty if the site follows another, and so will have no primary
    */
   static String awaitPrimary(ClusterAdmin admin, ClusterState first)
       throws Failure, InterruptedException {
     ClusterState state = first;
     long leftNanos = PATIENCE.toNanos();
     while (!state.hasPrimary()) {
-      if (leftNanos <= 0) {
+      if (state.site().state().follows() && !state.isRestored()) {
+        return "";
+      } else if (leftNanos <= 0) {
+        SiteRefusal.requireOwnPrimary(state);
         throw Failure.failed("no server was promoted within a minute", "See rale-pg list.");
       }
       admin.progress(state.leader(), "accept writes");

@@ -1,8 +1,11 @@
 package org.rale.pg.admin;
 
 import java.io.IOException;
+import java.util.Comparator;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.rale.owner.Owner;
 import org.rale.owner.Root;
 import org.rale.pg.config.Settings;
@@ -19,6 +22,9 @@ import org.rale.postgres.Address;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
+import org.rale.postgres.SiteStatus;
 import org.rale.ralectrl.output.Failure;
 import org.slf4j.helpers.NOPLogger;
 
@@ -71,7 +77,7 @@ public final class Reinit {
    */
   public void checkBeside(boolean force) throws Failure {
     try {
-      if (state.hasPrimary()) {
+      if (source(state) != null) {
         CloneCheck check = check(Job.Clone.Method.BESIDE);
         requireRoom(check);
         requireCopyable(check, force);
@@ -97,16 +103,16 @@ public final class Reinit {
     if (found.isEmpty()) {
       return;
     }
-    warn.accept(found.get().beforeClone(state.holder()));
+    warn.accept(found.get().beforeClone(sourceName(state)));
     if (!check.hasOldData()) {
       return;
     }
     if (!force && local.cloneCommand().isEmpty() && check.trialMeetsBadPage()) {
       throw Failure.failed(
           "a trial copy of %s has met a page with a wrong checksum, so a clone can't succeed"
-              .formatted(state.holder()),
+              .formatted(sourceName(state)),
           "%s was not stopped or changed. Repair the pages on %s, which its PostgreSQL log names, or switch over to a sound server."
-              .formatted(local.node(), state.holder()));
+              .formatted(local.node(), sourceName(state)));
     }
     warn.accept(
         "%s stays stopped while the clone fails: %s"
@@ -129,14 +135,15 @@ public final class Reinit {
       if (!force) {
         check.requireSoundSource();
       }
-      check.badPages().ifPresent(found -> warn.accept(found.beforeClone(state.holder())));
+      check.badPages().ifPresent(found -> warn.accept(found.beforeClone(sourceName(state))));
       String source =
           check
               .findBackup(label -> true, warn)
               .map(StandbyBackup::label)
               .orElse(ReinitRequest.Terms.PRIMARY);
       return new Plan(
-          new Consent.ToReinit(state.get(Key.LAST).revision(), check.mayLoseCommits()),
+          new Consent.ToReinit(
+              state.get(Key.LAST).revision(), hasFormerDatabase() || check.mayLoseCommits()),
           new ReinitRequest.Terms(source, force));
     } catch (IOException e) {
       throw Failure.failed(OperationException.of(e).text(), null);
@@ -148,7 +155,8 @@ public final class Reinit {
   /** Asks for a clone in place, unless the cluster has changed while the plan was read. */
   public void request(Plan plan, ClusterState now) throws Failure {
     requireOverwriting(now);
-    if (plan.consent().allows(now) == Job.Clone.Method.BESIDE) {
+    if (plan.consent().allows(now) == Job.Clone.Method.BESIDE
+        || !Objects.equals(source(now), source(state))) {
       throw Failure.failed(
           "the primary has changed since the plan, so nothing was done", "Try again.");
     }
@@ -159,9 +167,42 @@ public final class Reinit {
     }
   }
 
-  private CloneCheck check(Job.Clone.Method method) throws IOException, OperationException {
+  /** Returns the primary to be cloned, at whichever site it runs; null if there is none. */
+  static @Nullable Address source(ClusterState state) {
+    if (state.site().state().follows()) {
+      return state.otherSite().servers().get(remotePrimary(state));
+    }
     Member leader = state.leader();
-    Address source = leader == null || !state.hasPrimary() ? null : leader.address();
+    return leader == null || !state.hasPrimary() ? null : leader.address();
+  }
+
+  /** Returns that server as messages name it. Both sites may use the same names. */
+  public static String sourceName(ClusterState state) {
+    return state.site().state().follows()
+        ? "the other site's " + remotePrimary(state)
+        : state.holder();
+  }
+
+  /** Returns its name as the agents report it; empty if they know of none. */
+  private static String remotePrimary(ClusterState state) {
+    return state.members().stream()
+        .map(member -> Objects.requireNonNullElse(member.agent().site(), SiteStatus.NONE))
+        .flatMap(status -> status.remote().stream())
+        .filter(remote -> remote.condition() == SiteStatus.Condition.PRIMARY)
+        .max(Comparator.comparing(SiteStatus.Remote::position))
+        .map(SiteStatus.Remote::name)
+        .orElse("");
+  }
+
+  /** Returns whether the server keeps what the other site has restored or upgraded away (P-21). */
+  private boolean hasFormerDatabase() {
+    Member self = state.member(local.node());
+    Problem problem = self == null ? null : self.agent().problem();
+    return problem != null && problem.code() == ProblemCode.SITE_DATABASE_REPLACED;
+  }
+
+  private CloneCheck check(Job.Clone.Method method) throws IOException, OperationException {
+    Address source = source(state);
     if (source == null) {
       throw new OperationException("there is no primary to clone: see rale-pg list");
     } else if (Root.isCurrentUser()) {

@@ -25,6 +25,10 @@ public record SystemAdoption(ClusterState state, Path dataDirectory, String syst
     Settings settings = Settings.read(admin.settings.serverFile());
     String system = systemIdentifier(settings.dataDirectory());
     ClusterState state = admin.store.read();
+    // A restored store may name a database that this site has replaced since.
+    if (!state.isRestored()) {
+      SiteRefusal.requireOwnPrimary(state);
+    }
     if (state.has(Key.PRIMARY)) {
       throw Failure.failed(
           state.holder() + " holds the lock",

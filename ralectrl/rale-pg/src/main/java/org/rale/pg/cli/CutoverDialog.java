@@ -11,6 +11,7 @@ import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.admin.CutoverControl;
 import org.rale.pg.admin.Orders;
 import org.rale.pg.admin.Reinit;
+import org.rale.pg.admin.SiteRefusal;
 import org.rale.pg.config.ClientSettings;
 import org.rale.pg.config.Settings;
 import org.rale.postgres.BackupPolicy;
@@ -44,6 +45,10 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
   /** Begins the operation, unless an earlier one is to be canceled or finished. */
   void run(Operation operation) throws Failure, InterruptedException {
     ClusterState state = admin.state();
+    // A cutover that is under way has no primary either, and must be able to end.
+    if (Cutover.underWay(state) == null) {
+      SiteRefusal.requireOwnPrimary(state);
+    }
     RepeatedCutover repetition = new RepeatedCutover(dialog.arguments, state);
     Optional<Cutover> repeated = repetition.byWords();
     if (dialog.arguments.has(CommonOptions.CANCEL)) {

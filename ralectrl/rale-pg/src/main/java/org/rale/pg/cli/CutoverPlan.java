@@ -67,7 +67,7 @@ record CutoverPlan(
         /* pausesPoolers= */ false,
         RestoreGoal.of(restore.time(), restore.timeline(), restore.policy()),
         backsUp ? After.RESTORE_IN_PLACE : After.NEXT_BACKUP,
-        restoreSteps(restore, found, own, state.members().size() > 1),
+        withOtherSite(restoreSteps(restore, found, own, state.members().size() > 1), state, ""),
         warnings);
   }
 
@@ -108,8 +108,21 @@ record CutoverPlan(
         pauses,
         null,
         upgrade.inPlace() ? After.UPGRADE_IN_PLACE : After.UPGRADE,
-        steps,
+        withOtherSite(
+            steps, state, "install PostgreSQL %d, set bin_directory and ".formatted(found.to())),
         warnings);
+  }
+
+  /** The other site may have the last copy of the former data (P-21). */
+  private static List<String> withOtherSite(
+      List<String> steps, ClusterState state, String preparation) {
+    List<String> all = new ArrayList<>(steps);
+    if (state.site().isPaired()) {
+      all.add(
+          "The other site keeps the former database, and receives no commit, until you %srun rale-pg reinit on each of its servers."
+              .formatted(preparation));
+    }
+    return all;
   }
 
   /**

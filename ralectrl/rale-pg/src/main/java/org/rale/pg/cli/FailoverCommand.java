@@ -31,8 +31,11 @@ final class FailoverCommand extends ChangeCommand {
       throws Failure, InterruptedException {
     ForcedFailover failover = ForcedFailover.plan(admin.state(), context.arguments().to());
     dialog.confirm("Promote " + context.arguments().to() + "?", failover.consequences());
-    failover.run(admin);
-    dialog.json.field("changed", true).field("primary", context.arguments().to());
-    dialog.say("primary is " + context.arguments().to());
+    String primary = failover.run(admin) ? context.arguments().to() : "";
+    dialog.json.field("changed", true).fieldOrNull("primary", primary);
+    dialog.say(
+        primary.isEmpty()
+            ? "raled is in use again. No server was promoted, because this site follows the other."
+            : "primary is " + primary);
   }
 }

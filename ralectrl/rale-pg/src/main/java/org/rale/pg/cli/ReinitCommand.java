@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.admin.Reinit;
+import org.rale.pg.admin.SiteRefusal;
 import org.rale.pg.config.Settings;
 import org.rale.pg.host.ReinitRequest;
 import org.rale.postgres.ClusterState;
@@ -56,7 +57,9 @@ final class ReinitCommand extends ChangeCommand {
     String when =
         state.member(context.settings().node()) == null
             ? " when its agent runs"
-            : state.has(Key.PAUSE) ? " after rale-pg resume" : "";
+            : state.has(Key.PAUSE)
+                ? " after rale-pg resume"
+                : SiteRefusal.staysOut(state) ? " after rale-pg site demote" : "";
     context.note(
         context.settings().node() + " will be cloned" + when + "; rale-pg list shows the progress");
   }
@@ -85,9 +88,10 @@ final class ReinitCommand extends ChangeCommand {
 
   static List<String> steps(Settings local, ClusterState state, Reinit.Plan plan) {
     String node = local.node();
+    String primary = Reinit.sourceName(state);
     String source =
         local.cloneCommand().isEmpty()
-            ? "a clone of " + state.holder()
+            ? "a clone of " + primary
             : "the copy that clone_command makes";
     if (!plan.terms().source().equals(ReinitRequest.Terms.PRIMARY)) {
       source =
@@ -103,11 +107,14 @@ final class ReinitCommand extends ChangeCommand {
             plan.consent().discards()
                 ? "%s MAY HAVE COMMITS THAT EXIST NOWHERE ELSE, AND THOSE ARE LOST.".formatted(node)
                 : "%s has every commit of %s, which is checked again just before."
-                    .formatted(state.holder(), node),
+                    .formatted(primary.replaceFirst("^the ", "The "), node),
             hasOther
                 ? "Until the clone is complete, %s can neither start nor take over.".formatted(node)
-                : "Until the clone is complete, ONLY %s HAS THE DATABASE. There is no failover, and in mode strict commits wait."
-                    .formatted(state.holder()));
+                : state.site().state().follows()
+                    ? "Until the clone is complete, THIS SITE MAY HAVE NO SERVER THAT COULD BE"
+                          + " PROMOTED."
+                    : "Until the clone is complete, ONLY %s HAS THE DATABASE. There is no failover, and in mode strict commits wait."
+                        .formatted(state.holder()));
     return Stream.concat(steps, aboutCommand(local)).toList();
   }
 }

@@ -18,8 +18,11 @@ final class BackupCheck {
   /**
    * A repository that is down must not keep a lost standby from being replaced, so that is only a
    * warning.
+   *
+   * @param follows whether the site follows another, so that its stanza may not exist yet
    */
-  static void run(ConfigurationStore store, Account postgres, SetupListener listener)
+  static void run(
+      ConfigurationStore store, boolean follows, Account postgres, SetupListener listener)
       throws Failure {
     BackupPolicy policy = store.instructions().policy();
     if (policy == null) {
@@ -31,10 +34,13 @@ final class BackupCheck {
           "Install the package pgbackrest, provide %s as on the other servers, and run rale-pg setup again."
               .formatted(policy.path()));
     }
+    boolean directory = policy.location() == BackupPolicy.Location.DIRECTORY;
     boolean usable =
-        policy.location() == BackupPolicy.Location.DIRECTORY
-            ? postgres.test("-w", Path.of(policy.path(), "archive", policy.stanza()))
-            : findsStanza(postgres, policy);
+        follows
+            ? postgres.test(directory ? "-w" : "-r", Path.of(policy.path()))
+            : directory
+                ? postgres.test("-w", Path.of(policy.path(), "archive", policy.stanza()))
+                : findsStanza(postgres, policy);
     if (!usable) {
       listener.warn(
           "this server could not archive WAL: provide %s as on the other servers, for the user %s"

@@ -16,6 +16,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.rale.owner.Owner;
 import org.rale.owner.Root;
+import org.rale.pg.admin.SiteRefusal;
 import org.rale.pg.config.ClientSettings;
 import org.rale.pg.config.Settings;
 import org.rale.pg.config.SettingsFile;
@@ -31,6 +32,7 @@ import org.rale.pg.server.configuration.ArchiveCommand;
 import org.rale.pg.server.data.RecoveryTarget;
 import org.rale.pg.server.session.Row;
 import org.rale.pg.server.session.SqlSession;
+import org.rale.pg.server.site.SiteDirectory;
 import org.rale.pg.store.ClusterStore;
 import org.rale.pg.store.ConfigurationStore;
 import org.rale.pg.store.StoreChannel;
@@ -84,13 +86,24 @@ public final class Release {
   private final SetupListener listener;
   private final RetainedFiles files;
 
-  /** What the released server is now. */
-  public record Result(String node, boolean standby) {
+  /**
+   * What the released server is now.
+   *
+   * @param detached whether it is a standby without a source
+   */
+  public record Result(String node, boolean standby, boolean detached) {
     public String role() {
       return standby ? "standby" : "primary";
     }
 
     public String text() {
+      if (detached) {
+        return """
+        %s is a plain standby that accepts only reads, and receives no more WAL. Nothing starts it
+        after a reboot. When all servers here are released, run rale-pg site remove at the other site.
+        """
+            .formatted(node);
+      }
       return """
 
       %s is a plain %s, with asynchronous replication. Nothing starts it after a reboot.
@@ -153,20 +166,26 @@ public final class Release {
   }
 
   private Result run(boolean confirmed) throws Failure, IOException, OperationException {
-    check(readCluster());
+    ClusterState planned = readCluster();
+    check(planned);
     requireReadable();
     warnOfWhatEnds();
     if (!confirmed) {
       listener.confirm(
-          "PostgreSQL on %s will be restarted without rale-pg, and the cluster will have no automatic failover any more."
-              .formatted(settings.node()));
+          "PostgreSQL on %s will be restarted without rale-pg, and %s."
+              .formatted(
+                  settings.node(),
+                  yieldsToOtherSite(planned)
+                      ? "as a standby that receives no more WAL"
+                      : "the cluster will have no automatic failover any more"));
     }
     ClusterState state = store.read();
     check(state);
     boolean primary = isPrimary(state);
+    boolean detached = yieldsToOtherSite(state);
     // A repetition on the primary finds the keys deleted.
     boolean follows = !primary && state.has(Key.SYSTEM);
-    if (state.has(Key.SYSTEM) && !state.has(Key.PAUSE)) {
+    if (state.has(Key.SYSTEM) && !state.has(Key.PAUSE) && !detached) {
       // A released standby would not follow another primary.
       if (!store.write(
           Update.NONE.ifUnchanged(state, Key.PRIMARY, Key.LAST).put(Key.PAUSE, settings.node()))) {
@@ -183,8 +202,9 @@ public final class Release {
     }
     Host host = new Host(withLastingSocket(), NOPLogger.NOP_LOGGER);
     pinArchiveCommand(host.data());
+    removeSiteLogin(host.data());
     if (!pgCtl(host, "status").succeeded()) {
-      prepareFiles(host, primary);
+      prepareFiles(host, primary, detached);
       if (follows) {
         // A former primary that lost power has none.
         host.data().leaveStandbySignal();
@@ -216,7 +236,7 @@ public final class Release {
       listener.warn(
           "PostgreSQL's certificates are no longer renewed: replace them before they expire");
     }
-    boolean standby = awaitService(host);
+    boolean standby = awaitService(host, detached);
     if (follows && !standby) {
       throw refusal(
           "it accepts writes, but is not the cluster's primary",
@@ -225,12 +245,14 @@ public final class Release {
     for (Sibling file : AGENT_FILES) {
       Disk.unmark(host.data().beside(file));
     }
-    if (primary) {
+    // The mark goes last, because it keeps an agent that is started after all from promoting.
+    Disk.delete(host.data().beside(Sibling.SITE));
+    if (primary || (detached && others(store.read()).isEmpty())) {
       store.deleteAll();
     } else {
       store.write(Update.NONE.delete(ClusterState.SERVER + settings.node()));
     }
-    return new Result(settings.node(), standby);
+    return new Result(settings.node(), standby, detached);
   }
 
   /** Comes before the question, because the applications may have to be redirected first. */
@@ -303,15 +325,37 @@ public final class Release {
   }
 
   private boolean isPrimary(ClusterState state) {
-    return state.lastHolder().equals(settings.node());
+    return state.lastHolder().equals(settings.node()) && !yieldsToOtherSite(state);
+  }
+
+  /** Returns whether even this site's last primary would be a second one if it wrote (P-17). */
+  static boolean yieldsToOtherSite(ClusterState state) {
+    return state.site().hasNoLeader() || SiteRefusal.staysOut(state);
+  }
+
+  private Set<String> others(ClusterState state) {
+    Set<String> others = new TreeSet<>(state.missing());
+    state.members().forEach(member -> others.add(member.name()));
+    others.remove(settings.node());
+    return others;
   }
 
   private void check(ClusterState state) throws Failure {
     Member self = state.member(settings.node());
-    Set<String> others = new TreeSet<>(state.missing());
-    state.members().forEach(member -> others.add(member.name()));
-    others.remove(settings.node());
-    if (settings.policy().mode() == Policy.Mode.STRICT) {
+    Set<String> others = others(state);
+    if (yieldsToOtherSite(state) && !state.isRestored()) {
+      if (state.has(Key.PRIMARY) || state.site().isChoosing()) {
+        throw refusal("the site is changing its role", "Wait until rale-pg list shows the result.");
+      } else if (self != null
+          && self.state() != Member.State.REPLICA
+          && self.state() != Member.State.DEAD) {
+        throw refusal("this server is neither a standby nor stopped", "See rale-pg list.");
+      }
+    } else if (state.site().isPaired() && !state.isRestored()) {
+      throw refusal(
+          "the cluster has a second site, whose login and slots would stay for ever",
+          "Run rale-pg site remove first.");
+    } else if (settings.policy().mode() == Policy.Mode.STRICT) {
       throw refusal(
           "in mode strict, commits would wait for the released standbys",
           "Set synchronous_mode = on in rale-pg.conf on every server, and run rale-pg reload"
@@ -357,7 +401,14 @@ public final class Release {
     }
   }
 
-  private void prepareFiles(Host host, boolean primary) throws IOException, OperationException {
+  /** A standby can't drop the sites' role, but without its rule that can't log in. */
+  private static void removeSiteLogin(DataDirectory data) throws IOException {
+    new SiteDirectory(data.path()).removePassword();
+    Disk.unmark(data.file(DataDirectory.SITE_REPORT));
+  }
+
+  private void prepareFiles(Host host, boolean primary, boolean detached)
+      throws IOException, OperationException {
     DataDirectory data = host.data();
     if (data.has(Sibling.INCOMPLETE) || !data.hasDatabase()) {
       throw new OperationException(
@@ -372,7 +423,7 @@ public final class Release {
     for (String slot : slots) {
       deleteSlot(data.file("pg_replslot").resolve(slot));
     }
-    data.autoConf().release(!primary);
+    data.autoConf().release(!primary && !detached);
     // The agent has passed these on the command line.
     Map<String, String> values = new TreeMap<>();
     values.put("port", Integer.toString(settings.address().port()));
@@ -442,8 +493,12 @@ public final class Release {
         .run(START_SECONDS, host.inheritingProcess(command).directory(new File("/")), line -> true);
   }
 
-  /** Waits until the server streams or accepts writes, and returns whether it is a standby. */
-  private static boolean awaitService(Host host) throws OperationException {
+  /**
+   * Waits until the server streams or accepts writes, and returns whether it is a standby.
+   *
+   * @param detached whether it is enough that it answers
+   */
+  private static boolean awaitService(Host host, boolean detached) throws OperationException {
     try (SqlSession session = SqlSession.openRegular(host, SqlSession.DATABASE)) {
       Deadline deadline = Deadline.in(STREAM);
       while (true) {
@@ -451,7 +506,7 @@ public final class Release {
             session.row(
                 "select pg_is_in_recovery() as standby, exists (select from pg_stat_wal_receiver"
                     + " where status = 'streaming') as streaming, pg_sleep(0.1)");
-        if (!row.isTrue("standby") || row.isTrue("streaming")) {
+        if (detached || !row.isTrue("standby") || row.isTrue("streaming")) {
           return row.isTrue("standby");
         } else if (deadline.isOver()) {
           throw new OperationException(

@@ -196,7 +196,11 @@ public final class Setup {
       FollowedSite followed = followed(draft, state, founder);
       boolean founds = followed == null && founder.admits(draft.get("node"), state);
       if (!founds) {
-        BackupCheck.run(new ConfigurationStore(raled, cluster), postgres, listener);
+        BackupCheck.run(
+            new ConfigurationStore(raled, cluster),
+            state.site().state().follows(),
+            postgres,
+            listener);
       }
       InheritedSettings inherited =
           draft.fresh && !founds && patroni == null && !options.containsKey(LocalDatabases.REPLACE)
