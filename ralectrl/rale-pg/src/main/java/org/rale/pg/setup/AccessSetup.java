@@ -15,6 +15,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rale.owner.Root;
 import org.rale.pg.host.Disk;
+import org.rale.pg.server.configuration.AccessRule;
 import org.rale.pg.store.ClusterStore;
 import org.rale.postgres.Text;
 import org.rale.ralectrl.os.Subprocess;
@@ -304,16 +305,8 @@ record AccessSetup(
 
   /** The rules name no address, so they hold for every machine that is added later. */
   String replicationRules() {
-    boolean certificates = !draft.get("replication_cert_file").isEmpty();
-    return """
-    # The servers of the cluster, for replication and pg_rewind. Keep these rules first.
-    %1$-7s replication %2$-11s all     %3$s
-    %1$-7s postgres    %2$-11s all     %3$s
-    """
-        .formatted(
-            certificates ? "hostssl" : "host",
-            draft.get("replication_user"),
-            certificates ? "cert" : "scram-sha-256");
+    return AccessRule.forReplication(
+        draft.get("replication_user"), !draft.get("replication_cert_file").isEmpty());
   }
 
   /** Writes the file that becomes pg_hba.conf of a new database. */

@@ -29,6 +29,7 @@ import org.rale.pg.host.Runner;
 import org.rale.pg.managers.ServerConfiguration;
 import org.rale.pg.rules.Policy;
 import org.rale.pg.server.configuration.ArchiveCommand;
+import org.rale.pg.server.configuration.SiteRule;
 import org.rale.pg.server.data.RecoveryTarget;
 import org.rale.pg.server.session.Row;
 import org.rale.pg.server.session.SqlSession;
@@ -405,6 +406,16 @@ public final class Release {
   private static void removeSiteLogin(DataDirectory data) throws IOException {
     new SiteDirectory(data.path()).removePassword();
     Disk.unmark(data.file(DataDirectory.SITE_REPORT));
+    Path rules =
+        Disk.real(
+            ServerConfiguration.ofData(data.path()).path("hba_file", data.path(), "pg_hba.conf"));
+    if (Files.isRegularFile(rules)) {
+      String text = Files.readString(rules, StandardCharsets.ISO_8859_1);
+      String without = SiteRule.in(text, /* paired= */ false);
+      if (!without.equals(text)) {
+        Disk.replace(rules, without.getBytes(StandardCharsets.ISO_8859_1));
+      }
+    }
   }
 
   private void prepareFiles(Host host, boolean primary, boolean detached)
