@@ -163,12 +163,35 @@ groups:
           summary: "WAL of PostgreSQL {{ $labels.pg_cluster }} has waited {{ $value }} s for the archive"
           runbook: "A restore could not reach the present. rale-pg check says whether the archiver hangs or is too slow."
 
+      - alert: RalePgSitesConflict
+        expr: max by (job, agent, pg_cluster, code) (rale_pg_problems{code=~"sites_both_follow|sites_both_write"})
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "PostgreSQL {{ $labels.pg_cluster }} does not have exactly one writing site: {{ $labels.code }}"
+          runbook: "rale-pg list names the command that ends it, and the site at which to run it."
+
+      - alert: RalePgSiteNotFollowing
+        # The first is what the writing site reports, and the second what the following site does.
+        expr: >-
+          max by (job, agent, pg_cluster) (rale_pg_problems{code="site_not_following"}
+          or rale_pg_problems{code="primary_unreachable",server=""})
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "the following site of PostgreSQL {{ $labels.pg_cluster }} does not get the latest commits"
+          runbook: "Run rale-pg list at both sites. Silence does not prove that the other site has failed."
+
       - alert: RalePgProblem
         # All that rale-pg check reports, except maintenance and what the rules above cover.
         expr: >-
           max by (job, agent, pg_cluster, server, code, severity) (rale_pg_problems{
           code!~"maintenance|no_primary|primary_not_writable|waiting_for_sync_standby",
-          code!~"no_failover_candidate|standby_lagging|archive_failing"})
+          code!~"no_failover_candidate|standby_lagging|archive_failing",
+          code!~"sites_both_follow|sites_both_write|site_not_following"}
+          unless rale_pg_problems{code="primary_unreachable",server=""})
         for: 15m
         annotations:
           summary: "server {{ $labels.server }} of PostgreSQL {{ $labels.pg_cluster }} has the problem {{ $labels.code }}"

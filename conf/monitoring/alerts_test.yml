@@ -224,3 +224,20 @@ tests:
         eval_time: 7m
         exp_samples:
           - {labels: '{pg_cluster="main"}', value: 1}
+
+  - name: two sites raise their own alerts, and a failover at the other site raises none
+    interval: 1m
+    input_series:
+      - {series: 'rale_pg_problems{job="rale",instance="a",agent="rale-pg",pg_cluster="split",code="sites_both_write",severity="critical"}', values: "1x20"}
+      - {series: 'rale_pg_problems{job="rale",instance="a",agent="rale-pg",pg_cluster="first",code="site_not_following",severity="warning"}', values: "1x20"}
+      - {series: 'rale_pg_problems{job="rale",instance="a",agent="rale-pg",pg_cluster="second",code="primary_unreachable",severity="warning"}', values: "1x20"}
+      - {series: 'rale_pg_problems{job="rale",instance="a",agent="rale-pg",pg_cluster="brief",code="primary_unreachable",severity="warning"}', values: "_x15 1 1"}
+      - {series: 'rale_pg_problems{job="rale",instance="a",agent="rale-pg",pg_cluster="one",server="pg2",code="primary_unreachable",severity="warning"}', values: "1x20"}
+    promql_expr_test:
+      - expr: count by (alertname, pg_cluster) (ALERTS{alertname=~"RalePg.*",alertstate="firing"})
+        eval_time: 16m
+        exp_samples:
+          - {labels: '{alertname="RalePgSitesConflict",pg_cluster="split"}', value: 1}
+          - {labels: '{alertname="RalePgSiteNotFollowing",pg_cluster="first"}', value: 1}
+          - {labels: '{alertname="RalePgSiteNotFollowing",pg_cluster="second"}', value: 1}
+          - {labels: '{alertname="RalePgProblem",pg_cluster="one"}', value: 1}

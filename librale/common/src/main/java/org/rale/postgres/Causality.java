@@ -64,10 +64,10 @@ record Causality(ClusterState state, List<Problem> problems, StoreNodes store) {
                   STORE_RESTORE_BLOCKED,
                   STORE_RESTORED,
                   WAITING_FOR_REPLAY)
-              .or(() -> outage(state.lastHolder()))
+              .or(this::outageOfLastPrimary)
               .or(() -> first(this::blocksAgent));
       case NOT_SYNCHRONOUS, MISSING_WAL, NO_CLONE_SOURCE ->
-          server.equals(state.lastHolder()) ? Optional.empty() : outage(state.lastHolder());
+          server.equals(state.lastHolder()) ? Optional.empty() : outageOfLastPrimary();
       // A replacement has removed the member on that server's machine, and has added none.
       case STORE_TOO_FEW_VOTERS ->
           nodeBeside(state.holder())
@@ -172,6 +172,11 @@ record Causality(ClusterState state, List<Problem> problems, StoreNodes store) {
     String host = node.address().host();
     // A host name alone may be the server's name, which many a message has for other reasons.
     return store.at(host).size() == 1 && matches(problem, Pattern.quote(host) + "]?:\\d+");
+  }
+
+  /** A site that has followed does not depend on the server that led before that. */
+  private Optional<Problem> outageOfLastPrimary() {
+    return state.site().hasNoLeader() ? Optional.empty() : outage(state.lastHolder());
   }
 
   /** Returns the problem which says that a server is out of service. */

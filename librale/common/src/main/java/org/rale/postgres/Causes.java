@@ -167,7 +167,10 @@ public final class Causes {
     String server = problem.subject();
     Member member = state.member(server);
     return switch (problem.code()) {
-      case NO_PRIMARY -> "there is no primary, so applications cannot write";
+      case NO_PRIMARY ->
+          state.site().isChoosing()
+              ? "this site was promoted, and has yet to choose its primary"
+              : "there is no primary, so applications cannot write";
       case STORE_TOO_FEW_VOTERS -> problem.message();
       case MAINTENANCE -> "failover is paused for maintenance";
       case SERVER_MISSING ->

@@ -17,11 +17,16 @@ import org.jspecify.annotations.Nullable;
  * @param problems the critical ones first
  * @param accepted the warnings that the administrator has declared as intended. They are not among
  *     the problems
- * @param lastBackup when it ended, in epoch seconds; 0 unless rale-pg takes the backups
+ * @param lastBackup when it ended, in epoch seconds; 0 unless rale-pg takes the backups, which it
+ *     does not at a following site
  * @param unarchivedSeconds the primary's {@link AgentStatus#unarchivedSeconds}
  */
 public record Diagnosis(
-    List<Problem> problems, List<Problem> accepted, long lastBackup, long unarchivedSeconds) {
+    List<Problem> problems,
+    List<Problem> accepted,
+    long lastBackup,
+    long unarchivedSeconds,
+    SiteSummary site) {
   /** Reports are about a second old, so a lag in bytes proves nothing under load. */
   private static final long LAGGING_SECONDS = 10;
 
@@ -36,7 +41,7 @@ public record Diagnosis(
   }
 
   public Diagnosis(List<Problem> problems, List<Problem> accepted, long lastBackup) {
-    this(problems, accepted, lastBackup, Text.UNKNOWN);
+    this(problems, accepted, lastBackup, Text.UNKNOWN, SiteSummary.NONE);
   }
 
   public Diagnosis(List<Problem> problems) {
@@ -46,17 +51,15 @@ public record Diagnosis(
   /** Combines what the agents report with what follows from the keys. */
   public static Diagnosis of(ClusterState state) {
     List<Problem> problems = new ArrayList<>();
-    if (!state.has(Key.PRIMARY)) {
-      problems.add(Problem.of(ProblemCode.NO_PRIMARY, "no primary: no server holds the lock"));
-    } else if (!state.hasPrimary()) {
-      problems.add(
-          Problem.of(ProblemCode.PRIMARY_NOT_WRITABLE, "holds the lock, but does not accept writes")
-              .about(state.holder()));
-    } else if (Successors.ready(state).isEmpty()) {
-      problems.add(Problem.of(ProblemCode.NO_FAILOVER_CANDIDATE, "no standby could take over"));
+    SiteSummary site = SiteSummary.of(state);
+    SiteProblems sites = new SiteProblems(state, site);
+    sites.find().ifPresent(problems::add);
+    if (!site.own().follows() && !sites.staysOut()) {
+      ofPrimary(state).ifPresent(problems::add);
     }
+    boolean hasSource = SiteSummary.source(state).isPresent();
     for (Member member : state.members()) {
-      for (Problem problem : problemsOf(member, state)) {
+      for (Problem problem : problemsOf(member, state, sites, hasSource)) {
         // Only the primary's problems can keep applications from writing.
         Severity severity = isLeader(member, state) ? problem.severity() : Severity.WARNING;
         problems.add(problem.about(member.name()).withSeverity(severity));
@@ -110,8 +113,23 @@ public record Diagnosis(
     return new Diagnosis(
         problems,
         accepted,
-        state.get(Key.LAST_BACKUP).number(),
-        leader == null ? Text.UNKNOWN : leader.agent().unarchivedSeconds());
+        site.own().follows() ? 0 : state.get(Key.LAST_BACKUP).number(),
+        leader == null ? Text.UNKNOWN : leader.agent().unarchivedSeconds(),
+        site);
+  }
+
+  private static Optional<Problem> ofPrimary(ClusterState state) {
+    if (!state.has(Key.PRIMARY)) {
+      return Optional.of(
+          Problem.of(ProblemCode.NO_PRIMARY, "no primary: no server holds the lock"));
+    } else if (!state.hasPrimary()) {
+      return Optional.of(
+          Problem.of(ProblemCode.PRIMARY_NOT_WRITABLE, "holds the lock, but does not accept writes")
+              .about(state.holder()));
+    }
+    return Successors.ready(state).isEmpty()
+        ? Optional.of(Problem.of(ProblemCode.NO_FAILOVER_CANDIDATE, "no standby could take over"))
+        : Optional.empty();
   }
 
   /** The primary can accept a warning about any server, and a standby those about itself. */
@@ -134,7 +152,8 @@ public record Diagnosis(
     return state.leader() != null && member.name().equals(state.holder());
   }
 
-  private static List<Problem> problemsOf(Member member, ClusterState state) {
+  private static List<Problem> problemsOf(
+      Member member, ClusterState state, SiteProblems sites, boolean hasSource) {
     List<Problem> problems = new ArrayList<>();
     switch (member.disk()) {
       case SLOW ->
@@ -158,7 +177,7 @@ public record Diagnosis(
       default -> {}
     }
     if (member.agent().problem() != null) {
-      problems.add(member.agent().problem());
+      sites.restate(member.agent().problem(), member).ifPresent(problems::add);
     }
     if (state.isDeposed(member)) {
       problems.add(
@@ -166,7 +185,7 @@ public record Diagnosis(
               ProblemCode.PRIMARY_DEPOSED,
               "lost the lock to " + state.holder() + ", and has not reported since"));
     } else if (!isLeader(member, state)) {
-      problems.addAll(standbyProblems(member, state.hasPrimary()));
+      problems.addAll(standbyProblems(member, hasSource));
       if (hasOtherAccessRules(member, state.leader())) {
         problems.add(
             Problem.of(
@@ -226,7 +245,7 @@ public record Diagnosis(
         all.add(local);
       }
     }
-    return new Diagnosis(all, accepted, lastBackup, unarchivedSeconds);
+    return new Diagnosis(all, accepted, lastBackup, unarchivedSeconds, site);
   }
 
   /** Returns a phrase such as "the last backup ended 5 h 12 min ago"; empty if there is none. */
@@ -244,7 +263,7 @@ public record Diagnosis(
             + " min ago";
   }
 
-  /** Returns whether applications cannot write. */
+  /** Returns whether applications cannot write, or can write at both sites. */
   public boolean isCritical() {
     return !problems.isEmpty() && problems.get(0).severity() == Severity.CRITICAL;
   }

@@ -25,7 +25,8 @@ public record IncidentLog(long count, @Nullable Incident open) {
    */
   public static @Nullable Incident unfinished(ClusterState state) {
     Incident open = of(state).open;
-    return open == null || (state.has(Key.SYNC) && state.quorum().isEmpty())
+    return open == null
+            || (state.has(Key.SYNC) && state.quorum().isEmpty() && !state.site().hasNoLeader())
         ? open
         : open.lasting(Text.UNKNOWN);
   }

@@ -43,6 +43,12 @@ public enum ProblemCode {
   SITE_SUPERSEDED(Severity.CRITICAL),
   /** The other site has restored or upgraded its database, and this one keeps the former. */
   SITE_DATABASE_REPLACED,
+  /** The other site does not receive this one's commits, or receives them late. */
+  SITE_NOT_FOLLOWING,
+  /** One site was demoted, and the other has not been promoted. */
+  SITES_BOTH_FOLLOW(Severity.CRITICAL),
+  /** One site was promoted by force, and the other still has a primary. */
+  SITES_BOTH_WRITE(Severity.CRITICAL),
 
   // The store.
   /** No raled answers. This is critical if {@code check} itself gets no answer. */
@@ -327,6 +333,7 @@ public enum ProblemCode {
           MINOR_VERSION_OLDER,
           SLOT_LOST_AT_FAILOVER,
           AGENT_SETTING_DIFFERS,
+          SITE_NOT_FOLLOWING,
           COMMITS_IN_ONE_ZONE ->
           true;
       default -> false;

@@ -27,7 +27,8 @@ record Remedies(ClusterState state, StoreNodes store) {
    */
   List<Step> forAbsence(String server, Optional<Node> lost, List<Problem> problems) {
     List<Step> steps = new ArrayList<>();
-    if (state.hasPrimary()
+    boolean hasSource = SiteSummary.source(state).isPresent();
+    if (hasSource
         && problems.stream().anyMatch(each -> each.code() == ProblemCode.STORE_TOO_FEW_VOTERS)) {
       steps.addAll(forAddition(" --name " + server + " --replace " + server));
       steps.add(
@@ -47,7 +48,7 @@ record Remedies(ClusterState state, StoreNodes store) {
                 "Start the agent on " + server + ", and read its log if that does not help:",
                 "systemctl start rale-pg",
                 AGENT_LOG));
-    if (!state.hasPrimary()) {
+    if (!hasSource) {
       // Its disk may have the only copy of some commits, so nothing must suggest replacing it.
       problems.stream()
           .filter(
@@ -55,7 +56,7 @@ record Remedies(ClusterState state, StoreNodes store) {
                   each.code() == ProblemCode.NOT_SYNCHRONOUS
                       || each.code() == ProblemCode.MISSING_WAL)
           .flatMap(each -> Stream.ofNullable(state.member(each.subject())))
-          .filter(Member::mayLead)
+          .filter(member -> member.mayLead() && !state.site().hasNoLeader())
           .max(Comparator.comparing(Member::position))
           .ifPresent(
               best ->

@@ -23,7 +23,10 @@ public record ServerSummary(
     boolean primary = chosen && (member.acceptsWrites() || member.state() == Member.State.BUSY);
     boolean standby = member.state() == Member.State.REPLICA;
     boolean outdated = member.acceptsWrites() && !chosen;
-    long end = leader == null ? Text.UNKNOWN : leader.lsn();
+    long end =
+        leader == null
+            ? SiteSummary.source(cluster).map(Position::lsn).orElse(Text.UNKNOWN)
+            : leader.lsn();
     return new ServerSummary(
         outdated ? "old primary" : role(primary, chosen, cluster.quorum().contains(member.name())),
         outdated ? "deposed" : state(member),

@@ -30,7 +30,7 @@ public record SiteStatus(long marked, List<Remote> remote, long lossSeconds, Pos
    */
   public record Remote(String name, Condition condition, Position position, String silence) {}
 
-  /** The names are stored, and appear in JSON. */
+  /** The names are stored, and appear in JSON. Of two answers, the one listed first counts. */
   public enum Condition {
     /** It accepts writes. */
     PRIMARY,

@@ -30,7 +30,14 @@ public final class Zones {
    */
   public static String obstacle(ClusterState cluster, String zone) {
     Member primary = cluster.leader();
-    if (primary == null) {
+    if (cluster.site().state().follows()) {
+      return cluster.members().stream()
+              .filter(Member::streaming)
+              .map(member -> member.traits().zone())
+              .anyMatch(other -> !other.isEmpty() && !other.equals(zone))
+          ? ""
+          : "no server in another zone follows the other site";
+    } else if (primary == null) {
       return "there is no primary";
     } else if (primary.traits().zone().isEmpty()) {
       return "the primary has no zone";

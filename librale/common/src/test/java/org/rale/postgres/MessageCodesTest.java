@@ -83,9 +83,9 @@ class MessageCodesTest {
 
       assertThat(PrimaryChange.parse(value).cause().code()).isEqualTo(code);
       assertThat(States.of("reason=" + cause.encode(7)).releaseCause(7).code()).isEqualTo(code);
-      // Older releases know only two planned causes, and a restore must not pass for either.
+      // Older releases know only two planned causes, and no other must pass for either.
       assertThat(old.matches("switchover|first start of the database"))
-          .isEqualTo(cause.isPlanned() && !cause.replacesDatabase());
+          .isEqualTo(code == ChangeCause.Code.SWITCHOVER || code == ChangeCause.Code.FIRST_START);
     }
   }
 

@@ -16,6 +16,7 @@ import org.rale.postgres.Diagnosis;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Severity;
+import org.rale.postgres.SiteSummary;
 import org.rale.postgres.StoreNodes;
 import org.rale.ralectrl.output.Failure;
 import org.rale.request.ErrorCode;
@@ -105,6 +106,11 @@ final class PostgresCheck {
       }
       return findings;
     }
+    SiteSummary site = SiteSummary.of(state);
+    if (site.own().follows()) {
+      return new Check(NAME)
+          .orOk(cluster + "follows the primary of the other site; " + site.loss());
+    }
     String guarantee =
         state.quorum().isEmpty()
             ? "; commits are asynchronous, so the latest could be lost"
@@ -114,7 +120,8 @@ final class PostgresCheck {
             cluster
                 + state.holder()
                 + " is the primary, and a standby could take over"
-                + guarantee);
+                + guarantee
+                + (site.isPaired() ? "; " + site.loss() : ""));
   }
 
   /** For DOCTOR it is also a problem if a cluster with standbys would not survive a failure. */

@@ -21,6 +21,7 @@ import org.rale.postgres.Member;
 import org.rale.postgres.NearMisses;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
+import org.rale.postgres.SiteSummary;
 import org.rale.postgres.SlotClient;
 import org.rale.raled.io.CachedValue;
 import org.rale.raled.postgres.PostgresCluster;
@@ -41,7 +42,8 @@ final class PostgresSnapshots {
   private enum Gauge {
     VIEW("1 for what this scrape shows of PostgreSQL: current, partial, stale or forbidden."),
     PROBLEMS("The problems that rale-pg check reports, by code, severity and server."),
-    HAS_PRIMARY("1 if a server holds the lock and runs as the primary."),
+    HAS_PRIMARY(
+        "1 if a server holds the lock and runs as the primary. A following site has no series."),
     FAILOVER_CANDIDATES("The standbys that could take over."),
     SERVERS_MISSING("The servers of the cluster whose agents are not running."),
     MAINTENANCE("1 while failover is paused."),
@@ -52,11 +54,14 @@ final class PostgresSnapshots {
     TIMELINE("The timeline of the primary, or of the last one."),
     LAST_PROMOTION_TIMESTAMP_SECONDS("When the current timeline began, in seconds since 1970."),
     LAST_PROMOTION_PLANNED(
-        "1 if it began with a switchover, a restore, an upgrade or the first start."),
+        "1 if it began with a switchover, a planned switch of sites, a restore, an upgrade or the"
+            + " first start."),
     LAST_BACKUP_TIMESTAMP_SECONDS("When the last backup ended, in seconds since 1970."),
     STANDBY_STREAMING("1 if a server other than the primary streams WAL."),
     STANDBY_LAG_BYTES("The WAL that a standby has not replayed."),
     STANDBY_LAG_SECONDS("How long a standby has been behind the primary."),
+    SITE_FOLLOWING("1 if the cluster follows the other site, and 0 if it is the one that writes."),
+    SITE_LOSS_SECONDS("The seconds of commits that the loss of the writing site would cost."),
     SLOT_STREAMING(
         "1 if another client streams WAL through its physical slot, and is not stalled."),
     SLOT_LAG_BYTES("The WAL that the client of a physical slot has not received.");
@@ -187,12 +192,21 @@ final class PostgresSnapshots {
 
     void cluster(PostgresCluster cluster, Labels labels) {
       problems(cluster.diagnosis(), labels);
-      flag(Gauge.HAS_PRIMARY, labels, cluster.hasPrimary());
       flag(Gauge.MAINTENANCE, labels, cluster.paused());
-      number(Gauge.FAILOVER_CANDIDATES, labels, cluster.candidates());
-      number(Gauge.TIMELINE, labels, cluster.timeline());
+      SiteSummary site = cluster.diagnosis().site();
+      if (site.isPaired()) {
+        flag(Gauge.SITE_FOLLOWING, labels, cluster.follows());
+        number(Gauge.SITE_LOSS_SECONDS, labels, site.lossSeconds());
+      }
+      // Rules that were written for a single site must not demand a primary of a following one.
+      if (!cluster.follows()) {
+        flag(Gauge.HAS_PRIMARY, labels, cluster.hasPrimary());
+        number(Gauge.FAILOVER_CANDIDATES, labels, cluster.candidates());
+        number(Gauge.TIMELINE, labels, cluster.timeline());
+      }
       cluster
           .lastPromotion()
+          .filter(last -> !cluster.follows())
           .ifPresent(
               last -> {
                 number(
@@ -228,8 +242,9 @@ final class PostgresSnapshots {
         }
       }
       // Without a primary, there is nothing to stream from or to lag behind.
+      boolean hasSource = cluster.follows() ? site.primary().isPresent() : cluster.hasPrimary();
       for (Server server : cluster.servers()) {
-        if (cluster.hasPrimary() && !server.primary()) {
+        if (hasSource && !server.primary()) {
           Labels standby = labels.add("server", label(server.name()));
           flag(Gauge.STANDBY_STREAMING, standby, server.well());
           number(Gauge.STANDBY_LAG_BYTES, standby, server.lagBytes());

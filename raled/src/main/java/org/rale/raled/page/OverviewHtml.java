@@ -13,6 +13,7 @@ import org.rale.postgres.Age;
 import org.rale.postgres.Cause;
 import org.rale.postgres.Phrases;
 import org.rale.postgres.ServerSummary;
+import org.rale.postgres.SiteSummary;
 import org.rale.postgres.SlotClient;
 import org.rale.postgres.StoreNodes;
 import org.rale.raled.page.Finding.Level;
@@ -141,13 +142,19 @@ final class OverviewHtml {
                 : ", and all " + store.nodes().size() + " nodes are online.");
     String primaries =
         overview.postgres().stream()
-            .map(each -> each.chosen() + " is primary of " + each.name())
+            .map(
+                each ->
+                    each.follows()
+                        ? "Cluster " + each.name() + " follows the other site"
+                        : each.chosen() + " is primary of " + each.name())
             .collect(Collectors.joining(", "));
     int count = overview.postgres().size();
     if (count == 0) {
       return nodes;
     }
-    return (count <= 2 ? primaries : "All " + count + " PostgreSQL clusters have a primary")
+    String have =
+        overview.postgres().stream().anyMatch(PostgresCluster::follows) ? "have or follow" : "have";
+    return (count <= 2 ? primaries : "All " + count + " PostgreSQL clusters " + have + " a primary")
         + ". In the store, "
         + nodes;
   }
@@ -159,6 +166,14 @@ final class OverviewHtml {
     }
     PostgresCluster cluster = overview.postgres().get(0);
     html.add("<dl class=\"figures\">");
+    if (cluster.follows()) {
+      figure(
+          "Primary",
+          cluster.diagnosis().site().primary().map(SiteSummary.Server::name).orElse("none"),
+          overview.postgresIsOld() ? "when last known" : "at the other site");
+      html.add("</dl>\n");
+      return;
+    }
     figure(
         "Primary",
         cluster.primary().map(Server::name).orElse("none"),
@@ -303,6 +318,7 @@ final class OverviewHtml {
       summary(cluster);
       html.add("</summary>");
       servers(cluster);
+      new OtherSiteHtml(html, cluster.diagnosis().site()).render(overview.postgresIsOld());
       slots(SlotClient.of(cluster.state()));
       if (cluster.diagnosis().lastBackup() != 0) {
         html.add(
@@ -326,7 +342,11 @@ final class OverviewHtml {
         .primary()
         .ifPresentOrElse(
             primary -> html.add("primary {}", primary.name()),
-            () -> html.add("<span class=\"wrong\">no primary</span>"));
+            () ->
+                html.add(
+                    cluster.follows()
+                        ? "following site"
+                        : "<span class=\"wrong\">no primary</span>"));
     List<Server> standbys = cluster.servers().stream().filter(server -> !server.primary()).toList();
     html.add(
         "<span class=\"standbys\">, {}</span> <small>{}</small></span>",

@@ -137,6 +137,10 @@ final class PostgresDiagnosis {
                   + (cluster.servers().isEmpty() ? ", and no server is running" : "");
       case NO_FAILOVER_CANDIDATE ->
           name + " has no standby" + (cluster.servers().size() == 1 ? "" : " that could take over");
+      case SITES_BOTH_FOLLOW -> name + " has no primary at either site";
+      case SITES_BOTH_WRITE -> name + " accepts writes at both sites";
+      case SITE_SUPERSEDED -> name + " was replaced by the other site";
+      case SITE_NOT_FOLLOWING -> name + ": the other site is not up to date";
       case MAINTENANCE -> name + " is paused for maintenance";
       case WAITING_FOR_SYNC_STANDBY -> name + ": writes wait for a standby";
       case STANDBY_NOT_RUNNING, STANDBY_NOT_STREAMING, PRIMARY_DEPOSED ->

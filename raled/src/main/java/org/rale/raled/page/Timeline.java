@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.rale.postgres.Age;
+import org.rale.postgres.ChangeCause;
 import org.rale.postgres.Incident;
 import org.rale.postgres.PrimaryChange;
 import org.rale.raled.postgres.PostgresCluster;
@@ -94,7 +95,10 @@ record Timeline(PostgresCluster cluster, Window window, long now) {
     for (int index = cluster.history().size() - 1; index >= 0; index--) {
       PrimaryChange each = cluster.history().get(index);
       if (each.epochMs() >= 0) {
-        add(terms, each.to(), new Span(each.epochMs(), Math.max(end, each.epochMs())));
+        add(
+            terms,
+            each.to(),
+            new Span(each.epochMs(), Math.max(Math.min(end, demotionAfter(each)), each.epochMs())));
         end = Math.min(end, lostAt(each));
         oldest = each;
       }
@@ -104,6 +108,15 @@ record Timeline(PostgresCluster cluster, Window window, long now) {
       add(terms, oldest.from(), new Span(now - window.ms, end));
     }
     return terms;
+  }
+
+  private long demotionAfter(PrimaryChange promotion) {
+    return cluster.incidents().stream()
+        .filter(each -> each.cause().code() == ChangeCause.Code.SITE_DEMOTED)
+        .mapToLong(Incident::epochMs)
+        .filter(time -> time >= promotion.epochMs())
+        .min()
+        .orElse(now);
   }
 
   private static void add(Map<String, List<Span>> terms, String server, Span term) {

@@ -109,6 +109,11 @@ public record PostgresCluster(
     return primary().filter(Server::well).isPresent();
   }
 
+  /** Returns whether it follows another site, and so is not meant to have a primary. */
+  public boolean follows() {
+    return diagnosis.site().own().follows();
+  }
+
   /** Returns the number of standbys that could take over. */
   public long candidates() {
     return servers.stream().filter(Server::candidate).count();

@@ -77,7 +77,12 @@ final class RalePg {
             .filter(change -> change.timeline() > 0)
             .toList(),
         Incident.ordered(records(entries, ClusterState.INCIDENT), IncidentLog.unfinished(state)),
-        new Diagnosis(problems, List.of(), diagnosis.lastBackup(), diagnosis.unarchivedSeconds()),
+        new Diagnosis(
+            problems,
+            List.of(),
+            diagnosis.lastBackup(),
+            diagnosis.unarchivedSeconds(),
+            diagnosis.site()),
         state);
   }
 

@@ -57,7 +57,7 @@ class ExpositionTest {
   /** The names of all series. */
   private Set<String> series() throws Exception {
     // A healthy cluster has no series of problems.
-    table.put("pg/main/pause", "");
+    table.put("pg/main/pause", "").following("far");
     return write(null)
         .lines()
         .filter(line -> !line.startsWith("#"))
@@ -83,6 +83,21 @@ class ExpositionTest {
             "slot_streaming{slot=\"barman\"} 1.0",
             "slot_streaming{slot=\"far\"} 0.0",
             "slot_lag_bytes{slot=\"far\"} 2048.0");
+  }
+
+  @Test
+  void followingSiteHasItsLagButNoSeriesThatDemandsAPrimary() throws Exception {
+    table.following("far").put("pg/far/last-backup", "1600000000");
+    assertThat(postgres(true).stream().filter(line -> line.contains("far")))
+        .map(line -> line.replaceAll("\\{.*}", ""))
+        .containsExactlyInAnyOrder(
+            "maintenance 0.0",
+            "servers_missing 0.0",
+            "site_following 1.0",
+            "site_loss_seconds 3.0",
+            "standby_streaming 1.0",
+            "standby_lag_bytes 1000.0",
+            "standby_lag_seconds 2.0");
   }
 
   @Test

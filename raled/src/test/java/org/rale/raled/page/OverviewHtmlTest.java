@@ -18,6 +18,7 @@ import org.rale.postgres.Phrases;
 import org.rale.postgres.PrimaryChange;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
+import org.rale.postgres.StoreNodes;
 import org.rale.raled.page.Finding.Level;
 import org.rale.raled.postgres.FakeTable;
 import org.rale.raled.postgres.PostgresCluster;
@@ -163,6 +164,18 @@ class OverviewHtmlTest {
             ClusterState.EMPTY);
     assertThat(render(List.of(cluster), "x").replaceAll("(<[^>]*>|\\s)+", " "))
         .contains("State Version Behind", "primary 17.2 – pg2 missing – –");
+  }
+
+  @Test
+  void followingSiteShowsTheOtherAndLacksNoPrimary() throws Exception {
+    PostgresCluster cluster = new FakeTable().following("main").cluster();
+    assertThat(PostgresDiagnosis.of(cluster, StoreNodes.UNKNOWN)).isEmpty();
+    assertThat(render(List.of(cluster), "x").replaceAll("(<[^>]*>|\\s)+", " "))
+        .containsSubsequence(
+            "Primary pg1 at the other site",
+            "Other site State pg1 10.0.0.1:5432 primary",
+            "would lose about 3 s")
+        .doesNotContain("no primary", "not ready");
   }
 
   @Test

@@ -70,12 +70,33 @@ public final class FakeTable {
         """);
   }
 
+  /** Writes the healthy cluster "NAME", whose server dr1 follows pg1 of another site. */
+  public FakeTable following(String name) throws Exception {
+    return put("pg/" + name + "/system", "7")
+        .put("pg/" + name + "/site", "role=following number=2")
+        .put("pg/" + name + "/other-site", "role=writing number=1 servers=pg1/10.0.0.1:5432")
+        .reporting(
+            name,
+            "dr1",
+            "state=replica tl=3 streaming=1 replay=4000 lag=2",
+            """
+            {"version":1,"state":"following","warnings":[],"site":{"marked":2,"loss_seconds":3,\
+            "timeline":0,"lsn":0,"remote":[{"name":"pg1","condition":"primary","silence":"",\
+            "timeline":3,"lsn":5000}]}}\
+            """);
+  }
+
   private FakeTable reporting(String details) throws Exception {
+    return reporting("main", "pg1", "state=primary tl=3 lsn=5000", details);
+  }
+
+  private FakeTable reporting(String cluster, String server, String report, String details)
+      throws Exception {
     List<TxnOp> puts =
         List.of(
+            new TxnOp.Put(Bytes.utf8("pg/" + cluster + "/node/" + server), Bytes.utf8(report), 0),
             new TxnOp.Put(
-                Bytes.utf8("pg/main/node/pg1"), Bytes.utf8("state=primary tl=3 lsn=5000"), 0),
-            new TxnOp.Put(Bytes.utf8("pg/main/detail/node/pg1"), Bytes.utf8(details), 0));
+                Bytes.utf8("pg/" + cluster + "/detail/node/" + server), Bytes.utf8(details), 0));
     table.apply(
         table.appliedIndex() + 1,
         StoreCodec.encode(new StoreCommand.Txn(Origin.NONE, List.of(), puts, List.of())));

@@ -7,6 +7,7 @@ import org.rale.postgres.Age;
 import org.rale.postgres.Diagnosis;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
+import org.rale.postgres.SiteSummary;
 import org.rale.protocol.JsonLine;
 import org.rale.ralectrl.output.Output;
 
@@ -52,9 +53,11 @@ record CheckOutput(String cluster, Diagnosis diagnosis) {
           diagnosis.accepted().stream()
               .anyMatch(each -> each.code() == ProblemCode.NO_FAILOVER_CANDIDATE);
       text.append(
-          alone
-              ? "a primary accepts writes; as accepted, no standby could take over\n"
-              : "a primary accepts writes, and a standby could take over\n");
+          diagnosis.site().own().follows()
+              ? "follows the primary of the other site\n"
+              : alone
+                  ? "a primary accepts writes; as accepted, no standby could take over\n"
+                  : "a primary accepts writes, and a standby could take over\n");
       // Without this, the first line would promise too much.
       diagnosis.accepted().stream()
           .filter(each -> each.code() == ProblemCode.READ_ONLY_BY_DEFAULT)
@@ -62,6 +65,9 @@ record CheckOutput(String cluster, Diagnosis diagnosis) {
     }
     for (String line : lines()) {
       text.append(Output.printable(line)).append('\n');
+    }
+    if (diagnosis.site().isPaired()) {
+      text.append(diagnosis.site().loss()).append('\n');
     }
     if (diagnosis.lastBackup() != 0) {
       text.append(diagnosis.backupAge(Instant.now())).append('\n');
@@ -89,6 +95,9 @@ record CheckOutput(String cluster, Diagnosis diagnosis) {
     if (diagnosis.unarchivedSeconds() >= 0) {
       json.field("unarchived_wal_age_seconds", diagnosis.unarchivedSeconds());
     }
+    if (diagnosis.site().isPaired()) {
+      addSite(json, diagnosis.site());
+    }
     json.name("diagnosis").open('[');
     for (Problem problem : diagnosis.problems()) {
       json.open('{')
@@ -100,5 +109,25 @@ record CheckOutput(String cluster, Diagnosis diagnosis) {
           .close('}');
     }
     return json.close(']');
+  }
+
+  private static void addSite(JsonLine json, SiteSummary site) {
+    json.name("site")
+        .open('{')
+        .field("role", site.own().role().word())
+        .field("other_role", site.other().role().word())
+        .field("other_answers", site.answers())
+        .fieldOrNull("loss_seconds", site.lossSeconds())
+        .name("other_servers")
+        .open('[');
+    for (SiteSummary.Server server : site.servers()) {
+      json.open('{')
+          .field("node", server.name())
+          .field("address", server.address().display())
+          .field("state", server.answer().condition().word())
+          .fieldOrNull("reason", server.answer().silence())
+          .close('}');
+    }
+    json.close(']').close('}');
   }
 }

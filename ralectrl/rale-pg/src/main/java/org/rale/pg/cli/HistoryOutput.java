@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
+import org.rale.postgres.ChangeCause;
 import org.rale.postgres.Incident;
 import org.rale.postgres.PrimaryChange;
 import org.rale.postgres.Text;
@@ -88,7 +89,7 @@ record HistoryOutput(List<PrimaryChange> changes, List<Incident> incidents) {
     return new Row(
         incident.listedMs(),
         incident.server(),
-        incident.server(),
+        incident.cause().code() == ChangeCause.Code.SITE_DEMOTED ? "-" : incident.server(),
         incident.timeline(),
         stopped ? incident.durationMs() : Text.UNKNOWN,
         (stopped ? "" : withoutStandby(incident) + ": ") + incident.cause().message());

@@ -24,8 +24,10 @@ import org.rale.postgres.KnownServer;
 import org.rale.postgres.Member;
 import org.rale.postgres.Phrases;
 import org.rale.postgres.PrimaryChange;
+import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Progress;
 import org.rale.postgres.ServerSummary;
+import org.rale.postgres.SiteSummary;
 import org.rale.postgres.SlotClient;
 import org.rale.postgres.StoreNodes;
 import org.rale.postgres.Successors;
@@ -36,6 +38,7 @@ record ListOutput(Screen screen, String cluster, StoreNodes store, Instant now) 
   private static final List<String> HEADER =
       List.of("Server", "Address", "Role", "State", "Version", "Timeline", "Lag");
   private static final int NUMBERS = 3;
+  private static final List<String> SITE_HEADER = List.of("Other site", "Address", "State");
   private static final List<String> SLOT_HEADER = List.of("Slot", "State", "Lag");
 
   private static final Duration RECENT = Duration.ofDays(7);
@@ -62,8 +65,14 @@ record ListOutput(Screen screen, String cluster, StoreNodes store, Instant now) 
         "Cluster " + cluster + " " + verdict(state, diagnosis, causes));
     screen.skipLine();
     servers(state, causes);
+    SiteSummary site = diagnosis.site();
+    otherSite(site.servers());
     slots(SlotClient.of(state));
     screen.skipLine();
+    if (site.isPaired()) {
+      screen.entry(Color.NONE, "Sites", site.roles());
+      screen.entry(Color.NONE, "", site.loss());
+    }
     voters();
     screen.entry(Color.NONE, "Backups", backups(diagnosis));
     history.changes().stream()
@@ -106,8 +115,12 @@ record ListOutput(Screen screen, String cluster, StoreNodes store, Instant now) 
   }
 
   private static String verdict(ClusterState state, Diagnosis diagnosis, List<Cause> causes) {
-    if (!state.hasPrimary()) {
+    if (diagnosis.site().own().follows()) {
+      return verdictWhileFollowing(state, diagnosis, causes);
+    } else if (!state.hasPrimary()) {
       return "does not accept writes.";
+    } else if (diagnosis.has("", ProblemCode.SITES_BOTH_WRITE)) {
+      return "accepts writes that the other site does not get.";
     } else if (diagnosis.isCritical()) {
       return "has a primary, but writes fail or wait.";
     } else if (state.has(Key.PAUSE)) {
@@ -128,6 +141,18 @@ record ListOutput(Screen screen, String cluster, StoreNodes store, Instant now) 
     return "is healthy. A failover would take about "
         + time
         + (lossless ? " and lose nothing." : ", and could lose the latest commits.");
+  }
+
+  private static String verdictWhileFollowing(
+      ClusterState state, Diagnosis diagnosis, List<Cause> causes) {
+    if (diagnosis.site().primary().isEmpty()) {
+      return "has no primary to follow.";
+    } else if (state.members().stream().noneMatch(Member::streaming)) {
+      return "receives no WAL from the other site.";
+    }
+    return causes.isEmpty()
+        ? "is healthy, and follows the other site."
+        : "follows the other site, but needs attention.";
   }
 
   private void servers(ClusterState state, List<Cause> causes) {
@@ -161,6 +186,21 @@ record ListOutput(Screen screen, String cluster, StoreNodes store, Instant now) 
       rows.replaceAll(ListOutput::withoutAddress);
     }
     table(rows, columns(rows));
+  }
+
+  private void otherSite(List<SiteSummary.Server> servers) {
+    if (servers.isEmpty()) {
+      return;
+    }
+    List<Row> rows = new ArrayList<>(List.of(new Row(SITE_HEADER, Color.BOLD)));
+    for (SiteSummary.Server server : servers) {
+      rows.add(
+          new Row(
+              List.of(server.name(), address(server.address()), server.state()),
+              server.isWell() ? Color.NONE : Color.YELLOW));
+    }
+    screen.skipLine();
+    table(rows, Columns.fitting(SITE_HEADER, rows.stream().map(Row::cells).toList(), 0));
   }
 
   private void slots(Map<String, SlotClient> clients) {
@@ -229,6 +269,9 @@ record ListOutput(Screen screen, String cluster, StoreNodes store, Instant now) 
   }
 
   private String backups(Diagnosis diagnosis) {
+    if (diagnosis.site().own().follows()) {
+      return "none are taken while this site follows";
+    }
     long waited = diagnosis.unarchivedSeconds();
     Age age = Age.ofEpochSecond(diagnosis.lastBackup(), now);
     String last =
@@ -249,7 +292,9 @@ record ListOutput(Screen screen, String cluster, StoreNodes store, Instant now) 
         Color.NONE,
         "Failover",
         age(last.epochMs()).phrase()
-            + (last.from().isEmpty() ? "," : ", from " + last.from())
+            + (last.cause().promotesSite()
+                ? ", by force from the other site"
+                : last.from().isEmpty() ? "," : ", from " + last.from())
             + " to "
             + last.to()
             + (last.outageMs() < 0

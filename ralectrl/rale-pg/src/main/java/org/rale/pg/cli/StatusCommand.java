@@ -4,6 +4,7 @@ import static org.rale.pg.cli.CommonOptions.OUTPUT;
 
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.postgres.ClusterState;
+import org.rale.postgres.SiteSummary;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.syntax.Syntax;
@@ -17,7 +18,8 @@ final class StatusCommand extends ClusterCommand {
     return Subcommand.describe(
         "status [--output json]",
         "show the servers in a fixed form, for scripts",
-        "Exits with 0 if a primary answers, 3 if none does, and 1 if no raled answers.",
+        "Exits with 0 if a primary answers, 3 if none does, and 1 if no raled answers. At a"
+            + " following site, the primary of the other site counts.",
         OUTPUT);
   }
 
@@ -36,6 +38,6 @@ final class StatusCommand extends ClusterCommand {
   }
 
   static int exitCode(ClusterState state) {
-    return state.hasPrimary() ? ExitCode.DONE : NO_PRIMARY;
+    return SiteSummary.source(state).isPresent() ? ExitCode.DONE : NO_PRIMARY;
   }
 }

@@ -18,6 +18,7 @@ import org.rale.postgres.Member;
 import org.rale.postgres.Position;
 import org.rale.postgres.Problem;
 import org.rale.postgres.Progress;
+import org.rale.postgres.SiteSummary;
 import org.rale.postgres.SlotClient;
 import org.rale.postgres.Successors;
 import org.rale.postgres.Text;
@@ -98,6 +99,11 @@ record StatusOutput(
       }
     }
     zones.forEach((zone, obstacle) -> lines.add(zoneLine(zone, obstacle)));
+    SiteSummary site = SiteSummary.of(state);
+    if (site.isPaired()) {
+      lines.add(site.roles() + "; " + site.loss());
+      site.servers().forEach(each -> lines.add("other site: " + each.name() + ": " + each.state()));
+    }
     lines.addAll(check().lines());
     check().diagnosis().accepted().forEach(each -> lines.add("accepted: " + each.summary()));
     if (state.members().isEmpty() && state.servers().isEmpty() && !state.has(Key.SYSTEM)) {
@@ -172,7 +178,7 @@ record StatusOutput(
     JsonLine json =
         JsonLine.object()
             .fieldOrNull("cluster", cluster)
-            .field("healthy", state.hasPrimary())
+            .field("healthy", SiteSummary.source(state).isPresent())
             .fieldOrNull("primary", state.holder())
             .fieldOrNull("token", state.get(Key.PRIMARY).revision())
             .fieldOrNull("synchronous", state.synchronousStandby())
@@ -305,8 +311,7 @@ record StatusOutput(
 
   /** Returns the LSN that a running primary reports; {@link Text#UNKNOWN} if there is none. */
   private long livePosition() {
-    Member leader = state.leader();
-    return leader != null && leader.acceptsWrites() ? leader.lsn() : Text.UNKNOWN;
+    return SiteSummary.source(state).map(Position::lsn).orElse(Text.UNKNOWN);
   }
 
   /**

@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.rale.postgres.Address;
 import org.rale.postgres.ClusterState;
@@ -13,6 +14,7 @@ import org.rale.postgres.Member;
 import org.rale.postgres.Position;
 import org.rale.postgres.PrimaryChange;
 import org.rale.postgres.Quorum;
+import org.rale.postgres.SiteSummary;
 import org.rale.protocol.JsonLine;
 
 /**
@@ -72,8 +74,10 @@ record ClusterView(
     if (!member.mayLead()) {
       json.name("tags").open('{').field("nofailover", true).close('}');
     }
-    if (member.state() == Member.State.REPLICA) {
-      json.field("lag", Math.max(0, state.position().lsn() - member.replayed()));
+    Optional<Position> end =
+        state.site().hasNoLeader() ? SiteSummary.source(state) : Optional.of(state.position());
+    if (member.state() == Member.State.REPLICA && end.isPresent()) {
+      json.field("lag", Math.max(0, end.get().lsn() - member.replayed()));
     } else if (!leads) {
       json.field("lag", "unknown");
     }
