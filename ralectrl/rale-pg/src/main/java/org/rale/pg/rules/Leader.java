@@ -418,13 +418,8 @@ final class Leader implements Role {
   private void reserve(Observation seen) {
     ClusterState cluster = seen.cluster();
     long own = seen.position().timeline();
-    long next =
-        cluster
-            .site()
-            .timelineAfter(
-                Math.max(
-                    cluster.get(Key.TIMELINE).number(),
-                    Math.max(own, seen.data().highestTimeline())));
+    long highest = Math.max(own, seen.data().highestTimeline());
+    long next = cluster.site().timelineAfter(Math.max(cluster.get(Key.TIMELINE).number(), highest));
     if (next - own > MAX_SKIPPED_TIMELINES) {
       release(
           seen,
