@@ -13,6 +13,7 @@ import org.rale.pg.rules.Input;
 final class AgentProcess {
   final Machine machine;
   final Contracts contracts;
+  final SiteChannel site;
 
   /** Until when the process is stopped by SIGSTOP. */
   long stoppedUntil;
@@ -53,6 +54,7 @@ final class AgentProcess {
     contracts = new Contracts(machine);
     polls = new Polls(this);
     jobs = new Jobs(this);
+    site = new SiteChannel(this);
   }
 
   boolean isStopped() {
@@ -134,7 +136,14 @@ final class AgentProcess {
 
   private void perform(Action action) {
     if (action instanceof Action.Exchange exchange) {
+      if (world.sites != null && exchange.update() != null) {
+        world.sites.writers.agentWrites(this, exchange.update());
+      }
       new Exchange(this, exchange);
+    } else if (action instanceof Action.AskSite ask) {
+      site.ask(ask.server());
+    } else if (action instanceof Action.PublishSite publish) {
+      site.publish(publish);
     } else if (action instanceof Action.Poll poll) {
       polls.begin(poll.commands());
     } else if (action instanceof Action.ProbeDisk) {

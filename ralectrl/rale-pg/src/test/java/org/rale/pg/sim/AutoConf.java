@@ -13,12 +13,16 @@ final class AutoConf {
   long grant;
   @Nullable Address source;
 
+  /** Whether primary_conninfo has the sites' login, and the name that goes with it. */
+  boolean siteLogin;
+
   private final Postgres postgres;
   private boolean unloaded;
 
   AutoConf(Postgres postgres, @Nullable Address source, String syncNames) {
     this.postgres = postgres;
     this.source = source;
+    siteLogin = postgres.machine.usesSiteLogin(source);
     this.syncNames = syncNames;
   }
 
@@ -30,6 +34,7 @@ final class AutoConf {
       grant = set.term();
     } else if (command instanceof Command.Follow follow) {
       source = follow.source();
+      siteLogin = postgres.machine.usesSiteLogin(source);
     } else if (command instanceof Command.Detach) {
       source = null;
     } else {

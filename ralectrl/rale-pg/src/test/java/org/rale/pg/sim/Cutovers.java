@@ -52,6 +52,7 @@ final class Cutovers {
         || machine == null
         || !state.has(Key.POSITION)
         || world.store.isDown()
+        || world.hasNoLeader()
         || Cutover.underWay(state) != null
         || Stream.of(Key.PAUSE, Key.SWITCHOVER, Key.HANDOVER).anyMatch(state::has)
         || (kind == Cutover.Kind.UPGRADE && !state.hasPrimary())
@@ -102,7 +103,11 @@ final class Cutovers {
 
   private Disk recover(Machine machine, ClusterState state) {
     long timeline =
-        1 + world.archivedHistories.stream().reduce(state.get(Key.TIMELINE).number(), Math::max);
+        state
+            .site()
+            .timelineAfter(
+                world.archivedHistories.stream()
+                    .reduce(state.get(Key.TIMELINE).number(), Math::max));
     world.store.write(Update.NONE.put(Key.TIMELINE, timeline));
     Log all = machine.disk.log;
     Log base = all.cut(world.dice.between(Log.FIRST + Log.RECORD, all.end())).complete();
@@ -202,6 +207,9 @@ final class Cutovers {
     } else {
       world.saw(Seen.DATABASE_RESTORED);
       world.timelines.opened(required.stint());
+      if (world.sites != null) {
+        world.sites.data.restored(world, required);
+      }
     }
     if (cutover.method() != Cutover.Method.BESIDE) {
       world.machines.stream()
@@ -212,6 +220,11 @@ final class Cutovers {
     }
     world.commits.forced(machine, required);
     world.stints.add(required.stint());
+  }
+
+  /** The site has followed the other one, whose database counts from now on. */
+  void forget() {
+    required = null;
   }
 
   /** Judges a server that an agent has made writable. */

@@ -79,7 +79,7 @@ final class Freezer {
     }
     if (callers.isEmpty() || !next.grantors().equals(lease.grantors())) {
       List<Machine> wanted = new ArrayList<>();
-      next.grantors().forEach(address -> wanted.add(world.machine(address.host())));
+      next.grantors().forEach(address -> wanted.add(world.machineAt(address)));
       callers.forEach(caller -> caller.closed = !wanted.remove(caller.to));
       callers.removeIf(caller -> caller.closed);
       wanted.forEach(standby -> callers.add(new Caller(machine, standby, next.term())));

@@ -153,7 +153,8 @@ final class Jobs {
   }
 
   private void connect(Address address, Consumer<Postgres> work) {
-    Machine other = world.machine(address.host());
+    Machine other = world.machineAt(address);
+    boolean mayLogIn = machine.usesSiteLogin(address) == (other.world != world);
     then(
         10,
         machine.reaches(other) ? 100 : 3000,
@@ -161,7 +162,7 @@ final class Jobs {
           Postgres source = other.postgres;
           if (!isAvailable(source) || source.isInRecovery()) {
             finish(new Job.Result.Refused("the primary does not answer"));
-          } else if (machine.has(Trouble.WRONG_PASSWORD)) {
+          } else if (machine.has(Trouble.WRONG_PASSWORD) || !mayLogIn) {
             world.saw(Seen.LOGIN_REJECTED);
             finish(new Job.Result.Refused("password authentication failed"));
           } else {
@@ -302,6 +303,9 @@ final class Jobs {
         noteRecovery(disk, job.fork());
       }
       KeptData.rewinds(machine, source.disk.log, job, fork);
+      if (world.sites != null) {
+        world.sites.data.replaces(machine, source, false);
+      }
       disk.role = Data.Role.HALF_REWOUND;
       world.faults.aim(Faults.Moment.COPYING, machine);
       transfer(
@@ -342,6 +346,9 @@ final class Jobs {
     }
     if (!job.overwrites() || machine.disk == null) {
       KeptData.clones(machine, source.disk, job);
+      if (world.sites != null) {
+        world.sites.data.replaces(machine, source, job.keep());
+      }
     } else if (SyncCommit.parse(source.syncCommit.configured()).contains(machine.name)) {
       connect(job.source(), later -> copy(later, job));
       return;

@@ -1,6 +1,7 @@
 package org.rale.pg.sim;
 
 import org.rale.pg.rules.Server;
+import org.rale.postgres.Pairing;
 
 /** A WAL sender and its receiver. If the network is cut, neither notices the other's end. */
 final class Link {
@@ -8,6 +9,9 @@ final class Link {
   final Postgres source;
   final Machine standby;
   final Server.Client client;
+
+  /** The application_name. */
+  final String name;
 
   /** By the clock of the source, with which its agent measures. */
   final long openedAt;
@@ -24,7 +28,8 @@ final class Link {
   Link(Postgres source, Machine standby) {
     this.source = source;
     this.standby = standby;
-    client = standby.world.newClient(standby.connectsFrom);
+    name = isRemote() ? Pairing.receiverName(standby.name) : standby.name;
+    client = source.machine.world.newClient(standby.connectsFrom);
     heardAt = standby.world.now();
     messageAt = heardAt;
     openedAt = source.machine.clock();
@@ -33,6 +38,10 @@ final class Link {
   /** Returns the port that the standby's agent finds. */
   long localPort() {
     return standby.world.plan.translatesPorts() ? client.port() + 1_000_000 : client.port();
+  }
+
+  boolean isRemote() {
+    return source.machine.world != standby.world;
   }
 
   boolean isClosed() {
@@ -92,8 +101,10 @@ final class Link {
       close();
     } else if (offered.end() > received && standby.syncs()) {
       // A message that does not reach the end of the WAL ends on a page boundary.
-      long limit = received + (standby.has(Trouble.SLOW_LINK) ? 1 : 64) * Log.PAGE;
-      if (!standby.has(Trouble.SLOW_LINK) || standby.world.dice.chance(0.2)) {
+      boolean slow =
+          standby.has(Trouble.SLOW_LINK) || (isRemote() && standby.world.sites.network.isSlow());
+      long limit = received + (slow ? 1 : 64) * Log.PAGE;
+      if (!slow || standby.world.dice.chance(0.2)) {
         disk.log = offered.cut(limit - limit % Log.PAGE);
         disk.highestTimeline = Math.max(disk.highestTimeline, offered.timeline());
       }

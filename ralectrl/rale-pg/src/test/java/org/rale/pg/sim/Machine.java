@@ -12,6 +12,7 @@ import org.rale.pg.rules.Caretaker;
 import org.rale.pg.rules.Input;
 import org.rale.pg.rules.Policy;
 import org.rale.pg.rules.SiteMark;
+import org.rale.pg.rules.SiteReport;
 import org.rale.postgres.Address;
 import org.rale.postgres.ArchiveRetention;
 import org.rale.postgres.Inventory;
@@ -88,6 +89,12 @@ final class Machine {
   Roster roster = Roster.NONE;
   boolean reinit;
 
+  /** The mark on the disk, and the report that PostgreSQL serves to the other site. */
+  SiteMark mark = SiteMark.NONE;
+
+  @Nullable SiteReport report;
+  long reportedAt;
+
   /** Whether the disk has no room for a second copy. */
   boolean halfFull;
 
@@ -124,13 +131,13 @@ final class Machine {
     this.world = world;
     this.index = index;
     name = String.valueOf((char) ('a' + index));
-    connectsFrom = name;
     retention =
         List.of(ArchiveRetention.ALL, ArchiveRetention.LATEST, ArchiveRetention.NONE)
             .get((int) ((world.plan.seed() / 7 + index) % 3));
     wantsFast = world.plan.isFast(index);
     configured = world.plan.policy(name, world.plan.mode(), true, wantsFast);
     policy = configured;
+    connectsFrom = configured.address().host();
     dropsUntil = new long[world.plan.servers()];
     usualClockRate = 1 + world.dice.between(-20, 20) / 1000.0;
     clockRate = usualClockRate;
@@ -184,7 +191,16 @@ final class Machine {
 
   /** Returns whether packets arrive in this direction. */
   boolean sendsTo(Machine other) {
-    return isConnected() && other.isConnected() && world.now() >= dropsUntil[other.index];
+    return isConnected()
+        && other.isConnected()
+        && (other.world == world
+            ? world.now() >= dropsUntil[other.index]
+            : world.sites.network.deliversFrom(world));
+  }
+
+  /** Returns whether the agent would log in to this address as to the other site. */
+  boolean usesSiteLogin(@Nullable Address address) {
+    return address != null && agent != null && agent.site.intended.other().has(address);
   }
 
   boolean isConnected() {
@@ -299,8 +315,7 @@ final class Machine {
     policy = configured;
     agent =
         new AgentProcess(
-            this,
-            new Agent(policy, instance(), formerInstance, inheritance, roster, SiteMark.NONE));
+            this, new Agent(policy, instance(), formerInstance, inheritance, roster, mark));
     agent.deliver(new Input.Tick());
   }
 
@@ -389,6 +404,6 @@ final class Machine {
 
   @Override
   public String toString() {
-    return name;
+    return world.plan.label() + name;
   }
 }

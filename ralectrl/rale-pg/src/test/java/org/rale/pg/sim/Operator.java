@@ -148,7 +148,9 @@ final class Operator {
         || member.state() != Member.State.REPLICA
         || !target.hasUsableData()
         || !world.cutovers.isCurrent(target.disk)
-        || (world.restores.isPending() ? !world.restores.needsOperator() : hasCandidate())) {
+        || (world.restores.isPending()
+            ? !world.restores.needsOperator()
+            : world.hasNoLeader() || hasCandidate())) {
       return;
     }
     Position position = new Position(member.timeline(), Math.min(member.lsn(), member.replayed()));

@@ -20,6 +20,7 @@ import org.rale.sim.Dice;
  * @param translatesPorts whether the standbys reach the primary through a proxy
  * @param zones a letter for each server; empty if they have none
  * @param priorities a digit for each server; empty if all are equal
+ * @param second whether this is the second of two sites
  */
 record Plan(
     long seed,
@@ -39,7 +40,8 @@ record Plan(
     boolean poolers,
     boolean translatesPorts,
     String zones,
-    String priorities) {
+    String priorities,
+    boolean second) {
   static final long HEALTH_TIMEOUT_MS = 10_000;
   static final long STALL_TIMEOUT_MS = 1500;
   static final long START_TIMEOUT_MS = 15_000;
@@ -152,7 +154,8 @@ record Plan(
         theme == Theme.POOLERS || seed % 7 == 3,
         seed % 2000 >= 1000 && seed % 2000 < 1250,
         seed % 11 == 5 ? List.of("xyxyz", "xxyyz", "xyzxy").get((int) (seed / 11 % 3)) : "",
-        seed % 13 == 6 ? List.of("12345", "31221").get((int) (seed / 13 % 2)) : "");
+        seed % 13 == 6 ? List.of("12345", "31221").get((int) (seed / 13 % 2)) : "",
+        false);
   }
 
   /** Returns the plan of a {@link Scenario}: rale-pg's default settings, and no random faults. */
@@ -185,7 +188,37 @@ record Plan(
         poolers,
         translatesPorts,
         zones,
-        priorities);
+        priorities,
+        false);
+  }
+
+  /** Returns the same plan for a second site with so many servers. */
+  Plan forSecondSite(int count) {
+    return new Plan(
+        seed,
+        count,
+        mode,
+        ttlMs,
+        marginMs,
+        maximumLag,
+        faults,
+        faultyMs,
+        faultGapMs,
+        aim,
+        writeChance,
+        archive,
+        fast,
+        slowServer,
+        poolers,
+        translatesPorts,
+        zones,
+        priorities,
+        true);
+  }
+
+  /** Returns what precedes a name in a trace. */
+  String label() {
+    return second ? "second " : "";
   }
 
   boolean isFast(int server) {
@@ -214,7 +247,7 @@ record Plan(
       long toleranceMs) {
     return new Policy(
         node,
-        new Address(node, 5432),
+        new Address(second ? node + ".second" : node, 5432),
         ttlMs,
         marginMs,
         ownMode,

@@ -98,7 +98,11 @@ final class Polls {
   private String execute(Command command) {
     Postgres postgres = machine.postgres;
     if (command instanceof Command.Start start) {
-      return start(start.source(), start.syncNames(), false);
+      String failure = start(start.source(), start.syncNames(), false);
+      if (failure.isEmpty()) {
+        machine.postgres.recovery.useArchive = start.usesArchive();
+      }
+      return failure;
     } else if (command instanceof Command.Resume resume) {
       return start(null, resume.syncNames(), true);
     } else if (command instanceof Command.Reload) {
@@ -156,7 +160,7 @@ final class Polls {
     } else if (command instanceof Command.EndSenders end) {
       postgres.logicalSender = false;
       for (Link link : List.copyOf(postgres.senders)) {
-        if (!end.except().contains(link.standby.name)) {
+        if (!end.except().contains(link.name)) {
           link.close();
           postgres.senders.remove(link);
         }
@@ -229,6 +233,7 @@ final class Polls {
       }
     }
     machine.recoveryFailed = false;
+    machine.report = null;
     machine.relieve(Trouble.SHARED_MEMORY_REMOVED);
     machine.guard = new Guard(machine);
     machine.postgres = new Postgres(machine, source, syncNames);

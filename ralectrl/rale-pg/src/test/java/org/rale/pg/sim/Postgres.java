@@ -301,6 +301,10 @@ final class Postgres {
 
   private void judgeStint() {
     world.timelines.opened(stint);
+    if (world.sites != null) {
+      world.sites.writers.opened(machine);
+      world.sites.data.opened(machine, stint);
+    }
     // After a suspension, a promotion can end while the agent kills the server. It does not replace
     // the primary that took over meanwhile, and its commits are judged against that one.
     boolean overtaken =
@@ -366,9 +370,7 @@ final class Postgres {
                   : !archiving || world.now() >= deadline - 1000)
               && senders.stream()
                   .anyMatch(
-                      link ->
-                          link.standby.name.equals(command.standby())
-                              && link.flushed >= stint.end)) {
+                      link -> link.name.equals(command.standby()) && link.flushed >= stint.end)) {
             Position end = disk.log.position();
             // A background process may write another record.
             write(world.dice.chance(0.8) ? 0 : 1);
@@ -493,7 +495,7 @@ final class Postgres {
     }
     List<Server.Sender> rows = new ArrayList<>();
     for (Link link : senders) {
-      String name = link.standby.name;
+      String name = link.name;
       rows.add(
           new Server.Sender(
               name, link.client, true, link.flushed, link.replayed, syncCommit.counts(name)));

@@ -104,7 +104,9 @@ final class Restores {
     }
     pending = false;
     Machine next = world.machine(after.get(Key.HANDOVER).value());
-    if (next == null) {
+    if (after.site().hasNoLeader()) {
+      world.trace("store", "needs no primary, because the site follows", "");
+    } else if (next == null) {
       throw new SimFailure("the keys of the backup are trusted again");
     } else if (next.disk == null) {
       world.trace(next, "was chosen, but has lost its disk", "");

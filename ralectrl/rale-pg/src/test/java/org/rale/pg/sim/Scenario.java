@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 import org.rale.pg.rules.Policy;
 import org.rale.postgres.ArchiveRetention;
 import org.rale.postgres.ClusterState;
@@ -38,12 +39,15 @@ final class Scenario {
   /** How many changes the backup of the store has. */
   private int backup;
 
-  private Scenario(Plan plan, boolean traced) {
-    world = new World(plan, traced);
+  /** Plays the lines that begin with "second". */
+  private @Nullable Scenario second;
+
+  private Scenario(World world) {
+    this.world = world;
     conditions = new ScenarioConditions(world);
     world.clientsAreBusy = true;
     world.machines.forEach(machine -> machine.retention = ArchiveRetention.ALL);
-    world.commits.configured(plan.mode());
+    world.commits.configured(world.plan.mode());
     world.faults.beginScript();
   }
 
@@ -73,7 +77,7 @@ final class Scenario {
 
   private static void play(String name, long seed, boolean traced) {
     List<List<String>> lines = read(name);
-    Scenario scenario = new Scenario(plan(lines.get(0), seed), traced);
+    Scenario scenario = new Scenario(new World(plan(lines.get(0), seed), traced));
     for (List<String> line : lines) {
       String text = String.join(" ", line);
       try {
@@ -138,6 +142,12 @@ final class Scenario {
     switch (verb) {
       case "machines" -> {}
       case "cluster" -> createCluster();
+      case "sites" -> createSites();
+      case "second" -> second.execute(words.get(0), words.subList(1, words.size()));
+      case "site" -> site(words);
+      case "link" -> link(words.get(0));
+      case "lose-site" -> SiteFaults.lose(world, FOREVER_MS);
+      case "heal-site" -> Simulation.heal(world);
       case "expect" -> expect(words);
       case "hold" -> hold(words);
       case "wait" -> world.await(millis(words.get(0)), () -> false);
@@ -217,6 +227,37 @@ final class Scenario {
     }
     new Trials(world).calmDown();
     world.machines.forEach(machine -> machine.transitions.clear());
+  }
+
+  /** Pairs that cluster with a second one, whose servers have the same names. */
+  private void createSites() {
+    TwoSites sites = new TwoSites(world, world.machines.size());
+    second = new Scenario(sites.second);
+    createCluster();
+    sites.pair();
+    sites.second.machines.forEach(Machine::start);
+    new SiteTrials(sites).calmDown();
+  }
+
+  private void site(List<String> words) {
+    SiteCommand.Kind kind = constant(SiteCommand.Kind.class, words.get(0));
+    SiteTrials trials = new SiteTrials(world.sites);
+    if (words.size() == 1) {
+      trials.succeed(world, kind);
+    } else if (words.get(1).equals("refused")) {
+      trials.requireRefusal(world, kind);
+    } else {
+      new SiteCommand(world, kind, millis(words.get(2)));
+    }
+  }
+
+  private void link(String condition) {
+    switch (condition) {
+      case "cut" -> world.sites.network.cut(FOREVER_MS);
+      case "slow" -> world.sites.network.slowDown(FOREVER_MS);
+      case "healed" -> world.sites.network.heal();
+      default -> throw new IllegalArgumentException("unknown condition " + condition);
+    }
   }
 
   private void expect(List<String> words) {

@@ -39,6 +39,10 @@ final class ScenarioConditions {
         BooleanSupplier condition = parse(rest);
         yield () -> !condition.getAsBoolean();
       }
+      case "second" -> new ScenarioConditions(world.sites.second).parse(rest);
+      case "sites-whole" -> new SiteTrials(world.sites)::isWhole;
+      case "site" -> () -> state().site().state().role().word().equals(rest.get(0));
+      case "set-aside" -> () -> world.sites.coverage.of(SiteSeen.COMMITS_SET_ASIDE) > 0;
       case "pooler-paused" -> () -> world.pooler.paused;
       case "clients-failed" -> () -> world.pooler.clientsFailed;
       case "key" -> () -> state().has(Scenario.constant(Key.class, rest.get(0)));
@@ -84,6 +88,13 @@ final class ScenarioConditions {
               machine.postgres != null
                   && world.primary() != null
                   && machine.postgres.recovery.streamsFrom(world.primary());
+      case "follows-other-site" ->
+          () -> {
+            Machine primary = world.sites.other(world).primary();
+            return machine.postgres != null
+                && primary != null
+                && machine.postgres.recovery.streamsFrom(primary);
+          };
       case "has-archived" -> () -> machine.disk.unarchived() == 0;
       case "has-stand-in" -> () -> machine.postgres.syncCommit.standInRow().isPresent();
       case "has-source" ->

@@ -76,7 +76,7 @@ final class Simulation {
   }
 
   /** Ends the causes of faults. Their consequences, such as a hung server, are left to agents. */
-  private static void heal(World world) {
+  static void heal(World world) {
     world.faults.end();
     world.await(1000, () -> false);
     world.trace("world", "the faults are over", "");

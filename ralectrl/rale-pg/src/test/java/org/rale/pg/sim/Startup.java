@@ -254,6 +254,7 @@ final class Startup {
             stint.upTo(stint.end).cut(Log.segmentStart(local.end() + Log.RECORD) + Log.SEGMENT);
         if (next.end() % Log.SEGMENT != 0
             || next.end() > next.stint().archived
+            || world.isRemote(next.stint())
             || next.end() <= disk.log.end()
             || (disk.strayFiles && next.timeline() != local.timeline())) {
           return false;
@@ -269,12 +270,13 @@ final class Startup {
   }
 
   private void connect() {
-    Machine other = source == null ? null : world.machine(source.host());
+    Machine other = source == null ? null : world.machineAt(source);
     Postgres server = other == null ? null : other.postgres;
     if (server == null
         || other == machine
         || !server.acceptsConnections()
         || !machine.reaches(other)
+        || postgres.autoConf.siteLogin != (other.world != world)
         || machine.has(Trouble.WRONG_PASSWORD)) {
       return;
     }

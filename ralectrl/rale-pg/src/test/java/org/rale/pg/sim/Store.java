@@ -229,6 +229,9 @@ final class Store implements ClusterStore.Channel {
       world.commits.storeChanged(before, state);
     }
     world.faults.storeChanged(before, state);
+    if (world.sites != null) {
+      world.sites.storeChanged(world, before, state);
+    }
     for (Machine machine : world.machines) {
       boolean hears = !machine.has(Trouble.WATCH_LOST) && !machine.has(Trouble.STORE_CUT);
       if (machine.agent != null && hears) {

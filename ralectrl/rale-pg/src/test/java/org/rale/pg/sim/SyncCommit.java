@@ -5,6 +5,7 @@ import java.util.Optional;
 import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Server;
 import org.rale.postgres.Quorum;
+import org.rale.sim.SimFailure;
 
 /**
  * Which commits of a primary may return. A new synchronous_standby_names reaches sessions, WAL
@@ -145,7 +146,10 @@ final class SyncCommit {
     Impostor impostor = postgres.impostor;
     int count = impostor != null && impostor.flushed >= lsn && counts(impostor.name) ? 1 : 0;
     for (Link link : postgres.senders) {
-      count += confirmed(link) >= lsn && counts(link.standby.name) ? 1 : 0;
+      if (link.isRemote() && counts(link.name)) {
+        throw new SimFailure(link.standby + " may acknowledge commits of the other site");
+      }
+      count += confirmed(link) >= lsn && counts(link.name) ? 1 : 0;
     }
     return count;
   }

@@ -51,7 +51,7 @@ final class Trials {
     return world.primary();
   }
 
-  private boolean isWhole() {
+  boolean isWhole() {
     Machine primary = world.primary();
     ClusterState state = world.store.state();
     if (primary == null
@@ -98,7 +98,7 @@ final class Trials {
             && primary.postgres.syncCommit.counts(state.get(Key.SYNC).value().split(" ", -1)[1]);
   }
 
-  private static boolean isCaughtUp(Machine standby, Machine primary) {
+  static boolean isCaughtUp(Machine standby, Machine primary) {
     Startup recovery = standby.postgres.recovery;
     return recovery.streamsFrom(primary)
         && !recovery.needsRestart

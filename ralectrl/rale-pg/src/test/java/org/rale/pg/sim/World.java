@@ -9,18 +9,19 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.rules.Server;
+import org.rale.postgres.Address;
 import org.rale.postgres.Position;
 import org.rale.sim.Coverage;
 import org.rale.sim.Dice;
 import org.rale.sim.Schedule;
 
-/** What the parts of one run share. */
+/** What the parts of one cluster share. A run with {@link TwoSites} has two. */
 final class World {
   /** PostgreSQL and the guards advance in steps of this length. */
   static final long TICK_MS = 50;
 
-  final Schedule schedule = new Schedule();
-  final Coverage coverage = new Coverage(Seen.values());
+  final Schedule schedule;
+  final Coverage coverage;
   final List<Machine> machines = new ArrayList<>();
 
   /** All stints, the oldest first. */
@@ -33,7 +34,7 @@ final class World {
   final Plan plan;
   final Store store;
   final Commits commits = new Commits(this);
-  final Timelines timelines = new Timelines(this);
+  final Timelines timelines;
   final Operator operator = new Operator(this);
   final Restores restores = new Restores(this);
   final Overwrites overwrites = new Overwrites(this);
@@ -53,20 +54,34 @@ final class World {
   /** Whether a clock was so wrong that no lease can be relied on. */
   boolean clocksWereWrong;
 
+  /** Null unless this cluster is one of two sites. */
+  @Nullable TwoSites sites;
+
   private long connections;
 
   World(long seed, Set<Fault> omitted, boolean traced) {
-    this(seed, dice -> Plan.draw(seed, dice), omitted, traced);
+    this(seed, dice -> Plan.draw(seed, dice), omitted, traced, null);
   }
 
   World(Plan plan, boolean traced) {
-    this(plan.seed(), dice -> plan, Set.of(), traced);
+    this(plan.seed(), dice -> plan, Set.of(), traced, null);
   }
 
-  private World(long seed, Function<Dice, Plan> planner, Set<Fault> omitted, boolean traced) {
+  /**
+   * @param first the first site, if this is the second
+   */
+  World(
+      long seed,
+      Function<Dice, Plan> planner,
+      Set<Fault> omitted,
+      boolean traced,
+      @Nullable World first) {
+    schedule = first == null ? new Schedule() : first.schedule;
+    coverage = first == null ? new Coverage(Seen.values()) : first.coverage;
+    timelines = first == null ? new Timelines(this) : first.timelines;
     dice = new Dice(seed);
     plan = planner.apply(dice.split());
-    events = traced ? new ArrayList<>() : null;
+    events = first != null ? first.events : traced ? new ArrayList<>() : null;
     store = new Store(this);
     faults = new Faults(this, omitted);
     for (int index = 0; index < plan.servers(); index++) {
@@ -90,6 +105,14 @@ final class World {
   /** Advances by one tick. */
   void tick() {
     schedule.runUntil(now() + TICK_MS);
+    if (sites == null) {
+      tickCluster();
+    } else {
+      sites.tick();
+    }
+  }
+
+  void tickCluster() {
     for (Machine machine : machines) {
       machine.tick();
     }
@@ -125,8 +148,8 @@ final class World {
 
   void trace(Object subject, Object event, Object detail) {
     if (events != null) {
-      events.add(
-          String.format(Locale.ROOT, "%8.3f %s: %s %s", now() / 1e3, subject, event, detail));
+      Object label = subject instanceof Machine ? subject : plan.label() + subject;
+      events.add(String.format(Locale.ROOT, "%8.3f %s: %s %s", now() / 1e3, label, event, detail));
     }
   }
 
@@ -137,6 +160,26 @@ final class World {
       }
     }
     return null;
+  }
+
+  /** Returns the server of either site that has this address. */
+  @Nullable Machine machineAt(Address address) {
+    for (Machine machine : sites == null ? machines : sites.machines) {
+      if (machine.configured.address().equals(address)) {
+        return machine;
+      }
+    }
+    return null;
+  }
+
+  /** Returns whether a server of the other site has written this stint. */
+  boolean isRemote(Stint stint) {
+    return sites != null && sites.other(this).stints.contains(stint);
+  }
+
+  /** Returns whether the store says that no server of this site may take the lock. */
+  boolean hasNoLeader() {
+    return store.state().site().hasNoLeader();
   }
 
   /** Returns the server that an agent has made writable, and not a frozen predecessor. */
@@ -163,6 +206,11 @@ final class World {
 
   /** Returns the WAL that an agent's primary wrote up to a position; null if none did. */
   @Nullable Log logAt(Position position) {
+    Log log = ownLogAt(position);
+    return log != null || sites == null ? log : sites.other(this).ownLogAt(position);
+  }
+
+  private @Nullable Log ownLogAt(Position position) {
     for (int index = stints.size() - 1; index >= 0; index--) {
       Stint stint = stints.get(index);
       if (stint.managed

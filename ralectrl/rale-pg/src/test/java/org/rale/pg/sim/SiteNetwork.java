@@ -1,0 +1,110 @@
+package org.rale.pg.sim;
+
+import java.util.function.Consumer;
+import org.rale.pg.rules.SiteReply;
+import org.rale.postgres.Address;
+import org.rale.postgres.Pairing;
+
+/** The link between two sites, and the questions that servers answer over it. */
+final class SiteNetwork {
+  /** A question gives up a little early, so that the reply is in time by every clock. */
+  private static final long TIMEOUT_MS = SiteReply.TIMEOUT_MS - 100;
+
+  private final World world;
+  private final long[] dropsUntil = new long[2];
+  private long slowUntil;
+
+  SiteNetwork(World first) {
+    world = first;
+  }
+
+  boolean deliversFrom(World site) {
+    return world.now() >= dropsUntil[site == world ? 0 : 1];
+  }
+
+  boolean isSlow() {
+    return world.now() < slowUntil;
+  }
+
+  boolean isHealthy() {
+    return world.now() >= Math.max(slowUntil, Math.max(dropsUntil[0], dropsUntil[1]));
+  }
+
+  void cut(long forMs) {
+    dropFrom(world, forMs);
+    dropFrom(world.sites.other(world), forMs);
+  }
+
+  void dropFrom(World site, long forMs) {
+    int side = site == world ? 0 : 1;
+    dropsUntil[side] = Math.max(dropsUntil[side], world.now() + forMs);
+  }
+
+  void slowDown(long forMs) {
+    slowUntil = Math.max(slowUntil, world.now() + forMs);
+  }
+
+  void heal() {
+    dropsUntil[0] = 0;
+    dropsUntil[1] = 0;
+    slowUntil = 0;
+  }
+
+  /**
+   * Asks a server of either site for its report.
+   *
+   * @param expected the pairing as the answering site has it
+   * @param admitted runs when PostgreSQL has accepted the session
+   */
+  void ask(
+      Machine from,
+      Address address,
+      Pairing expected,
+      Runnable admitted,
+      Consumer<SiteReply> done) {
+    Machine to = world.machineAt(address);
+    long there = latency(from, to);
+    long back = latency(from, to);
+    Runnable timeout = () -> done.accept(new SiteReply.Silence(address, false, "timeout"));
+    if (there + back >= TIMEOUT_MS) {
+      world.schedule.after(TIMEOUT_MS, timeout);
+      return;
+    }
+    world.schedule.after(
+        there,
+        () -> {
+          Postgres postgres = to.postgres;
+          if ((from != to && !from.reaches(to)) || (postgres != null && postgres.isStalled())) {
+            world.schedule.after(TIMEOUT_MS - there, timeout);
+            return;
+          }
+          boolean accepts = postgres != null && postgres.acceptsConnections() && !postgres.isWarm();
+          if (accepts) {
+            admitted.run();
+          }
+          SiteReply reply =
+              accepts && to.report != null && to.report.isOf(expected)
+                  ? answer(postgres)
+                  : new SiteReply.Silence(address, false, accepts ? "no report" : "refused");
+          world.schedule.after(back, () -> done.accept(reply));
+        });
+  }
+
+  private long latency(Machine from, Machine to) {
+    boolean remote = from.world != to.world;
+    return remote && isSlow() ? world.dice.between(50, 1200) : world.dice.latency(remote ? 20 : 4);
+  }
+
+  private SiteReply.Answer answer(Postgres postgres) {
+    Machine machine = postgres.machine;
+    boolean writable = !postgres.isInRecovery();
+    return new SiteReply.Answer(
+        machine.configured.address(),
+        machine.report,
+        writable,
+        writable ? postgres.disk.log.end() : postgres.recovery.visibleEnd(),
+        writable ? 0 : postgres.recovery.replayed,
+        0,
+        world.now() - machine.reportedAt);
+  }
+}

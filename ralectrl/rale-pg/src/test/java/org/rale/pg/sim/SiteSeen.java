@@ -1,0 +1,43 @@
+package org.rale.pg.sim;
+
+import org.rale.sim.Coverage;
+
+/**
+ * What a run with two sites can go through. A long run must reach each once in a thousand seeds.
+ */
+enum SiteSeen implements Coverage.Situation {
+  DEMOTED("demotions"),
+  PROMOTED("planned promotions"),
+  FORCED("forced promotions"),
+  LATE_COMMAND_APPLIED("writes of killed commands that were applied late"),
+  LATE_COMMAND_VOID("writes of killed commands that were void"),
+  BOTH_WRITE("primaries that opened while the other site had one"),
+  STAYED_OUT("seconds in which a server stayed out for a later promotion"),
+  STORE_RESTORED("restores of the store at a following site"),
+  DATABASE_RESTORED("databases restored"),
+  FORMER_DATABASE_REPLACED("former databases replaced on request"),
+  REPAIRED("rewinds and clones from the other site"),
+  COMMITS_SET_ASIDE("clones that kept commits which their source lacked"),
+  TRIAL_SWITCH("switches there and back that had to need no repair"),
+  TRIAL_TAKE_BACK("demotions that had to be taken back without loss"),
+  TRIAL_DRILL("drills that had to stop no primary"),
+  TRIAL_DISASTER("lost sites that had to stay out"),
+  TRIAL_ABSENCE("faults of the other site that had to delay no commit"),
+  TRIAL_FAILOVER("failovers that had to end in time");
+
+  private final String words;
+
+  SiteSeen(String words) {
+    this.words = words;
+  }
+
+  @Override
+  public String words() {
+    return words;
+  }
+
+  @Override
+  public double perThousandSeeds() {
+    return 1;
+  }
+}
