@@ -195,7 +195,7 @@ public record Diagnosis(
                     + howToAccept(ProblemCode.ACCESS_RULES_DIFFER.word())));
       }
     }
-    problems.addAll(member.agent().warnings());
+    member.agent().warnings().forEach(each -> sites.restate(each, member).ifPresent(problems::add));
     return problems;
   }
 

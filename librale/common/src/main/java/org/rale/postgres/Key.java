@@ -64,8 +64,8 @@ public enum Key {
   /** The latest {@link Cutover}. */
   CUTOVER("cutover"),
   /**
-   * While backups are enabled, when the last one ended, in epoch seconds. No decision depends on
-   * it. It is 0 after backups were disabled.
+   * While backups are enabled, when the last one ended, in epoch seconds. It is 0 after backups
+   * were disabled, and after a following site has recorded a new repository.
    */
   LAST_BACKUP("last-backup"),
 

@@ -41,7 +41,7 @@ record SiteProblems(ClusterState state, SiteSummary site) {
     return site.other().supersedes(site.own()) && !state.has(Key.PRIMARY);
   }
 
-  /** Returns what an agent reports, unless {@link #find} says it better for the whole site. */
+  /** Returns what an agent reports, unless the site's role makes that misleading. */
   Optional<Problem> restate(Problem reported, Member member) {
     return switch (reported.code()) {
       // The hints of the last two advise a forced failover.
@@ -50,6 +50,11 @@ record SiteProblems(ClusterState state, SiteSummary site) {
       case PRIMARY_UNREACHABLE ->
           site.own().follows()
               ? site.primary().map(primary -> silenceOf(primary, member).orElse(reported))
+              : Optional.of(reported);
+      // Each server of a following site has this ready for its promotion.
+      case ARCHIVE_GAP ->
+          site.isPaired() && (site.own().follows() || !member.equals(state.leader()))
+              ? Optional.empty()
               : Optional.of(reported);
       default -> Optional.of(reported);
     };

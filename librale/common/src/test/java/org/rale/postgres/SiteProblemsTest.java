@@ -164,6 +164,16 @@ class SiteProblemsTest {
   }
 
   @Test
+  void gapInTheArchiveCountsOnlyOnThePrimary() {
+    Problem gap = Problem.of(ProblemCode.ARCHIVE_GAP, "no backup");
+    SiteStatus view = view(1, 0, STREAMING, STREAMING);
+
+    assertThat(problems(following(FOLLOWING, report("pg1", FOLLOWING, gap)))).isEmpty();
+    assertThat(problems(writing(view, report("pg1", view, gap), report("pg2", view, gap))))
+        .containsExactly(gap.about("pg1"));
+  }
+
+  @Test
   void oneServerThatIsCutOffHasItsOwnProblem() {
     ClusterState state =
         following(

@@ -12,6 +12,7 @@ import org.rale.pg.host.OperationException;
 import org.rale.pg.server.OrderRun;
 import org.rale.pg.server.backup.BackupTimer;
 import org.rale.pg.server.backup.KnownSchedule;
+import org.rale.pg.server.backup.SiteBackups;
 import org.rale.pg.server.data.Staging;
 import org.rale.pg.store.ClusterStore;
 import org.rale.pg.store.ConfigurationStore;
@@ -43,6 +44,9 @@ final class OrderWatcher {
   private @Nullable OrderRun run;
   private List<Object> reported = List.of();
   private volatile List<Problem> warnings = List.of();
+
+  /** Whether the site has followed since the repository was last examined. */
+  private boolean followed;
 
   OrderWatcher(Host host) {
     this(host, executor("order"));
@@ -109,7 +113,10 @@ final class OrderWatcher {
     } catch (IOException e) {
       // The agent reports a failing disk, and the next step tries again.
     }
-    if (!cluster.holder().equals(node)) {
+    followed =
+        cluster.site().hasNoLeader()
+            || (followed && (cluster.holder().equals(node) || !cluster.hasPrimary()));
+    if (!cluster.holder().equals(node) || cluster.site().hasNoLeader()) {
       timer.stop();
       warnings = List.of();
     } else if (policy == null) {
@@ -118,6 +125,10 @@ final class OrderWatcher {
       warnings = order == null ? schedule.whenLost() : List.of();
     } else if (order == null && cluster.hasPrimary()) {
       keepBackups(policy, cluster, keys);
+    }
+    if (followed && policy != null) {
+      // A promotion may come before the next step. The diagnosis shows this only for a primary.
+      warnings = List.of(SiteBackups.NEEDED);
     }
     if (run == null) {
       return timer.isUninformed();
@@ -150,6 +161,7 @@ final class OrderWatcher {
   private void keepBackups(BackupPolicy policy, ClusterState cluster, ClusterStore keys)
       throws Failure {
     List<Problem> found = timer.step(policy, cluster);
+    followed &= timer.isUninformed();
     if (timer.isUninformed()) {
       // A backup may have cured the others, but damage should not vanish with each backup.
       found = warnings.stream().filter(each -> each.code() == ProblemCode.BACKUP_DAMAGED).toList();

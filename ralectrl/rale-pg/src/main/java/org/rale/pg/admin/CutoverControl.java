@@ -138,7 +138,7 @@ public final class CutoverControl {
   /** Gives out a timeline beyond the cluster's and this one (P-04). */
   public long reserveTimeline(long highest) throws Failure {
     ClusterState state = admin.state();
-    long next = 1 + Math.max(highest, state.get(Key.TIMELINE).number());
+    long next = state.site().timelineAfter(Math.max(highest, state.get(Key.TIMELINE).number()));
     admin.write(Update.NONE.ifUnchanged(state, Key.TIMELINE, Key.RESTORED).put(Key.TIMELINE, next));
     return next;
   }

@@ -7,6 +7,7 @@ import java.util.Map;
 import org.rale.pg.admin.AgentRequests;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.admin.Orders;
+import org.rale.pg.admin.SiteRefusal;
 import org.rale.pg.config.ClientSettings;
 import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.ClusterState;
@@ -58,7 +59,8 @@ record BackupActions(
     ClusterState state = admin.state();
 
     List<String> servers = Orders.allServers(state);
-    String primary = Orders.primary(state);
+    boolean follows = state.site().state().follows();
+    String primary = follows ? "" : ownPrimary(state);
     Map<String, Map<String, String>> running = admin.serverSettings(state);
     boolean backedUp =
         inUse
@@ -94,8 +96,11 @@ record BackupActions(
     List<String> plan =
         new ArrayList<>(
             List.of(
-                "Archive the WAL in the stanza %s of %s."
-                    .formatted(policy.stanza(), policy.path())));
+                (follows
+                        ? "Once this site is promoted, take a full backup, and archive"
+                        : "Archive")
+                    + " the WAL in the stanza %s of %s."
+                        .formatted(policy.stanza(), policy.path())));
     // A server that is being cloned reports no settings, and starts with the new ones anyway.
     boolean archives =
         running.values().stream()
@@ -107,9 +112,12 @@ record BackupActions(
                 .anyMatch(setting -> !inUse || setting.equals("archive_mode"));
     if (restarts) {
       plan.add(
-          "Restart each server, the primary last. Its clients reconnect, or wait in PgBouncer.");
+          follows
+              ? "Restart each server now, so that the promotion needs no restart."
+              : "Restart each server, the primary last. Its clients reconnect, or wait in"
+                  + " PgBouncer.");
     }
-    if (!backedUp) {
+    if (!backedUp && !follows) {
       plan.add("Take a backup now.");
     }
     plan.add(
@@ -117,8 +125,19 @@ record BackupActions(
             ? "Take further backups only on request."
             : "Take a backup every day at %s UTC, and a full one each week."
                 .formatted(policy.dailyAt()));
-    plan.addAll(expiry(dialog, admin, new PlanExpiry(policy, After.NEXT_BACKUP), primary));
+    plan.addAll(
+        expiry(
+            dialog,
+            admin,
+            new PlanExpiry(policy, follows ? After.FULL_BACKUP : After.NEXT_BACKUP),
+            follows ? servers.get(0) : primary));
     if (!dialog.agree("Enable backups?", plan)) {
+      return;
+    }
+    if (follows) {
+      configure(change, restarts);
+      requireArchiveMode(policy, servers, restarts);
+      record(policy, checks);
       return;
     }
     try (Orders orders = new Orders(admin, dialog::warn)) {
@@ -154,6 +173,26 @@ record BackupActions(
               : "A backup is now taken every day at %s UTC.".formatted(policy.dailyAt()));
     }
     dialog.say("Backups are enabled. To prove one, run rale-pg backup verify.");
+  }
+
+  /** Leaves the rest to the agent of the site's next primary. */
+  private void record(BackupPolicy policy, Collection<Order.Reply> checks) throws Failure {
+    admin.configuration().setBackupPolicy(policy);
+    if (checks.stream().allMatch(each -> each.number("backups") == 0)) {
+      // The agent creates a stanza only for a site without a backup on record.
+      admin.recordBackup(0);
+    }
+    dialog.say("The repository is recorded. Backups begin when this site is promoted.");
+  }
+
+  private static String ownPrimary(ClusterState state) throws Failure {
+    if (state.site().state().follows()) {
+      throw Failure.failed(
+          "this site follows the other site, so it takes no backups and deletes none",
+          "Run this command at the writing site. Backups begin here when this site is promoted.");
+    }
+    SiteRefusal.requireOwnPrimary(state);
+    return Orders.primary(state);
   }
 
   /**
@@ -253,7 +292,7 @@ record BackupActions(
   }
 
   private void expire(BackupPolicy policy) throws Failure, InterruptedException {
-    String primary = Orders.primary(admin.state());
+    String primary = ownPrimary(admin.state());
     List<String> plan =
         new ArrayList<>(expiry(dialog, admin, new PlanExpiry(policy, After.NO_BACKUP), primary));
     plan.add("MAKE NO EXCEPTION for the last sound backup and its WAL.");
@@ -302,7 +341,7 @@ record BackupActions(
   }
 
   private void take(BackupPolicy policy) throws Failure, InterruptedException {
-    String primary = Orders.primary(admin.state());
+    String primary = ownPrimary(admin.state());
     boolean full = dialog.arguments.has(BackupCommand.FULL);
     List<String> plan = new ArrayList<>();
     plan.add(

@@ -48,6 +48,14 @@ record BackupList(Dialog dialog, Settings settings) {
       Host host = new Host(settings, NOPLogger.NOP_LOGGER);
       Stanza stanza = new Stanza(new Tools(host, new Runner(host)), policy, dialog::warn);
       Catalog catalog = stanza.catalog();
+      if (catalog.databases().isEmpty()
+          && state.site().state().follows()
+          && !dialog.namesRepository()) {
+        printBackups(List.of());
+        dialog.json.strings("ranges", List.of()).strings("gaps", List.of());
+        dialog.say("The repository has no stanza yet. Backups begin when this site is promoted.");
+        return;
+      }
       Catalog.Database database =
           catalog
               .current()

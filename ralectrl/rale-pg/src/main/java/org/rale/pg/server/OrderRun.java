@@ -76,6 +76,10 @@ public final class OrderRun implements Runnable {
           "the last restore or upgrade has not ended here: see rale-pg list");
     }
     TypedOrder typed = decode(order);
+    if (cluster.site().hasNoLeader() && changesRepository(typed)) {
+      throw new OperationException(
+          "this site follows the other one, so its repository stays as it is: see rale-pg list");
+    }
     BackupOrders backups = new BackupOrders(context);
     if (typed instanceof TypedOrder.CheckRepository check) {
       backups.checkRepository(check.policy());
@@ -106,6 +110,13 @@ public final class OrderRun implements Runnable {
     } else {
       Upgrade.finish(context, ((TypedOrder.FinishUpgrade) typed).policy());
     }
+  }
+
+  private static boolean changesRepository(TypedOrder order) {
+    return order instanceof TypedOrder.CreateStanza
+        || order instanceof TypedOrder.TakeBackup
+        || order instanceof TypedOrder.ExpireBackups
+        || order instanceof TypedOrder.ArchiveWal;
   }
 
   /** After a cutover the standbys are cloned, although they may have the only sound copy. */

@@ -105,7 +105,9 @@ final class ReadinessCheck {
     boolean complete = tryPeers(peers, found) && examined;
     found.addAll(Logins.risks(host, cluster));
     checkFiles(postmaster, cluster.servers().size() > 1, found);
-    new ArchiveCheck(host).run().ifPresent(found::add);
+    if (!cluster.site().hasNoLeader()) {
+      new ArchiveCheck(host).run().ifPresent(found::add);
+    }
     if (complete && !peers.isEmpty() && host.settings().policy().usesStandIn()) {
       tryStandIn(found);
     }

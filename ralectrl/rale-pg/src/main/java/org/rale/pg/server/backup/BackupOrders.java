@@ -45,13 +45,24 @@ public final class BackupOrders {
               + " in POSTGRESQL_RUNBOOKS.md");
     }
     Catalog catalog = Repository.of(tools, policy).catalog();
+    ServerConfiguration files = ServerConfiguration.ofData(host.data().path());
+    String command = files.unescaped("archive_command");
+    boolean inUse = List.of(command.split(" ")).containsAll(policy.options());
     if (!catalog.databases().isEmpty() && !catalog.belongsTo(cluster.system())) {
       throw new OperationException(
           "the stanza %s has the backups of another database: choose another with --stanza or, after a pg_upgrade by hand, run pgbackrest stanza-upgrade"
               .formatted(policy.stanza()));
     }
-    ServerConfiguration files = ServerConfiguration.ofData(host.data().path());
-    String command = files.unescaped("archive_command");
+    // A following site has created no stanza that lacks a backup.
+    boolean begunElsewhere =
+        cluster.site().state().follows()
+            && !catalog.databases().isEmpty()
+            && catalog.backups().isEmpty();
+    if ((!inUse && begunElsewhere)
+        || ((!inUse || SiteBackups.isUnused(cluster))
+            && SiteBackups.isOfOtherSite(cluster.site(), catalog))) {
+      throw SiteBackups.refusal();
+    }
     if (!files.value("archive_library").isEmpty()) {
       throw new OperationException(
           "archive_library is set, so another tool archives the WAL: remove that setting first");
@@ -81,7 +92,9 @@ public final class BackupOrders {
   }
 
   public void checkStanza(BackupPolicy policy) throws IOException, OperationException {
-    if (!Repository.of(tools, policy).catalog().belongsTo(cluster.system())) {
+    // A following site gets its stanza at the promotion.
+    if (!cluster.site().state().follows()
+        && !Repository.of(tools, policy).catalog().belongsTo(cluster.system())) {
       throw new OperationException(
           "the primary's stanza is not visible through %s: all servers need the same repository, such as an NFS mount"
               .formatted(policy.path()));

@@ -30,6 +30,8 @@ record BackupRun(
   enum Occasion {
     /** Nobody has seen a plan of what will be deleted. */
     SCHEDULE,
+    /** Like {@link #SCHEDULE}, for the full backup that follows the promotion of a site. */
+    SITE_PROMOTED,
     REQUEST,
     REQUEST_FOR_FULL
   }
@@ -90,7 +92,9 @@ record BackupRun(
     Retention retention = repository.retention(policy.keep());
     Catalog before = repository.catalog();
     repository.backUp(
-        occasion == Occasion.REQUEST_FOR_FULL || BackupSchedule.isFullDue(before, Instant.now()),
+        occasion == Occasion.REQUEST_FOR_FULL
+            || occasion == Occasion.SITE_PROMOTED
+            || BackupSchedule.isFullDue(before, Instant.now()),
         Map.of(),
         progress,
         warn);
@@ -113,7 +117,8 @@ record BackupRun(
     if (!retention.automatic()) {
       return backup;
     }
-    if (occasion == Occasion.SCHEDULE && BackupSchedule.hasLeapt(catalog, Instant.now())) {
+    boolean unattended = occasion == Occasion.SCHEDULE || occasion == Occasion.SITE_PROMOTED;
+    if (unattended && BackupSchedule.hasLeapt(catalog, Instant.now())) {
       warn.accept(
           "no backup expires today, because backups were missed or the clock has jumped ahead:"
               + " check the clock; to make room now, run rale-pg backup expire");

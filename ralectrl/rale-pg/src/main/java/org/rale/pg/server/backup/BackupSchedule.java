@@ -89,7 +89,9 @@ final class BackupSchedule {
 
     List<Problem> problems(BackupPolicy policy, Instant now) {
       List<Problem> problems = new ArrayList<>(found);
-      if (Instant.EPOCH.equals(last)) {
+      if (found.contains(SiteBackups.NEEDED)) {
+        return problems;
+      } else if (Instant.EPOCH.equals(last)) {
         problems.add(overdue("there is no backup of this database"));
       } else if (last != null && policy.dailyAt() != null && last.plus(OVERDUE).isBefore(now)) {
         problems.add(

@@ -22,6 +22,7 @@ import org.rale.postgres.ClusterState;
 import org.rale.postgres.Cutover;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
+import org.rale.postgres.Text;
 import org.rale.ralectrl.client.Deadline;
 
 /**
@@ -120,7 +121,8 @@ public final class BackupTimer {
     boolean backingUp = false;
     try {
       Survey survey = survey(repository, cluster);
-      if (BackupSchedule.isDue(policy, survey.lineage(), needed, Instant.now())) {
+      boolean promoted = SiteBackups.isNeeded(cluster.site(), survey.lineage());
+      if (promoted || BackupSchedule.isDue(policy, survey.lineage(), needed, Instant.now())) {
         backingUp = true;
         // A failure stands until a backup has succeeded.
         if (last.findings().found().stream()
@@ -130,7 +132,10 @@ public final class BackupTimer {
         BackupRun run =
             new BackupRun(
                 host, repository, policy, cluster.position().timeline(), host.log()::warn);
-        Catalog.Backup taken = run.take(BackupRun.Occasion.SCHEDULE, progress -> {});
+        Catalog.Backup taken =
+            run.take(
+                promoted ? BackupRun.Occasion.SITE_PROMOTED : BackupRun.Occasion.SCHEDULE,
+                progress -> {});
         host.log().info("took the backup " + taken.label());
         return survey(repository, cluster).findings().after(taken, Instant.now());
       }
@@ -149,7 +154,10 @@ public final class BackupTimer {
     Catalog catalog = ownCatalog(repository, cluster);
     long timeline = Objects.requireNonNull(cluster.leader()).timeline();
     Lineage lineage = lineage(host, repository, catalog, timeline);
-    found.addAll(faults(repository, catalog, lineage));
+    found.addAll(
+        SiteBackups.isNeeded(cluster.site(), lineage)
+            ? List.of(SiteBackups.NEEDED)
+            : faults(repository, catalog, lineage));
     Duration took = Duration.ofNanos(System.nanoTime() - began);
     // A fault of another repository must not stop the backups into the first.
     String subject = "another repository";
@@ -228,16 +236,18 @@ public final class BackupTimer {
 
   /**
    * Returns the catalog of a stanza that accepts the primary's WAL. It upgrades the stanza after
-   * the database.
+   * the database, and creates that of a site which could not do so while it followed.
    */
   public static synchronized Catalog ownCatalog(Repository repository, ClusterState cluster)
       throws IOException, OperationException {
     Catalog catalog = repository.catalog();
-    Cutover cutover = Cutover.of(cluster);
-    if (!catalog.belongsTo(cluster.system())
-        && cutover != null
-        && cutover.kind() == Cutover.Kind.UPGRADE
-        && catalog.belongsTo(cutover.formerSystem())) {
+    if (SiteBackups.isUnused(cluster) && SiteBackups.isOfOtherSite(cluster.site(), catalog)) {
+      throw SiteBackups.refusal();
+    } else if (SiteBackups.isUnused(cluster) && catalog.databases().isEmpty()) {
+      repository.administer("stanza-create");
+      catalog = repository.catalog();
+    } else if (!catalog.belongsTo(cluster.system())
+        && wasUpgraded(catalog, cluster, repository.localVersion())) {
       repository.administer("stanza-upgrade");
       catalog = repository.catalog();
     }
@@ -247,5 +257,15 @@ public final class BackupTimer {
               + " backup enable again");
     }
     return catalog;
+  }
+
+  /** An upgrade at the other site leaves no record in this site's store. */
+  private static boolean wasUpgraded(Catalog catalog, ClusterState cluster, long version) {
+    Cutover cutover = Cutover.of(cluster);
+    return (cutover != null
+            && cutover.kind() == Cutover.Kind.UPGRADE
+            && catalog.belongsTo(cutover.formerSystem()))
+        || (cluster.site().isPaired()
+            && catalog.current().filter(each -> Text.number(each.version()) < version).isPresent());
   }
 }

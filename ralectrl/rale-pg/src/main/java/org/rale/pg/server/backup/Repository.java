@@ -78,6 +78,11 @@ public final class Repository implements ArchivedWal.Reader {
     }
   }
 
+  /** Returns the major version of the local server. */
+  long localVersion() {
+    return tools.host().version();
+  }
+
   boolean isFirst() {
     return number == 1;
   }

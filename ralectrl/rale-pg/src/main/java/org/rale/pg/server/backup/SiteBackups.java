@@ -1,0 +1,60 @@
+package org.rale.pg.server.backup;
+
+import org.rale.pg.host.OperationException;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Key;
+import org.rale.postgres.Position;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
+import org.rale.postgres.Site;
+
+/**
+ * Decides what a second site means for the backups. Each site has its own repository, and archives
+ * only while it writes (P-19). The number of a timeline shows which site has written it. It is
+ * pure.
+ */
+public final class SiteBackups {
+  /** What is reported from the promotion of a site until its first backup has ended (B-04). */
+  public static final Problem NEEDED =
+      Problem.of(
+          ProblemCode.ARCHIVE_GAP,
+          "no backup leads to the present yet, because nothing was archived while this site"
+              + " followed",
+          "wait for the full backup that the agent takes by itself");
+
+  private SiteBackups() {}
+
+  /** Returns whether no backup has been taken since the other site last wrote. */
+  static boolean isNeeded(Site site, Lineage lineage) {
+    long foreign =
+        lineage.wal().forks().stream()
+            .mapToLong(Position::timeline)
+            .filter(timeline -> !site.pairing().ownsTimeline(timeline))
+            .max()
+            .orElse(0);
+    return site.isPaired()
+        && lineage.backups().stream().noneMatch(each -> each.end().timeline() > foreign);
+  }
+
+  /**
+   * Returns whether the repository may be one that was only recorded while the site followed. At
+   * any other time, a missing stanza suggests a missing mount, and creating it would hide that.
+   */
+  static boolean isUnused(ClusterState cluster) {
+    return cluster.site().isPaired() && cluster.get(Key.LAST_BACKUP).number() <= 0;
+  }
+
+  /** Returns whether a stanza has backups, and all of them were taken at the other site. */
+  static boolean isOfOtherSite(Site site, Catalog catalog) {
+    return site.isPaired()
+        && !catalog.backups().isEmpty()
+        && catalog.backups().stream()
+            .noneMatch(each -> site.pairing().ownsTimeline(each.end().timeline()));
+  }
+
+  static OperationException refusal() {
+    return new OperationException(
+        "the stanza is in use for this database at the other site, and each site needs its own: run"
+            + " rale-pg backup enable with another repository or --stanza");
+  }
+}

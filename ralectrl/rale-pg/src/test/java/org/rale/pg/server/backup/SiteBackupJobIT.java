@@ -1,0 +1,92 @@
+package org.rale.pg.server.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.rale.pg.host.Disk;
+import org.rale.pg.server.JobTests;
+import org.rale.pg.server.Layout;
+import org.rale.pg.server.TestCluster;
+import org.rale.pg.server.TestRepository;
+import org.rale.pg.server.TestServer;
+import org.rale.postgres.BackupPolicy;
+import org.rale.postgres.Key;
+import org.rale.postgres.Order;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
+import org.rale.postgres.Site;
+import org.rale.postgres.SiteState;
+
+/** One cluster stands for both sites, which take turns in its store. */
+@JobTests
+class SiteBackupJobIT {
+  private static final Site FIRST = SiteBackupsTest.site("first", 1);
+  private static final Site SECOND = SiteBackupsTest.site("second", 1);
+
+  @Test
+  void eachPromotionOfASiteIsFollowedByAFullBackupInItsOwnRepository(TestCluster cluster)
+      throws Exception {
+    TestRepository first = TestRepository.create(cluster, Layout.PLAIN);
+    first.backUp();
+    BackupPolicy own =
+        new BackupPolicy(
+            BackupPolicy.Location.DIRECTORY, cluster.shared("second").toString(), "main", null, 2);
+    TestRepository second = new TestRepository(own, standby(cluster, first.primary(), own));
+
+    cluster.put(Key.SITE.path(), SECOND.become(SiteState.Role.FOLLOWING, FIRST.state()).encode());
+    assertThat(second.primary().refusal(Order.Task.CHECK_REPOSITORY, first.argument()))
+        .contains("at the other site");
+    assertThat(second.primary().refusal(Order.Task.TAKE_BACKUP, second.argument()))
+        .contains("this site follows");
+    second.primary().complete(Order.Task.CHECK_REPOSITORY, second.argument());
+    assertThat(Path.of(own.path())).isEmptyDirectory();
+
+    takeOver(cluster, SECOND, first, second, 2);
+    assertThat(second.backups()).map(Catalog.Backup::type).containsExactly("full");
+
+    TestRepository again =
+        new TestRepository(first.policy(), standby(cluster, second.primary(), first.policy()));
+    cluster.put(Key.LAST_BACKUP.path(), "1");
+    takeOver(cluster, FIRST, second, again, 3);
+    assertThat(again.backups()).map(Catalog.Backup::type).containsExactly("full", "full");
+
+    // A repository that is no longer mounted must not be replaced by a new one.
+    Disk.delete(Path.of(first.policy().path()));
+    assertThat(look(cluster, again)).containsExactly(ProblemCode.BACKUP_FAILED);
+    assertThat(Path.of(first.policy().path())).doesNotExist();
+  }
+
+  private static TestServer standby(TestCluster cluster, TestServer primary, BackupPolicy policy)
+      throws Exception {
+    TestServer standby = cluster.standbyOf(primary);
+    standby.configure("archive_command = '%s'".formatted(policy.archiveCommand()));
+    standby.sql("select pg_reload_conf()");
+    standby.await(
+        "it has its own command",
+        () -> standby.value("show archive_command").contains(policy.path()));
+    return standby;
+  }
+
+  private static void takeOver(
+      TestCluster cluster, Site site, TestRepository from, TestRepository to, long timeline)
+      throws Exception {
+    from.archiveWal();
+    to.primary().catchUp(from.primary());
+    from.primary().stop();
+    cluster.put(Key.SITE.path(), site.encode());
+    to.primary().promote(timeline);
+
+    assertThat(look(cluster, to)).isEmpty();
+    to.archiveWal();
+    assertThat(look(cluster, to)).isEmpty();
+    to.primary().complete(Order.Task.VERIFY_BACKUP, to.argument());
+  }
+
+  private static List<ProblemCode> look(TestCluster cluster, TestRepository repository) {
+    BackupTimer timer = new BackupTimer(repository.primary().host(), Runnable::run);
+    timer.step(repository.policy(), cluster.state());
+    return timer.step(repository.policy(), cluster.state()).stream().map(Problem::code).toList();
+  }
+}
