@@ -1,14 +1,17 @@
 /*
- * A proposed protocol between two sites, for spin. rale-pg DOES NOT IMPLEMENT IT, and has none of these commands.
- * scripts/lab/model checks it.
+ * The protocol between two sites (P-17, P-18 and P-20 of docs/SAFETY.md), for spin. scripts/lab/model checks it.
+ * In org.rale.pg.rules, SiteSwitch makes the commands' decisions, and Sites, FollowingSite and SiteElection make the
+ * agents'. Nothing proves that they agree with this model. scripts/sim --agent --sites runs them with similar judges.
  *
  * What is stored
  *
  *   A site's state is its role, writing or following, and a number. The first site has odd numbers and begins as
- *   (writing, 1). The second has even ones and begins as (following, 0). Each site has:
+ *   (writing, 1). The second has even ones and begins as (following, 0). In the rules it begins at 2; either
+ *   is below the number of the first site's first demotion. Each site has:
  *
  *     the key "site"    its state
- *     the key "other"   the other site's state with the highest number that the pairing or any answer has shown
+ *     the key "other"   the other site's state with the highest number that the pairing or any answer has shown;
+ *                       in the store, its name is "other-site"
  *     the marks         a durable copy of both keys with each server's data, which no clone or rewind replaces
  *
  *   Each promotion and each demotion takes the site's next number above both keys. The right to promote is not stored:
@@ -26,8 +29,11 @@
  *   The agents do the rest, so the command may be killed. It reports success only when a mark has the new state; a
  *   demotion is complete when all have. If the site has the role already, the command writes nothing, and only waits.
  *
- *     demote            needs an answer, of either role. It writes "following".
- *     demote --force    does the same without an answer.
+ *     demote            needs an answer, of either role. It writes "following". If the other site follows, the real
+ *                       command also checks that promote will succeed there: this site has a primary, all servers of
+ *                       both sites stream from it, and one remote server could be promoted soon. These checks only
+ *                       refuse, so the model omits them.
+ *     demote --force    does the same without an answer or a check.
  *     promote           needs the same state from every server of the other site: "following", with a number above this
  *                       site's. Every server of this site must have all the WAL in those answers. It writes "writing".
  *     promote --force   asks, but needs no answer. If one says "writing", the administrator must confirm that both
@@ -37,7 +43,10 @@
  *
  *   1. An agent copies the keys to its mark. Before it marks "following", it stops its primary.
  *   2. It takes the lock only while "site" says "writing", and its mark has that state. The site's first primary is
- *      its most advanced server. A standby acknowledges commits only once its mark has that state too.
+ *      its most advanced server. A standby acknowledges commits only once it is not marked "following".
+ *      The model elects that server in one step. In the rules, a promotion begins a phase "choosing", in which "site"
+ *      also has the required WAL and nobody takes the lock. Each server stops receiving and reports its position, and
+ *      the best one ends the phase. promote --force during that phase drops the requirement, with a new number.
  *   3. Before an election, it asks, unless the site has had a primary in the last minute. With or without an answer,
  *      the site then stays out while "other" says "writing" with a number above its own. The agent keeps asking.
  *   4. A server that is marked "following" receives WAL from any remote server, once its copy of "other" has at least
@@ -45,6 +54,8 @@
  *      own commits.
  *   5. The keys of a restored or emptied store do not count, so no command or election succeeds. When every server has
  *      stopped writing and reported its mark, each key is set to the copy with the highest number.
+ *      The model does that in one step. In the rules, each agent raises the keys to its own mark before it reports,
+ *      and every change of "site" voids the reports so far.
  *
  * The searches
  *
@@ -54,8 +65,9 @@
  *
  *   The model assumes that a site has one primary, and loses no commit in a failover (failover.pml) or with its store,
  *   and that a restored store is recognized (P-11). It omits time, timelines, WAL without commits, pairing, changes of
- *   membership, lost or restored data directories, other database systems, and any check by which demote predicts that
- *   promote will succeed. An agent reads the keys and writes its mark in one step, and a rewind is one step too.
+ *   membership, lost or restored data directories, restores and upgrades of the database (P-21), and an
+ *   administrator who ends the restore of a store without a server's mark.
+ *   An agent reads the keys and writes its mark in one step, and a rewind is one step too.
  */
 
 /* The properties. With -DONLY=NAME the others are not checked. */

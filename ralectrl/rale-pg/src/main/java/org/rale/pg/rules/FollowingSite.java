@@ -6,10 +6,13 @@ import org.jspecify.annotations.Nullable;
 import org.rale.postgres.Address;
 import org.rale.postgres.ChangeCause;
 import org.rale.postgres.ClusterState;
+import org.rale.postgres.Incident;
+import org.rale.postgres.IncidentLog;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
+import org.rale.postgres.Text;
 import org.rale.postgres.Update;
 
 /**
@@ -122,7 +125,17 @@ final class FollowingSite implements Role {
     if (seen.running()) {
       shutdown.beginDemotion(seen);
     } else {
-      out.write(seen, LockUpdates.releaseLock(seen, ChangeCause.SITE_DEMOTED));
+      Update release = LockUpdates.releaseLock(seen, ChangeCause.SITE_DEMOTED);
+      Incident demotion =
+          new Incident(
+              Incident.Kind.OUTAGE,
+              seen.epochMs(),
+              Text.UNKNOWN,
+              false,
+              seen.node(),
+              seen.position().timeline(),
+              ChangeCause.SITE_DEMOTED);
+      out.write(seen, IncidentLog.of(seen.cluster()).add(release, demotion));
     }
   }
 
@@ -153,7 +166,8 @@ final class FollowingSite implements Role {
     if (seen.report().reinit()) {
       return false;
     }
-    if (!primary.system().equals(seen.cluster().system())) {
+    if (!primary.system().equals(seen.cluster().system())
+        && !primary.system().equals(seen.data().system())) {
       // Once the store names the new database, no server can be promoted with the former one.
       return !(seen.server() instanceof Server.Empty)
           || !seen.cluster().missing().isEmpty()
@@ -162,7 +176,7 @@ final class FollowingSite implements Role {
     if (seen.data().system().isEmpty() || seen.data().role() == Data.Role.HALF_REWOUND) {
       return false;
     }
-    return seen.isOtherSystem()
+    return !primary.system().equals(seen.data().system())
         || (primary.restoredOn() != 0 && seen.data().wal().endOn(primary.restoredOn()) == 0);
   }
 

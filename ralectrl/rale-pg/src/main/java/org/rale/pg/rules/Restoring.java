@@ -30,6 +30,9 @@ import org.rale.postgres.Update;
  * <p>That command waits for {@code ttl}, and skips 100 timelines that a missing server might have
  * used. The servers listed in {@code DATA.servers} must report too.
  *
+ * <p>A site that follows needs no primary. It only waits until each server has had the chance to
+ * correct the site's state from its {@link SiteMark} (P-17).
+ *
  * <p>The key {@code restored} begins this role. {@code --restore} and {@code --force-new-cluster}
  * write it, and so does an agent whose database the store does not know.
  */
@@ -98,7 +101,11 @@ final class Restoring implements Role {
     ClusterState cluster = seen.cluster();
     if (cluster.isRestored()) {
       out.pollSoon();
-      if (!jobs.isReplacingData() && !correctKeys(seen)) {
+      if (cluster.site().hasNoLeader()) {
+        if (!correctKeys(seen)) {
+          awaitMarks(seen);
+        }
+      } else if (!jobs.isReplacingData() && !correctKeys(seen)) {
         jobs.cancel();
         prepareServer(seen);
       }
@@ -143,6 +150,49 @@ final class Restoring implements Role {
     return true;
   }
 
+  /**
+   * The positions in the backup may belong to a history that the site has given up, and a server
+   * that is being cloned has a mark too. So no WAL is compared.
+   */
+  private void awaitMarks(Observation seen) {
+    ClusterState cluster = seen.cluster();
+    positionIsFinal = !seen.writable();
+    Set<String> silent = silentServers(seen);
+    if (isChosen(seen)) {
+      force(seen);
+    } else if (silent.isEmpty()) {
+      out.write(seen, replacement(seen, cluster.get(Key.TIMELINE).number()).delete(Key.POSITION));
+    } else {
+      recovery.startWithoutSource(seen);
+      if (!silent.contains(seen.node())) {
+        out.report(
+            ProblemCode.STORE_RESTORE_BLOCKED,
+            OUTDATED
+                + "so any server may know of a later switch of sites: waiting for "
+                + String.join(", ", silent),
+            "if they are lost, run rale-pg failover --to %s, which promotes no server while the site follows"
+                .formatted(seen.node()));
+      }
+    }
+  }
+
+  private static Set<String> silentServers(Observation seen) {
+    Set<String> silent = new TreeSet<>();
+    seen.cluster().servers().forEach(server -> silent.add(server.name()));
+    for (Member member : seen.cluster().members()) {
+      if (member.revoked() == revision(seen)) {
+        silent.remove(member.name());
+      } else {
+        silent.add(member.name());
+      }
+    }
+    return silent;
+  }
+
+  private boolean isChosen(Observation seen) {
+    return chosenAt > revision(seen) && chosenAt == seen.cluster().get(Key.POSITION).revision();
+  }
+
   private void prepareServer(Observation seen) {
     Server server = seen.server();
     if (seen.paused()) {
@@ -179,7 +229,7 @@ final class Restoring implements Role {
     grant.set(seen, standby, 0);
     positionIsFinal = recovery.detach(seen, standby) && !byHand;
     Position own = new Position(seen.position().timeline(), standby.replayed());
-    if (chosenAt > revision(seen) && chosenAt == seen.cluster().get(Key.POSITION).revision()) {
+    if (isChosen(seen)) {
       force(seen);
     } else if (byHand) {
       out.report(
@@ -203,19 +253,16 @@ final class Restoring implements Role {
 
   private void compare(Observation seen, Position own) {
     ClusterState cluster = seen.cluster();
-    Set<String> silent = new TreeSet<>();
+    Set<String> silent = silentServers(seen);
     Position needed = Position.ZERO;
     for (KnownServer server : cluster.servers()) {
-      silent.add(server.name());
       needed = later(needed, server.acknowledged());
     }
     Member best = null;
     for (Member member : cluster.members()) {
       if (member.revoked() != revision(seen)) {
-        silent.add(member.name());
         continue;
       }
-      silent.remove(member.name());
       needed = later(needed, replayed(member));
       if (member.mayLead() && (best == null || precedes(seen, member, best))) {
         best = member;
@@ -290,7 +337,12 @@ final class Restoring implements Role {
         restore.equals(BY_HAND)
             ? ChangeCause.DATABASE_RESTORED
             : new ChangeCause(ChangeCause.Code.STORE_RESTORED, "raled was restored or emptied");
-    return LockUpdates.endRestore(seen, HANDOVER_MS)
+    Update update = LockUpdates.endRestore(seen, HANDOVER_MS);
+    if (cluster.site().isChoosing()) {
+      // A new revision keeps the election from taking the reports of this role for its own.
+      update = update.put(Key.SITE, cluster.get(Key.SITE).value());
+    }
+    return update
         .delete(Key.SWITCHOVER)
         .delete(Key.ARCHIVE_BACKLOG)
         .put(Key.REASON, cause.encode(cluster.get(Key.LAST).revision()))

@@ -5,6 +5,7 @@ import static org.rale.pg.rules.Observation.LONG_AGO;
 import java.util.List;
 import java.util.Optional;
 import org.rale.postgres.ClusterState;
+import org.rale.postgres.Key;
 import org.rale.postgres.Member;
 import org.rale.postgres.OtherSite;
 import org.rale.postgres.Position;
@@ -14,6 +15,7 @@ import org.rale.postgres.Site;
 import org.rale.postgres.SiteState;
 import org.rale.postgres.SiteStatus;
 import org.rale.postgres.Text;
+import org.rale.postgres.Update;
 
 /**
  * What an agent does in every role while its cluster is one of two sites (P-17, P-20). It keeps the
@@ -119,6 +121,8 @@ final class Sites {
     }
     if (known.site().isPaired() && isServing(seen)) {
       lag.written(seen.reportedAt(), seen.position());
+    } else if (known.site().state().writes()) {
+      lag.forget();
     }
   }
 
@@ -137,13 +141,22 @@ final class Sites {
             || !known.other().state().equals(stored.other().state());
     if (!known.equals(stored) && (urgent || seen.since(recordedAt) >= RECORD_AGAIN_MS)) {
       recordedAt = seen.now();
-      out.write(seen, known.replacing(seen.cluster()));
+      ClusterState cluster = seen.cluster();
+      Update update = known.replacing(cluster);
+      if (cluster.isRestored() && !known.site().equals(stored.site())) {
+        // What the servers report after a restore depends on the site's role, so they start over.
+        update = update.put(Key.RESTORED, cluster.get(Key.RESTORED).value());
+      }
+      out.write(seen, update);
     }
   }
 
-  /** Returns whether the store has an older state of this site than the server's mark. */
+  /** Returns whether the store must catch up with the server's mark before anything else. */
   boolean isStoreBehind(Observation seen) {
-    return known.site().isNewerThan(seen.cluster().site());
+    ClusterState cluster = seen.cluster();
+    return known.site().isNewerThan(cluster.site())
+        || (cluster.isRestored()
+            && known.other().state().number() > cluster.otherSite().state().number());
   }
 
   /** Brings the mark and the report for the other site up to date. */

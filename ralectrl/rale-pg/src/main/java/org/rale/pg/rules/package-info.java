@@ -19,7 +19,7 @@
  * <h2>The classes</h2>
  *
  * <p>Begin each group with its first class. docs/ARCHITECTURE.md follows a failover, a switchover,
- * a rejoin and a restore through them.
+ * a rejoin, a restore and a switch of sites through them.
  *
  * <ul>
  *   <li><b>The cycle:</b> {@code Agent}, {@code Caretaker}, {@code Components}, {@code Outbox},
@@ -29,7 +29,8 @@
  *       Report}, {@code Server}, {@code Sessions}, {@code Data}, {@code Wal}, {@code Consent}
  *   <li><b>What an agent asks for:</b> {@code Action}, {@code Command}, {@code Job}
  *   <li><b>The roles:</b> {@code Roles}, {@code Role}, {@code Joining}, {@code Candidate}, {@code
- *       Follower}, {@code Leader}, {@code Restoring}, {@code CuttingOver}, {@code Leaving}
+ *       Follower}, {@code Leader}, {@code Restoring}, {@code CuttingOver}, {@code FollowingSite},
+ *       {@code Leaving}
  *   <li><b>The lock, and who may take it:</b> {@code PrimaryLock}, {@code LockUpdates}, {@code
  *       LockContest}, {@code Eligibility}, {@code AcknowledgedWal}, {@code RosterKeeper}
  *   <li><b>Fast failover, on a standby:</b> {@code FastFailover}, {@code FailureDetector}, {@code
@@ -47,6 +48,10 @@
  *       Shutdown}, {@code Poolers}
  *   <li><b>Following and rejoining:</b> {@code Upstream}, {@code StandbyRecovery}, {@code Repair},
  *       {@code RejoinDecision}, {@code StallDecision}, {@code WalComparison}, {@code CloneRequest}
+ *   <li><b>Two sites, in the agent:</b> {@code Sites}, {@code SiteMark}, {@code SiteFiles}, {@code
+ *       RemoteServers}, {@code SiteReport}, {@code SiteReply}, {@code SiteElection}, {@code
+ *       SiteLag}
+ *   <li><b>Two sites, in the commands:</b> {@code SiteSwitch}, {@code SitePairing}
  *   <li><b>Status and history:</b> {@code Publisher}, {@code RoleStatus}, {@code Workload}, {@code
  *       ReplayMeter}, {@code PromotionHistory}, {@code OutageWatch}, {@code Incidents}
  * </ul>
@@ -72,6 +77,11 @@
  *   <li>P-14: {@code CuttingOver}, {@code LockUpdates}
  *   <li>P-15: {@code Consent}, {@code CloneRequest}, {@code Repair}, {@code CuttingOver}
  *   <li>P-16: {@code Follower}, {@code RejoinDecision}
+ *   <li>P-17: {@code Sites}, {@code SiteFiles}, {@code FollowingSite}, {@code Restoring}
+ *   <li>P-18: {@code SiteSwitch}, {@code SiteElection}, {@code RemoteServers}
+ *   <li>P-19: {@code Pairing}, {@code FollowingSite}, {@code StandbyRecovery}
+ *   <li>P-20: {@code Sites}, {@code LockContest}
+ *   <li>P-21: {@code FollowingSite}, {@code LockUpdates}
  * </ul>
  */
 @NullMarked

@@ -37,7 +37,8 @@ final class Overwrites {
 
   void reinit(Machine machine) {
     ClusterState state = world.store.state();
-    if (machine.disk != null && world.primary() != null && world.primary() != machine) {
+    if (machine.disk != null
+        && (world.hasNoLeader() || (world.primary() != null && world.primary() != machine))) {
       // As in the real poll, the consent to a cutover takes precedence.
       boolean superseded = consent(machine) instanceof Consent.ToCutover;
       machine.reinit = true;

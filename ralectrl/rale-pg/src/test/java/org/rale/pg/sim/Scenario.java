@@ -31,7 +31,7 @@ final class Scenario {
 
   private static final long DEFAULT_WAIT_MS = 60_000;
   private static final long FOREVER_MS = 86_400_000;
-  private static final int SHOWN_EVENTS = 60;
+  private static final int SHOWN_EVENTS = Integer.getInteger("rale.scenario.events", 60);
 
   private final World world;
   private final ScenarioConditions conditions;

@@ -58,6 +58,31 @@
  *       later if an obstacle was added. With {@code strict}, that needs a second standby that can
  *       follow without a rewind; otherwise only the promotion is timed.
  * </ul>
+ *
+ * <h2>Two sites</h2>
+ *
+ * <p>{@code SiteSimulation} is a run with {@code TwoSites}. Each is a {@code World} with its own
+ * store, archive and judges, and their servers have the same names. {@code SiteNetwork} carries the
+ * questions, {@code SiteChannel} writes the mark and the report, and {@code SiteCommand} runs the
+ * real {@link org.rale.pg.rules.SiteSwitch}. {@code SiteFaults} cuts and slows the link, takes a
+ * site away, restores a database, and runs commands whose writes may arrive late. The model has no
+ * slots, passwords or upgrades at two sites, and no pairing is ended.
+ *
+ * <ul>
+ *   <li>{@code SiteWriters}: after a planned promotion, the other site does not write until it is
+ *       promoted itself. The exception is a forced promotion there that overlaps the command. A
+ *       site that boots asks, and elects nobody if it hears of a later promotion. A site never
+ *       stays out for a promotion that it knew of at its own.
+ *   <li>{@code SiteData}: with the same exception, every primary after a planned promotion has the
+ *       other site's acknowledged commits. No repair from the other site erases the last copy of
+ *       one, or takes a restored database unasked.
+ *   <li>{@code SyncCommit} lets no remote server acknowledge, and {@code Timelines} judges both
+ *       sites together.
+ *   <li>{@code SiteTrials}: if the operator follows the hints, one site writes and all servers
+ *       follow it within 240 s. A planned switch stops the writes for at most 5 s, and needs no
+ *       rewind or clone. A demotion that is taken back loses nothing. A drill and the other site's
+ *       absence delay no commit and no failover.
+ * </ul>
  */
 @NullMarked
 package org.rale.pg.sim;
