@@ -18,7 +18,14 @@ import org.junit.jupiter.api.Test;
 class ContractTest {
   private static final Path PAGE = Path.of("src/test/resources/org/rale/raled/contract.md");
   private static final List<String> MODULES =
-      List.of("librale", "librale/common", "raled", "ralectrl", "ralectrl/client", "scripts/lab");
+      List.of(
+          "librale",
+          "librale/common",
+          "raled",
+          "ralectrl",
+          "ralectrl/client",
+          "ralectrl/rale-pg",
+          "scripts/lab");
   private static final Pattern NAME = Pattern.compile("`([A-Z]\\w+(?:Test|IT))(?:\\.(\\w+))?`");
 
   /** The sources of all test classes by simple name; two modules may have one of the same name. */

@@ -58,6 +58,14 @@ class ArgumentsTest {
           config set a=b --switchover | --switchover needs --restart
           restore | restore needs either --to or --cancel
           upgrade --to 18 --cancel | upgrade needs either --to or --cancel
+          site | site needs an action
+          site promot | Did you mean promote?
+          site add pg2 | too many arguments
+          site remove --force | --force is not for site remove
+          site demote --force --both-write | --both-write is not for site demote
+          site promote --both-write | --both-write needs --force
+          setup --follow= | --follow needs a token
+          setup --follow - --adopt a | --follow and --adopt exclude each other
           setup --replace | --replace needs --adopt
           setup --superuser admin | --superuser needs --adopt
           setup --dry-run | --dry-run needs --from-patroni

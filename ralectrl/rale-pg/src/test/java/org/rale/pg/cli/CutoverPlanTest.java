@@ -11,6 +11,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.rale.pg.admin.SiteStates;
 import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Cutover;
@@ -92,6 +93,19 @@ final class CutoverPlanTest {
     assertThat(upgrade("", "", false).warnings()).isEmpty();
     assertThat(upgrade("", "overwrites=", false).warnings()).hasSize(1);
     assertThat(upgrade("", "overwrites=true", true).kind()).isEqualTo(Cutover.Kind.UPGRADE);
+  }
+
+  @Test
+  void planSaysThatTheOtherSiteKeepsTheFormerDatabase() throws Failure {
+    var order = new TypedOrder.CheckUpgrade("pg1", Optional.empty(), "18", false);
+    UpgradeFindings found = UpgradeFindings.of(replies(UPGRADE, UPGRADE), order);
+    ClusterState paired = States.healthy(SiteStates.site("writing", 1));
+
+    assertThat(CutoverPlan.of(order, found, paired, false).steps())
+        .last()
+        .asString()
+        .contains("keeps the former database", "PostgreSQL 18", "rale-pg reinit");
+    assertThat(upgrade("", "", false).steps()).noneMatch(step -> step.contains("other site"));
   }
 
   @Test

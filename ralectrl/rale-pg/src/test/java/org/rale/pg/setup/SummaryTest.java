@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.rale.pg.admin.SiteStates;
 import org.rale.pg.config.Settings;
 import org.rale.pg.config.SettingsFile;
 import org.rale.postgres.ClusterState;
@@ -13,6 +14,10 @@ import org.rale.ralectrl.output.Failure;
 
 class SummaryTest {
   private static String summary(Map<String, String> changes) throws Failure {
+    return summary(changes, ClusterState.EMPTY);
+  }
+
+  private static String summary(Map<String, String> changes, ClusterState state) throws Failure {
     Map<String, String> values = new HashMap<>();
     values.put("node", "pg1");
     values.put("data_directory", "/srv/data");
@@ -20,7 +25,14 @@ class SummaryTest {
     values.put("failover", "fast");
     values.putAll(changes);
     Settings settings = Settings.of(SettingsFile.of(Path.of("rale-pg.conf"), values));
-    return new Summary(settings, ClusterState.EMPTY, Summary.Origin.EXISTING).text();
+    return new Summary(settings, state, Summary.Origin.EXISTING).text();
+  }
+
+  @Test
+  void followingSiteIsPromisedNoFailover() throws Failure {
+    assertThat(summary(Map.of(), SiteStates.following()))
+        .contains("follows the other site", "asynchronous")
+        .doesNotContain("takes over", "target_session_attrs");
   }
 
   @Test

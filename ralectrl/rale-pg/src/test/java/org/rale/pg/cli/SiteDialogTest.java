@@ -1,0 +1,166 @@
+package org.rale.pg.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_16;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.rale.pg.admin.SiteStates.TOKEN;
+import static org.rale.pg.admin.SiteStates.answer;
+import static org.rale.pg.admin.SiteStates.following;
+import static org.rale.pg.admin.SiteStates.other;
+import static org.rale.pg.admin.SiteStates.silence;
+import static org.rale.pg.admin.SiteStates.site;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.rale.pg.admin.SiteRoleChange;
+import org.rale.pg.admin.SiteRoleChange.Kind;
+import org.rale.pg.admin.SiteRoleChange.Proposal;
+import org.rale.pg.rules.SiteSwitch;
+import org.rale.pg.rules.SiteSwitch.Risk;
+import org.rale.postgres.States;
+import org.rale.ralectrl.output.Failure;
+
+final class SiteDialogTest {
+  private static final Proposal SILENT =
+      new Proposal(new SiteSwitch(following(), silence(false)), List.of(), Risk.COMMITS_LOST);
+  private static final Proposal WRITING =
+      new Proposal(
+          new SiteSwitch(following(), List.of(answer("writing", 1, 0))),
+          List.of(),
+          Risk.BOTH_WRITE);
+
+  private final ByteArrayOutputStream output = new ByteArrayOutputStream();
+
+  private Terminal terminal(byte[] input) {
+    PrintStream stream = new PrintStream(output, true, UTF_8);
+    return new Terminal(new ByteArrayInputStream(input), stream, stream);
+  }
+
+  private static Arguments parse(String line) throws Failure {
+    return Arguments.parse(List.of(line.strip().split(" +")), "default.conf");
+  }
+
+  /**
+   * @param typed the answers, with a slash after each
+   */
+  private SiteDialog dialog(Kind kind, String line, boolean interactive, String typed)
+      throws Failure {
+    Terminal terminal = terminal(typed.replace('/', '\n').getBytes(UTF_8));
+    return new SiteDialog(new Dialog(parse("site " + line), terminal), kind, interactive);
+  }
+
+  private SiteDialog forced(String options, boolean interactive, String typed) throws Failure {
+    return dialog(Kind.PROMOTE_BY_FORCE, "promote --force " + options, interactive, typed);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "--yes, false, both write/",
+    "'', false, yes/both write/",
+    "--yes, true, yes/",
+    "--yes, true, ''",
+    "'', true, yes/yes/",
+    "--both-write, true, no/"
+  })
+  void secondPrimaryIsRefusedWithoutItsOwnConsent(String options, boolean terminal, String typed) {
+    assertThatThrownBy(() -> forced(options, terminal, typed).obtain(WRITING))
+        .hasMessageContaining("nothing was changed");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "--yes --both-write, false, '', false",
+    "--both-write, false, yes/, true",
+    "--yes, true, both write/, true",
+    "'', true, yes/both write/, true"
+  })
+  void serversAreAskedAgainOnlyAfterAPersonWas(
+      String options, boolean terminal, String typed, boolean asked) throws Failure {
+    SiteDialog dialog = forced(options, terminal, typed);
+
+    assertThat(dialog.obtain(WRITING)).isEqualTo(asked);
+    assertThat(dialog.obtain(WRITING)).isFalse();
+    assertThat(dialog.obtain(SILENT)).isFalse();
+    assertThat(output.toString(UTF_8)).containsOnlyOnce("HAS NOT BEEN DEMOTED");
+  }
+
+  @Test
+  void riskThatHasGrownNeedsANewConsent() throws Failure {
+    SiteDialog dialog = forced("", true, "yes/");
+
+    assertThat(dialog.obtain(SILENT)).isTrue();
+    assertThatThrownBy(() -> dialog.obtain(WRITING)).hasMessageContaining("no answer");
+  }
+
+  @Test
+  void forcedPromotionSaysWhatIsKnownOfTheLoss() throws Failure {
+    SiteSwitch basis = new SiteSwitch(following("server/pg3=conn=db3:5432"), silence(true));
+    var unused =
+        forced("--yes", false, "")
+            .obtain(
+                new Proposal(
+                    basis,
+                    List.of(answer("following", 2, 61_000), answer("following", 2, 0)),
+                    Risk.COMMITS_LOST));
+    assertThat(output.toString(UTF_8))
+        .contains("1970-01-01 00:01:01 UTC", "pg3 is missing", "Nothing fences", "IS RUNNING");
+
+    unused = forced("--yes", false, "").obtain(SILENT);
+    assertThat(output.toString(UTF_8)).contains("last commit received is unknown");
+  }
+
+  @Test
+  void plannedPromotionAsksNothing() throws Failure {
+    Proposal planned = new Proposal(SILENT.basis(), List.of(), Risk.NONE);
+
+    assertThat(dialog(Kind.PROMOTE, "promote", false, "").obtain(planned)).isFalse();
+    assertThat(output.size()).isZero();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "following, NONE, no commit is lost",
+    "following, COMMITS_SET_ASIDE, is not checked",
+    "writing, COMMITS_SET_ASIDE, The other site writes"
+  })
+  void demotionShowsItsRiskAndAsks(String role, Risk risk, String words) {
+    SiteSwitch basis =
+        new SiteSwitch(States.healthy(site("writing", 1), other(role, 2)), List.of());
+
+    assertThatThrownBy(
+            () ->
+                dialog(Kind.DEMOTE, "demote", true, "no/")
+                    .obtain(new Proposal(basis, List.of(), risk)))
+        .hasMessageContaining("not confirmed");
+    assertThat(output.toString(UTF_8)).contains(words, "Stop the primary, pg1", "unlogged tables");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "following, 1, site promote at the other site",
+    "following, 3, site promote here",
+    "writing, 3, rale-pg list"
+  })
+  void demotionNamesTheSiteWhoseTurnItIs(String role, int number, String next) throws Failure {
+    dialog(Kind.DEMOTE, "demote", false, "")
+        .report(new SiteRoleChange.Result(following(other(role, number)), true));
+
+    assertThat(output.toString(UTF_8)).contains(next).doesNotContain("--force");
+  }
+
+  @Test
+  void tokenIsReadFromStandardInputAndIsNotAmongTheOptions() throws Failure {
+    Terminal windows = terminal(("'" + TOKEN.encode() + "'\r\n").getBytes(UTF_16));
+    Arguments given = parse("setup --follow " + TOKEN.encode());
+
+    assertThat(SetupCommand.token(parse("setup --follow -"), windows)).isEqualTo(TOKEN);
+    assertThat(SetupCommand.token(given, windows)).isEqualTo(TOKEN);
+    assertThat(SetupCommand.options(given)).isEmpty();
+  }
+}
