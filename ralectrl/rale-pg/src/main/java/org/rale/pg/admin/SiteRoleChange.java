@@ -34,6 +34,9 @@ public final class SiteRoleChange implements AutoCloseable {
   /** The time beyond this site's own answers for a server that no agent reaches either. */
   private static final Duration FOR_LOST_SERVER = Duration.ofMillis(300);
 
+  /** A forced promotion must not wait long for servers of its own site that hang. */
+  private static final int MAX_SLOW_ROUNDS = 4;
+
   /** The limit for waits in which no agent judges the progress. */
   private static final Duration PATIENCE = Duration.ofMinutes(1);
 
@@ -78,7 +81,7 @@ public final class SiteRoleChange implements AutoCloseable {
   private final Pairing pairing;
   private final SiteSurvey here;
   private final SiteSurvey there;
-  private boolean hasAsked;
+  private int rounds;
 
   /**
    * @param password the one for the salt of this pairing
@@ -97,7 +100,6 @@ public final class SiteRoleChange implements AutoCloseable {
     Deadline quiet = Deadline.in(QUIET);
     long leastBacklog = Long.MAX_VALUE;
     while (true) {
-      boolean first = !hasAsked;
       Reading reading = read();
       ClusterState cluster = reading.basis().cluster();
       if (reading.verdict() instanceof SiteSwitch.Change change) {
@@ -116,8 +118,9 @@ public final class SiteRoleChange implements AutoCloseable {
           leastBacklog = backlog;
           deadline = Deadline.in(OBSTACLE);
         }
-        // On a busy machine, the first login of a process can take longer than a question may.
-        boolean passing = refusal.passing() || (first && isUnanswered(reading.basis()));
+        // On a busy machine, the first login of a process can take several rounds.
+        boolean passing =
+            refusal.passing() || (kind == Kind.DEMOTE && isUnanswered(reading.basis()));
         if (!passing || deadline.isOver()) {
           throw refused(refusal);
         } else if (quiet.isOver()) {
@@ -145,9 +148,7 @@ public final class SiteRoleChange implements AutoCloseable {
       throw Failure.failed(
           "the pairing or its password has just changed, so nothing was done", "Try again.");
     }
-    boolean first = !hasAsked;
-    hasAsked = true;
-    Deadline prompt = Deadline.in(Duration.ofMillis(SiteReply.TIMEOUT_MS / 2));
+    rounds++;
     SiteSurvey.Round remote = there.begin(cluster.otherSite().servers().values(), true);
     List<Address> own = SiteSurvey.running(cluster);
     if (kind == Kind.DEMOTE) {
@@ -155,14 +156,14 @@ public final class SiteRoleChange implements AutoCloseable {
       return new Reading(basis, List.of(), basis.demote(false));
     } else if (kind == Kind.PROMOTE) {
       // These logins need not wait, but only answers that follow the other site's count.
-      SiteSurvey.Round logins = here.begin(first ? own : List.of(), false);
+      SiteSurvey.Round logins = here.begin(rounds == 1 ? own : List.of(), false);
       SiteSwitch basis = new SiteSwitch(cluster, remote.await());
       var unused = logins.await();
       List<SiteReply> local = here.begin(own, false).await();
       return new Reading(basis, local, basis.promote(local));
     }
-    List<SiteReply> local = here.begin(own, false).await();
-    boolean slow = first && prompt.isOver();
+    SiteSurvey.Round yardstick = here.begin(own, false);
+    List<SiteReply> local = yardstick.await();
     Set<Address> lost = lostServers(cluster);
     SiteSwitch basis = new SiteSwitch(cluster, remote.await(lost, FOR_LOST_SERVER));
     if (kind == Kind.DEMOTE_BY_FORCE) {
@@ -172,7 +173,9 @@ public final class SiteRoleChange implements AutoCloseable {
     boolean doubtful =
         SiteSurvey.silences(basis.replies()).stream()
             .anyMatch(each -> !lost.contains(each.address()));
-    return slow && doubtful ? read() : new Reading(basis, local, basis.promoteByForce());
+    return yardstick.wasSlow() && doubtful && rounds < MAX_SLOW_ROUNDS
+        ? read()
+        : new Reading(basis, local, basis.promoteByForce());
   }
 
   /** Returns the servers of the other site that every running agent finds unreachable. */

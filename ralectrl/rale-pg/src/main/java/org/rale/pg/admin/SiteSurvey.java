@@ -72,6 +72,9 @@ public final class SiteSurvey implements AutoCloseable {
     private final Map<Address, SiteReply> replies = new LinkedHashMap<>();
     private final List<Address> open = new ArrayList<>();
 
+    private final Deadline prompt = Deadline.in(Duration.ofMillis(SiteReply.TIMEOUT_MS / 2));
+    private volatile boolean hasPromptReply;
+
     private Round(boolean discovers) {
       this.discovers = discovers;
     }
@@ -88,12 +91,20 @@ public final class SiteSurvey implements AutoCloseable {
           new Thread(
               () -> {
                 SiteReply reply = link.ask();
+                if (!prompt.isOver()) {
+                  hasPromptReply = true;
+                }
                 putBack(address, link);
                 arrived.add(reply);
               },
               "site-survey");
       thread.setDaemon(true);
       thread.start();
+    }
+
+    /** Returns whether each server has taken more than half of its time. */
+    boolean wasSlow() {
+      return !replies.isEmpty() && !hasPromptReply;
     }
 
     List<SiteReply> await() throws InterruptedException {
