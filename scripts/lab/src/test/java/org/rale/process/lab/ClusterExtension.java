@@ -45,7 +45,9 @@ final class ClusterExtension
     if (type == ClusterSpec.class) {
       return spec;
     }
-    return type == TwoSites.class ? new TwoSites(spec) : new PgCluster(spec);
+    return type == TwoSites.class
+        ? new TwoSites(spec, test(context).cluster().paired())
+        : new PgCluster(spec);
   }
 
   private static TestMethod test(ExtensionContext context) {

@@ -222,7 +222,8 @@ public sealed class Machine permits Server {
   }
 
   boolean servesRequests() {
-    return askRaled("GET pg/main/system").startsWith("OK");
+    // A second site has no database before its set-up.
+    return askRaled("KEYS pg/main/system").startsWith("{\"keys\"");
   }
 
   public Fault killRaled() {

@@ -107,13 +107,18 @@ public sealed class PgCluster implements Fixture permits PatroniCluster {
   void start(Consumer<Server> preparation) {
     Template source = Template.of(spec);
     createMachines(source);
-    source.copyTo(site);
+    bootStore(source);
+    startServers(preparation);
+  }
+
+  void bootStore(Template disks) {
+    disks.copyTo(site);
     machines.forEach(Machine::powerOn);
     machines.forEach(Machine::startRaled);
-    for (Server server : servers()) {
-      server.configure(spec.settings().toArray(String[]::new));
-      configureAgent(server);
-    }
+  }
+
+  void startServers(Consumer<Server> preparation) {
+    servers().forEach(this::configure);
     servers().forEach(preparation);
     Until.holds("the store answers", Site.PATIENCE, () -> !store.get("system").isEmpty());
     DatabaseFiles.prepare(this);
@@ -127,15 +132,9 @@ public sealed class PgCluster implements Fixture permits PatroniCluster {
     note("the test begins, after " + cost());
   }
 
-  /** Boots the store of a second site, whose servers have yet to be set up. */
-  void startStore(PgCluster first) {
-    // The classes that this site's own template has loaded lack those of the agent.
-    createMachines(first.template);
-    Template.ofSecondSite(spec).copyTo(site);
-    machines.forEach(Machine::powerOn);
-    machines.forEach(Machine::startRaled);
-    Until.holds("the store answers", Site.PATIENCE, () -> store.get("system").isEmpty());
-    servers().forEach(load::attach);
+  void configure(Server server) {
+    server.configure(spec.settings().toArray(String[]::new));
+    configureAgent(server);
   }
 
   void configureAgent(Server server) {

@@ -37,19 +37,62 @@ record Template(Path directory) {
     return key.toString();
   }
 
+  /** Returns two sites of which the second follows, as the parts "first" and "second". */
+  static Template ofPairedSites(ClusterSpec spec) {
+    return new Template(Cache.get("paired", key(spec), directory -> pair(spec, directory)));
+  }
+
+  Template part(String name) {
+    return new Template(directory.resolve(name));
+  }
+
+  private static ClusterSpec standard(ClusterSpec spec) {
+    return new ClusterSpec(
+        spec.servers(),
+        "on",
+        "fast",
+        spec.postgresql(),
+        null,
+        spec.releases(),
+        List.of(),
+        List.of(),
+        Database.TIDY);
+  }
+
+  private static void pair(ClusterSpec spec, Path directory) {
+    try (TwoSites sites = new TwoSites(standard(spec), /* paired= */ false)) {
+      try {
+        sites.start();
+        sites.pair();
+        sites.first().load().stop();
+        sites.second().load().stop();
+        // Each copy's load begins with the same IDs.
+        sites.first().primary().sql("truncate public.load");
+        stopAgents(sites.first());
+        sites.second().servers().forEach(Server::stopAgent);
+        saveDisks(sites.first(), directory.resolve("first"));
+        saveDisks(sites.second(), directory.resolve("second"));
+      } catch (RuntimeException | AssertionError e) {
+        throw new AssertionError("could not pair the sites; see " + sites.keepLogs("template"), e);
+      }
+    }
+  }
+
+  private static void saveDisks(PgCluster cluster, Path directory) {
+    cluster.machines().forEach(Machine::stopRaled);
+    cluster.machines().forEach(Machine::powerOff);
+    cluster.site.hub.script(
+        """
+        cd /run/lab
+        rm -rf m?/home/rale/data.rale m?/home/rale/data.log m?/home/store/log/*
+        mkdir -p -m 700 %1$s/disks
+        cp -a --sparse=always --parents m?/home %1$s/disks
+        """
+            .formatted(Namespace.quote(directory)));
+  }
+
   private static void make(ClusterSpec spec, Path directory, boolean secondSite) {
-    ClusterSpec standard =
-        new ClusterSpec(
-            spec.servers(),
-            "on",
-            "fast",
-            spec.postgresql(),
-            null,
-            spec.releases(),
-            List.of(),
-            List.of(),
-            Database.TIDY);
-    try (PgCluster cluster = new PgCluster(standard, new Site(null), secondSite)) {
+    try (PgCluster cluster = new PgCluster(standard(spec), new Site(null), secondSite)) {
       try {
         cluster.createMachines(null);
         formStore(cluster);
@@ -57,14 +100,10 @@ record Template(Path directory) {
           setUp(cluster);
           stopAgents(cluster);
         }
-        cluster.machines().forEach(Machine::stopRaled);
-        cluster.machines().forEach(Machine::powerOff);
+        saveDisks(cluster, directory);
         cluster.site.hub.script(
             """
             cd /run/lab
-            rm -rf m?/home/rale/data.rale m?/home/rale/data.log m?/home/store/log/*
-            mkdir -m 700 %1$s/disks
-            cp -a --sparse=always --parents m?/home %1$s/disks
             for module in raled ralectrl; do
               # Lambdas come last, because Java omits those whose class it has not loaded.
               sed -e '/^#/d; / source: /d; /[$]Proxy/d; /^[^@]/s/ .*//' shared/$module.*.classes | sort -ru >%1$s/$module.classes

@@ -21,7 +21,8 @@ import org.rale.process.Until;
 
 /**
  * Two sites with the same names of machines, and a {@link Trunk} between them. The first begins as
- * a healthy cluster. The second has only its store until the test calls {@link #pair}.
+ * a healthy cluster. The second has only its store until the test calls {@link #pair}, unless it
+ * declares {@link WithCluster#paired}.
  *
  * <p>The judges of a {@link PgCluster} apply within each site. Besides, the sites must never both
  * be writable outside {@link #allowBothToWrite}. In the end each server must have every commit that
@@ -33,6 +34,7 @@ public final class TwoSites implements Fixture {
   private final PgCluster first;
   private final PgCluster second;
   private final Trunk trunk;
+  private final boolean paired;
 
   /** The sites that {@link #giveUp} has left. */
   private final List<PgCluster> sites = new CopyOnWriteArrayList<>();
@@ -41,7 +43,8 @@ public final class TwoSites implements Fixture {
   private int keptCommits;
 
   /** Outside a test, call {@link #start}, {@link #judge} and {@link #close} yourself. */
-  public TwoSites(ClusterSpec spec) {
+  public TwoSites(ClusterSpec spec, boolean paired) {
+    this.paired = paired;
     first = new PgCluster(spec);
     second = new PgCluster(spec.withCurrentRelease(), first);
     trunk = new Trunk(first.site, second.site);
@@ -50,8 +53,24 @@ public final class TwoSites implements Fixture {
 
   @Override
   public void start() {
-    first.start();
-    second.startStore(first);
+    Template single = Template.of(first.spec());
+    Template both = paired ? Template.ofPairedSites(first.spec()) : null;
+    // Only the classes that the first site's template has loaded include those of the agent.
+    first.createMachines(single);
+    second.createMachines(single);
+    first.bootStore(both == null ? single : both.part("first"));
+    second.bootStore(both == null ? Template.ofSecondSite(second.spec()) : both.part("second"));
+    first.startServers(server -> {});
+    Until.holds(
+        "the second store answers",
+        Site.PATIENCE,
+        () -> second.machines().stream().allMatch(Machine::servesRequests));
+    second.servers().forEach(second.load()::attach);
+    if (paired) {
+      second.servers().forEach(second::configure);
+      second.servers().forEach(Server::startAgent);
+      awaitFollowing(second);
+    }
   }
 
   public PgCluster first() {

@@ -47,6 +47,9 @@ public @interface WithCluster {
    */
   boolean seeded() default false;
 
+  /** Whether {@link TwoSites} begin with the second following the first, which saves the clones. */
+  boolean paired() default false;
+
   /**
    * Whether the disks are on loop devices, so that a loss of power discards what was not synced,
    * including a test's own changes of files. On a host without such devices the test says so, and

@@ -35,6 +35,7 @@ final class Options {
   static final int SOAK_MINUTES = Integer.parseInt(text("soak"));
   static final int RATE = Integer.parseInt(text("rate"));
   static final int PGBENCH_SECONDS = Integer.parseInt(text("pgbench"));
+  static final int SITES_SECONDS = Integer.parseInt(text("sites"));
   static final int DIRTY_MEGABYTES = Integer.parseInt(text("dirty_buffers"));
   static final int PAGE_WRITES = Integer.parseInt(text("page_writes"));
 
@@ -48,25 +49,28 @@ final class Options {
     return List.of(text(name).split(","));
   }
 
-  static PgCluster newCluster(int servers) {
+  static ClusterSpec spec(int servers) {
     ClusterSpec standard = ClusterSpec.fromProperties();
-    ClusterSpec spec =
-        new ClusterSpec(
-            servers,
-            "on",
-            FAILOVER,
-            standard.postgresql(),
-            null,
-            standard.releases(),
-            List.of("shared_buffers = " + (128 + DIRTY_MEGABYTES) + "MB"),
-            // The lock must outlast a run of pgbench for which its agent is suspended.
-            PGBENCH_SECONDS == 0
-                ? List.of("http_port = 8008")
-                : List.of(
-                    "http_port = 8008",
-                    "ttl = " + (30 + PGBENCH_SECONDS),
-                    "health_timeout = " + (30 + PGBENCH_SECONDS)),
-            Database.TIDY);
+    return new ClusterSpec(
+        servers,
+        "on",
+        FAILOVER,
+        standard.postgresql(),
+        null,
+        standard.releases(),
+        List.of("shared_buffers = " + (128 + DIRTY_MEGABYTES) + "MB"),
+        // The lock must outlast a run of pgbench for which its agent is suspended.
+        PGBENCH_SECONDS == 0
+            ? List.of("http_port = 8008")
+            : List.of(
+                "http_port = 8008",
+                "ttl = " + (30 + PGBENCH_SECONDS),
+                "health_timeout = " + (30 + PGBENCH_SECONDS)),
+        Database.TIDY);
+  }
+
+  static PgCluster newCluster(int servers) {
+    ClusterSpec spec = spec(servers);
     return switch (SYSTEM) {
       case "patroni" -> new PatroniCluster(spec, Map.of());
       case "patroni-short" ->

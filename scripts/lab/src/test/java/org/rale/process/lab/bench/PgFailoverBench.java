@@ -6,10 +6,13 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Predicate;
+import org.rale.process.lab.Fixture;
 import org.rale.process.lab.PgCluster;
+import org.rale.process.lab.TwoSites;
 
 /**
- * Runs the soak, the comparison of throughput, the sizes, or the trials, and prints the results.
+ * Runs the soak, the comparison of throughput, the sizes, two sites or the trials, and prints the
+ * results.
  */
 public final class PgFailoverBench {
   private static final String ROW = "%-8s %-17s %-10s %8s %8s %10s %12s %12s%n";
@@ -31,6 +34,13 @@ public final class PgFailoverBench {
             2,
             cluster -> {
               new Throughput(cluster).compare();
+              return true;
+            });
+      } else if (Options.SITES_SECONDS > 0) {
+        withCluster(
+            new TwoSites(Options.spec(2), /* paired= */ true),
+            sites -> {
+              new SiteBench(sites).run();
               return true;
             });
       } else if (!Options.DIMENSIONS.isEmpty()) {
@@ -125,7 +135,7 @@ public final class PgFailoverBench {
     withCluster(Options.newCluster(servers), action);
   }
 
-  private static void withCluster(PgCluster cluster, Predicate<PgCluster> action) {
+  private static <T extends Fixture> void withCluster(T cluster, Predicate<T> action) {
     try (cluster) {
       boolean passed = false;
       try {
@@ -139,7 +149,7 @@ public final class PgFailoverBench {
     }
   }
 
-  private static Duration median(List<Duration> values) {
+  static Duration median(List<Duration> values) {
     List<Duration> sorted = values.stream().sorted().toList();
     return sorted.get((sorted.size() - 1) / 2).plus(sorted.get(sorted.size() / 2)).dividedBy(2);
   }

@@ -18,7 +18,7 @@ import org.rale.process.lab.bench.ProcessorTimes.Kind;
  */
 final class Throughput {
   /** Precedes each run, for the elections and reconnections that follow a suspension. */
-  private static final Duration SETTLING = Duration.ofSeconds(2);
+  static final Duration SETTLING = Duration.ofSeconds(2);
 
   private static final int LIGHT_RATE = 20;
 
