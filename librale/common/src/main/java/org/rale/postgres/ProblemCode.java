@@ -255,6 +255,8 @@ public enum ProblemCode {
   SLOT_LOST_AT_FAILOVER,
   /** A server that may lead has another value in rale-pg.conf than the primary. */
   AGENT_SETTING_DIFFERS,
+  /** The sites have different values of a limit that replay depends on. */
+  SITE_LIMITS_DIFFER,
   /** Applications would fail on the target. */
   SWITCHOVER_TARGET_NOT_READY,
 
