@@ -196,7 +196,7 @@ final class BackgroundMaintenance {
     knownDatabases = databases;
     if (!answers
         || (server instanceof Server.Standby standby && !standby.streaming())
-        || !cluster.hasPrimary()
+        || !(cluster.hasPrimary() || cluster.site().state().follows())
         || cluster.request() != null
         || cluster.has(Key.SUSPECT)
         || cluster.has(Key.SWITCHOVER)) {

@@ -8,7 +8,9 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.rale.pg.host.Disk;
@@ -104,8 +106,10 @@ final class ReadinessCheck {
     List<Problem> found = new ArrayList<>(databases.findings());
     boolean complete = tryPeers(peers, found) && examined;
     found.addAll(Logins.risks(host, cluster));
-    checkFiles(postmaster, cluster.servers().size() > 1, found);
-    if (!cluster.site().hasNoLeader()) {
+    checkFiles(postmaster, cluster.servers().size() > 1 || cluster.site().isPaired(), found);
+    if (cluster.site().state().follows()) {
+      compareLimits().ifPresent(found::add);
+    } else if (!cluster.site().hasNoLeader()) {
       new ArchiveCheck(host).run().ifPresent(found::add);
     }
     if (complete && !peers.isEmpty() && host.settings().policy().usesStandIn()) {
@@ -118,6 +122,30 @@ final class ReadinessCheck {
     dueAt =
         Uptime.now()
             + (complete && found.isEmpty() && !databases.hasSkipped() ? INTERVAL_MS : REPEAT_MS);
+  }
+
+  /** The sites share no configuration, but replay has left the primary's limits in pg_control. */
+  private Optional<Problem> compareLimits() throws IOException {
+    List<String> differences = new ArrayList<>();
+    try {
+      for (Map.Entry<String, Long> there :
+          new TreeMap<>(host.data().control().required()).entrySet()) {
+        long here = Text.number(host.configured(there.getKey()));
+        if (here != there.getValue()) {
+          differences.add(
+              "%s is %d there and %d here".formatted(there.getKey(), there.getValue(), here));
+        }
+      }
+    } catch (OperationException e) {
+      // A configuration that can't be read is reported elsewhere.
+    }
+    return differences.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            Problem.of(
+                ProblemCode.SITE_LIMITS_DIFFER,
+                "the other site has other limits: " + String.join(", ", differences),
+                "give both sites the same values with rale-pg config, and restart their servers"));
   }
 
   private void tryStandIn(List<Problem> found) {

@@ -210,7 +210,10 @@ final class SqlMaintenance {
       return;
     }
     if (siteRole.isDue()) {
-      attempt("keep the login of the other site", session -> siteRole.maintain(session, primary));
+      attempt(
+          "keep the login of the other site",
+          session -> siteRole.maintain(session, primary, cluster));
+      warn("remote senders", siteRole.warning());
     }
     if (primary && archiveInterval.due() && !cluster.servers().isEmpty()) {
       attempt("complete the archive", session -> completeArchive(session, report.data(), cluster));

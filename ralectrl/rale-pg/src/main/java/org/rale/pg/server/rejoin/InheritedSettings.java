@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -16,6 +15,7 @@ import org.rale.pg.managers.ServerConfiguration;
 import org.rale.pg.server.configuration.AccessRule;
 import org.rale.pg.server.configuration.SharedBlock;
 import org.rale.pg.server.configuration.SiteRule;
+import org.rale.ralectrl.tls.TlsFiles;
 
 /**
  * Adapts the configuration in a copy of the other site's primary. Ordinary settings and access
@@ -75,17 +75,16 @@ final class InheritedSettings {
   private static List<String> replicationRules(Settings settings) {
     String user = settings.replicationUser();
     Path initial = settings.hbaFile();
-    List<String> rules = new ArrayList<>();
-    for (AccessRule rule : AccessRule.in(initial == null ? "" : Disk.read(initial))) {
-      if (rule.isForReplication(user) && !rule.transports().contains("socket")) {
-        rules.add(rule.text());
-      }
+    List<AccessRule> rules =
+        AccessRule.in(initial == null ? "" : Disk.read(initial)).stream()
+            .filter(rule -> rule.isForReplication(user) && rule.surelyMatches(user))
+            .toList();
+    if (rules.stream().anyMatch(rule -> rule.governsReplicationBy(user))) {
+      return rules.stream().map(AccessRule::text).toList();
     }
-    boolean certificates =
-        settings.replicationTls() != null && settings.replicationTls().certificate() != null;
-    return rules.isEmpty()
-        ? SharedBlock.rules(AccessRule.forReplication(user, certificates))
-        : rules;
+    TlsFiles tls = settings.replicationTls();
+    return SharedBlock.rules(
+        AccessRule.forReplication(user, tls != null && tls.certificate() != null));
   }
 
   private static void edit(Path file, UnaryOperator<String> change) throws IOException {

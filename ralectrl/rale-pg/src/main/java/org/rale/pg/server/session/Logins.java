@@ -11,6 +11,7 @@ import java.util.TreeMap;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Runner;
+import org.rale.pg.rules.SiteReply;
 import org.rale.postgres.Address;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Member;
@@ -21,9 +22,21 @@ import org.rale.postgres.ProblemCode;
 public final class Logins {
   private Logins() {}
 
-  /** Returns the other servers that are in service. */
+  /**
+   * Returns the other servers that are in service. At a following site, that is only the primary of
+   * the other one, since this site's replication role may not exist before its promotion.
+   */
   public static Map<String, Address> peers(Host host, ClusterState cluster) {
     Map<String, Address> peers = new TreeMap<>();
+    if (cluster.site().hasNoLeader()) {
+      for (Address address : cluster.otherSite().servers().values()) {
+        host.remote()
+            .answerOf(address)
+            .filter(SiteReply.Answer::isPrimary)
+            .ifPresent(primary -> peers.put(primary.node() + " of the other site", address));
+      }
+      return peers;
+    }
     for (Member member : cluster.members()) {
       if (member.address() != null
           && !member.name().equals(host.settings().node())

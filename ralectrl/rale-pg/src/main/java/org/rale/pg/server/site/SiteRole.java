@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.Interval;
 import org.rale.pg.rules.SiteMark;
@@ -14,8 +15,11 @@ import org.rale.pg.server.session.Passfile;
 import org.rale.pg.server.session.Row;
 import org.rale.pg.server.session.SqlSession;
 import org.rale.postgres.Address;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.KnownServer;
 import org.rale.postgres.OtherSite;
 import org.rale.postgres.Pairing;
+import org.rale.postgres.Problem;
 
 /**
  * Keeps the role {@link Pairing#LOGIN} and watches its sessions, during one run of PostgreSQL. Only
@@ -46,6 +50,7 @@ public final class SiteRole {
   private final Host host;
   private final SitePassword password;
   private final Consumer<Map<String, Address>> callers;
+  private final RemoteSenders senders = new RemoteSenders();
   private final Interval sessionsInterval = new Interval(250);
   private final Interval roleInterval = new Interval(5000);
 
@@ -68,15 +73,28 @@ public final class SiteRole {
     return !mark.equals(SiteMark.NONE) && !removed && sessionsInterval.due();
   }
 
-  public void maintain(SqlSession session, boolean primary) throws SQLException {
+  /** Returns what needs attention; null if nothing does. */
+  public @Nullable Problem warning() {
+    return senders.warning();
+  }
+
+  public void maintain(SqlSession session, boolean primary, ClusterState cluster)
+      throws SQLException {
     long current = session.row("select to_regrole('" + Pairing.LOGIN + "')::oid").number();
     oid = current == 0 ? oid : current;
     if (!host.remote().own().isPaired()) {
       close();
+      senders.forget();
       remove(session, primary, current != 0);
       return;
     }
     listCallers(session);
+    List<String> standbys =
+        cluster.servers().stream()
+            .map(KnownServer::name)
+            .filter(name -> primary && !name.equals(host.settings().node()))
+            .toList();
+    senders.makeRoom(session, oid, standbys);
     Optional<String> wanted = password.verifier(host.remote().own().pairing().salt());
     if (primary && wanted.isPresent() && (roleInterval.due() || !verifier.equals(wanted.get()))) {
       verifier = wanted.get();

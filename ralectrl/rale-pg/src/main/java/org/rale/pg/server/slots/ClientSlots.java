@@ -160,10 +160,17 @@ public final class ClientSlots {
     }
     // The servers, the archive, a clone and the logical slots yet to be synchronized come first.
     long reserved =
-        own.size() + 1L + originals.failoverSlots().stream().filter(name -> !has(name)).count();
+        own.stream().filter(name -> !SlotPlan.isRemote(name)).count()
+            + 1
+            + unsynchronized(originals);
     long room = local.capacity() - (configured.enabled() ? reserved : 0);
     steps.addAll(SlotPlan.planForCopies(local, copies, missing, originals, room, limits));
     return steps;
+  }
+
+  /** Returns how many of the primary's failover slots this standby has yet to get. */
+  long unsynchronized(Inventory originals) {
+    return originals.failoverSlots().stream().filter(name -> !has(name)).count();
   }
 
   /** Returns what needs attention, by topic. */
@@ -264,6 +271,11 @@ public final class ClientSlots {
             Disk.list(host.data().file("pg_replslot")).stream().map(Disk::name).toList());
     names.remove(SlotPlan.ARCHIVE);
     cluster.servers().forEach(server -> names.remove(SlotPlan.slotName(server.name())));
+    cluster
+        .otherSite()
+        .servers()
+        .keySet()
+        .forEach(node -> names.remove(SlotPlan.remoteSlotName(node)));
     return names;
   }
 }

@@ -25,6 +25,9 @@ final class SlotPlan {
   /** Retains the WAL that is not archived yet. {@link #slotName} gives no server this name. */
   static final String ARCHIVE = PREFIX + "wal_archive";
 
+  /** Ends the name of the slot for a server of the other site, and no {@link #slotName}. */
+  private static final String REMOTE = "_site";
+
   /** Creating or dropping a slot syncs the disk, so further copies are left to the next poll. */
   static final int MAX_SYNCED_STEPS = 16;
 
@@ -38,12 +41,12 @@ final class SlotPlan {
   record Slot(String name, long restart, boolean active, boolean holdsRows) {}
 
   /**
-   * Another server of the cluster.
+   * Another server, of either site.
    *
    * @param member its report; null if its agent does not run
    * @param absentMs for how long it has neither been {@link #isPresent} nor used its slot
    */
-  record Peer(String slot, @Nullable Member member, long absentMs) {}
+  record Peer(String slot, @Nullable PeerReport member, long absentMs) {}
 
   /**
    * The local server. Positions and sizes are in bytes.
@@ -108,8 +111,20 @@ final class SlotPlan {
     return PREFIX + plain + (plain.contains("_") ? "_" + Long.toHexString(hyphens) : "");
   }
 
+  /** Returns the name of the slot for a server of the other site, which has at most 61 bytes. */
+  static String remoteSlotName(String node) {
+    return slotName(node) + REMOTE;
+  }
+
+  /** Returns whether one of rale-pg's slots is for a server of the other site. */
+  static boolean isRemote(String slot) {
+    return slot.startsWith(PREFIX)
+        && slot.indexOf('_', PREFIX.length()) > 0
+        && slot.endsWith(REMOTE);
+  }
+
   /** Returns whether a server runs, or is on its way back. */
-  static boolean isPresent(@Nullable Member member) {
+  static boolean isPresent(@Nullable PeerReport member) {
     return member != null
         && switch (member.state()) {
           case DEAD, FOREIGN, HUNG, UNKNOWN -> false;
@@ -119,20 +134,31 @@ final class SlotPlan {
 
   /** Returns the steps, in the order in which they must be taken. */
   static List<Step> plan(Local local, List<Slot> slots, List<Peer> peers, SlotLimits limits) {
+    return plan(local, slots, peers, limits, 0);
+  }
+
+  /**
+   * Like {@link #plan(Local, List, List, SlotLimits)}. The slots for the other site give way even
+   * while they are in use.
+   *
+   * @param reserved the number of further slots that take precedence, whether they exist or not
+   */
+  static List<Step> plan(
+      Local local, List<Slot> slots, List<Peer> peers, SlotLimits limits, long reserved) {
     Map<String, Peer> bySlot = new HashMap<>();
     peers.forEach(peer -> bySlot.put(peer.slot(), peer));
     List<Step> steps = new ArrayList<>();
     Set<String> kept = new HashSet<>();
     long released = 0;
     // One slot stays free, because pg_basebackup needs it.
-    long room = local.capacity() - 1;
+    long room = local.capacity() - 1 - reserved;
     List<Slot> activeFirst = new ArrayList<>(slots);
     activeFirst.sort(Comparator.comparing(slot -> !slot.active()));
     for (Slot slot : activeFirst) {
       Peer peer = bySlot.get(slot.name());
       long needed = peer == null || slot.active() ? 0 : needed(local, peer.member());
       String reason = reasonToDrop(local, slot, Math.max(slot.restart(), needed), peer, limits);
-      if (reason.isEmpty() && !slot.active() && kept.size() >= room) {
+      if (reason.isEmpty() && (!slot.active() || isRemote(slot.name())) && kept.size() >= room) {
         reason = "max_replication_slots is reached";
       }
       if (!reason.isEmpty()) {
@@ -319,9 +345,9 @@ final class SlotPlan {
   }
 
   /** Returns where the WAL begins that a server may still ask for; 0 if that is not known. */
-  private static long needed(Local local, @Nullable Member member) {
+  private static long needed(Local local, @Nullable PeerReport member) {
     // On another timeline, the position may lie beyond the fork.
-    if (member == null || member.timeline() != local.end().timeline()) {
+    if (member == null || member.position().timeline() != local.end().timeline()) {
       return 0;
     }
     if (member.state() == Member.State.REPLICA) {
@@ -331,8 +357,8 @@ final class SlotPlan {
     return member.acceptsWrites() && !local.primary() ? local.redo() : 0;
   }
 
-  private static boolean streamsPast(@Nullable Member member, Slot slot) {
-    return member != null && member.streaming() && member.lsn() > slot.restart();
+  private static boolean streamsPast(@Nullable PeerReport member, Slot slot) {
+    return member != null && member.streaming() && member.position().lsn() > slot.restart();
   }
 
   /** Returns an empty text if the slot stays. */
@@ -376,7 +402,7 @@ final class SlotPlan {
 
   /** A standby that is far behind would move its new slot back, and lose it again at once. */
   private static boolean needsSlot(Local local, Peer peer, SlotLimits limits) {
-    Member member = peer.member();
+    PeerReport member = peer.member();
     if (member == null || member.state() != Member.State.REPLICA) {
       return isPresent(member);
     }

@@ -20,7 +20,6 @@ import org.rale.pg.server.session.SqlSession;
 import org.rale.postgres.Address;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
-import org.rale.postgres.Member;
 
 /**
  * Sets PostgreSQL's settings that concern slots, except those that the user has set. Only the poll
@@ -102,7 +101,7 @@ public final class SlotSettings {
       inFiles = named ? Set.of(SLOT_NAME) : Set.of();
       loadedAt = "";
     }
-    conf.manage(Map.of(SLOT_NAME, slotAt(memberAt(next, cluster)), AWAITED, ""));
+    conf.manage(Map.of(SLOT_NAME, slotAt(next, cluster), AWAITED, ""));
   }
 
   /**
@@ -113,7 +112,7 @@ public final class SlotSettings {
       throws IOException {
     long now = Uptime.now();
     source = server.vitals().source();
-    Member primary = memberAt(source, cluster);
+    PeerReport primary = PeerReport.at(host, source, cluster);
     boolean streaming = server instanceof Server.Standby standby && standby.streaming();
     boolean serves = primary != null && primary.acceptsWrites();
     if (streaming || !serves || movedAt == 0 || server.vitals().activity() != activity) {
@@ -151,7 +150,7 @@ public final class SlotSettings {
       avoidedUntil = now + 2 * host.settings().policy().ttlMs();
       host.log().info("no WAL arrives through the replication slot: trying without it");
     }
-    boolean changed = conf.manage(Map.of(SLOT_NAME, slotAt(primary)));
+    boolean changed = conf.manage(Map.of(SLOT_NAME, slotAt(source, cluster)));
     movedAt = changed ? now : movedAt;
     return changed;
   }
@@ -205,28 +204,28 @@ public final class SlotSettings {
 
   /** Returns whether a primary has yet to report this server's slot. Any thread may call it. */
   public static boolean isSlotPending(Host host, Address source, ClusterState cluster) {
-    Member primary = memberAt(source, cluster);
+    PeerReport primary = PeerReport.at(host, source, cluster);
     return host.settings().slots().enabled()
         && primary != null
         && primary.acceptsWrites()
-        && !primary.slots().names().contains(SlotPlan.slotName(host.settings().node()));
+        && !primary.slots().contains(nameAt(host, source));
   }
 
   /** Returns the slot to use on a server; empty for none. */
-  private String slotAt(@Nullable Member member) {
-    String name = SlotPlan.slotName(host.settings().node());
-    boolean offered = member != null && member.slots().names().contains(name);
+  private String slotAt(@Nullable Address server, ClusterState cluster) {
+    PeerReport report = PeerReport.at(host, server, cluster);
+    if (server == null || report == null) {
+      return "";
+    }
+    String name = nameAt(host, server);
+    boolean offered = report.slots().contains(name);
     return offered && !avoided && host.settings().slots().enabled() && !isUsers(SLOT_NAME)
         ? name
         : "";
   }
 
-  private static @Nullable Member memberAt(@Nullable Address address, ClusterState cluster) {
-    for (Member member : cluster.members()) {
-      if (address != null && address.equals(member.address())) {
-        return member;
-      }
-    }
-    return null;
+  private static String nameAt(Host host, Address server) {
+    String node = host.settings().node();
+    return host.remote().has(server) ? SlotPlan.remoteSlotName(node) : SlotPlan.slotName(node);
   }
 }

@@ -11,6 +11,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.config.SlotLimits;
@@ -32,14 +35,16 @@ import org.rale.postgres.Key;
 import org.rale.postgres.KnownServer;
 import org.rale.postgres.LsnRanges;
 import org.rale.postgres.Member;
+import org.rale.postgres.Pairing;
 import org.rale.postgres.Position;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Quorum;
 
 /**
- * Keeps a physical slot for each other server and one for the archive, as {@link SlotPlan} decides,
- * and lets the slots of other clients follow a failover. Only the poll thread uses it.
+ * Keeps a physical slot for each other server of both sites and one for the archive, as {@link
+ * SlotPlan} decides, and lets the slots of other clients follow a failover. Only the poll thread
+ * uses it.
  */
 public final class Slots {
   private static final long EVICTION_WARNING_MS = 30_000;
@@ -54,7 +59,7 @@ public final class Slots {
   private final SlotSettings settings;
   private final LostSlots lost;
   private final Interval interval = new Interval(2000);
-  private Map<String, Long> absentSince = Map.of();
+  private final Map<String, Long> absentSince = new HashMap<>();
   private final Map<String, Long> firstSeen = new HashMap<>();
   private List<Object> circumstances = List.of();
   private Set<String> own = Set.of();
@@ -205,6 +210,10 @@ public final class Slots {
     now.addAll(List.of(report.server() instanceof Server.Primary, cluster.servers().size()));
     cluster.members().forEach(each -> now.addAll(List.of(each.state(), each.slots())));
     now.add(cluster.has(Key.ARCHIVE_BACKLOG));
+    for (String node : host.remote().mark().other().servers().keySet()) {
+      PeerReport remote = PeerReport.ofRemote(host, node, report.data().system());
+      now.addAll(List.of(node, remote == null ? Member.State.UNKNOWN : remote.state()));
+    }
     now.addAll(List.of(awaited(report, cluster), originals(report, cluster).physicalSlots()));
     boolean changed = !now.equals(circumstances);
     circumstances = now;
@@ -227,7 +236,9 @@ public final class Slots {
     List<SlotRow> rows = SlotRow.list(session, host.version());
     Map<String, String> nodes = otherServers(cluster);
     ArchiveBacklog backlog = host.settings().slots().enabled() ? ArchiveBacklog.of(cluster) : null;
+    Map<String, String> remoteNodes = remoteServers();
     Set<String> wanted = new TreeSet<>(nodes.keySet());
+    wanted.addAll(remoteNodes.keySet());
     if (backlog != null) {
       wanted.add(SlotPlan.ARCHIVE);
     }
@@ -271,12 +282,29 @@ public final class Slots {
         slots.stream().filter(slot -> slot.name().equals(SlotPlan.ARCHIVE)).findAny().orElse(null);
     slots.remove(forArchive);
     LsnRanges retained = backlog == null ? LsnRanges.NONE : backlog.retained();
+    absentSince.keySet().retainAll(wanted);
+    Map<Boolean, List<SlotPlan.Slot>> byRemote =
+        slots.stream().collect(Collectors.partitioningBy(slot -> SlotPlan.isRemote(slot.name())));
+    long reserved =
+        nodes.size()
+            + (retained.isEmpty() ? 0 : 1)
+            + (primary ? 0 : copied.size() + clients.unsynchronized(originals));
+    List<SlotPlan.Peer> remotePeers =
+        peers(remoteNodes, slots, node -> PeerReport.ofRemote(host, node, report.data().system()));
+    // The other site's slots and the copies come first, because they may make room for the others.
+    steps.addAll(
+        SlotPlan.plan(
+            local, byRemote.getOrDefault(true, List.of()), remotePeers, limits(facts), reserved));
     if (!primary) {
-      // These come first, because they may make room for the others.
       steps.addAll(clients.plan(local, copied, missing, recent(rows), originals, limits(facts)));
     }
     steps.addAll(SlotPlan.planForArchive(local, forArchive, retained, nodes.size()));
-    steps.addAll(SlotPlan.plan(local, slots, peers(nodes, slots, cluster), limits(facts)));
+    steps.addAll(
+        SlotPlan.plan(
+            local,
+            byRemote.getOrDefault(false, List.of()),
+            peers(nodes, slots, node -> PeerReport.of(cluster.member(node))),
+            limits(facts)));
     long held =
         forArchive == null || forArchive.restart() == 0
             ? 0
@@ -302,8 +330,10 @@ public final class Slots {
     }
 
     List<String> usable = new ArrayList<>();
+    Map<String, String> receivers = new HashMap<>(nodes);
+    remoteNodes.forEach((slot, node) -> receivers.put(slot, Pairing.receiverName(node)));
     for (SlotRow row : rows) {
-      String node = nodes.get(row.name());
+      String node = receivers.get(row.name());
       if (node == null) {
         continue;
       }
@@ -364,13 +394,24 @@ public final class Slots {
 
   /** Returns the names of the other servers, by the names of their slots. */
   private Map<String, String> otherServers(ClusterState cluster) {
+    return bySlot(
+        cluster.servers().stream()
+            .map(KnownServer::name)
+            .filter(name -> !name.equals(host.settings().node())),
+        SlotPlan::slotName);
+  }
+
+  /** Like {@link #otherServers}, for the other site. */
+  private Map<String, String> remoteServers() {
+    return bySlot(
+        host.remote().mark().other().servers().keySet().stream(), SlotPlan::remoteSlotName);
+  }
+
+  private static Map<String, String> bySlot(Stream<String> names, UnaryOperator<String> slotName) {
     Map<String, String> nodes = new TreeMap<>();
-    for (KnownServer server : cluster.servers()) {
-      String name = server.name();
-      if (name.matches("[a-z0-9_-]{1,40}") && !name.equals(host.settings().node())) {
-        nodes.put(SlotPlan.slotName(name), name);
-      }
-    }
+    names
+        .filter(name -> name.matches("[a-z0-9_-]{1,40}"))
+        .forEach(name -> nodes.put(slotName.apply(name), name));
     return nodes;
   }
 
@@ -397,20 +438,22 @@ public final class Slots {
   }
 
   private List<SlotPlan.Peer> peers(
-      Map<String, String> nodes, List<SlotPlan.Slot> slots, ClusterState cluster) {
+      Map<String, String> nodes,
+      List<SlotPlan.Slot> slots,
+      Function<String, @Nullable PeerReport> reports) {
     long now = Uptime.now();
-    Map<String, Long> absent = new HashMap<>();
     List<SlotPlan.Peer> peers = new ArrayList<>();
     nodes.forEach(
         (slot, node) -> {
-          Member member = cluster.member(node);
-          if (!SlotPlan.isPresent(member)
-              && slots.stream().noneMatch(each -> each.active() && each.name().equals(slot))) {
-            absent.put(slot, absentSince.getOrDefault(slot, now));
+          PeerReport member = reports.apply(node);
+          if (SlotPlan.isPresent(member)
+              || slots.stream().anyMatch(each -> each.active() && each.name().equals(slot))) {
+            absentSince.remove(slot);
+          } else {
+            absentSince.putIfAbsent(slot, now);
           }
-          peers.add(new SlotPlan.Peer(slot, member, now - absent.getOrDefault(slot, now)));
+          peers.add(new SlotPlan.Peer(slot, member, now - absentSince.getOrDefault(slot, now)));
         });
-    absentSince = absent;
     return peers;
   }
 

@@ -33,7 +33,7 @@ class SlotPlanTest {
   private static Peer peer(String state, long timeline, long lsn) {
     String report = "state=%s tl=%s lsn=%s".formatted(state, timeline, lsn);
     Map<String, Entry> entries = Map.of("node/a", new Entry(1, report));
-    return new Peer("a", new ClusterState(entries, null).member("a"), 0);
+    return new Peer("a", PeerReport.of(new ClusterState(entries, null).member("a")), 0);
   }
 
   private static Slot idle(long restart) {
@@ -61,6 +61,32 @@ class SlotPlanTest {
         .doesNotHaveDuplicates()
         .allMatch(name -> name.matches("[a-z0-9_]{1,63}"));
     assertThat(SlotPlan.slotName("pg2")).isEqualTo("rale_pg2");
+  }
+
+  @Test
+  void slotsForTheOtherSiteHaveNamesOfTheirOwn() {
+    List<String> nodes = List.of("pg1", "site", "pg1_site", "pg1-site", "a" + "-".repeat(39));
+    List<String> local = nodes.stream().map(SlotPlan::slotName).toList();
+
+    assertThat(local).noneMatch(SlotPlan::isRemote);
+    assertThat(SlotPlan.isRemote(SlotPlan.ARCHIVE)).isFalse();
+    assertThat(nodes.stream().map(SlotPlan::remoteSlotName))
+        .doesNotHaveDuplicates()
+        .allMatch(name -> SlotPlan.isRemote(name) && name.matches("[a-z0-9_]{1,63}"));
+  }
+
+  @Test
+  void slotForTheOtherSiteGivesWayEvenWhileItIsInUse() {
+    String name = SlotPlan.remoteSlotName("a");
+    List<Slot> used = List.of(new Slot(name, 4900, true, false));
+    List<Peer> peers = List.of(new Peer(name, peer("replica", 2, 4900).member(), 0));
+
+    assertThat(SlotPlan.plan(PRIMARY, used, peers, LIMITS, 8)).isEmpty();
+    assertOnlyDropped(SlotPlan.plan(PRIMARY, used, peers, LIMITS, 9).subList(0, 1), "max_repl");
+    assertThat(SlotPlan.plan(PRIMARY, List.of(), peers, LIMITS, 8))
+        .containsExactly(new Create(name));
+    assertThat(SlotPlan.plan(PRIMARY, List.of(), peers, LIMITS, 9))
+        .containsExactly(new NoRoom(name));
   }
 
   @Test
