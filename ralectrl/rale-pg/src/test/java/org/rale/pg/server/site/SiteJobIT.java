@@ -1,0 +1,338 @@
+package org.rale.pg.server.site;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.rale.pg.host.DataDirectory;
+import org.rale.pg.host.Disk;
+import org.rale.pg.host.Runner;
+import org.rale.pg.managers.ServerConfiguration;
+import org.rale.pg.rules.Command;
+import org.rale.pg.rules.Report;
+import org.rale.pg.rules.Server;
+import org.rale.pg.rules.SiteMark;
+import org.rale.pg.rules.SiteReply;
+import org.rale.pg.rules.SiteReport;
+import org.rale.pg.server.Installation;
+import org.rale.pg.server.JobTests;
+import org.rale.pg.server.Layout;
+import org.rale.pg.server.TestCluster;
+import org.rale.pg.server.TestServer;
+import org.rale.pg.server.session.Source;
+import org.rale.postgres.Address;
+import org.rale.postgres.Member;
+import org.rale.postgres.OtherSite;
+import org.rale.postgres.Pairing;
+import org.rale.postgres.ProblemCode;
+import org.rale.postgres.Site;
+import org.rale.postgres.SiteState;
+
+/** The link, the login, the copies and the slots between two sites. */
+@JobTests
+final class SiteJobIT {
+  private static final Pairing FIRST = new Pairing("p1", true, 1, "salt1");
+  private static final SiteState WRITING = new SiteState(SiteState.Role.WRITING, 1);
+  private static final SiteState FOLLOWING = new SiteState(SiteState.Role.FOLLOWING, 2);
+  private static final String HAS_ROLE = "select 1 from pg_roles where rolname = 'rale_site'";
+
+  @Test
+  void linkAnswersOnlyWithTheRightPasswordSiteAndReport(TestCluster cluster) throws Exception {
+    TestServer server = pairedPrimary(cluster, "log_statement = all");
+    server.sql(
+        "alter database postgres set idle_session_timeout = 1;"
+            + "alter database postgres set statement_timeout = 1;"
+            + "alter database postgres set search_path = ''");
+    String password = passwordOf(server).text();
+    Address distant = new Address("a".repeat(70) + ".example", 5432);
+    try (SiteLink link = new SiteLink(server.address(), password, FIRST, "pg1", distant)) {
+      publish(server, server.host().remote().mark());
+      SiteReply.Answer answer = awaitAnswer(server, link);
+      assertThat(answer.isPrimary()).isTrue();
+      assertThat(answer.lsn()).isGreaterThanOrEqualTo(answer.report().wal().end().lsn());
+      server.await(
+          "it knows its caller",
+          () -> server.host().remote().callers().equals(Map.of("pg1", distant)));
+
+      assertThat(silenceOf(server, "wrong", FIRST).rejected()).isTrue();
+      assertThat(silenceOf(server, password, FIRST.opposite()).reason()).contains("first site");
+      assertThat(silenceOf(server, password, new Pairing("p2", true, 1, "salt1")).reason())
+          .contains("another pairing");
+      Path file = server.data().file(DataDirectory.SITE_REPORT);
+      String report = Files.readString(file);
+      for (String field : List.of("node=", "system=")) {
+        Files.writeString(file, report.replace(field, field + "9"));
+        assertThat(silenceOf(server, password, FIRST).reason()).contains("a copy");
+      }
+      Files.writeString(file, report);
+      Files.setLastModifiedTime(file, FileTime.from(Instant.now().minus(Duration.ofHours(1))));
+      assertThat(awaitAnswer(server, link).reportAgeMs()).isBetween(3_600_000L, 3_900_000L);
+      assertThat(Disk.read(server.host().state("postgresql.log")))
+          .doesNotContain(password, "SCRAM-SHA-256$");
+
+      server.stop();
+      server.resume();
+      assertThat(silenceOf(server, password, FIRST).reason()).contains("no report");
+      publish(server, server.host().remote().mark());
+      awaitAnswer(server, link);
+    }
+    server.stop();
+    publish(server, server.host().remote().mark());
+    assertThat(server.data().file(DataDirectory.SITE_REPORT)).doesNotExist();
+  }
+
+  @Test
+  void serverThatDoesNotProveThePasswordIsRefusedByBothDrivers(TestCluster cluster)
+      throws Exception {
+    TestServer server = pairedPrimary(cluster);
+    TestServer asker = follower(cluster.another(), server);
+    Source source = new Source(asker.host(), new Runner(asker.host()), server.address());
+    source.tryLogins();
+
+    Path rules = server.data().file("pg_hba.conf");
+    String proper = Files.readString(rules);
+    for (String method : List.of("trust", "password")) {
+      Files.writeString(rules, proper.replace("all scram-sha-256", "all " + method));
+      server.sql("select pg_reload_conf()");
+      server.await("the driver refuses " + method, () -> isRejected(server));
+      assertThatThrownBy(source::tryLogins)
+          .hasMessageMatching("(?s).*(channel binding|requirement).*");
+    }
+  }
+
+  @Test
+  void silentServerIsGivenUpInTime() throws IOException {
+    try (ServerSocket mute = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+        SiteLink link = new SiteLink(new Address("127.0.0.1", mute.getLocalPort()), "x", FIRST)) {
+      long began = System.nanoTime();
+      assertThat(((SiteReply.Silence) link.ask()).rejected()).isFalse();
+      assertThat(Duration.ofNanos(System.nanoTime() - began))
+          .isLessThan(Duration.ofMillis(2 * SiteReply.TIMEOUT_MS));
+    }
+  }
+
+  @Test
+  void remoteServerFollowsThroughItsOwnSlotButAcknowledgesNothing(TestCluster cluster)
+      throws Exception {
+    TestServer primary = pairedPrimary(cluster);
+    TestServer local = cluster.standbyOf(primary);
+    TestCluster second = cluster.another();
+    second.add(Installation.CURRENT);
+    TestServer remote = follower(second, primary);
+    assertThat(remote.name()).isEqualTo(local.name());
+    remote.complete(remote.cloneOf(primary, /* keep= */ false));
+    String slot = "rale_pg2_site";
+    remote.await(
+        "the primary offers a slot",
+        () -> {
+          publish(primary, writing(Map.of(remote.name(), remote.address())));
+          remote.sites().ask(primary.address());
+          return remote.host().remote().answerOf(primary.address()).stream()
+              .anyMatch(answer -> answer.report().slots().contains(slot));
+        });
+    remote.follow(primary);
+    assertThat(((Server.Standby) remote.poll().server()).vitals().source())
+        .isEqualTo(primary.address());
+
+    local.stop();
+    primary.poll(new Command.SetSyncNames(local.name()));
+    assertThat(
+            primary.sql(
+                "select concat_ws(' ', application_name, sync_state, slot_name)"
+                    + " from pg_stat_replication join pg_replication_slots on pid = active_pid"))
+        .containsExactly("site.pg2 async " + slot);
+    assertThat(((Server.Primary) primary.poll().server()).senders()).isEmpty();
+
+    Site ended = writing(Map.of()).site().become(SiteState.Role.UNPAIRED, FOLLOWING);
+    primary.sites().publish(new SiteMark(ended, OtherSite.NONE), null);
+    primary.awaitBackground(
+        "nothing is left of the pairing",
+        () ->
+            primary.sql(HAS_ROLE).isEmpty()
+                && primary.sql("select 1 from pg_stat_replication").isEmpty()
+                && !primary.sql("select slot_name from pg_replication_slots").contains(slot)
+                && !Files.readString(primary.data().file("pg_hba.conf")).contains(Pairing.LOGIN));
+    assertThat(directoryOf(primary).passfile()).doesNotExist();
+  }
+
+  @Test
+  void otherSiteGivesUpAWalSenderThatALocalStandbyNeeds(TestCluster cluster) throws Exception {
+    TestServer primary = pairedPrimary(cluster, "max_wal_senders = 3");
+    TestServer remote = follower(cluster.another(), primary);
+    remote.complete(remote.cloneOf(primary, /* keep= */ false));
+    remote.follow(primary);
+    cluster.add(Installation.CURRENT);
+    cluster.add(Installation.CURRENT);
+
+    primary.await(
+        "it makes room", () -> primary.warnings().contains(ProblemCode.SLOT_LIMIT_REACHED));
+  }
+
+  @Test
+  void cloneAndRewindInheritNothingThatNamesTheOtherSitesArchive(TestCluster cluster)
+      throws Exception {
+    TestServer primary =
+        pairedPrimary(
+            cluster,
+            "# BEGIN rale-pg config, version 7 of 1: edits here are overwritten.",
+            "archive_mode = on",
+            "archive_command = 'true first-site'",
+            "work_mem = 5MB",
+            "# END rale-pg config",
+            "include_if_exists 'more.conf'");
+    Files.writeString(primary.data().file("more.conf"), "ARCHIVE_CLEANUP_COMMAND 'first-site'\n");
+    primary.data().autoConf().set("restore_command", "false first-site");
+    primary.data().autoConf().manage(Map.of("max_slot_wal_keep_size", "77MB"));
+    primary.insert("shared");
+    TestCluster second = cluster.another();
+    TestServer remote =
+        follower(second, primary, "clone_command = false", "replication_user = west");
+
+    remote.complete(remote.cloneOf(primary, /* keep= */ false));
+    assertOwnSettings(remote);
+    assertThat(remote.data().file("pg_hba.conf"))
+        .content()
+        .containsPattern("host +replication +west")
+        .contains("local all all trust");
+    remote.follow(primary);
+    assertThat(remote.data().file(DataDirectory.SITE_REPORT)).doesNotExist();
+
+    remote.poll(new Command.Detach());
+    primary.stop();
+    primary.poll(new Command.Start(null, ""));
+    primary.await("it is a standby", () -> primary.poll().server() instanceof Server.Standby);
+    remote.promoteWithoutCheckpoint(2);
+    remote.insert("lost");
+    remote.stop();
+    primary.promote(3);
+    primary.insert("new");
+
+    remote.complete(remote.rewindTo(primary));
+    assertOwnSettings(remote);
+    remote.follow(primary);
+    assertThat(remote.rows()).containsExactly("shared", "new");
+  }
+
+  private static void assertOwnSettings(TestServer server) {
+    Map<String, String> settings = ServerConfiguration.ofData(server.data().path()).settings();
+    assertThat(settings)
+        .containsEntry("work_mem", "5MB")
+        .doesNotContainKey("archive_mode")
+        .doesNotContainValue("77MB");
+    assertThat(settings.values()).noneMatch(value -> value.contains("first-site"));
+    assertThat(server.data().file("postgresql.conf")).content().doesNotContain("rale-pg config");
+  }
+
+  /** Returns the primary of the first site, once it admits the other. */
+  private static TestServer pairedPrimary(TestCluster cluster, String... settings)
+      throws Exception {
+    TestServer server = cluster.primary(Layout.PLAIN, settings);
+    Path tls = certificates(cluster, server);
+    server.configure(
+        "ssl = on",
+        "ssl_cert_file = '%s/pg.crt'".formatted(tls),
+        "ssl_key_file = '%s/pg.key'".formatted(tls));
+    publish(server, writing(Map.of()));
+    try (SiteLink link = new SiteLink(server.address(), passwordOf(server).text(), FIRST)) {
+      awaitAnswer(server, link);
+    }
+    return server;
+  }
+
+  private static Path certificates(TestCluster cluster, TestServer server) throws IOException {
+    Path directory = cluster.shared("tls").resolve("ca");
+    String script = Path.of("../../scripts/certificates").toAbsolutePath().toString();
+    Runner.Output made =
+        new Runner(server.host()).run(60, script, "new", directory.toString(), "pg=127.0.0.1");
+    assertThat(made.succeeded()).as(made.error()).isTrue();
+    return directory;
+  }
+
+  /** Adds a server without data to the second site, as {@code rale-pg setup --follow} does. */
+  private static TestServer follower(TestCluster site, TestServer primary, String... settings)
+      throws Exception {
+    TestServer server = site.add(Installation.CURRENT, settings);
+    directoryOf(server).writePassword(passwordOf(primary));
+    server
+        .sites()
+        .publish(
+            new SiteMark(
+                new Site(FOLLOWING, 1, FIRST.opposite(), null, 0),
+                new OtherSite(WRITING, Map.of(primary.name(), primary.address()))),
+            null);
+    return server;
+  }
+
+  private static SiteMark writing(Map<String, Address> others) {
+    return new SiteMark(new Site(WRITING, 1, FIRST, null, 0), new OtherSite(FOLLOWING, others));
+  }
+
+  /** Publishes what the rules would for the primary of the first site. */
+  private static void publish(TestServer server, SiteMark mark) {
+    Report seen = server.poll();
+    server
+        .sites()
+        .publish(
+            mark,
+            new SiteReport(
+                FIRST.id(),
+                true,
+                WRITING,
+                Map.of(server.name(), server.address()),
+                server.name(),
+                Member.State.PRIMARY,
+                seen.data().system(),
+                seen.data().wal(),
+                false,
+                false,
+                true,
+                1,
+                0,
+                0,
+                seen.notes().slots().names()));
+  }
+
+  private static SiteDirectory directoryOf(TestServer server) {
+    return new SiteDirectory(server.data().path());
+  }
+
+  private static SiteDirectory.Password passwordOf(TestServer server) {
+    return directoryOf(server).readPassword().orElseThrow();
+  }
+
+  private static SiteReply.Answer awaitAnswer(TestServer server, SiteLink link) {
+    SiteReply[] last = new SiteReply[1];
+    server.awaitBackground("it answers", () -> (last[0] = link.ask()) instanceof SiteReply.Answer);
+    return (SiteReply.Answer) last[0];
+  }
+
+  private static boolean isRejected(TestServer server) {
+    try (SiteLink link = new SiteLink(server.address(), passwordOf(server).text(), FIRST)) {
+      return link.ask() instanceof SiteReply.Silence silence && silence.rejected();
+    }
+  }
+
+  /** Asks until the reason is another than a busy machine. */
+  private static SiteReply.Silence silenceOf(TestServer server, String password, Pairing pairing) {
+    SiteReply[] last = new SiteReply[1];
+    try (SiteLink link = new SiteLink(server.address(), password, pairing)) {
+      server.await(
+          "it replies in time",
+          () ->
+              !((last[0] = link.ask()) instanceof SiteReply.Silence silence
+                  && silence.reason().startsWith("no answer")));
+    }
+    assertThat(last[0]).isInstanceOf(SiteReply.Silence.class);
+    return (SiteReply.Silence) last[0];
+  }
+}
