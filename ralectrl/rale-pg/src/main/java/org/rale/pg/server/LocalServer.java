@@ -87,6 +87,7 @@ public final class LocalServer implements AutoCloseable {
     this.inputs = inputs;
     this.locks = locks;
     this.instance = locks.acquire();
+    host.remote().setMark(new SiteDirectory(host.settings().dataDirectory()).readMark());
     this.hooks = new RoleHooks(host);
     hooks.publish();
     this.guard = new Guard(host, scripts.resolve("guard"), hooks, background, this::serverChanged);
@@ -168,7 +169,6 @@ public final class LocalServer implements AutoCloseable {
                 + " /run");
       }
       MovedDirectory.adoptMarks(host);
-      host.remote().setMark(new SiteDirectory(settings.dataDirectory()).readMark());
       locks = new DirectoryLocks(host);
       return new LocalServer(host, locks, scripts.toAbsolutePath(), inputs);
     } catch (IOException e) {

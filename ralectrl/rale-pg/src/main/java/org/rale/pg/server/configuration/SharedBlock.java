@@ -114,8 +114,7 @@ public final class SharedBlock {
    * can be above the block without changing whom the file admits.
    */
   public static List<String> rulesToShare(String file, String replicationUser) {
-    Matcher block = BLOCK.matcher(file);
-    int above = rules(block.find() ? file.substring(0, block.start()) : file).size();
+    int above = rules(above(file)).size();
     List<AccessRule> all = AccessRule.in(file);
     List<AccessRule> shared = new ArrayList<>();
     for (int index = 0; index < all.size(); index++) {
@@ -135,6 +134,12 @@ public final class SharedBlock {
   public static boolean restrictsReplication(SharedConfiguration shared, String replicationUser) {
     return AccessRule.of(rulesToShare(String.join("\n", shared.rules()), replicationUser)).stream()
         .anyMatch(rule -> rule.isForReplication(replicationUser));
+  }
+
+  /** Returns the text before the block, or the whole file if it has none. */
+  static String above(String file) {
+    Matcher block = BLOCK.matcher(file);
+    return block.find() ? file.substring(0, block.start()) : file;
   }
 
   public static boolean isIn(String file) {

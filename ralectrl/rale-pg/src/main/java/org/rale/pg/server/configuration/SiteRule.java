@@ -25,7 +25,9 @@ public final class SiteRule {
   /** Returns a pg_hba.conf with the rule, or without it. */
   public static String in(String file, boolean paired) {
     if (!paired) {
-      return LINE.matcher(file).replaceAll("");
+      // The agent would put a shared rule back at once.
+      String above = SharedBlock.above(file);
+      return LINE.matcher(above).replaceAll("") + file.substring(above.length());
     }
     return AccessRule.in(file).stream().anyMatch(AccessRule::isForOtherSite)
         ? file

@@ -52,6 +52,7 @@ public final class SiteRole {
   private final Consumer<Map<String, Address>> callers;
   private final RemoteSenders senders = new RemoteSenders();
   private final Interval sessionsInterval = new Interval(250);
+  private final Interval removalInterval = new Interval(2000);
   private final Interval roleInterval = new Interval(5000);
 
   /** The sessions of a dropped role have nothing but its OID. */
@@ -69,8 +70,11 @@ public final class SiteRole {
   /** Returns whether to call {@link #maintain}. */
   public boolean isDue() {
     SiteMark mark = host.remote().mark();
-    removed &= !mark.site().isPaired();
-    return !mark.equals(SiteMark.NONE) && !removed && sessionsInterval.due();
+    if (mark.site().isPaired()) {
+      removed = false;
+      return sessionsInterval.due();
+    }
+    return !mark.equals(SiteMark.NONE) && !removed && removalInterval.due();
   }
 
   /** Returns what needs attention; null if nothing does. */
@@ -94,7 +98,9 @@ public final class SiteRole {
             .map(KnownServer::name)
             .filter(name -> primary && !name.equals(host.settings().node()))
             .toList();
-    senders.makeRoom(session, oid, standbys);
+    if (oid != 0) {
+      senders.makeRoom(session, oid, standbys);
+    }
     Optional<String> wanted = password.verifier(host.remote().own().pairing().salt());
     if (primary && wanted.isPresent() && (roleInterval.due() || !verifier.equals(wanted.get()))) {
       verifier = wanted.get();
@@ -146,13 +152,17 @@ public final class SiteRole {
                 .formatted(role, attributes, SqlSession.literal(verifier)));
   }
 
+  /** The role is locked out first, since it can't be dropped while another database names it. */
   private void remove(SqlSession session, boolean primary, boolean exists) throws SQLException {
+    verifier = "";
+    if (primary && exists) {
+      session.change("alter role " + Pairing.LOGIN + " nologin");
+    }
+    List<Row> ended = session.change("select pg_terminate_backend(pid) " + SESSIONS + oid);
     if (primary && exists) {
       session.change("drop owned by %1$s; drop role %1$s".formatted(Pairing.LOGIN));
       host.log().info("dropped the role " + Pairing.LOGIN + ", because the pairing has ended");
     }
-    List<Row> ended = session.change("select pg_terminate_backend(pid) " + SESSIONS + oid);
-    verifier = "";
     removed = !exists && ended.isEmpty();
   }
 }
