@@ -179,6 +179,10 @@ final class SiteElection {
     }
     Optional<Member> awaited =
         candidates.stream().filter(member -> isAwaited(seen, member, best)).findFirst();
+    if (awaited.isPresent() && awaited.get().name().equals(seen.node())) {
+      // This server's own report is on its way to the store.
+      return;
+    }
     if (awaited.isPresent()) {
       out.reportQuietly(
           Problem.of(
