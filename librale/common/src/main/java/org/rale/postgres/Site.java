@@ -10,11 +10,20 @@ import org.jspecify.annotations.Nullable;
  * @param required while a promotion chooses the first primary, the WAL that this server must have.
  *     It is {@link Position#ZERO} if the promotion was forced, and null at all other times
  * @param restoredOn the timeline with which the last restore of the database began; 0 if none
+ * @param demotedOn the highest timeline that the site had given out at its last demotion. Its
+ *     servers may lose all traces of that one, and its store may be restored (P-04)
+ * @param followed whether the site has followed a primary of the other one since its last demotion
  */
 public record Site(
-    SiteState state, long serial, Pairing pairing, @Nullable Position required, long restoredOn) {
+    SiteState state,
+    long serial,
+    Pairing pairing,
+    @Nullable Position required,
+    long restoredOn,
+    long demotedOn,
+    boolean followed) {
 
-  public static final Site NONE = new Site(SiteState.NONE, 0, Pairing.NONE, null, 0);
+  public static final Site NONE = new Site(SiteState.NONE, 0, Pairing.NONE, null, 0, 0, false);
 
   /** Reverses {@link #encode}; returns {@link #NONE} for an empty text. */
   public static Site parse(String value) {
@@ -33,7 +42,9 @@ public record Site(
         fields.containsKey("required-tl")
             ? new Position(number(fields, "required-tl"), number(fields, "required-lsn"))
             : null,
-        number(fields, "restored-on"));
+        number(fields, "restored-on"),
+        number(fields, "demoted-on"),
+        "1".equals(fields.get("followed")));
   }
 
   private static long number(Map<String, String> fields, String field) {
@@ -54,6 +65,8 @@ public record Site(
         + (" paired-on=" + pairing.timeline())
         + (" salt=" + pairing.salt())
         + (" restored-on=" + restoredOn)
+        + (" demoted-on=" + demotedOn)
+        + (" followed=" + (followed ? 1 : 0))
         + (required == null
             ? ""
             : " required-tl=" + required.timeline() + " required-lsn=" + required.lsn());
@@ -81,24 +94,42 @@ public record Site(
 
   /** Returns the number for a promotion that follows this timeline (P-04). */
   public long timelineAfter(long highest) {
-    return isPaired() ? pairing.next(highest) : highest + 1;
+    return isPaired() ? pairing.next(Math.max(highest, demotedOn)) : highest + 1;
   }
 
   /** Returns the site in this role, with a number above its own and above the other site's. */
   public Site become(SiteState.Role role, SiteState other) {
     long number = pairing.next(Math.max(state.number(), other.number()));
-    return new Site(new SiteState(role, number), serial + 1, pairing, null, restoredOn);
+    return new Site(
+        new SiteState(role, number), serial + 1, pairing, null, restoredOn, demotedOn, followed);
   }
 
   public Site requiring(@Nullable Position wal) {
-    return new Site(state, serial + 1, pairing, wal, restoredOn);
+    return new Site(state, serial + 1, pairing, wal, restoredOn, demotedOn, followed);
   }
 
   public Site withPairing(Pairing next) {
-    return new Site(state, serial + 1, next, required, restoredOn);
+    return new Site(state, serial + 1, next, required, restoredOn, demotedOn, followed);
   }
 
   public Site withRestoredOn(long timeline) {
-    return new Site(state, serial + 1, pairing, required, timeline);
+    return new Site(state, serial + 1, pairing, required, timeline, demotedOn, followed);
+  }
+
+  /** Returns the site after a demotion, at which it had given out timelines up to this one. */
+  public Site demoted(SiteState other, long timeline) {
+    SiteState next = become(SiteState.Role.FOLLOWING, other).state;
+    return new Site(
+        next, serial + 1, pairing, null, restoredOn, Math.max(demotedOn, timeline), false);
+  }
+
+  public Site havingFollowed() {
+    return new Site(state, serial + 1, pairing, required, restoredOn, demotedOn, true);
+  }
+
+  /** Forgets all timelines, because those of another database begin at 1 again. */
+  public Site withOtherDatabase() {
+    Pairing next = new Pairing(pairing.id(), pairing.first(), 0, pairing.salt());
+    return new Site(state, serial + 1, next, required, 0, 0, followed);
   }
 }

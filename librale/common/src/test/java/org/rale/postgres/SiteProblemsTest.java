@@ -258,7 +258,7 @@ class SiteProblemsTest {
 
   @Test
   void promotedSiteIsNotAdvisedToFailOverWhileItChooses() {
-    Site choosing = new Site(writes(4), 2, Pairing.NONE, new Position(2, 9), 0);
+    Site choosing = new Site(writes(4), 2, Pairing.NONE, new Position(2, 9), 0, 0, false);
     ClusterState state =
         following(
             FOLLOWING,

@@ -31,7 +31,8 @@ public final class SiteStates {
       SiteState own, SiteState other, SiteStatus view, String... changes) {
     List<String> keys = new ArrayList<>();
     keys.add("system=7");
-    keys.add("site=" + new Site(own, 1, new Pairing("p", true, 1, "s"), null, 0).encode());
+    keys.add(
+        "site=" + new Site(own, 1, new Pairing("p", true, 1, "s"), null, 0, 0, false).encode());
     keys.add("other-site=" + new OtherSite(other, REMOTE).encode());
     keys.add(report("pg1", view, null));
     keys.add(report("pg2", view, null));

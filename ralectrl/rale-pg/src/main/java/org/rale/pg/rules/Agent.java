@@ -198,9 +198,15 @@ public final class Agent {
             && seen.cluster().quorum().standbys().size() > 1,
         seen.position(),
         replayed,
-        standby == null ? 0 : Math.max(0, sites.primaryPosition(seen).lsn() - replayed),
+        standby == null ? 0 : lagBytes(replayed),
         !seen.report().notes().pendingRestart().isEmpty(),
         seen.data().wal().forks());
+  }
+
+  private long lagBytes(long replayed) {
+    return sites.isLagUnknown(seen)
+        ? Long.MAX_VALUE
+        : Math.max(0, sites.primaryPosition(seen).lsn() - replayed);
   }
 
   /**

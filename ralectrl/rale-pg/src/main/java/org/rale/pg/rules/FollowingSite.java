@@ -147,7 +147,9 @@ final class FollowingSite implements Role {
     } else if (!jobs.isReplacingData() && hasFormerDatabase(seen, report)) {
       keepFormerDatabase(seen, report);
     } else if (!report.system().equals(cluster.system())) {
-      out.write(seen, LockUpdates.followOtherDatabase(cluster, report));
+      takeOtherDatabase(seen, primary);
+    } else if (!cluster.site().followed()) {
+      out.write(seen, Update.NONE.put(Key.SITE, cluster.site().havingFollowed().encode()));
     } else if (report.abandoned() > cluster.get(Key.ABANDONED).number()) {
       // The key makes a server that is ahead keep its data (P-07).
       out.write(
@@ -155,6 +157,16 @@ final class FollowingSite implements Role {
           Update.NONE.ifUnchanged(cluster, Key.ABANDONED).put(Key.ABANDONED, report.abandoned()));
     } else {
       follower.follow(seen, Upstream.atOtherSite(primary));
+    }
+  }
+
+  /** The former database stays the site's until a server has the new one, and could be promoted. */
+  private void takeOtherDatabase(Observation seen, SiteReply.Answer primary) {
+    Upstream source = Upstream.atOtherSite(primary);
+    if (primary.report().system().equals(seen.data().system())) {
+      out.write(seen, LockUpdates.followOtherDatabase(seen.cluster(), primary.report()));
+    } else if (!repair.step(seen, source)) {
+      repair.replace(seen, source, RejoinDecision.forOtherDatabase());
     }
   }
 

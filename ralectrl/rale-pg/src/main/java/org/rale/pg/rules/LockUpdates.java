@@ -154,6 +154,12 @@ public final class LockUpdates {
     for (Key key : OF_DATABASE) {
       update = update.delete(key);
     }
+    if (state.site().isPaired()) {
+      update =
+          update
+              .ifUnchanged(state, Key.SITE)
+              .put(Key.SITE, state.site().withOtherDatabase().encode());
+    }
     for (KnownServer server : state.servers()) {
       if (server.acknowledged().isAfter(Position.ZERO)) {
         update =
@@ -270,11 +276,6 @@ public final class LockUpdates {
             .delete(Key.SUSPECT)
             .delete(Key.SWITCHOVER)
             .putFor(Key.HANDOVER, seen.node(), reservedMs);
-    if (state.site().isPaired()) {
-      // The other site keeps the former database until an administrator asks for this one (P-21).
-      long restoredOn = cutover.kind() == Cutover.Kind.UPGRADE ? 0 : converted.end().timeline();
-      update = update.put(Key.SITE, state.site().withRestoredOn(restoredOn).encode());
-    }
     if (cutover.kind() == Cutover.Kind.UPGRADE) {
       return withDatabase(
           because(update, seen, cutover.cause(), stoppedAt), state, converted.system());
@@ -283,6 +284,10 @@ public final class LockUpdates {
       update = update.put(Key.SYSTEM, converted.system()).delete(Key.ARCHIVED);
     }
     Position end = converted.end();
+    if (state.site().isPaired()) {
+      // The other site keeps the former database until an administrator asks for this one (P-21).
+      update = update.put(Key.SITE, state.site().withRestoredOn(end.timeline()).encode());
+    }
     return because(update, seen, cutover.cause(), stoppedAt)
         .ifUnchanged(state, Key.PRIMARY, Key.LAST)
         .put(Key.SYNC, Quorum.NONE.encode(seen.node(), 0))

@@ -14,6 +14,7 @@ import org.rale.postgres.Member;
 import org.rale.postgres.Position;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
+import org.rale.postgres.Text;
 import org.rale.postgres.Update;
 
 /** Tells the store what the other agents and {@code rale-pg status} need to know of this server. */
@@ -327,6 +328,9 @@ final class Publisher {
    * and grows even if no WAL arrives.
    */
   private long lagSeconds(Observation seen, Server.@Nullable Standby standby) {
+    if (standby != null && sites.isLagUnknown(seen)) {
+      return Text.UNKNOWN;
+    }
     long wanted = sites.primaryPosition(seen).lsn();
     if (standby == null || standby.replayed() >= wanted) {
       behindLsn = 0;

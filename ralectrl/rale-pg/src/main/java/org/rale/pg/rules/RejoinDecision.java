@@ -65,15 +65,16 @@ record RejoinDecision(Verdict verdict, Reason reason, Position fork) {
     }
     if (seen.isOtherSystem()) {
       // A wrong data_directory must not cost another cluster its database.
-      return requested
-          ? Optional.of(
-              new RejoinDecision(Verdict.CLONE_AND_KEEP_DATA, Reason.OTHER_DATABASE, Position.ZERO))
-          : Optional.empty();
+      return requested ? Optional.of(forOtherDatabase()) : Optional.empty();
     }
     // An interrupted rewind leaves a mix of both servers' files, which no recovery can repair.
     return seen.data().role() == Data.Role.HALF_REWOUND
         ? Optional.of(new RejoinDecision(Verdict.CLONE, Reason.UNUSABLE_DATA, Position.ZERO))
         : Optional.empty();
+  }
+
+  static RejoinDecision forOtherDatabase() {
+    return new RejoinDecision(Verdict.CLONE_AND_KEEP_DATA, Reason.OTHER_DATABASE, Position.ZERO);
   }
 
   /**

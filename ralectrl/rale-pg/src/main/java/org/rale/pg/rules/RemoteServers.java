@@ -137,7 +137,8 @@ final class RemoteServers {
    * Returns the other site with what the answers and the callers have shown.
    *
    * @param edits whether servers may also be moved and removed. Only one agent does that, because
-   *     two that hear different answers would undo each other's changes
+   *     two that hear different answers would undo each other's changes. The others add servers
+   *     only while none answers them
    */
   OtherSite learn(Observation seen, OtherSite known, boolean edits) {
     List<SiteReply.Answer> answers = answers(seen);
@@ -152,7 +153,11 @@ final class RemoteServers {
     boolean replaces = edits && !shown.isEmpty();
     shown.putAll(callers);
     Map<String, Address> servers = new TreeMap<>(replaces ? Map.of() : other.servers());
-    shown.forEach(edits ? servers::put : servers::putIfAbsent);
+    if (edits) {
+      servers.putAll(shown);
+    } else if (answers.isEmpty()) {
+      shown.forEach(servers::putIfAbsent);
+    }
     // An agent logs in to such an address as to the other site, which would break its replication.
     seen.cluster().servers().forEach(local -> servers.values().remove(local.address()));
     return other.withServers(servers);

@@ -12,6 +12,7 @@ import org.rale.postgres.Member;
 import org.rale.postgres.Position;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
+import org.rale.postgres.Site;
 import org.rale.postgres.Update;
 
 /**
@@ -341,6 +342,10 @@ final class Restoring implements Role {
     if (cluster.site().isChoosing()) {
       // A new revision keeps the election from taking the reports of this role for its own.
       update = update.put(Key.SITE, cluster.get(Key.SITE).value());
+    } else if (cluster.site().state().writes() && restore.equals(BY_HAND)) {
+      // The other site keeps the former database until an administrator asks for this one (P-21).
+      Site site = cluster.site();
+      update = update.put(Key.SITE, site.withRestoredOn(site.timelineAfter(timeline)).encode());
     }
     return update
         .delete(Key.SWITCHOVER)

@@ -15,7 +15,8 @@ import org.rale.postgres.Position;
  * @param synchronous whether {@link Key#SYNC} names it as a standby
  * @param quorum whether it is one of several synchronous standbys
  * @param replayed the end of a standby's replayed WAL, in bytes
- * @param lagBytes how much of the WAL that the primary last reported a standby has not replayed
+ * @param lagBytes how much of the WAL that the primary last reported a standby has not replayed;
+ *     {@link Long#MAX_VALUE} at a following site that has not heard of a primary lately
  * @param forks see {@link Wal}
  */
 public record RoleStatus(

@@ -11,6 +11,7 @@ import org.rale.postgres.Pairing;
 import org.rale.postgres.Position;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
+import org.rale.postgres.Site;
 import org.rale.postgres.SiteStatus;
 
 /**
@@ -30,7 +31,8 @@ final class SiteElection {
 
   /**
    * A server that still has the history of a drill is on a higher timeline than a server that has
-   * followed the other site since. So the WAL of the other site counts first.
+   * followed the other site since. So the WAL of the other site counts first, unless no server has
+   * followed it since the demotion.
    */
   private static final Comparator<Member> BY_WAL =
       Comparator.comparing(SiteElection::receivedBy).thenComparing(Member::position);
@@ -77,11 +79,15 @@ final class SiteElection {
 
   /** Returns the value for {@link SiteStatus#received}. */
   static Position received(Observation seen) {
-    if (!seen.cluster().site().isChoosing() || seen.data().role() == Data.Role.UNMANAGED) {
+    Site site = seen.cluster().site();
+    if (!site.isChoosing() || !site.followed() || seen.isOtherSystem()) {
+      return Position.ZERO;
+    }
+    if (seen.data().role() == Data.Role.UNMANAGED) {
       // A promotion by hand may have taken a number of the other site.
       return Position.ZERO;
     }
-    Pairing pairing = seen.cluster().site().pairing();
+    Pairing pairing = site.pairing();
     Position received = Position.ZERO;
     for (Position fork : seen.data().wal().forks()) {
       received = pairing.ownsTimeline(fork.timeline()) ? received : fork;
@@ -198,7 +204,9 @@ final class SiteElection {
   }
 
   private boolean isAwaited(Observation seen, Member member, Member best) {
-    if (member.revoked() == revision) {
+    Problem problem = member.agent().problem();
+    if (member.revoked() == revision
+        || (problem != null && problem.code() == ProblemCode.SYSTEM_ID_MISMATCH)) {
       return false;
     }
     boolean early = seen.since(since) < PATIENCE_MS;

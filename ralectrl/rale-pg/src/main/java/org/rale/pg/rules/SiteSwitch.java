@@ -87,7 +87,7 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
     // Nothing makes sure that the next primary has this site's commits (P-07).
     long abandoned =
         Math.max(cluster.get(Key.ABANDONED).number(), cluster.get(Key.TIMELINE).number());
-    Site demoted = site.become(SiteState.Role.FOLLOWING, other.state());
+    Site demoted = site.demoted(other.state(), cluster.get(Key.TIMELINE).number());
     return new Change(write(demoted).put(Key.ABANDONED, abandoned), risk);
   }
 

@@ -8,6 +8,7 @@ import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
 import org.rale.postgres.OtherSite;
+import org.rale.postgres.Pairing;
 import org.rale.postgres.Position;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
@@ -28,6 +29,9 @@ final class Sites {
   /** An election that follows a primary within this time is an ordinary failover. */
   private static final long FAILOVER_MS = 60_000;
 
+  /** A primary's position counts for this long, which outlasts a switch and a fast failover. */
+  private static final long LAG_KNOWN_MS = 10_000;
+
   /** Bounds the writes to the store if the answers keep changing. */
   private static final long RECORD_AGAIN_MS = 200;
 
@@ -46,6 +50,7 @@ final class Sites {
   private List<Wal> remoteWal = List.of();
 
   private Position remotePrimary = Position.ZERO;
+  private long remotePrimaryAt = LONG_AGO;
   private long primaryAt = LONG_AGO;
   private long recordedAt = LONG_AGO;
 
@@ -64,7 +69,10 @@ final class Sites {
   /** Runs in every step, because neither the store nor a poll may hold up a question. */
   void ask(Observation seen) {
     SiteMark before = known;
-    known = seen.fresh() ? SiteMark.of(seen.cluster()).merge(known) : known;
+    if (seen.fresh()) {
+      SiteMark stored = SiteMark.of(seen.cluster());
+      known = mayOverrule(seen.cluster()) ? stored.merge(known) : stored;
+    }
     if (!known.site().state().equals(before.site().state())) {
       lag.forget();
       remoteWal = List.of();
@@ -74,9 +82,19 @@ final class Sites {
       boolean waits = known.site().state().follows() && !isStreamingFromPrimary(seen);
       remote.ask(seen, known, waits);
       known = new SiteMark(known.site(), remote.learn(seen, known.other(), isEditor(seen)));
-    } else if (before.site().isPaired()) {
+    } else {
+      // Questions may still be open when the pairing ends.
       remote.ask(seen, known, false);
     }
+  }
+
+  /** A mark that is left from another pairing, or from its other side, must demote no site. */
+  private boolean mayOverrule(ClusterState cluster) {
+    Pairing own = known.site().pairing();
+    Pairing stored = cluster.site().pairing();
+    return (own.id().equals(stored.id()) && own.first() == stored.first())
+        || cluster.isRestored()
+        || cluster.knowsNoDatabase();
   }
 
   private boolean isStreamingFromPrimary(Observation seen) {
@@ -99,6 +117,7 @@ final class Sites {
         && answer.isPrimary()
         && known.site().state().follows()) {
       remotePrimary = answer.wal().end();
+      remotePrimaryAt = askedAt;
       lag.written(askedAt, remotePrimary);
     }
   }
@@ -113,6 +132,7 @@ final class Sites {
     boolean streamsLocally =
         seen.server() instanceof Server.Standby standby
             && standby.streaming()
+            && seen.fresh()
             && seen.cluster().hasPrimary()
             && !known.site().hasNoLeader();
     if (streamsLocally || isServing(seen)) {
@@ -161,7 +181,7 @@ final class Sites {
 
   /** Brings the mark and the report for the other site up to date. */
   void publish(Observation seen, Member.State state) {
-    if (known.equals(SiteMark.NONE)) {
+    if (known.equals(SiteMark.NONE) && files.mark().equals(SiteMark.NONE)) {
       return;
     }
     // The other site takes the answer "following" as proof that this server writes nothing more.
@@ -205,6 +225,12 @@ final class Sites {
   /** Returns the last known position of the primary, at whichever site it runs. */
   Position primaryPosition(Observation seen) {
     return known.site().state().follows() ? remotePrimary : seen.cluster().position();
+  }
+
+  /** Returns whether the site follows, and the other one may have written any amount of WAL. */
+  boolean isLagUnknown(Observation seen) {
+    return known.site().state().follows()
+        && seen.since(Math.max(remotePrimaryAt, primaryAt)) >= LAG_KNOWN_MS;
   }
 
   /** Returns whether this server may take the lock, and otherwise reports why not. */

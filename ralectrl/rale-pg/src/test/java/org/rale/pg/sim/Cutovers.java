@@ -207,9 +207,9 @@ final class Cutovers {
     } else {
       world.saw(Seen.DATABASE_RESTORED);
       world.timelines.opened(required.stint());
-      if (world.sites != null) {
-        world.sites.data.restored(world, required);
-      }
+    }
+    if (world.sites != null) {
+      world.sites.data.restored(world, required);
     }
     if (cutover.method() != Cutover.Method.BESIDE) {
       world.machines.stream()

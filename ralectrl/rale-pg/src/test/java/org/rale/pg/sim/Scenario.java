@@ -11,9 +11,12 @@ import java.util.Map;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.rules.Policy;
+import org.rale.pg.rules.SiteMark;
+import org.rale.pg.rules.SitePairing;
 import org.rale.postgres.ArchiveRetention;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Inventory;
+import org.rale.postgres.Key;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Update;
@@ -146,6 +149,11 @@ final class Scenario {
       case "second" -> second.execute(words.get(0), words.subList(1, words.size()));
       case "site" -> site(words);
       case "link" -> link(words.get(0));
+      case "unpair" -> world.store.write(SitePairing.end(world.store.state()));
+      case "restored-by-hand" -> {
+        world.commits.forced(world.machines.get(0), world.machines.get(0).disk.log);
+        world.store.write(Update.NONE.put(Key.RESTORED, "database"));
+      }
       case "lose-site" -> SiteFaults.lose(world, FOREVER_MS);
       case "heal-site" -> Simulation.heal(world);
       case "expect" -> expect(words);
@@ -194,6 +202,8 @@ final class Scenario {
       case "lose-fork" -> machine.disk.missingFork = machine.disk.log.stint().start();
       case "withdraw-reinit" -> machine.reinit = false;
       case "stray-files" -> machine.createsFiles = true;
+      case "foreign-mark" ->
+          machine.mark = SiteMark.parse("role=following number=2 pairing=other side=second");
       case "half-full" -> machine.halfFull = true;
       case "bar-witness" -> machine.barsWitness = true;
       case "failover-slots" ->

@@ -95,6 +95,7 @@ final class ScenarioConditions {
                 && primary != null
                 && machine.postgres.recovery.streamsFrom(primary);
           };
+      case "knows-lag" -> () -> state().member(machine.name).lagSeconds() >= 0;
       case "has-archived" -> () -> machine.disk.unarchived() == 0;
       case "has-stand-in" -> () -> machine.postgres.syncCommit.standInRow().isPresent();
       case "has-source" ->

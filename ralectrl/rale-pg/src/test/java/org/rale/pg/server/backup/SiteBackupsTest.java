@@ -17,7 +17,8 @@ class SiteBackupsTest {
     SiteState state = new SiteState(SiteState.Role.WRITING, 1);
     return side.equals("none")
         ? Site.NONE
-        : new Site(state, 1, new Pairing("p", side.equals("first"), pairedOn, "s"), null, 0);
+        : new Site(
+            state, 1, new Pairing("p", side.equals("first"), pairedOn, "s"), null, 0, 0, false);
   }
 
   @ParameterizedTest

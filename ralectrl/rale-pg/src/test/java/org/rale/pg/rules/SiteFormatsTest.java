@@ -1,0 +1,103 @@
+package org.rale.pg.rules;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.rale.postgres.Address;
+import org.rale.postgres.Member;
+import org.rale.postgres.OtherSite;
+import org.rale.postgres.Pairing;
+import org.rale.postgres.Position;
+import org.rale.postgres.Site;
+import org.rale.postgres.SiteState;
+
+/** The texts are those of version 1, which every later release must read. */
+final class SiteFormatsTest {
+  private static final String MARK =
+      """
+      version=1 role=writing number=4 serial=9 pairing=abc side=second paired-on=3 salt=def \
+      restored-on=6 demoted-on=2 followed=1 required-tl=5 required-lsn=700
+      version=1 role=following number=3 servers=pg1/10.0.0.1:5432,pg2/db.example:5433
+      """;
+
+  private static final String REPORT =
+      """
+      version=1 pairing=abc side=first role=writing number=1 \
+      servers=pg1/10.0.0.1:5432,pg2/db.example:5433 node=pg1 state=primary system=7001 settled=0 \
+      streaming=0 ready=1 token=42 abandoned=2 restored-on=3 slots=one,two wal=2:100,3:200,5:300
+      """;
+
+  private static final Map<String, Address> SERVERS =
+      Map.of("pg1", new Address("10.0.0.1", 5432), "pg2", new Address("db.example", 5433));
+
+  @Test
+  void markHasTheTextOfVersion1() {
+    SiteMark mark =
+        new SiteMark(
+            new Site(
+                new SiteState(SiteState.Role.WRITING, 4),
+                9,
+                new Pairing("abc", false, 3, "def"),
+                new Position(5, 700),
+                6,
+                2,
+                true),
+            new OtherSite(new SiteState(SiteState.Role.FOLLOWING, 3), SERVERS));
+    assertThat(SiteMark.parse(MARK)).isEqualTo(mark);
+    assertThat(mark.encode()).isEqualTo(MARK);
+  }
+
+  @Test
+  void emptyMarkIsThatOfAClusterWithoutAnotherSite() {
+    assertThat(SiteMark.parse("")).isEqualTo(SiteMark.NONE);
+    assertThat(SiteMark.parse(SiteMark.NONE.encode())).isEqualTo(SiteMark.NONE);
+  }
+
+  @Test
+  void unknownRoleLetsNoServerTakeTheLock() {
+    assertThat(SiteMark.parse(MARK.replace("writing", "later")).site().hasNoLeader()).isTrue();
+    assertThat(SiteMark.parse("garbage").site().hasNoLeader()).isTrue();
+  }
+
+  @Test
+  void reportHasTheTextOfVersion1AndMayHaveFurtherFields() {
+    Wal wal = new Wal(new Position(5, 300), List.of(new Position(2, 100), new Position(3, 200)));
+    SiteReport report =
+        new SiteReport(
+            "abc",
+            true,
+            new SiteState(SiteState.Role.WRITING, 1),
+            SERVERS,
+            "pg1",
+            Member.State.PRIMARY,
+            "7001",
+            wal,
+            false,
+            false,
+            true,
+            42,
+            2,
+            3,
+            List.of("one", "two"));
+    assertThat(report.encode()).isEqualTo(REPORT);
+    assertThat(SiteReport.parse(REPORT)).contains(report);
+    assertThat(SiteReport.parse("later=1 " + REPORT)).contains(report);
+  }
+
+  @Test
+  void malformedReportIsNoAnswer() {
+    assertThat(
+            List.of(
+                "",
+                REPORT.replace("version=1", "version=2"),
+                REPORT.replace("node=pg1", "node=$(x)"),
+                REPORT.replace("system=7001", ""),
+                REPORT.replace("5:300", "5:"),
+                REPORT.replace("5:300", "5:-1"),
+                REPORT.replace("wal=2:100,3:200,5:300", "wal=,"),
+                REPORT + " ".repeat(SiteReport.MAX_CHARS)))
+        .allSatisfy(text -> assertThat(SiteReport.parse(text)).isEmpty());
+  }
+}
