@@ -37,7 +37,7 @@ final class SiteRuleTest {
         SharedBlock.withRules(
             paired, SharedConfiguration.NONE.with(Map.of(), toShare), "replicator");
 
-    assertThat(toShare).isEqualTo(CLIENTS);
+    assertThat(toShare).containsExactly("host all all all md5");
     assertThat(SharedBlock.above(shared)).contains("rale_site");
     assertThat(SharedBlock.localRules(shared, "replicator")).isEmpty();
     assertThat(HiddenRules.among(AccessRule.in(shared), "replicator")).isEmpty();
