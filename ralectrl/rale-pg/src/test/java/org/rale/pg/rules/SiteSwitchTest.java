@@ -115,7 +115,7 @@ final class SiteSwitchTest {
     }
 
     void site(SiteState state, @Nullable Position required) {
-      put(Key.SITE, new Site(state, 1, PAIRING, required, 0).encode());
+      put(Key.SITE, new Site(state, 1, PAIRING, required, 0, 0, false).encode());
     }
 
     void member(String name, String fields) {

@@ -267,14 +267,15 @@ final class SiteJobIT {
         .sites()
         .publish(
             new SiteMark(
-                new Site(FOLLOWING, 1, FIRST.opposite(), null, 0),
+                new Site(FOLLOWING, 1, FIRST.opposite(), null, 0, 0, false),
                 new OtherSite(WRITING, Map.of(primary.name(), primary.address()))),
             null);
     return server;
   }
 
   private static SiteMark writing(Map<String, Address> others) {
-    return new SiteMark(new Site(WRITING, 1, FIRST, null, 0), new OtherSite(FOLLOWING, others));
+    return new SiteMark(
+        new Site(WRITING, 1, FIRST, null, 0, 0, false), new OtherSite(FOLLOWING, others));
   }
 
   /** Publishes what the rules would for the primary of the first site. */
