@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.Interval;
 import org.rale.pg.rules.SiteMark;
@@ -14,8 +15,11 @@ import org.rale.pg.server.session.Passfile;
 import org.rale.pg.server.session.Row;
 import org.rale.pg.server.session.SqlSession;
 import org.rale.postgres.Address;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.KnownServer;
 import org.rale.postgres.OtherSite;
 import org.rale.postgres.Pairing;
+import org.rale.postgres.Problem;
 
 /**
  * Keeps the role {@link Pairing#LOGIN} and watches its sessions, during one run of PostgreSQL. Only
@@ -46,7 +50,9 @@ public final class SiteRole {
   private final Host host;
   private final SitePassword password;
   private final Consumer<Map<String, Address>> callers;
+  private final RemoteSenders senders = new RemoteSenders();
   private final Interval sessionsInterval = new Interval(250);
+  private final Interval removalInterval = new Interval(2000);
   private final Interval roleInterval = new Interval(5000);
 
   /** The sessions of a dropped role have nothing but its OID. */
@@ -64,19 +70,37 @@ public final class SiteRole {
   /** Returns whether to call {@link #maintain}. */
   public boolean isDue() {
     SiteMark mark = host.remote().mark();
-    removed &= !mark.site().isPaired();
-    return !mark.equals(SiteMark.NONE) && !removed && sessionsInterval.due();
+    if (mark.site().isPaired()) {
+      removed = false;
+      return sessionsInterval.due();
+    }
+    return !mark.equals(SiteMark.NONE) && !removed && removalInterval.due();
   }
 
-  public void maintain(SqlSession session, boolean primary) throws SQLException {
+  /** Returns what needs attention; null if nothing does. */
+  public @Nullable Problem warning() {
+    return senders.warning();
+  }
+
+  public void maintain(SqlSession session, boolean primary, ClusterState cluster)
+      throws SQLException {
     long current = session.row("select to_regrole('" + Pairing.LOGIN + "')::oid").number();
     oid = current == 0 ? oid : current;
     if (!host.remote().own().isPaired()) {
       close();
+      senders.forget();
       remove(session, primary, current != 0);
       return;
     }
     listCallers(session);
+    List<String> standbys =
+        cluster.servers().stream()
+            .map(KnownServer::name)
+            .filter(name -> primary && !name.equals(host.settings().node()))
+            .toList();
+    if (oid != 0) {
+      senders.makeRoom(session, oid, standbys);
+    }
     Optional<String> wanted = password.verifier(host.remote().own().pairing().salt());
     if (primary && wanted.isPresent() && (roleInterval.due() || !verifier.equals(wanted.get()))) {
       verifier = wanted.get();
@@ -128,13 +152,17 @@ public final class SiteRole {
                 .formatted(role, attributes, SqlSession.literal(verifier)));
   }
 
+  /** The role is locked out first, since it can't be dropped while another database names it. */
   private void remove(SqlSession session, boolean primary, boolean exists) throws SQLException {
+    verifier = "";
+    if (primary && exists) {
+      session.change("alter role " + Pairing.LOGIN + " nologin");
+    }
+    List<Row> ended = session.change("select pg_terminate_backend(pid) " + SESSIONS + oid);
     if (primary && exists) {
       session.change("drop owned by %1$s; drop role %1$s".formatted(Pairing.LOGIN));
       host.log().info("dropped the role " + Pairing.LOGIN + ", because the pairing has ended");
     }
-    List<Row> ended = session.change("select pg_terminate_backend(pid) " + SESSIONS + oid);
-    verifier = "";
     removed = !exists && ended.isEmpty();
   }
 }
