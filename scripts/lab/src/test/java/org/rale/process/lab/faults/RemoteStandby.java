@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.rale.process.lab.PgCluster;
 
-/** A standby without an agent, as SECOND_SITE.md builds and repairs it. */
+/** A standby without an agent, as PLAIN_STANDBYS.md builds and repairs it. */
 final class RemoteStandby extends ReplicationClient {
   RemoteStandby(PgCluster cluster, int number, String name) {
     super(cluster, number, name);
@@ -13,19 +13,22 @@ final class RemoteStandby extends ReplicationClient {
   @Override
   void build() {
     machine.shell(buildCommands());
+    start();
   }
 
   @Override
   void repairIfAhead() {
     if (log().contains("forked off current database system timeline")) {
       repairs++;
+      stop();
       var result =
           machine.run(
               "bash",
               "-ec",
-              runbook.commands("Repair a standby that is ahead", "the remote server"));
+              runbook.commands("Repair a standby that is ahead", "the standby, as postgres"));
       assertThat(result.succeeded()).as(result.output()).isTrue();
       rotateLog();
+      start();
     }
   }
 }

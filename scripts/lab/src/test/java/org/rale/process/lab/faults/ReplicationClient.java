@@ -14,7 +14,7 @@ import org.rale.process.lab.Server;
 abstract sealed class ReplicationClient permits RemoteStandby, Subscriber, WalReceiver {
   static final String DATA = Machine.HOME + "/remote";
   static final Runbook RUNBOOK =
-      new Runbook("SECOND_SITE.md", Map.of("password", "secret", "network", "10.0.0.0/24"));
+      new Runbook("PLAIN_STANDBYS.md", Map.of("password", "secret", "network", "10.0.0.0/24"));
 
   final PgCluster cluster;
   final Machine machine;
@@ -33,10 +33,9 @@ abstract sealed class ReplicationClient permits RemoteStandby, Subscriber, WalRe
   }
 
   static void prepareFirstSite(PgCluster cluster) {
-    Runbook local = RUNBOOK.with("data", Server.DATA);
-    String section = "Prepare the first site";
-    cluster.primary().shell(local.commands(section, "the primary"));
-    cluster.servers().forEach(each -> each.shell(local.commands(section, "each database server")));
+    String section = "Prepare the source";
+    cluster.primary().shell(RUNBOOK.commands(section, "the source's primary, as postgres"));
+    cluster.servers().forEach(each -> each.shell(RUNBOOK.commands(section, "each server of the source, as postgres")));
   }
 
   /** Creates the slot and the client's data, and starts it. */
@@ -128,7 +127,7 @@ abstract sealed class ReplicationClient permits RemoteStandby, Subscriber, WalRe
   }
 
   final String buildCommands() {
-    return runbook.commands("Build a remote standby", "each remote server");
+    return runbook.commands("Build a standby", "each standby, as postgres");
   }
 
   /** Runs the runbook's commands for a standby, up to the one that begins with this word. */

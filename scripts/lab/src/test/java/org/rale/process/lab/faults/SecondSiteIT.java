@@ -12,14 +12,14 @@ import org.rale.process.lab.Server;
 import org.rale.process.lab.WithCluster;
 
 /**
- * Runs the commands of SECOND_SITE.md. With failover = lease, a primary outlives a cut for a while.
+ * Runs the commands of PLAIN_STANDBYS.md, apart from those for systemd. With failover = lease, a primary outlives a cut for a while.
  */
 @WithCluster(
     failover = "lease",
     settings = {"unix_socket_directories = '/run/postgresql'", "wal_retrieve_retry_interval = 500"},
     limitSeconds = 600)
 class SecondSiteIT {
-  private static final String PROMOTE = "Promote the second site";
+  private static final String PROMOTE = "Promote and adopt";
 
   @ClusterTest
   void secondSiteFollowsAFailoverAndBecomesAClusterWhenTheFirstIsLost(PgCluster cluster) {
@@ -68,16 +68,16 @@ class SecondSiteIT {
     cluster.standbys().forEach(Server::stopAgent);
     source.stopAgent();
 
-    String section = "A planned move";
+    String section = "Stop the source";
     String control =
         source.shell(
-            target.runbook.with("data", Server.DATA).commands(section, "the stopped primary"));
+            target.runbook.with("data", Server.DATA).commands(section, "the stopped primary, as postgres"));
     assertThat(control).contains("shut down\n");
     String arrived =
         target
             .runbook
             .with("lsn", control.substring(control.lastIndexOf(' ') + 1))
-            .commands(section, "the chosen server");
+            .commands(section, "the chosen standby, as postgres");
     Until.holds("all WAL has arrived", () -> target.machine.shell(arrived).equals("t"));
     promote(List.of(target));
 
@@ -119,12 +119,12 @@ class SecondSiteIT {
   /** Promotes the first, and adopts all with the laboratory's directories. */
   private static void promote(List<RemoteStandby> servers) {
     servers.forEach(
-        each -> each.machine.shell(each.runbook.commands(PROMOTE, "each remote server")));
+        each -> each.machine.shell(each.runbook.commands(PROMOTE, "each standby, as postgres")));
     RemoteStandby chosen = servers.get(0);
-    chosen.machine.shell(chosen.runbook.commands(PROMOTE, "the chosen server"));
+    chosen.machine.shell(chosen.runbook.commands(PROMOTE, "the chosen standby, as postgres"));
     for (RemoteStandby server : servers) {
       server.machine.shell(
-          server.runbook.commands(PROMOTE, "the chosen server and then on the others, as root")
+          server.runbook.commands(PROMOTE, "the chosen standby and then on the others")
               + " --config %s --raled-config %s --directory %s --bin-directory %s"
                   .formatted(
                       Server.AGENT_CONF,

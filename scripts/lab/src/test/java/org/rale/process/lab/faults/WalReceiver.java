@@ -57,7 +57,7 @@ final class WalReceiver extends ReplicationClient {
           runbook
               .with("directory", "wal")
               .with("lsn", fork.group(1))
-              .commands("Repair a WAL receiver that is ahead", "the receiver's machine"));
+              .commands("Repair a WAL receiver that is ahead", "the receiver's machine, as postgres"));
       rotateLog();
       start();
     }
