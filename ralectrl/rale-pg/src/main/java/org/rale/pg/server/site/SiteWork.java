@@ -116,11 +116,14 @@ public final class SiteWork {
   }
 
   private synchronized void closeNeedlessLinks() {
-    for (Address server : Map.copyOf(links).keySet()) {
-      if (!host.remote().has(server) && !cluster.get().otherSite().has(server)) {
-        links.remove(server).session().close();
-      }
-    }
+    Map.copyOf(links)
+        .forEach(
+            (server, link) -> {
+              if (!host.remote().has(server) && !cluster.get().otherSite().has(server)) {
+                links.remove(server);
+                link.session().close();
+              }
+            });
   }
 
   /** See {@link Action.PublishSite}. */

@@ -13,6 +13,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 import org.rale.pg.host.DataDirectory;
 import org.rale.pg.host.Disk;
@@ -312,9 +314,18 @@ final class SiteJobIT {
   }
 
   private static SiteReply.Answer awaitAnswer(TestServer server, SiteLink link) {
-    SiteReply[] last = new SiteReply[1];
-    server.awaitBackground("it answers", () -> (last[0] = link.ask()) instanceof SiteReply.Answer);
-    return (SiteReply.Answer) last[0];
+    return (SiteReply.Answer) askUntil(server, link, SiteReply.Answer.class::isInstance);
+  }
+
+  private static SiteReply askUntil(TestServer server, SiteLink link, Predicate<SiteReply> done) {
+    AtomicReference<SiteReply> last = new AtomicReference<>();
+    server.awaitBackground(
+        "it replies",
+        () -> {
+          last.set(link.ask());
+          return done.test(last.get());
+        });
+    return last.get();
   }
 
   private static boolean isRejected(TestServer server) {
@@ -325,15 +336,16 @@ final class SiteJobIT {
 
   /** Asks until the reason is another than a busy machine. */
   private static SiteReply.Silence silenceOf(TestServer server, String password, Pairing pairing) {
-    SiteReply[] last = new SiteReply[1];
     try (SiteLink link = new SiteLink(server.address(), password, pairing)) {
-      server.await(
-          "it replies in time",
-          () ->
-              !((last[0] = link.ask()) instanceof SiteReply.Silence silence
-                  && silence.reason().startsWith("no answer")));
+      SiteReply reply =
+          askUntil(
+              server,
+              link,
+              each ->
+                  !(each instanceof SiteReply.Silence silence
+                      && silence.reason().startsWith("no answer")));
+      assertThat(reply).isInstanceOf(SiteReply.Silence.class);
+      return (SiteReply.Silence) reply;
     }
-    assertThat(last[0]).isInstanceOf(SiteReply.Silence.class);
-    return (SiteReply.Silence) last[0];
   }
 }
