@@ -25,7 +25,9 @@ final class SiteDirectoryTest {
               1,
               new Pairing("p", false, 1, "s"),
               null,
-              0),
+              0,
+              0,
+              false),
           new OtherSite(
               new SiteState(SiteState.Role.WRITING, 1), Map.of("pg1", new Address("::1", 5432))));
 
