@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.rules.SiteReply;
@@ -173,9 +174,24 @@ public final class SiteRoleChange implements AutoCloseable {
     boolean doubtful =
         SiteSurvey.silences(basis.replies()).stream()
             .anyMatch(each -> !lost.contains(each.address()));
-    return yardstick.wasSlow() && doubtful && rounds < MAX_SLOW_ROUNDS
+    if (!yardstick.wasSlow() || !doubtful) {
+      return new Reading(basis, local, basis.promoteByForce());
+    }
+    return rounds < MAX_SLOW_ROUNDS
         ? read()
-        : new Reading(basis, local, basis.promoteByForce());
+        : new Reading(basis, local, withAgentsView(basis.promoteByForce(), cluster));
+  }
+
+  /** For a command that is too slow to get answers, a primary that an agent reaches counts too. */
+  static SiteSwitch.Verdict withAgentsView(SiteSwitch.Verdict verdict, ClusterState cluster) {
+    boolean writes =
+        cluster.members().stream()
+            .map(member -> Objects.requireNonNullElse(member.agent().site(), SiteStatus.NONE))
+            .flatMap(status -> status.remote().stream())
+            .anyMatch(remote -> remote.condition() == SiteStatus.Condition.PRIMARY);
+    return writes && verdict instanceof SiteSwitch.Change change
+        ? new SiteSwitch.Change(change.update(), SiteSwitch.Risk.BOTH_WRITE)
+        : verdict;
   }
 
   /** Returns the servers of the other site that every running agent finds unreachable. */

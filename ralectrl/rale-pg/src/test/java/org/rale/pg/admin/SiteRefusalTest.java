@@ -14,9 +14,11 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.rale.pg.rules.SiteSwitch;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.States;
 import org.rale.postgres.Text;
+import org.rale.postgres.Update;
 import org.rale.ralectrl.output.Failure;
 
 /** When the commands refuse or keep waiting because of the two sites. */
@@ -105,6 +107,16 @@ final class SiteRefusalTest {
     assertThat(SiteRoleChange.lostServers(following(agent("pg2", 2, "rejecting")))).isEmpty();
     assertThat(SiteRoleChange.lostServers(following(lost, States.PRIMARY, FIRST))).isEmpty();
     assertThat(SiteRoleChange.lostServers(following("node/pg2"))).isEmpty();
+  }
+
+  @Test
+  void primaryThatOnlyAnAgentReachesStillNeedsTheConsentToBothWriting() {
+    var change = new SiteSwitch.Change(Update.NONE, SiteSwitch.Risk.COMMITS_LOST);
+
+    assertThat(SiteRoleChange.withAgentsView(change, following()))
+        .isEqualTo(new SiteSwitch.Change(Update.NONE, SiteSwitch.Risk.BOTH_WRITE));
+    assertThat(SiteRoleChange.withAgentsView(change, following(agent("pg2", 2, "unreachable"))))
+        .isEqualTo(change);
   }
 
   @Test
