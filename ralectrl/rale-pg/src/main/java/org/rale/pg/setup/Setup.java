@@ -535,6 +535,12 @@ public final class Setup {
     }
     if (plan.founds() && plan.databases().version() == Installation.NEWEST) {
       access.provideRules();
+      // The mark of an earlier database would make the new one follow that database's other site.
+      Path site = new SiteDirectory(draft.path("data_directory")).path();
+      if (Files.exists(site) && !new Service(draft, postgres, listener).isRunning()) {
+        postgres.change(parent, "rm", "-rf", site.toString());
+        listener.changed("removed " + site);
+      }
     }
   }
 }
