@@ -344,7 +344,10 @@ public final class Slots {
       }
     }
     boolean enabled = host.settings().slots().enabled();
-    boolean failover = rows.stream().anyMatch(SlotRow::failover);
+    // A demoted primary's own slot has no original at the other site. With hot_standby_feedback, it
+    // would hold back vacuum there.
+    boolean follows = cluster.site().state().follows();
+    boolean failover = rows.stream().anyMatch(row -> row.failover() && (row.synced() || !follows));
     kept = new KeptSlots(enabled ? List.copyOf(usable) : List.of(), enabled && failover, true);
     Member leader = cluster.leader();
     logical =
