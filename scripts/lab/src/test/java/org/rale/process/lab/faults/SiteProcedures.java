@@ -54,6 +54,7 @@ record SiteProcedures(TwoSites sites) {
     survivor.awaitHealthy();
 
     outage.heal();
+    lost.healAll();
     lost.store().awaitProblem(ProblemCode.SITE_SUPERSEDED);
     demote(lost).require();
     sites.awaitFollowing(lost);

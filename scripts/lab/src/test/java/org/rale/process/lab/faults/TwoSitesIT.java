@@ -40,7 +40,7 @@ class TwoSitesIT {
     before.assertSamePrimary();
     for (PgCluster target : List.of(sites.second(), sites.first())) {
       sites.switchTo(target);
-      sites.awaitFollowing(sites.other(target));
+      sites.awaitFollowing(sites.other(target)).awaitSql(SLOTS + " and active", "3");
     }
     requireNoFurtherClone(sites);
     assertThat(servers(sites).map(Server::rewindCount)).containsOnly(0L);
@@ -79,8 +79,9 @@ class TwoSitesIT {
     Fault both = sites.allowBothToWrite();
     promote(sites.second(), "--force", "--both-write").require();
     sites.second().awaitHealthy();
-    sites.powerOff(sites.first()).heal();
+    sites.powerOff(sites.first());
     both.heal();
+    sites.healAll();
     sites.first().store().awaitProblem(ProblemCode.SITE_SUPERSEDED);
     assertThat(sites.first().runningServer().ralePg("check").requireExit(2))
         .contains("rale-pg site demote");
