@@ -17,6 +17,7 @@ import org.rale.pg.host.Host;
 import org.rale.pg.host.Interval;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Runner;
+import org.rale.pg.managers.ServerConfiguration;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Server;
 import org.rale.pg.rules.SiteMark;
@@ -357,7 +358,8 @@ final class BackgroundMaintenance {
   /** A standby gets no WAL if the primary lacks its slot, or another standby uses it. */
   private void checkSlotName(Address source) throws IOException {
     try {
-      String slot = configuration.settings().value(SlotSettings.SLOT_NAME);
+      // The keeper's reading can still have a name that the agent has removed since.
+      String slot = ServerConfiguration.ofData(host.data().path()).value(SlotSettings.SLOT_NAME);
       if (!slot.matches("[a-z0-9_]+") || host.data().autoConf().isManaged(SlotSettings.SLOT_NAME)) {
         return;
       }
