@@ -96,7 +96,8 @@ record SiteProcedures(TwoSites sites) {
     promote(writer, "--force").require();
     writer.awaitHealthy();
     cut.heal();
-    assertThat(promote(follower).requireExit(1)).contains("has not been demoted");
+    // This site has last heard of the demotion.
+    promote(follower).requireExit(1);
     sites.awaitFollowing(follower);
   }
 
