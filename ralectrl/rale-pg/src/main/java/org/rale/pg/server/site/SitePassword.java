@@ -2,6 +2,8 @@ package org.rale.pg.server.site;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.util.PasswordUtil;
@@ -87,12 +89,20 @@ final class SitePassword {
     }
   }
 
-  /** Every server computes the same verifier, so a new primary has nothing to change. */
+  /**
+   * Every server computes the same verifier, so a new primary has nothing to change. SCRAM sends
+   * its salt to anyone who tries to log in. With the pairing's salt, any copy of the database would
+   * yield the password, so SCRAM gets only a hash of that.
+   */
   static String scram(Password password) {
-    return PasswordUtil.encodeScramSha256(
-        password.text().toCharArray(),
-        SCRAM_ITERATIONS,
-        password.salt().getBytes(StandardCharsets.UTF_8));
+    try {
+      byte[] salt =
+          MessageDigest.getInstance("SHA-256")
+              .digest(password.salt().getBytes(StandardCharsets.UTF_8));
+      return PasswordUtil.encodeScramSha256(password.text().toCharArray(), SCRAM_ITERATIONS, salt);
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every Java has SHA-256", e);
+    }
   }
 
   private void warn(String reason) {
