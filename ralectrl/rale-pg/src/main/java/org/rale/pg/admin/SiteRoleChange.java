@@ -35,6 +35,9 @@ public final class SiteRoleChange implements AutoCloseable {
   /** The time beyond this site's own answers for a server that no agent reaches either. */
   private static final Duration FOR_LOST_SERVER = Duration.ofMillis(300);
 
+  /** Within this time, each agent has asked the other site again, and has reported the result. */
+  private static final Duration FOR_AGENTS = Duration.ofMillis(3 * SiteReply.TIMEOUT_MS);
+
   /** A forced promotion must not wait long for servers of its own site that hang. */
   private static final int MAX_SLOW_ROUNDS = 4;
 
@@ -163,6 +166,7 @@ public final class SiteRoleChange implements AutoCloseable {
       List<SiteReply> local = here.begin(own, false).await();
       return new Reading(basis, local, basis.promote(local));
     }
+    Deadline agentsNotice = Deadline.in(FOR_AGENTS);
     SiteSurvey.Round yardstick = here.begin(own, false);
     List<SiteReply> local = yardstick.await();
     Set<Address> lost = lostServers(cluster);
@@ -174,24 +178,44 @@ public final class SiteRoleChange implements AutoCloseable {
     boolean doubtful =
         SiteSurvey.silences(basis.replies()).stream()
             .anyMatch(each -> !lost.contains(each.address()));
-    if (!yardstick.wasSlow() || !doubtful) {
-      return new Reading(basis, local, basis.promoteByForce());
+    if (yardstick.wasSlow() && doubtful && rounds < MAX_SLOW_ROUNDS) {
+      return read();
     }
-    return rounds < MAX_SLOW_ROUNDS
-        ? read()
-        : new Reading(basis, local, withAgentsView(basis.promoteByForce(), cluster));
+    return new Reading(
+        basis, local, withAgentsView(basis.promoteByForce(), cluster, admin::next, agentsNotice));
   }
 
-  /** For a command that is too slow to get answers, a primary that an agent reaches counts too. */
-  static SiteSwitch.Verdict withAgentsView(SiteSwitch.Verdict verdict, ClusterState cluster) {
-    boolean writes =
-        cluster.members().stream()
-            .map(member -> Objects.requireNonNullElse(member.agent().site(), SiteStatus.NONE))
-            .flatMap(status -> status.remote().stream())
-            .anyMatch(remote -> remote.condition() == SiteStatus.Condition.PRIMARY);
-    return writes && verdict instanceof SiteSwitch.Change change
-        ? new SiteSwitch.Change(change.update(), SiteSwitch.Risk.BOTH_WRITE)
-        : verdict;
+  /** Waits for the next state of the cluster. */
+  interface Changes {
+    ClusterState next() throws Failure, InterruptedException;
+  }
+
+  /**
+   * Counts a primary that only an agent reaches. This machine alone may be cut off, and an agent's
+   * session outlasts a change of the password or a shortage of connections.
+   *
+   * @param noticed the time by which the agents have reported a primary that is really lost
+   */
+  static SiteSwitch.Verdict withAgentsView(
+      SiteSwitch.Verdict verdict, ClusterState cluster, Changes changes, Deadline noticed)
+      throws Failure, InterruptedException {
+    if (!(verdict instanceof SiteSwitch.Change change)
+        || change.risk() == SiteSwitch.Risk.BOTH_WRITE) {
+      return verdict;
+    }
+    for (ClusterState state = cluster; reachesPrimary(state); state = changes.next()) {
+      if (noticed.isOver()) {
+        return new SiteSwitch.Change(change.update(), SiteSwitch.Risk.BOTH_WRITE);
+      }
+    }
+    return verdict;
+  }
+
+  private static boolean reachesPrimary(ClusterState cluster) {
+    return cluster.members().stream()
+        .map(member -> Objects.requireNonNullElse(member.agent().site(), SiteStatus.NONE))
+        .flatMap(status -> status.remote().stream())
+        .anyMatch(remote -> remote.condition() == SiteStatus.Condition.PRIMARY);
   }
 
   /** Returns the servers of the other site that every running agent finds unreachable. */

@@ -9,6 +9,7 @@ import static org.rale.pg.admin.SiteStates.other;
 import static org.rale.pg.admin.SiteStates.site;
 import static org.rale.pg.admin.SiteStates.stayingOut;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -19,6 +20,7 @@ import org.rale.postgres.ClusterState;
 import org.rale.postgres.States;
 import org.rale.postgres.Text;
 import org.rale.postgres.Update;
+import org.rale.ralectrl.client.Deadline;
 import org.rale.ralectrl.output.Failure;
 
 /** When the commands refuse or keep waiting because of the two sites. */
@@ -110,12 +112,24 @@ final class SiteRefusalTest {
   }
 
   @Test
-  void primaryThatOnlyAnAgentReachesStillNeedsTheConsentToBothWriting() {
+  void primaryThatOnlyAnAgentReachesStillNeedsTheConsentToBothWriting() throws Exception {
     var change = new SiteSwitch.Change(Update.NONE, SiteSwitch.Risk.COMMITS_LOST);
+    ClusterState lost = following(agent("pg2", 2, "unreachable"));
+    Deadline over = Deadline.in(Duration.ZERO);
 
-    assertThat(SiteRoleChange.withAgentsView(change, following()))
+    assertThat(SiteRoleChange.withAgentsView(change, following(), () -> following(), over))
         .isEqualTo(new SiteSwitch.Change(Update.NONE, SiteSwitch.Risk.BOTH_WRITE));
-    assertThat(SiteRoleChange.withAgentsView(change, following(agent("pg2", 2, "unreachable"))))
+    assertThat(SiteRoleChange.withAgentsView(change, lost, () -> lost, over)).isEqualTo(change);
+  }
+
+  @Test
+  void agentsGetTimeToNoticeADisaster() throws Exception {
+    var change = new SiteSwitch.Change(Update.NONE, SiteSwitch.Risk.COMMITS_LOST);
+    var states = List.of(following(), following(agent("pg2", 2, "unreachable"))).iterator();
+
+    assertThat(
+            SiteRoleChange.withAgentsView(
+                change, following(), states::next, Deadline.in(Duration.ofHours(1))))
         .isEqualTo(change);
   }
 
