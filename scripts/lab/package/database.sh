@@ -1,6 +1,9 @@
 # shellcheck shell=bash
 # The database of scripts/package-trial, and a client that inserts rows and records the acknowledged ones.
-# shellcheck disable=SC2154 # variables of scripts/package-trial
+# shellcheck disable=SC2034,SC2154 # variables of scripts/package-trial
+
+# The database servers of the site at which the trial looks.
+servers=(pg1 pg2)
 
 # sql MACHINE QUERY: as the superuser, in the database postgres.
 sql() { at "$1" runuser -u postgres -- env -C / psql -XqAt -v ON_ERROR_STOP=1 -c "$2"; }
@@ -9,7 +12,7 @@ answers() { [[ $(sql "$1" "$2" 2>&1) == "$3" ]]; }
 # server_where QUERY: prints the running server on which it is true.
 server_where() {
   local machine
-  for machine in pg1 pg2; do
+  for machine in "${servers[@]}"; do
     if [[ -n ${init[$machine]-} ]] && answers "$machine" "$1" t; then
       echo "$machine"
       return
@@ -31,10 +34,14 @@ start_inserts() {
   connection=$1
   within 30 create_table
   : >"$work/acks"
+  keep_inserting
+}
+keep_inserting() {
   while [[ ! -e $work/enough ]]; do
     client <<<'insert into load values (gen_random_uuid()) returning id \watch 0.05' 2>/dev/null || true
     sleep 0.2
   done >>"$work/acks" &
+  inserts=$!
   inserts_go_on
 }
 create_table() { client <<<'create table if not exists load (id uuid primary key)'; }

@@ -1,9 +1,11 @@
 # shellcheck shell=bash
-# Three Debian machines as containers, each with its own systemd, disk and network, for scripts/package-trial.
+# Debian machines as containers, each with its own systemd, disk and network, for scripts/package-trial.
 # shellcheck disable=SC2034,SC2154 # variables of the scripts that read this one
 
 machines=(pg1 pg2 witness)
-declare -A address=([pg1]=10.0.0.1 [pg2]=10.0.0.2 [witness]=10.0.0.3)
+# A second site has a network of its own. The trial routes between the two, and its client is on both.
+second_site=(dr1 dr2 dr-witness)
+declare -A address=([pg1]=10.0.0.1 [pg2]=10.0.0.2 [witness]=10.0.0.3 [dr1]=10.0.1.1 [dr2]=10.0.1.2 [dr-witness]=10.0.1.3)
 # The process id of each running machine's systemd.
 declare -A init=()
 
@@ -41,6 +43,7 @@ copy() { cp -a "$work/machines/$1$2" "$work/machines/$3${4-$2}"; }
 
 # Called once, in the trial's own namespaces.
 make_network() {
+  local network
   mount -t tmpfs tmpfs /run
   mkdir -p /run/netns "$work/disks" "$work/machines"
   # In memory, so that what else uses this machine's disk can't slow a sync down.
@@ -48,10 +51,17 @@ make_network() {
   # Shared, so that scp on a running machine finds a disk that is mounted later.
   mount -t tmpfs --make-shared tmpfs "$work/machines"
   ip link set lo up
-  ip link add switch type bridge
-  ip address add 10.0.0.254/24 dev switch
-  ip link set switch up
+  for network in 10.0.0 10.0.1; do
+    ip link add $network type bridge
+    ip address add $network.254/24 dev $network
+    ip link set $network up
+  done
+  connect_sites
 }
+
+connect_sites() { echo 1 >/proc/sys/net/ipv4/ip_forward; }
+# The packets vanish, as on a cut line.
+disconnect_sites() { echo 0 >/proc/sys/net/ipv4/ip_forward; }
 
 # new_disk NAME: a bare Debian, with the packages in /root.
 new_disk() {
@@ -63,7 +73,7 @@ new_disk() {
   echo "$1" >"$root/etc/hostname"
   {
     echo '127.0.0.1 localhost'
-    for machine in "${machines[@]}"; do echo "${address[$machine]} $machine"; done
+    for machine in "${!address[@]}"; do echo "${address[$machine]} $machine"; done
   } >"$root/etc/hosts"
   install -m 755 /dev/stdin "$root/usr/local/bin/scp" <<'END'
 #!/bin/bash
@@ -82,17 +92,18 @@ END
 
 # boot MACHINE...: with the disk that it had, or else as a bare machine.
 boot() {
-  local machine group
+  local machine group network
   for machine; do
+    network=${address[$machine]%.*}
     mountpoint -q "$work/machines/$machine" || new_disk "$machine"
     ip netns add "$machine"
     # A fixed hardware address keeps the neighbours' caches valid.
-    ip link add "$machine" type veth peer name eth0 address "02:00:00:00:00:0${address[$machine]##*.}" netns "$machine"
-    ip link set "$machine" master switch up
+    ip link add "$machine" type veth peer name eth0 address "02:00:00:00:0${network##*.}:0${address[$machine]##*.}" netns "$machine"
+    ip link set "$machine" master "$network" up
     ip -n "$machine" address add "${address[$machine]}/24" dev eth0
     ip -n "$machine" link set eth0 up
     ip -n "$machine" link set lo up
-    ip -n "$machine" route add default via 10.0.0.254
+    ip -n "$machine" route add default via "$network.254"
     (
       # Otherwise the machines' units of the same name would share one control group.
       for group in "${control_groups[@]}"; do

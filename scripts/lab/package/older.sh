@@ -49,7 +49,7 @@ older() {
   say 'clients write, and all three are upgraded at once'
   mkfifo "$work/end"
   java -Xmx256m -cp 'scripts/lab/target/test-classes:ralectrl/target/ralectrl.jar:scripts/lab/target/test-lib/*:ralectrl/client/target/test-classes' \
-    org.rale.process.chaos.UpgradeLoad 1000 7401 "${address[@]}" <"$work/end" &
+    org.rale.process.chaos.UpgradeLoad 1000 7401 "${address[pg1]}" "${address[pg2]}" "${address[witness]}" <"$work/end" &
   load=$!
   exec 9>"$work/end"
   within 20 at pg1 ralectrl --server 10.0.0.1 GET w0/0/1
