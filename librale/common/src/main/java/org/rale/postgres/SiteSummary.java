@@ -132,6 +132,9 @@ public record SiteSummary(SiteState own, SiteState other, List<Server> servers, 
     String here = own.writes() ? "this site writes" : "this site follows";
     if (servers.isEmpty()) {
       return here + ", and the other has yet to be set up";
+    } else if (other.supersedes(own)) {
+      // This site may be staying out, and then writes nothing.
+      return "the other site was promoted, and this one has not been demoted";
     }
     boolean writes = other.writes() || primary().isPresent();
     String too = writes == own.writes() ? " too" : "";
