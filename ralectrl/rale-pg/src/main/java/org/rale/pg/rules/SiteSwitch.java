@@ -292,6 +292,20 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
                 .formatted(name));
       }
     }
+    // Two stores that were set up with one token could both be promoted after a single demotion.
+    for (SiteReply.Answer answer : answers()) {
+      for (SiteReply.Answer peer : answers()) {
+        if (!peer.address().equals(answer.report().servers().get(peer.node()))
+            && !answer.address().equals(peer.report().servers().get(answer.node()))
+            && !answer.equals(peer)) {
+          return new Refusal(
+              true,
+              "the servers at %s and %s do not belong to the same store"
+                  .formatted(answer.address().display(), peer.address().display()),
+              "Only one cluster may be the other site. Stop the servers of any other.");
+        }
+      }
+    }
     return null;
   }
 

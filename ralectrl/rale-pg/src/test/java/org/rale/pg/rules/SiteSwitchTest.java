@@ -48,6 +48,7 @@ final class SiteSwitchTest {
     boolean settled = true;
     boolean streaming = true;
     boolean ready = true;
+    boolean ownStore;
 
     Server(String name, String host, SiteState site) {
       this.name = name;
@@ -57,7 +58,7 @@ final class SiteSwitchTest {
 
     SiteReply reply(List<Server> all) {
       Map<String, Address> servers = new TreeMap<>();
-      all.forEach(each -> servers.put(each.name, each.address));
+      (ownStore ? List.of(this) : all).forEach(each -> servers.put(each.name, each.address));
       SiteReport report =
           new SiteReport(
               "id",
@@ -239,6 +240,8 @@ final class SiteSwitchTest {
         new Case(verb, "b does not stream", s -> s.member("b", "state=replica")),
         new Case(verb, "b does not stream", s -> s.keys.remove(ClusterState.NODE + "b")),
         new Case(verb, "y does not answer", s -> s.y.silent = true),
+        new Case(verb, "not belong to the same store", s -> s.remote(each -> each.ownStore = true)),
+        new Case(verb, NONE, s -> s.y.ownStore = true),
         new Case(verb, "the agent of y does not run", s -> s.y.ageMs = 15_000),
         new Case(verb, "y has another database", s -> s.y.system = "8"),
         new Case(verb, "y does not stream", s -> s.y.streaming = false),
