@@ -236,7 +236,7 @@ public final class CutoverControl {
     if (cutover == null) {
       throw Failure.failed(
           "the database is not stopped for a restore or an upgrade",
-          "A preparation ends with its command. To go back after the exchange, see BACKUP.md or"
+          "A preparation ends with its command. To go back after the exchange, see RESTORE.md or"
               + " UPGRADE.md.");
     }
     return cutover;

@@ -102,6 +102,7 @@ public final class SiteRoleChange implements AutoCloseable {
   public Result run(Consent consent) throws Failure, InterruptedException {
     Deadline deadline = Deadline.in(OBSTACLE);
     Deadline quiet = Deadline.in(QUIET);
+    Deadline slowLogins = Deadline.in(PATIENCE);
     long leastBacklog = Long.MAX_VALUE;
     while (true) {
       Reading reading = read();
@@ -125,7 +126,8 @@ public final class SiteRoleChange implements AutoCloseable {
         // On a busy machine, the first login of a process can take several rounds.
         boolean passing =
             refusal.passing() || (kind == Kind.DEMOTE && isUnanswered(reading.basis()));
-        if (!passing || deadline.isOver()) {
+        boolean slow = !slowLogins.isOver() && isOnlyThisCommandUnanswered(reading.basis());
+        if (!passing || (deadline.isOver() && !slow)) {
           throw refused(refusal);
         } else if (quiet.isOver()) {
           admin.progress("waiting: " + refusal.message());
@@ -144,6 +146,16 @@ public final class SiteRoleChange implements AutoCloseable {
 
   private static boolean isUnanswered(SiteSwitch basis) {
     return !basis.replies().isEmpty() && SiteSurvey.answers(basis.replies()).isEmpty();
+  }
+
+  /** After a demotion no site writes, so an overloaded machine is no reason to give up early. */
+  private boolean isOnlyThisCommandUnanswered(SiteSwitch basis) {
+    ClusterState cluster = basis.cluster();
+    Set<Address> lost = lostServers(cluster);
+    return kind == Kind.PROMOTE
+        && cluster.site().state().mayPromoteBeside(basis.other().state())
+        && SiteSurvey.silences(basis.replies()).stream()
+            .anyMatch(each -> !each.rejected() && !lost.contains(each.address()));
   }
 
   private Reading read() throws Failure, InterruptedException {

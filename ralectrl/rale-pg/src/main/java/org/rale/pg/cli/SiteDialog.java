@@ -160,8 +160,8 @@ final class SiteDialog implements SiteRoleChange.Consent {
     return List.of(
         "Remove the other site's login and its replication slots from every server.",
         state.otherSite().state().writes()
-            ? "THE OTHER SITE WAS LAST KNOWN TO WRITE TOO. If it does, both go on with their own data,"
-                + " and nothing reports that any more."
+            ? "THE OTHER SITE WAS LAST KNOWN TO WRITE TOO. If it does, both go on with their own"
+                  + " data, and nothing reports that any more."
             : "The other site keeps its data, but receives no further commit, and no longer"
                 + " protects this one from a disaster.");
   }
@@ -180,7 +180,8 @@ final class SiteDialog implements SiteRoleChange.Consent {
       if (other.writes()) {
         dialog.say(
             "The other site has not been demoted. As soon as you can, run rale-pg site demote at"
-                + " the site that is to follow.");
+                + " the site that is to follow. If the pairing has ended there, run rale-pg site"
+                + " remove here instead.");
       }
       return;
     }

@@ -195,7 +195,10 @@ final class SiteElection {
               ProblemCode.WAITING_FOR_OTHER_SERVER,
               "the site was promoted: waiting for %s, which may have more WAL"
                   .formatted(awaited.get().name()),
-              "to go on without that WAL, stop the agent of " + awaited.get().name()));
+              // A server that is only a moment late must not be stopped.
+              seen.since(since) < PATIENCE_MS
+                  ? ""
+                  : "to go on without that WAL, stop the agent of " + awaited.get().name()));
     } else if (best.name().equals(seen.node())) {
       Position replayed = new Position(seen.position().timeline(), standby.replayed());
       out.info("the site was promoted, and this server has the most WAL: up to " + seen.position());
