@@ -112,7 +112,7 @@ final class ReinitCommand extends ChangeCommand {
                 ? "Until the clone is complete, %s can neither start nor take over.".formatted(node)
                 : state.site().state().follows()
                     ? "Until the clone is complete, THIS SITE MAY HAVE NO SERVER THAT COULD BE"
-                          + " PROMOTED."
+                        + " PROMOTED."
                     : "Until the clone is complete, ONLY %s HAS THE DATABASE. There is no failover, and in mode strict commits wait."
                         .formatted(state.holder()));
     return Stream.concat(steps, aboutCommand(local)).toList();

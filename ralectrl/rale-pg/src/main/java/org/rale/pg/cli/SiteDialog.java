@@ -161,7 +161,7 @@ final class SiteDialog implements SiteRoleChange.Consent {
         "Remove the other site's login and its replication slots from every server.",
         state.otherSite().state().writes()
             ? "THE OTHER SITE WAS LAST KNOWN TO WRITE TOO. If it does, both go on with their own"
-                  + " data, and nothing reports that any more."
+                + " data, and nothing reports that any more."
             : "The other site keeps its data, but receives no further commit, and no longer"
                 + " protects this one from a disaster.");
   }

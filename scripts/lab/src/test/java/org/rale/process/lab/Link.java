@@ -1,6 +1,5 @@
 package org.rale.process.lab;
 
-
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 

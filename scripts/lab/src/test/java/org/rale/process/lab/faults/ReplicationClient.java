@@ -35,7 +35,11 @@ abstract sealed class ReplicationClient permits RemoteStandby, Subscriber, WalRe
   static void prepareFirstSite(PgCluster cluster) {
     String section = "Prepare the source";
     cluster.primary().shell(RUNBOOK.commands(section, "the source's primary, as postgres"));
-    cluster.servers().forEach(each -> each.shell(RUNBOOK.commands(section, "each server of the source, as postgres")));
+    cluster
+        .servers()
+        .forEach(
+            each ->
+                each.shell(RUNBOOK.commands(section, "each server of the source, as postgres")));
   }
 
   /** Creates the slot and the client's data, and starts it. */

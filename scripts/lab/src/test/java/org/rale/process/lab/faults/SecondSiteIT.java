@@ -12,7 +12,8 @@ import org.rale.process.lab.Server;
 import org.rale.process.lab.WithCluster;
 
 /**
- * Runs the commands of PLAIN_STANDBYS.md, apart from those for systemd. With failover = lease, a primary outlives a cut for a while.
+ * Runs the commands of PLAIN_STANDBYS.md, apart from those for systemd. With failover = lease, a
+ * primary outlives a cut for a while.
  */
 @WithCluster(
     failover = "lease",
@@ -71,7 +72,10 @@ class SecondSiteIT {
     String section = "Stop the source";
     String control =
         source.shell(
-            target.runbook.with("data", Server.DATA).commands(section, "the stopped primary, as postgres"));
+            target
+                .runbook
+                .with("data", Server.DATA)
+                .commands(section, "the stopped primary, as postgres"));
     assertThat(control).contains("shut down\n");
     String arrived =
         target

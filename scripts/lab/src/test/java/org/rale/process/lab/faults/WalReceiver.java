@@ -57,7 +57,8 @@ final class WalReceiver extends ReplicationClient {
           runbook
               .with("directory", "wal")
               .with("lsn", fork.group(1))
-              .commands("Repair a WAL receiver that is ahead", "the receiver's machine, as postgres"));
+              .commands(
+                  "Repair a WAL receiver that is ahead", "the receiver's machine, as postgres"));
       rotateLog();
       start();
     }
