@@ -311,6 +311,15 @@ public final class Setup {
       List<Installation> installations,
       LocalDatabases databases)
       throws Failure {
+    // Only a clone removes the other site's archive settings (P-19).
+    if (databases.adoption() != null
+        || (draft.fresh && databases.version() != Installation.NEWEST)) {
+      throw Failure.failed(
+          "%s has a database, whose settings may name the other site's archive"
+              .formatted(draft.get("data_directory")),
+          "A following server begins with a clone. Add --ignore-local to leave the package's"
+              + " database aside, or stop this database and move its directory away.");
+    }
     if (draft.fresh
         ? !raled.hasTls() || options.containsKey("--passfile")
         : draft.settings().serverTls() == null && databases.version() == Installation.NEWEST) {
