@@ -256,8 +256,10 @@ final class SiteTrials {
   }
 
   private void requireCommits(Postgres primary, long forMs) {
+    // Before the trial, the clients may have been idle.
+    long began = world.now();
     require(
-        !world.await(forMs, () -> world.now() - primary.lastAcknowledgedAt > 500),
+        !world.await(forMs, () -> world.now() - Math.max(began, primary.lastAcknowledgedAt) > 500),
         "the other site delays the commits of " + primary.machine);
   }
 
