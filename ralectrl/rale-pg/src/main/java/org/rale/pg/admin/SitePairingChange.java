@@ -45,9 +45,9 @@ public record SitePairingChange(ClusterAdmin admin, Consumer<String> warn) {
    *
    * @return whether the store was changed
    */
-  public boolean add(ClusterState state, boolean newPassword) throws Failure {
+  public boolean add(ClusterState state, boolean newPassword) throws Failure, InterruptedException {
     if (!state.site().isPaired()) {
-      check(state, admin.serverSettings(state)).forEach(warn);
+      check(state, awaitSettings(state)).forEach(warn);
       admin.write(SitePairing.begin(state, random(), random()));
       return true;
     }
@@ -56,6 +56,18 @@ public record SitePairingChange(ClusterAdmin admin, Consumer<String> warn) {
       admin.write(SitePairing.changeSalt(state, random()));
     }
     return newPassword;
+  }
+
+  /** A server that has just started reports its settings a moment after it streams. */
+  private Map<String, Map<String, String>> awaitSettings(ClusterState state)
+      throws Failure, InterruptedException {
+    Deadline deadline = Deadline.in(PATIENCE);
+    Map<String, Map<String, String>> settings = admin.serverSettings(state);
+    while (settings.size() < state.members().size() && !deadline.isOver()) {
+      var unused = admin.next();
+      settings = admin.serverSettings(state);
+    }
+    return settings;
   }
 
   private static String random() {
