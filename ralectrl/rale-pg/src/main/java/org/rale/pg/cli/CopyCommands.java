@@ -46,11 +46,17 @@ record CopyCommands(Host copy, String primary, boolean forRoot) {
         + " - DATABASE TABLE";
   }
 
-  /** After a reboot there is no server to stop, but its socket is left. */
+  /**
+   * After a reboot there is no server to stop, but its socket is left. Root can delete the files,
+   * but pg_ctl refuses root, and the server would then outlive its directory.
+   */
   String remove() {
     Path data = copy.data().path();
     return script(
-        "%s -D %s -m immediate stop || true".formatted(Shell.word(copy.program("pg_ctl")), data),
+        "as=()",
+        "((EUID)) || as=(%s)".formatted(runuser()),
+        "\"${as[@]}\" %s -D %s -m immediate stop || true"
+            .formatted(Shell.word(copy.program("pg_ctl")), data),
         "rm -rf %1$s %1$s.* %2$s/.s.PGSQL.*".formatted(data, Disk.parent(data)));
   }
 
@@ -73,6 +79,10 @@ record CopyCommands(Host copy, String primary, boolean forRoot) {
   }
 
   private String asOwner() {
-    return forRoot ? "runuser -u " + Shell.word(Host.user()) + " -- env -C / " : "";
+    return forRoot ? runuser() + " " : "";
+  }
+
+  private static String runuser() {
+    return "runuser -u " + Shell.word(Host.user()) + " -- env -C /";
   }
 }

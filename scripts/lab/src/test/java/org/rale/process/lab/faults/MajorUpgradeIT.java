@@ -118,7 +118,7 @@ class MajorUpgradeIT {
                 copy.get("connect").asText().replace("DATABASE", "postgres")
                     + " -XAtc 'table wanted'"))
         .isEqualTo("7");
-    primary.shellAsRoot(copy.get("remove").asText());
+    assertThat(primary.shellAsRoot(copy.get("remove").asText())).contains("server stopped");
 
     assertThat(primary.ralePg(target.restore()).require()).contains("The last commit");
     cluster.load().requireRestored(primary, target.before(), target.after());
