@@ -39,7 +39,8 @@ public record NodeFile(
       "# Written by ralectrl INIT or JOIN, which leave this file alone once you edit it. ";
 
   /** The checksums of the templates of earlier packages, which an upgrade leaves in place. */
-  private static final Set<String> FORMER_TEMPLATES = Set.of("5ed24d4d69133857");
+  private static final Set<String> FORMER_TEMPLATES =
+      Set.of("5ed24d4d69133857", "4554e80e31ba7ddc");
 
   /** Who wrote a configuration file. */
   public enum Author {

@@ -181,7 +181,11 @@ record PatroniSettings(Yaml local, Yaml dynamic, Path directory) {
         "is not used: the replication role gets the rights for pg_rewind");
     note(items, "restapi.certfile", "is not used: the health checks have no TLS");
     note(items, "restapi.allowlist", "is not used: the health checks change nothing");
-    note(items, "slots", "are kept where they are, but no longer follow the primary");
+    note(
+        items,
+        "slots",
+        "are kept; physical slots follow the primary, but logical ones only with the option"
+            + " failover of PostgreSQL 17");
     if (local.has("watchdog") && ValueSyntax.bool(local.text("watchdog.mode")).orElse(true)) {
       items.add("watchdog is not used unless you set watchdog in rale-pg.conf");
     }
