@@ -118,7 +118,12 @@ class PgSetupIT {
     List<String> nodes =
         sql("a", "select pg_is_in_recovery()").equals("t") ? List.of("a", "b") : List.of("b", "a");
     for (String node : nodes) {
+      assertThat(
+              asOwner("mkdir -p %1$s/data.site && touch %1$s/data.site/left".formatted(node))
+                  .waitFor())
+          .isZero();
       succeeded(run(node, List.of("release", "--yes")));
+      assertThat(home.resolve(node + "/data.site")).doesNotExist();
     }
     Files.move(home.resolve("tls"), home.resolve("purged"));
     for (String node : nodes) {

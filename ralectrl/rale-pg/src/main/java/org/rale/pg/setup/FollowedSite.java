@@ -10,6 +10,8 @@ import org.rale.pg.admin.SiteToken;
 import org.rale.pg.rules.SitePairing;
 import org.rale.pg.rules.SiteReply;
 import org.rale.pg.rules.SiteSwitch;
+import org.rale.pg.store.ClusterStore;
+import org.rale.pg.store.ConfigurationStore;
 import org.rale.postgres.Address;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
@@ -147,5 +149,64 @@ record FollowedSite(SiteToken token, OtherSite live) {
     Update follow =
         SitePairing.follow(state, token.pairing().opposite(), live, earlier, token.system());
     return state.site().isPaired() ? follow : claim.addTo(follow);
+  }
+
+  /** Fails unless this machine can clone the other site's database, with TLS. */
+  void requireFit(
+      DraftSettings draft,
+      List<Installation> installations,
+      LocalDatabases databases,
+      boolean raledHasTls,
+      boolean withPassfile)
+      throws Failure {
+    // Only a clone removes the other site's archive settings (P-19).
+    if (databases.adoption() != null
+        || (draft.fresh && databases.version() != Installation.NEWEST)) {
+      throw Failure.failed(
+          "%s has a database, whose settings may name the other site's archive"
+              .formatted(draft.get("data_directory")),
+          "A following server begins with a clone. Add --ignore-local to leave the package's"
+              + " database aside, or stop this database and move its directory away.");
+    }
+    if (draft.fresh
+        ? !raledHasTls || withPassfile
+        : draft.settings().serverTls() == null && databases.version() == Installation.NEWEST) {
+      throw Failure.failed(
+          "the link between sites needs TLS, which this server's PostgreSQL would lack",
+          !draft.fresh
+              ? "Set ssl_cert_file and ssl_key_file in " + draft.file + "."
+              : raledHasTls
+                  ? "Leave out --passfile."
+                  : "Turn on TLS for this site's raled, as SECURITY.md describes.");
+    }
+    if (databases.version() == Installation.NEWEST) {
+      var unused = Installation.choose(installations, token.version());
+    }
+  }
+
+  /** Writes what the store lacks, and returns false if another set-up was faster. */
+  boolean record(
+      LocalRaled raled,
+      String cluster,
+      ClusterState state,
+      SetupClaim claim,
+      SetupListener listener)
+      throws Failure {
+    Update update = update(state, claim);
+    if (update.equals(Update.NONE)) {
+      return true;
+    } else if (!new ClusterStore(raled, cluster).write(update)) {
+      return false;
+    }
+    if (state.site().pairing().id().equals(token.pairing().id())) {
+      listener.changed("changed the password with which the sites log in");
+      return true;
+    }
+    if (!state.site().isPaired()) {
+      // An earlier database of this name may have left its settings.
+      new ConfigurationStore(raled, cluster).deleteAll();
+    }
+    listener.changed("made this cluster follow the other site");
+    return true;
   }
 }

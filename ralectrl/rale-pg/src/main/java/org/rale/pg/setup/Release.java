@@ -1,52 +1,29 @@
 package org.rale.pg.setup;
 
-import java.io.File;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.sql.SQLException;
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import org.rale.owner.Owner;
 import org.rale.owner.Root;
 import org.rale.pg.admin.SiteRefusal;
 import org.rale.pg.config.ClientSettings;
 import org.rale.pg.config.Settings;
-import org.rale.pg.config.SettingsFile;
-import org.rale.pg.config.Sibling;
-import org.rale.pg.host.DataDirectory;
 import org.rale.pg.host.Disk;
-import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
-import org.rale.pg.host.Runner;
-import org.rale.pg.managers.ServerConfiguration;
 import org.rale.pg.rules.Policy;
-import org.rale.pg.server.configuration.ArchiveCommand;
-import org.rale.pg.server.configuration.SiteRule;
-import org.rale.pg.server.data.RecoveryTarget;
-import org.rale.pg.server.session.Row;
-import org.rale.pg.server.session.SqlSession;
-import org.rale.pg.server.site.SiteDirectory;
 import org.rale.pg.store.ClusterStore;
 import org.rale.pg.store.ConfigurationStore;
 import org.rale.pg.store.StoreChannel;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
-import org.rale.postgres.SharedConfiguration;
 import org.rale.postgres.Update;
-import org.rale.ralectrl.client.Deadline;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.tls.TlsFiles;
 import org.rale.request.ErrorCode;
-import org.slf4j.helpers.NOPLogger;
 
 /**
  * The command release: ends rale-pg's control of one server, and leaves it running with plain
@@ -56,29 +33,7 @@ public final class Release {
   /** Without its file, the agent can't be started by accident. */
   private static final String RETIRED = ".released";
 
-  private static final List<Sibling> AGENT_FILES =
-      List.of(
-          Sibling.SERVERS,
-          Sibling.BACKUP_SCHEDULE,
-          Sibling.INSTANCE,
-          Sibling.PROMOTED,
-          Sibling.UNMANAGED,
-          Sibling.COPIED,
-          Sibling.PROBE,
-          Sibling.BAD_PAGES,
-          Sibling.REINIT,
-          Sibling.CONF_TESTED,
-          Sibling.CONF_STARTED,
-          Sibling.LOCK);
-
-  /** The settings that name where PostgreSQL writes, with their defaults. */
-  private static final Map<String, String> OUTPUTS =
-      Map.of("log_directory", "log", "stats_temp_directory", "pg_stat_tmp");
-
   private static final Path PGBOUNCER = Path.of("/etc/pgbouncer/pgbouncer.ini");
-  private static final String USUAL_SOCKETS = "/var/run/postgresql";
-  private static final int START_SECONDS = 86_400;
-  private static final Duration STREAM = Duration.ofMinutes(1);
 
   private final Path config;
   private final Settings settings;
@@ -201,35 +156,12 @@ public final class Release {
     if (owner.isPresent()) {
       Root.become(owner.get());
     }
-    Host host = new Host(withLastingSocket(), NOPLogger.NOP_LOGGER);
-    pinArchiveCommand(host.data());
-    removeSiteLogin(host.data());
-    if (!pgCtl(host, "status").succeeded()) {
-      prepareFiles(host, primary, detached);
-      if (follows) {
-        // A former primary that lost power has none.
-        host.data().leaveStandbySignal();
-      }
-      files.copy();
-      start(host);
-      if (movesSocket(host)) {
-        listener.warn(
-            "PostgreSQL's socket moves from "
-                + settings.socketDirectory()
-                + " to "
-                + host.settings().socketDirectory());
-      }
-    } else {
-      // Release 0.4 has left a running server that still depends on them.
-      files.copy();
-      if (!pgCtl(host, "reload").succeeded()) {
-        throw new OperationException("could not reload PostgreSQL");
-      }
-      if ((movesSocket(host) && !Files.exists(host.socket())) || !outputsToMove().isEmpty()) {
-        throw refusal(
-            "PostgreSQL has its socket, log or statistics in a directory that disappears with RALE",
-            "Stop PostgreSQL, and repeat the command, which moves them and starts it.");
-      }
+    PlainServer server =
+        new PlainServer(settings, config, Disk.withSuffix(config, RETIRED), files, listener);
+    if (!server.run(primary, follows, detached)) {
+      throw refusal(
+          "PostgreSQL has its socket, log or statistics in a directory that disappears with RALE",
+          "Stop PostgreSQL, and repeat the command, which moves them and starts it.");
     }
     files.adaptPooler(PGBOUNCER);
     TlsFiles tls = settings.serverTls();
@@ -237,17 +169,13 @@ public final class Release {
       listener.warn(
           "PostgreSQL's certificates are no longer renewed: replace them before they expire");
     }
-    boolean standby = awaitService(host, detached);
+    boolean standby = server.awaitService(detached);
     if (follows && !standby) {
       throw refusal(
           "it accepts writes, but is not the cluster's primary",
           "Stop it at once, and create standby.signal in its data directory.");
     }
-    for (Sibling file : AGENT_FILES) {
-      Disk.unmark(host.data().beside(file));
-    }
-    // The mark goes last, because it keeps an agent that is started after all from promoting.
-    Disk.delete(host.data().beside(Sibling.SITE));
+    server.removeAgentFiles();
     if (primary || (detached && others(store.read()).isEmpty())) {
       store.deleteAll();
     } else {
@@ -298,31 +226,6 @@ public final class Release {
             "Let that user read it, and repeat the command.");
       }
     }
-  }
-
-  private Settings withLastingSocket() throws Failure {
-    if (!files.belongsToRale(settings.socketDirectory())) {
-      return settings;
-    }
-    String directory = Files.isWritable(Path.of(USUAL_SOCKETS)) ? USUAL_SOCKETS : "/tmp";
-    Map<String, String> values =
-        new TreeMap<>(SettingsFile.read(Disk.withSuffix(config, RETIRED)).values());
-    values.put("socket_directory", directory);
-    return Settings.of(SettingsFile.of(config, values).withoutStoreCredentials());
-  }
-
-  private boolean movesSocket(Host host) {
-    return !host.settings().socketDirectory().equals(settings.socketDirectory());
-  }
-
-  private Map<String, String> outputsToMove() {
-    Path data = settings.dataDirectory();
-    ServerConfiguration present = ServerConfiguration.ofData(data);
-    Map<String, String> outputs = new TreeMap<>(OUTPUTS);
-    outputs
-        .entrySet()
-        .removeIf(each -> !files.belongsToRale(present.path(each.getKey(), data, each.getValue())));
-    return outputs;
   }
 
   private boolean isPrimary(ClusterState state) {
@@ -386,146 +289,6 @@ public final class Release {
     if (settings.file().equals(config)) {
       Account.owning(Disk.parent(config)).rename(config, Disk.withSuffix(config, RETIRED));
       listener.changed("renamed " + config + " to " + Disk.name(config) + RETIRED);
-    }
-  }
-
-  /** The agent's archive_command depends on DATA.lock, which is about to be removed. */
-  private static void pinArchiveCommand(DataDirectory data) throws IOException {
-    for (Path file : ServerConfiguration.ofData(data.path()).files()) {
-      if (Files.isRegularFile(file)) {
-        String text = Files.readString(file, StandardCharsets.ISO_8859_1);
-        String pinned = ArchiveCommand.restrictTo(data.path(), text);
-        if (!pinned.equals(text) && Files.isWritable(Disk.parent(Disk.real(file)))) {
-          Disk.replace(Disk.real(file), pinned.getBytes(StandardCharsets.ISO_8859_1));
-        }
-      }
-    }
-  }
-
-  /** A standby can't drop the sites' role, but without its rule that can't log in. */
-  private static void removeSiteLogin(DataDirectory data) throws IOException {
-    new SiteDirectory(data.path()).removePassword();
-    Disk.unmark(data.file(DataDirectory.SITE_REPORT));
-    Path rules =
-        Disk.real(
-            ServerConfiguration.ofData(data.path()).path("hba_file", data.path(), "pg_hba.conf"));
-    if (Files.isRegularFile(rules)) {
-      String text = Files.readString(rules, StandardCharsets.ISO_8859_1);
-      String without = SiteRule.in(text, /* paired= */ false);
-      if (!without.equals(text)) {
-        Disk.replace(rules, without.getBytes(StandardCharsets.ISO_8859_1));
-      }
-    }
-  }
-
-  private void prepareFiles(Host host, boolean primary, boolean detached)
-      throws IOException, OperationException {
-    DataDirectory data = host.data();
-    if (data.has(Sibling.INCOMPLETE) || !data.hasDatabase()) {
-      throw new OperationException(
-          "a clone or rewind of " + data.path() + " is incomplete, so it can't be started");
-    }
-    RecoveryTarget.requireNone(data);
-    List<String> slots = new ArrayList<>(data.autoConf().ownSlots());
-    if (!primary) {
-      // Nothing would advance the copies any more.
-      slots.addAll(data.autoConf().copiedSlots());
-    }
-    for (String slot : slots) {
-      deleteSlot(data.file("pg_replslot").resolve(slot));
-    }
-    data.autoConf().release(!primary && !detached);
-    // The agent has passed these on the command line.
-    Map<String, String> values = new TreeMap<>();
-    values.put("port", Integer.toString(settings.address().port()));
-    values.put("listen_addresses", settings.listenAddresses());
-    values.put("unix_socket_directories", host.settings().socketDirectory().toString());
-    values.put("hot_standby", "on");
-    values.put("synchronous_standby_names", "");
-    RecoveryTarget.SETTINGS.forEach(name -> values.put(name, ""));
-    settings.sslOptions().stream()
-        .map(option -> option.split("=", 2))
-        .forEach(pair -> values.put(pair[0], pair[1]));
-    ServerConfiguration present = ServerConfiguration.ofData(data.path());
-    values.putAll(outputsToMove());
-    values.entrySet().removeIf(each -> present.unescaped(each.getKey()).equals(each.getValue()));
-    for (Map.Entry<String, String> each : values.entrySet()) {
-      // ALTER SYSTEM takes precedence over the lines below.
-      if (data.autoConf().get(each.getKey()) != null) {
-        data.autoConf().set(each.getKey(), each.getValue());
-      }
-    }
-    if (!values.isEmpty()) {
-      Path main = Disk.real(data.file("postgresql.conf"));
-      String added =
-          "\n# Added by rale-pg release.\n"
-              + String.join("\n", SharedConfiguration.NONE.with(values, List.of()).settingLines())
-              + "\n";
-      Disk.replace(
-          main,
-          (Files.readString(main, StandardCharsets.ISO_8859_1) + added)
-              .getBytes(StandardCharsets.ISO_8859_1));
-    }
-    if (primary) {
-      Disk.unmark(data.file("standby.signal"));
-    }
-    listener.changed("removed rale-pg's settings and replication slots");
-  }
-
-  /**
-   * PostgreSQL does not start if a slot's directory has lost its file, but it removes a directory
-   * whose name ends in ".tmp". It drops a slot in the same way.
-   */
-  static void deleteSlot(Path slot) throws IOException {
-    if (Disk.exists(slot)) {
-      Path dropped = Disk.withSuffix(slot, ".tmp");
-      Disk.delete(dropped);
-      Disk.rename(slot, dropped);
-      Disk.delete(dropped);
-      Disk.sync(Disk.parent(slot));
-    }
-  }
-
-  private void start(Host host) throws IOException, OperationException {
-    Path log = host.data().beside(Sibling.SERVER_LOG);
-    listener.waiting("starting PostgreSQL");
-    if (!pgCtl(host, "start", "-t", Integer.toString(START_SECONDS), "-l", log.toString())
-        .succeeded()) {
-      throw new OperationException("PostgreSQL did not start: see " + log);
-    }
-    listener.changed("started PostgreSQL, which logs to " + log);
-  }
-
-  private static Runner.Output pgCtl(Host host, String... arguments) throws IOException {
-    List<String> command =
-        new ArrayList<>(List.of(host.program("pg_ctl"), "-D", host.data().path().toString()));
-    command.addAll(List.of(arguments));
-    return new Runner(host)
-        .run(START_SECONDS, host.inheritingProcess(command).directory(new File("/")), line -> true);
-  }
-
-  /**
-   * Waits until the server streams or accepts writes, and returns whether it is a standby.
-   *
-   * @param detached whether it is enough that it answers
-   */
-  private static boolean awaitService(Host host, boolean detached) throws OperationException {
-    try (SqlSession session = SqlSession.openRegular(host, SqlSession.DATABASE)) {
-      Deadline deadline = Deadline.in(STREAM);
-      while (true) {
-        Row row =
-            session.row(
-                "select pg_is_in_recovery() as standby, exists (select from pg_stat_wal_receiver"
-                    + " where status = 'streaming') as streaming, pg_sleep(0.1)");
-        if (detached || !row.isTrue("standby") || row.isTrue("streaming")) {
-          return row.isTrue("standby");
-        } else if (deadline.isOver()) {
-          throw new OperationException(
-              "the standby does not stream: see " + host.data().beside(Sibling.SERVER_LOG));
-        }
-      }
-    } catch (SQLException e) {
-      throw new OperationException("could not check the server: " + SqlSession.describe(e));
     }
   }
 }

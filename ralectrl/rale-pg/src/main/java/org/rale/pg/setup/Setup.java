@@ -24,7 +24,6 @@ import org.rale.pg.store.ConfigurationStore;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
 import org.rale.postgres.SetupClaim;
-import org.rale.postgres.Update;
 import org.rale.ralectrl.config.NodeConfiguration;
 import org.rale.ralectrl.output.Failure;
 import org.rale.request.Enrollment;
@@ -225,9 +224,10 @@ public final class Setup {
                 token == null || state.has(Key.SYSTEM) ? state.system() : token.system(),
                 managers);
       }
-      if (token != null) {
-        requireFitToFollow(token, draft, installations, databases);
-        if (token.strict() && !state.site().isPaired()) {
+      if (followed != null) {
+        followed.requireFit(
+            draft, installations, databases, raled.hasTls(), options.containsKey("--passfile"));
+        if (followed.token().strict() && !state.site().isPaired()) {
           draft.chooseStrict();
         }
       }
@@ -274,8 +274,12 @@ public final class Setup {
         listener.warn(DatabaseReplacement.NEXT_STEPS);
       }
       if (followed != null
-          && !follow(
-              followed, store, state, new SetupClaim(draft.get("node"), certificates, strict))) {
+          && !followed.record(
+              raled,
+              cluster,
+              state,
+              new SetupClaim(draft.get("node"), certificates, strict),
+              listener)) {
         continue;
       }
       // If another set-up was faster, this server is to clone, which needs another plan.
@@ -303,59 +307,6 @@ public final class Setup {
       SiteRefusal.requireOwnPrimary(state);
     }
     return null;
-  }
-
-  private void requireFitToFollow(
-      SiteToken issued,
-      DraftSettings draft,
-      List<Installation> installations,
-      LocalDatabases databases)
-      throws Failure {
-    // Only a clone removes the other site's archive settings (P-19).
-    if (databases.adoption() != null
-        || (draft.fresh && databases.version() != Installation.NEWEST)) {
-      throw Failure.failed(
-          "%s has a database, whose settings may name the other site's archive"
-              .formatted(draft.get("data_directory")),
-          "A following server begins with a clone. Add --ignore-local to leave the package's"
-              + " database aside, or stop this database and move its directory away.");
-    }
-    if (draft.fresh
-        ? !raled.hasTls() || options.containsKey("--passfile")
-        : draft.settings().serverTls() == null && databases.version() == Installation.NEWEST) {
-      throw Failure.failed(
-          "the link between sites needs TLS, which this server's PostgreSQL would lack",
-          !draft.fresh
-              ? "Set ssl_cert_file and ssl_key_file in " + draft.file + "."
-              : raled.hasTls()
-                  ? "Leave out --passfile."
-                  : "Turn on TLS for this site's raled, as SECURITY.md describes.");
-    }
-    if (databases.version() == Installation.NEWEST) {
-      var unused = Installation.choose(installations, issued.version());
-    }
-  }
-
-  /** Writes what the store lacks, and returns false if another set-up was faster. */
-  private boolean follow(
-      FollowedSite followed, ClusterStore store, ClusterState state, SetupClaim claim)
-      throws Failure {
-    Update update = followed.update(state, claim);
-    if (update.equals(Update.NONE)) {
-      return true;
-    } else if (!store.write(update)) {
-      return false;
-    }
-    if (state.site().pairing().id().equals(followed.token().pairing().id())) {
-      listener.changed("changed the password with which the sites log in");
-      return true;
-    }
-    if (!state.site().isPaired()) {
-      // An earlier database of this name may have left its settings.
-      new ConfigurationStore(raled, draft().get("cluster")).deleteAll();
-    }
-    listener.changed("made this cluster follow the other site");
-    return true;
   }
 
   /** Returns the login that the agent will have. */

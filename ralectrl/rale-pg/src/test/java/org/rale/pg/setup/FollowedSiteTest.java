@@ -6,8 +6,11 @@ import static org.rale.pg.admin.SiteStates.TOKEN;
 import static org.rale.pg.admin.SiteStates.following;
 import static org.rale.pg.admin.SiteStates.site;
 
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.rale.pg.admin.SiteStates;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.SetupClaim;
@@ -15,6 +18,7 @@ import org.rale.postgres.SiteState;
 import org.rale.postgres.States;
 import org.rale.postgres.Update;
 import org.rale.ralectrl.output.Failure;
+import org.rale.request.NodeInfo;
 
 final class FollowedSiteTest {
   private static final Founder NOBODY = new Founder("", false, false, 0);
@@ -97,5 +101,21 @@ final class FollowedSiteTest {
     assertThat(Release.yieldsToOtherSite(following("last=pg2"))).isTrue();
     assertThat(Release.yieldsToOtherSite(SiteStates.stayingOut())).isTrue();
     assertThat(Release.yieldsToOtherSite(States.healthy())).isFalse();
+  }
+
+  @Test
+  void serverBeginsToFollowOnlyWithoutADatabaseAndWithTls(@TempDir Path home) throws Failure {
+    NodeInfo raled = new NodeInfo(2, "pg2", "10.0.0.2", 7400, 7401, "follower", true, 1, false);
+    DraftSettings draft =
+        new DraftSettings(home.resolve("pg.conf"), Map.of(), Map.of(), raled, Account.SELF);
+    LocalDatabases some = new LocalDatabases(null, List.of(), 15);
+    LocalDatabases none = new LocalDatabases(null, List.of(), Installation.NEWEST);
+
+    assertThatThrownBy(() -> FOLLOWED.requireFit(draft, List.of(), some, true, false))
+        .hasMessageContaining("may name the other site's archive");
+    assertThatThrownBy(() -> FOLLOWED.requireFit(draft, List.of(), none, false, false))
+        .hasMessageContaining("needs TLS");
+    assertThatThrownBy(() -> FOLLOWED.requireFit(draft, List.of(), none, true, true))
+        .hasMessageContaining("needs TLS");
   }
 }

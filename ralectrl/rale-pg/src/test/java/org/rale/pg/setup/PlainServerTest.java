@@ -10,7 +10,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.rale.pg.host.CrashingDisk;
 import org.rale.pg.host.DiskImage;
 
-class ReleaseTest {
+class PlainServerTest {
   @Test
   void deletionOfASlotIsDurableAndNeverLeavesItWithoutItsFile(@TempDir Path directory)
       throws Exception {
@@ -20,7 +20,7 @@ class ReleaseTest {
     DiskImage.Store images = new DiskImage.Store();
 
     CrashingDisk.Recording recording =
-        new CrashingDisk(root, images).record(() -> Release.deleteSlot(slot));
+        new CrashingDisk(root, images).record(() -> PlainServer.deleteSlot(slot));
 
     for (Map.Entry<DiskImage, String> crash : recording.crashes().entrySet()) {
       images.load(crash.getKey());

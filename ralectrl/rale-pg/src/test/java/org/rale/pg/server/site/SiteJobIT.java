@@ -31,6 +31,7 @@ import org.rale.pg.server.JobTests;
 import org.rale.pg.server.Layout;
 import org.rale.pg.server.TestCluster;
 import org.rale.pg.server.TestServer;
+import org.rale.pg.server.archive.UnarchivedWal;
 import org.rale.pg.server.session.Source;
 import org.rale.postgres.Address;
 import org.rale.postgres.Member;
@@ -132,7 +133,11 @@ final class SiteJobIT {
     second.add(Installation.CURRENT);
     TestServer remote = follower(second, primary);
     assertThat(remote.name()).isEqualTo(local.name());
+    Path saved = Files.createDirectory(primary.data().file(UnarchivedWal.DIRECTORY));
     remote.complete(remote.cloneOf(primary, /* keep= */ false));
+    // That WAL belongs in the first site's archive.
+    assertThat(remote.data().file(UnarchivedWal.DIRECTORY)).doesNotExist();
+    assertThat(saved).exists();
     String slot = "rale_pg2_site";
     remote.await(
         "the primary offers a slot",
