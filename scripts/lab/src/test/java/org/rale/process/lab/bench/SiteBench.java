@@ -3,13 +3,16 @@ package org.rale.process.lab.bench;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Supplier;
+import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 import org.rale.process.Until;
 import org.rale.process.lab.Fault;
 import org.rale.process.lab.History;
+import org.rale.process.lab.Machine;
 import org.rale.process.lab.PgCluster;
 import org.rale.process.lab.Server;
 import org.rale.process.lab.TwoSites;
@@ -18,6 +21,9 @@ import org.rale.process.lab.bench.ProcessorTimes.Kind;
 /** The times and the cost of a second site. All runs use one pair of sites, which is judged. */
 final class SiteBench {
   private static final String ROW = "%-58s %8s %8s%n";
+
+  /** A run of pgbench: its transactions a second, and the cores that RALE has used at each site. */
+  private record Run(int rate, double coresHere, double coresThere) {}
 
   private final TwoSites sites;
   private PgCluster writer;
@@ -116,24 +122,35 @@ final class SiteBench {
     pgbench.createTables();
     // The first run has most of the full-page writes.
     measure(pgbench);
-    double managed = 0;
-    double plain = 0;
+    List<Run> managed = new ArrayList<>();
+    List<Run> plain = new ArrayList<>();
     for (int run = 0; run < Options.RUNS; run++) {
-      int withAgents = measure(pgbench);
+      managed.add(measure(pgbench));
       Fault suspension = makePlain(follower());
-      int without = measure(pgbench);
+      plain.add(measure(pgbench));
       suspension.heal();
-      System.err.printf("  pgbench: %d / %d%n", withAgents, without);
-      managed += withAgents;
-      plain += without;
+      System.err.printf("  pgbench: %d / %d%n", managed.get(run).rate(), plain.get(run).rate());
     }
     Fault.all(unjudged).heal();
+    print("with a second site", managed);
+    print("with plain asynchronous standbys", plain);
+    System.out.printf(
+        Locale.ROOT, "pgbench: ratio %.3f%n", mean(managed, Run::rate) / mean(plain, Run::rate));
+  }
+
+  private static void print(String title, List<Run> runs) {
     System.out.printf(
         Locale.ROOT,
-        "pgbench: %.0f tps with a second site, %.0f with plain asynchronous standbys; ratio %.3f%n",
-        managed / Options.RUNS,
-        plain / Options.RUNS,
-        managed / plain);
+        "pgbench %s: %.0f tps; RALE takes %.0f %% of a core at the writing site, and %.0f %% at the"
+            + " other%n",
+        title,
+        mean(runs, Run::rate),
+        100 * mean(runs, Run::coresHere),
+        100 * mean(runs, Run::coresThere));
+  }
+
+  private static double mean(List<Run> runs, ToDoubleFunction<Run> figure) {
+    return runs.stream().mapToDouble(figure).average().orElseThrow();
   }
 
   /** Its servers go on streaming, but RALE does not run there, and no agent can ask them. */
@@ -148,12 +165,26 @@ final class SiteBench {
   }
 
   /** No run may begin with the backlog of the last, or end with a standby that does no work. */
-  private int measure(Pgbench pgbench) {
+  private Run measure(Pgbench pgbench) {
     awaitReplay(pgbench.primary());
     Pgbench.rateOf(pgbench.start(Throughput.SETTLING, 0));
+    ProcessorTimes here = new ProcessorTimes(writer);
+    ProcessorTimes there = new ProcessorTimes(follower());
     int rate = Pgbench.rateOf(pgbench.start(Duration.ofSeconds(Options.SITES_SECONDS), 0));
+    Run run = new Run(rate, coresOfRale(writer, here), coresOfRale(follower(), there));
     awaitReplay(pgbench.primary());
-    return rate;
+    return run;
+  }
+
+  private static double coresOfRale(PgCluster site, ProcessorTimes before) {
+    ProcessorTimes now = new ProcessorTimes(site);
+    double cores = 0;
+    for (Machine machine : site.machines()) {
+      for (Kind kind : EnumSet.complementOf(EnumSet.of(Kind.POSTGRESQL))) {
+        cores += now.coresSince(before, machine, kind);
+      }
+    }
+    return cores;
   }
 
   private static void awaitReplay(Server primary) {
