@@ -34,6 +34,9 @@ final class Commits {
   /** The last stint of an agent's primary. */
   private @Nullable Stint latest;
 
+  /** The WAL with which the site's promotion is to go on, until a primary has opened. */
+  private @Nullable Log ofPromotion;
+
   private String forcedTo = "";
   private String switchedTo = "";
 
@@ -165,6 +168,12 @@ final class Commits {
     }
   }
 
+  /** A promoted site has chosen this server. {@link SiteData} judges the commits that it lacks. */
+  void chosenBySite(Machine target) {
+    ofPromotion = target.disk.log.complete();
+    forced(target, ofPromotion);
+  }
+
   /** The store has lost what it knew. */
   void forget() {
     known = null;
@@ -175,6 +184,7 @@ final class Commits {
   /** Demands that the server which the agents chose after a restore lacks nothing, in any mode. */
   void requireLatest(Log chosen) {
     if (latest != null
+        && (ofPromotion == null || !chosen.contains(ofPromotion))
         && latest.acknowledged > latest.destroyed
         && !chosen.contains(latest.upTo(latest.acknowledged))) {
       throw new SimFailure("the restore loses the commit at " + latest.upTo(latest.acknowledged));
@@ -217,6 +227,7 @@ final class Commits {
       world.saw(loses ? Seen.FAILOVER_WITH_LOSS : Seen.FAILOVER);
     }
     latest = opened;
+    ofPromotion = null;
     forcedTo = "";
     switchedTo = "";
   }

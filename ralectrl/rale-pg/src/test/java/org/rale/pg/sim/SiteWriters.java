@@ -138,7 +138,9 @@ final class SiteWriters {
     if (heard.supersedes(own) && newest.supersedes(own)) {
       throw new SimFailure(machine + " requests the lock, although it has heard of " + heard);
     }
+    // Its own site may have been promoted since the last tick.
     if (site.now() - audibleSince.getOrDefault(machine, site.now()) >= AUDIBLE_MS
+        && canHearOfLaterPromotion(machine)
         && newest.writes()) {
       throw new SimFailure(machine + " requests the lock without asking the other site");
     }

@@ -129,7 +129,7 @@ final class TwoSites {
         && chosen != null) {
       // From here on, the judges of one cluster go by this server's WAL.
       site.cutovers.forget();
-      site.commits.forced(chosen, chosen.disk.log.complete());
+      site.commits.chosenBySite(chosen);
     }
     onChange.accept(site);
   }
