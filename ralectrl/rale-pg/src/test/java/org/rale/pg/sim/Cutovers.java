@@ -236,7 +236,8 @@ final class Cutovers {
 
   /** Returns whether an administrator would regard these data as the cluster's. */
   boolean isCurrent(Disk disk) {
-    return Cutover.underWay(world.store.state()) == null
+    // The cutover in a restored store is that of the backup.
+    return (world.restores.isPending() || Cutover.underWay(world.store.state()) == null)
         && (required == null || disk.log.contains(required));
   }
 }
