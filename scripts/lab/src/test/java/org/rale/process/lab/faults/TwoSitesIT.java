@@ -197,6 +197,10 @@ class TwoSitesIT {
             second.servers().stream()
                 .anyMatch(each -> each.agentLog().count("took the backup") > 0));
     second.primary().ralePg("backup", "verify", "--yes").require();
+    // A site that follows still has the use of its backups.
+    Server follower = first.runningServer();
+    follower.ralePg("backup", "verify", "--yes").require();
+    assertThat(follower.ralePg("backup", "take", "--yes").requireExit(1)).contains("site follows");
   }
 
   @ClusterTest
