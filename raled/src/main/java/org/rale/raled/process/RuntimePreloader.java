@@ -1,7 +1,9 @@
 package org.rale.raled.process;
 
 import com.sun.management.HotSpotDiagnosticMXBean;
+import java.io.IOException;
 import java.lang.management.ManagementFactory;
+import java.nio.channels.SocketChannel;
 import org.rale.InstalledFiles;
 
 /**
@@ -22,5 +24,11 @@ public final class RuntimePreloader {
     // The native libraries that the first request for metrics needs.
     var unusedBean = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
     InstalledFiles.pinCryptography();
+    // With Netty's epoll, Java's own sockets are first needed when an agent asks for a probe.
+    try (SocketChannel channel = SocketChannel.open()) {
+      var unusedOptions = channel.supportedOptions();
+    } catch (IOException e) {
+      // The libraries are then loaded at their first use.
+    }
   }
 }
