@@ -80,7 +80,7 @@
       </resource>
     </resources>
     <plugins>
-      <!-- Sets rale.commit for build.properties, if git can tell. -->
+      <!-- Sets rale.commit, if git can tell, and rale.released for build.properties. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-antrun-plugin</artifactId>
@@ -97,6 +97,9 @@
               <target>
                 <exec executable="sh" dir="${project.basedir}/.." outputproperty="rale.commit">
                   <arg value="scripts/packaging/commit" />
+                </exec>
+                <exec executable="sh" dir="${project.basedir}/.." outputproperty="rale.released">
+                  <arg value="scripts/packaging/is-release" />
                 </exec>
               </target>
             </configuration>

@@ -18,8 +18,9 @@ import java.util.regex.Pattern;
  * @param version the release, such as 0.4.0
  * @param commit up to eight digits of the commit's hash, followed by {@code +changed} if tracked
  *     files were modified; or {@code unknown}
+ * @param released whether the sources are exactly those that are tagged as this version
  */
-public record Build(String version, String commit) {
+public record Build(String version, String commit, boolean released) {
   private static final Pattern COMMIT = Pattern.compile("([0-9a-f]{7,8})[0-9a-f]*(\\+changed|)");
 
   /**
@@ -27,9 +28,18 @@ public record Build(String version, String commit) {
    */
   public static final Build CURRENT = read();
 
-  /** Returns the line of --version. Scripts rely on its second word, and on how it ends. */
+  /** Returns the line of --version. Scripts rely on its first four words, and on how it ends. */
   public String versionLine(String program) {
-    return program + " " + version + " commit " + commit + " (Java " + Runtime.version() + ")";
+    String mark = released ? "" : " unreleased";
+    return program
+        + " "
+        + version
+        + " commit "
+        + commit
+        + mark
+        + " (Java "
+        + Runtime.version()
+        + ")";
   }
 
   static Build of(Properties recorded) {
@@ -37,7 +47,9 @@ public record Build(String version, String commit) {
     boolean known =
         commit.matches() || commit.reset(recorded.getProperty("archive.commit")).matches();
     return new Build(
-        recorded.getProperty("version"), known ? commit.group(1) + commit.group(2) : "unknown");
+        recorded.getProperty("version"),
+        known ? commit.group(1) + commit.group(2) : "unknown",
+        Boolean.parseBoolean(recorded.getProperty("released")));
   }
 
   private static Build read() {

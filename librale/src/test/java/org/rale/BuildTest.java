@@ -26,9 +26,22 @@ class BuildTest {
     recorded.setProperty("version", "1.2.3");
     recorded.setProperty("commit", clone);
     recorded.setProperty("archive.commit", archive);
+    recorded.setProperty("released", "true");
 
     assertThat(Build.of(recorded).versionLine("raled"))
         .isEqualTo("raled 1.2.3 commit %s (Java %s)", shown, Runtime.version());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false", "${rale.released}"})
+  void versionLineMarksEveryOtherBuildAsUnreleased(String released) {
+    Properties recorded = new Properties();
+    recorded.setProperty("version", "1.2.3");
+    recorded.setProperty("commit", "0123abcd");
+    recorded.setProperty("released", released);
+
+    assertThat(Build.of(recorded).versionLine("raled"))
+        .isEqualTo("raled 1.2.3 commit 0123abcd unreleased (Java %s)", Runtime.version());
   }
 
   @Test
