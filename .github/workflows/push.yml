@@ -2,7 +2,8 @@
 name: push
 on:
   push:
-    branches: ["**"]
+    # An update's new code is tested as a pull request, away from this runner.
+    branches: ["**", "!dependabot/**"]
 permissions:
   contents: read
 jobs:
