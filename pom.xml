@@ -52,10 +52,9 @@
 
     <!-- For the etcd API. -->
     <grpc.version>1.86.0</grpc.version>
-    <!-- The newest for which the repository has protoc; 4.37.0 and 4.37.1 lack it. -->
-    <protobuf.version>4.36.2</protobuf.version>
+    <protobuf.version>4.37.1</protobuf.version>
     <!-- gRPC and protobuf depend on different versions of the next two. -->
-    <errorprone-annotations.version>2.53.0</errorprone-annotations.version>
+    <errorprone-annotations.version>2.54.0</errorprone-annotations.version>
     <gson.version>2.15.0</gson.version>
     <prometheus.version>1.10.0</prometheus.version>
 
@@ -72,12 +71,13 @@
     <!-- tools; the first two are the last releases that run on Java 17 -->
     <errorprone.version>2.42.0</errorprone.version>
     <google-java-format.version>1.28.0</google-java-format.version>
-    <nullaway.version>0.14.3</nullaway.version>
+    <nullaway.version>0.14.4</nullaway.version>
 
     <!-- Maven plugins -->
     <antrun-plugin.version>3.1.0</antrun-plugin.version>
     <clean-plugin.version>3.5.0</clean-plugin.version>
     <compiler-plugin.version>3.16.0</compiler-plugin.version>
+    <cyclonedx-plugin.version>2.9.3</cyclonedx-plugin.version>
     <dependency-plugin.version>3.11.0</dependency-plugin.version>
     <deploy-plugin.version>3.2.0</deploy-plugin.version>
     <enforcer-plugin.version>3.7.0</enforcer-plugin.version>
@@ -271,6 +271,13 @@
         <groupId>org.postgresql</groupId>
         <artifactId>postgresql</artifactId>
         <version>${pgjdbc.version}</version>
+        <exclusions>
+          <!-- The modules declare it for the compiler alone, but the list of components would still name it. -->
+          <exclusion>
+            <groupId>org.checkerframework</groupId>
+            <artifactId>checker-qual</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
       <dependency>
         <groupId>org.assertj</groupId>
@@ -535,6 +542,22 @@
               </configuration>
             </execution>
           </executions>
+        </plugin>
+
+        <!-- The list of the same jars, for scripts/package. -->
+        <plugin>
+          <groupId>org.cyclonedx</groupId>
+          <artifactId>cyclonedx-maven-plugin</artifactId>
+          <version>${cyclonedx-plugin.version}</version>
+          <configuration>
+            <projectType>application</projectType>
+            <outputFormat>json</outputFormat>
+            <includeProvidedScope>false</includeProvidedScope>
+            <!-- It would be the same for every commit of a version. -->
+            <includeBomSerialNumber>false</includeBomSerialNumber>
+            <outputReactorProjects>false</outputReactorProjects>
+            <skipAttach>true</skipAttach>
+          </configuration>
         </plugin>
 
         <plugin>

@@ -3,11 +3,14 @@
 # It is installed in lib/rale. Every command runs it, so it avoids starting processes.
 # shellcheck disable=SC2034 # the results are for the launchers
 
-# find_java DIR: prefers DIR/runtime, then JAVA_HOME, then the PATH. Sets java, java_home, java_version
-# (such as 17) and java_build (such as 17.0.15+6). The last two are empty without a "release" file.
+# find_java DIR: prefers DIR/runtime, or DIR/system-java, which is a package's link to the distribution's Java. Then
+# come JAVA_HOME and the PATH. Sets java, java_home, java_version (such as 17) and java_build (such as 17.0.15+6).
+# The last two are empty without a "release" file.
 find_java() {
   if [ -x "$1/runtime/bin/java" ]; then
     java=$1/runtime/bin/java
+  elif [ -x "$1/system-java/bin/java" ]; then
+    java=$1/system-java/bin/java
   elif [ -n "${JAVA_HOME-}" ]; then
     java=$JAVA_HOME/bin/java
     [ -x "$java" ] || fail "JAVA_HOME is $JAVA_HOME, but $java can't be run"

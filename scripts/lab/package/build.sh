@@ -31,13 +31,16 @@ codename() (. /etc/os-release && echo "$VERSION_CODENAME")
 debian() {
   local root=$1 deb libraries
   apt_sources "$root" || return
-  # netcat is for an older agent that is a shell script.
+  # netcat is for an older agent that is a shell script. Java comes in all versions that apt knows, to be upgraded.
   # shellcheck disable=SC2016 # mmdebstrap runs the hooks
   mmdebstrap --quiet --variant=essential --aptopt="$root.conf" --dpkgopt=force-unsafe-io \
     --include='apt,systemd-sysv,procps,tzdata,netbase,ucf,locales,perl,libjson-perl,libreadline8,libpq5' \
     --customize-hook='mkdir -p "$1/srv/debs/partial" && APT_CONFIG=$MMDEBSTRAP_APT_CONFIG apt-get install -q -y \
       --download-only -o "Dir::Cache::archives=$1/srv/debs" postgresql openssl netcat-openbsd pgbackrest rpm \
-      patroni python3-etcd python3-idna etcd-server haproxy pgbouncer prometheus python3-apt openssh-server sudo' \
+      patroni python3-etcd python3-idna etcd-server haproxy pgbouncer prometheus python3-apt openssh-server sudo \
+      default-jre-headless' \
+    --customize-hook='cd "$1/srv/debs" && export APT_CONFIG=$MMDEBSTRAP_APT_CONFIG && java=$(ls openjdk-*) &&
+      apt-cache madison "${java%%_*}" | cut -d "|" -f 1,2 | tr -d " " | tr "|" = | xargs apt-get -q download' \
     "$(codename)" "$root" "$root.list" || return
 
   cd "$root/srv/debs" || return
@@ -69,7 +72,7 @@ older_package() {
 
 # current_packages DIR: all packages of this checkout that this machine can build.
 current_packages() {
-  local kinds=(deb tar)
+  local kinds=(deb tar system-java sbom)
   ! command -v rpmbuild >/dev/null || kinds+=(rpm)
   scripts/package --output "$1" "${kinds[@]}"
 }

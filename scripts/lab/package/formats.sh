@@ -5,8 +5,10 @@
 formats() {
   local rpm=("$work"/package/*.rpm)
   modules
+  (cd "$work/package" && sha256sum --check --quiet SHA256SUMS) || fail 'the checksums are wrong'
+  components
   if command -v lintian >/dev/null; then
-    lintian --allow-root --fail-on error "$work"/package/*.deb || fail 'lintian reports errors'
+    lintian --allow-root --fail-on error "$work"/package/{,system-java/}*.deb || fail 'lintian reports errors'
   else
     say 'skipped: lintian is not installed'
   fi
@@ -23,6 +25,18 @@ formats() {
     say 'skipped: rpmlint is not installed'
   fi
   install_rpm "${rpm[0]}" "$(tokens pg1 | head -n 1)"
+}
+
+# The CycloneDX file must name exactly the libraries in the package, and the version of its runtime.
+components() {
+  local list=("$work"/package/*.cdx.json) lib=$work/unpacked/usr/lib/rale jars
+  dpkg-deb --extract "$work"/package/*.deb "$work/unpacked"
+  jars=$(jq -r '.components[] | select(.group and .group != "org.rale")
+    | "\(.name)-\(.version)\((.purl | capture("classifier=(?<c>[^&]+)") | "-" + .c) // "").jar"' "${list[0]}" | sort)
+  diff - <(find "$lib/lib" -name '*.jar' ! -name 'librale-*' ! -name 'rale-*' -printf '%f\n' | sort) <<<"$jars" ||
+    fail 'the list of components differs from the libraries'
+  grep -qxF "$(jq -r '.components[] | select(.name == "openjdk") | "JAVA_RUNTIME_VERSION=\"\(.version)\""' "${list[0]}")" \
+    "$lib/runtime/release" || fail 'the list of components lacks the runtime'
 }
 
 # Debian's rpm runs the scripts, but knows none of the packages that the .rpm requires.

@@ -180,7 +180,7 @@ older_agent() {
   started=$(start_time "$primary")
 
   say "the primary's package is replaced, and policy-rc.d keeps the older agent running"
-  install -m 755 /dev/stdin "$work/machines/$primary/usr/sbin/policy-rc.d" <<<$'#!/bin/sh\nexit 101'
+  forbid_restarts "$primary"
   apt_get "$primary" install "$package"
   synchronous
   ! stand_in_pid "$primary" || fail 'a stand-in runs beside the synchronous standby'

@@ -2,8 +2,14 @@
 # What the package and its units promise: upgrade, reload, reboot, stop and removal, on the cluster of docs/SETUP.md.
 # shellcheck disable=SC2154 # variables of scripts/package-trial
 
-# current MACHINE UNIT: whether it runs the installed Java. The path of a replaced program ends in "(deleted)".
-current() { [[ $(at "$1" readlink "/proc/$(main_pid "$1" "$2")/exe") == /usr/lib/rale/runtime/bin/java ]]; }
+# current MACHINE UNIT [DIR]: whether it runs the installed Java, which is in /usr/lib/rale/DIR. The path of a replaced
+# program ends in "(deleted)".
+current() {
+  local java
+  java=$(at "$1" readlink -e "/usr/lib/rale/${3-runtime}/bin/java") &&
+    [[ $(at "$1" readlink "/proc/$(main_pid "$1" "$2")/exe") == "$java" ]]
+}
+forbid_restarts() { install -m 755 /dev/stdin "$work/machines/$1/usr/sbin/policy-rc.d" <<<$'#!/bin/sh\nexit 101'; }
 no_process() { ! at "$1" pgrep --uid postgres; }
 start_time() { sql "$1" 'select pg_postmaster_start_time()'; }
 configuration() { at "$1" sha256sum /etc/rale/{raled,rale-pg}.conf; }
@@ -56,7 +62,7 @@ upgrade() {
   local started checksum before machine
   say 'the package is replaced on all machines at once; the witness has a policy-rc.d that forbids restarts'
   started=$(start_time "$1") checksum=$(configuration "$1") before=$(main_pid witness raled)
-  install -m 755 /dev/stdin "$work/machines/witness/usr/sbin/policy-rc.d" <<<$'#!/bin/sh\nexit 101'
+  forbid_restarts witness
   everywhere apt_get install --reinstall "$package"
   [[ $(main_pid witness raled) == "$before" ]] || fail 'raled was restarted against policy-rc.d'
   said witness 'policy-rc.d.*rale-restart'
