@@ -168,7 +168,14 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
     Position required = Position.ZERO;
     for (SiteReply.Answer answer : answers()) {
       if (!answer.report().settled()) {
-        return there(true, answer.node(), "has not replayed all its WAL yet");
+        return new Refusal(
+            true,
+            "at the other site, "
+                + answer.node()
+                + " has not replayed all its WAL yet, or has a timeline that no agent has promoted",
+            "See rale-pg list there. If that server is not replaying, take the demotion back with"
+                + " rale-pg site promote --force at the other site, and switch again when this site"
+                + " follows.");
       }
       required = answer.wal().end().isAfter(required) ? answer.wal().end() : required;
     }

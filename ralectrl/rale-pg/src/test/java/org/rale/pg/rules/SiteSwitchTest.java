@@ -288,6 +288,7 @@ final class SiteSwitchTest {
         new Case(
             verb, "the other site's turn", s -> s.remote(each -> each.site = state(FOLLOWING, 2))),
         new Case(verb, "y has not replayed", s -> s.y.settled = false),
+        new Case(verb, "is not replaying, take the demotion back", s -> s.y.settled = false),
         new Case(verb, "b does not answer", s -> s.b.silent = true),
         new Case(verb, "b does not follow yet", s -> s.b.writable = true),
         new Case(verb, "b does not follow yet", s -> s.b.settled = false),
