@@ -38,6 +38,9 @@ final class Cutovers {
   /** What every primary must have since the last committed cutover. */
   private @Nullable Log required;
 
+  /** Whether the store was restored after it had committed the last cutover. */
+  private boolean restoredSinceCommit;
+
   /** A database that waits beside the data directory. It is unusable until it is complete. */
   record Pending(String id, Disk disk) {}
 
@@ -157,6 +160,14 @@ final class Cutovers {
 
   Job.Result conclude(Machine machine, boolean installs) {
     Pending pending = machine.disk.pending;
+    if (!installs
+        && restoredSinceCommit
+        && !Cutover.isCommitted(world.store.state(), pending.id())
+        && world.stints.remove(pending.disk().log.stint())) {
+      // The decision was lost with the store, before the new database had any commit (P-11).
+      world.timelines.discarded(pending.disk().log.stint());
+      forget();
+    }
     if (installs != world.stints.contains(pending.disk().log.stint())) {
       throw new SimFailure(machine + " keeps another database than the store has chosen");
     } else if (machine.has(Trouble.DISK_FULL)) {
@@ -196,6 +207,7 @@ final class Cutovers {
       throw new SimFailure("an incomplete database is committed");
     }
     required = prepared.log;
+    restoredSinceCommit = false;
     if (cutover.kind() == Cutover.Kind.UPGRADE) {
       world.saw(Seen.DATABASE_UPGRADED);
       world.commits.requireLatest(converted);
@@ -220,6 +232,10 @@ final class Cutovers {
     }
     world.commits.forced(machine, required);
     world.stints.add(required.stint());
+  }
+
+  void storeRestored() {
+    restoredSinceCommit = true;
   }
 
   /** The site has followed the other one, whose database counts from now on. */

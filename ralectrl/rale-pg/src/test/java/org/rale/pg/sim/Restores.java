@@ -59,6 +59,7 @@ final class Restores {
     count++;
     pending = true;
     world.commits.forget();
+    world.cutovers.storeRestored();
     world.store.restore(kept, Update.NONE, downMs);
     if (world.store.state().has(Key.SYSTEM)) {
       Update update = Update.NONE.put(Key.RESTORED, "restore-" + count);

@@ -39,6 +39,11 @@ final class Timelines {
     }
   }
 
+  /** Frees the number of a restored database that was deleted before any other server saw it. */
+  void discarded(Stint stint) {
+    last.remove(stint.timeline, stint);
+  }
+
   /** Forgets all numbers, because an upgrade begins at 1 again. */
   void startOver() {
     last.clear();
