@@ -11,7 +11,8 @@ import java.util.List;
  *     lacks. A primary counts the most advanced remote server, and a following server counts
  *     itself. It is {@link Text#UNKNOWN} on other servers, and if this agent has had no answer
  * @param received while the site chooses its first primary, how much of the other site's WAL the
- *     server has; otherwise {@link Position#ZERO}
+ *     server has, or of its own site's if that has not followed since its demotion; otherwise
+ *     {@link Position#ZERO}
  */
 public record SiteStatus(long marked, List<Remote> remote, long lossSeconds, Position received) {
 

@@ -80,8 +80,11 @@ final class SiteElection {
   /** Returns the value for {@link SiteStatus#received}. */
   static Position received(Observation seen) {
     Site site = seen.cluster().site();
-    if (!site.isChoosing() || !site.followed() || seen.isOtherSystem()) {
+    if (!site.isChoosing() || seen.isOtherSystem()) {
       return Position.ZERO;
+    }
+    if (!site.followed()) {
+      return ownHistory(seen, site);
     }
     if (seen.data().role() == Data.Role.UNMANAGED) {
       // A promotion by hand may have taken a number of the other site.
@@ -93,6 +96,16 @@ final class SiteElection {
       received = pairing.ownsTimeline(fork.timeline()) ? received : fork;
     }
     return pairing.ownsTimeline(seen.position().timeline()) ? received : seen.position();
+  }
+
+  /** A timeline that was begun by hand is higher than the last primary's, but lacks its commits. */
+  private static Position ownHistory(Observation seen, Site site) {
+    List<Position> forks = seen.data().wal().forks();
+    boolean byHand =
+        seen.data().role() == Data.Role.UNMANAGED
+            && !forks.isEmpty()
+            && seen.position().timeline() != site.restoredOn();
+    return byHand ? forks.get(forks.size() - 1) : seen.position();
   }
 
   private static Position receivedBy(Member member) {
