@@ -1,6 +1,8 @@
 package org.rale.pg.sim;
 
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -38,7 +40,9 @@ final class Cutovers {
   /** What every primary must have since the last committed cutover. */
   private @Nullable Log required;
 
-  /** Whether the store was restored after it had committed the last cutover. */
+  /** Makes the judges forget the last restore that was committed; null after an upgrade. */
+  private @Nullable Runnable undo;
+
   private boolean restoredSinceCommit;
 
   /** A database that waits beside the data directory. It is unusable until it is complete. */
@@ -161,12 +165,13 @@ final class Cutovers {
   Job.Result conclude(Machine machine, boolean installs) {
     Pending pending = machine.disk.pending;
     if (!installs
+        && undo != null
         && restoredSinceCommit
         && !Cutover.isCommitted(world.store.state(), pending.id())
         && world.stints.remove(pending.disk().log.stint())) {
       // The decision was lost with the store, before the new database had any commit (P-11).
       world.timelines.discarded(pending.disk().log.stint());
-      forget();
+      undo.run();
     }
     if (installs != world.stints.contains(pending.disk().log.stint())) {
       throw new SimFailure(machine + " keeps another database than the store has chosen");
@@ -206,6 +211,7 @@ final class Cutovers {
     if (prepared.damaged) {
       throw new SimFailure("an incomplete database is committed");
     }
+    undo = cutover.kind() == Cutover.Kind.RESTORE ? rememberPromises() : null;
     required = prepared.log;
     restoredSinceCommit = false;
     if (cutover.kind() == Cutover.Kind.UPGRADE) {
@@ -232,6 +238,16 @@ final class Cutovers {
     }
     world.commits.forced(machine, required);
     world.stints.add(required.stint());
+  }
+
+  private Runnable rememberPromises() {
+    Log former = required;
+    List<Runnable> steps = new ArrayList<>(List.of(() -> required = former));
+    for (Stint stint : world.stints) {
+      long promised = stint.promised;
+      steps.add(() -> stint.promised = promised);
+    }
+    return () -> steps.forEach(Runnable::run);
   }
 
   void storeRestored() {

@@ -66,7 +66,10 @@ final class SiteData {
           command.kind == SiteCommand.Kind.PROMOTE && !sites.writers.isOverlapped(command);
       here.inherited = proven ? of(sites.other(command.site)).owed() : null;
       here.latest = null;
-      here.recent.clear();
+      // A site that has never stopped writing only takes a new number, and goes on as one cluster.
+      if (command.site.store.state().site().isChoosing()) {
+        here.recent.clear();
+      }
     }
   }
 
