@@ -157,10 +157,12 @@ final class SiteBench {
   private static Fault makePlain(PgCluster site) {
     List<Fault> parts = new ArrayList<>();
     for (Server server : site.servers()) {
-      parts.add(0, server.agent().and(Kind.GUARD.on(server)).suspend());
+      parts.add(0, server.agent().suspend());
       parts.add(0, server.link().closePort(Server.PORT));
     }
     site.machines().forEach(machine -> parts.add(0, machine.raled().suspend()));
+    // An agent that resumed before its guard would take that for dead, and restart PostgreSQL.
+    site.servers().forEach(server -> parts.add(0, Kind.GUARD.on(server).suspend()));
     return Fault.all(parts);
   }
 
