@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  * @param restoredOn the timeline with which the last restore of the database began; 0 if none
  * @param demotedOn the highest timeline that the site had given out at its last demotion. Its
  *     servers may lose all traces of that one, and its store may be restored (P-04)
- * @param followed whether the site has followed a primary of the other one since its last demotion
+ * @param followed whether the site has followed a primary of the other one since its last demotion.
+ *     A demotion that only undoes a promotion, before a primary was chosen, does not count
  */
 public record Site(
     SiteState state,

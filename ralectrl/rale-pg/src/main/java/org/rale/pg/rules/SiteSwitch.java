@@ -88,6 +88,10 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
     long abandoned =
         Math.max(cluster.get(Key.ABANDONED).number(), cluster.get(Key.TIMELINE).number());
     Site demoted = site.demoted(other.state(), cluster.get(Key.TIMELINE).number());
+    if (site.isChoosing() && site.followed()) {
+      // No server has written since, so the other site's WAL must still outrank that of a drill.
+      demoted = demoted.havingFollowed();
+    }
     return new Change(write(demoted).put(Key.ABANDONED, abandoned), risk);
   }
 
