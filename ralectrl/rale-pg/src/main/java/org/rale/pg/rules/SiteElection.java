@@ -6,6 +6,7 @@ import java.util.Objects;
 import java.util.Optional;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
+import org.rale.postgres.KnownServer;
 import org.rale.postgres.Member;
 import org.rale.postgres.Pairing;
 import org.rale.postgres.Position;
@@ -101,10 +102,15 @@ final class SiteElection {
   /** A timeline that was begun by hand is higher than the last primary's, but lacks its commits. */
   private static Position ownHistory(Observation seen, Site site) {
     List<Position> forks = seen.data().wal().forks();
+    long timeline = seen.position().timeline();
+    // A primary that was only started by hand is still on the timeline that has its commits.
+    KnownServer self = seen.cluster().server(seen.node());
+    boolean served = self != null && self.acknowledged().timeline() == timeline;
     boolean byHand =
         seen.data().role() == Data.Role.UNMANAGED
             && !forks.isEmpty()
-            && seen.position().timeline() != site.restoredOn();
+            && !served
+            && timeline != site.restoredOn();
     return byHand ? forks.get(forks.size() - 1) : seen.position();
   }
 

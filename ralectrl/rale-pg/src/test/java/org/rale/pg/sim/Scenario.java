@@ -10,6 +10,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
+import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Policy;
 import org.rale.pg.rules.SiteMark;
 import org.rale.pg.rules.SitePairing;
@@ -201,6 +202,7 @@ final class Scenario {
       case "copy-time" -> machine.copyMs = millis(words.get(0));
       case "lose-fork" -> machine.disk.missingFork = machine.disk.log.stint().start();
       case "withdraw-reinit" -> machine.reinit = false;
+      case "started-by-hand" -> machine.disk.role = Data.Role.UNMANAGED;
       case "stray-files" -> machine.createsFiles = true;
       case "foreign-mark" ->
           machine.mark = SiteMark.parse("role=following number=2 pairing=other side=second");
