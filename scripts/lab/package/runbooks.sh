@@ -113,6 +113,8 @@ second_cluster() {
   logged "$machine" rale-pg setup --yes --cluster second --port 5433
   power_off "$machine"
   boot "$machine"
+  # A reboot can take less than ttl. Until the new agent reports, the store then shows the primary of before.
+  within 60 at "$machine" runuser -u postgres -- env -C / psql -Xq -p 5433 -c 'create table rebooted ()'
   within 60 at "$machine" rale-pg --config /etc/rale/pg-second.conf status
   logged "$machine" rale-pg --config /etc/rale/pg-second.conf release --yes
   logged "$machine" sh -c 'runuser -u postgres -- /usr/lib/postgresql/*/bin/pg_ctl stop -D /var/lib/postgresql/rale-second/data'
