@@ -14,6 +14,7 @@ final class Requests {
   private static final int MAX_FAILED_STARTS = 4;
 
   private static final long POOLERS_MS = 15_000;
+  private static final long TRIAL_AGAIN_MS = 3000;
 
   sealed interface Phase {}
 
@@ -24,7 +25,7 @@ final class Requests {
   record Answering(Answer answer) implements Phase {}
 
   /** No server is stopped that could not start again. */
-  record Testing() implements Phase {}
+  record Testing(long since) implements Phase {}
 
   /** See {@link ShutdownPreparation}. A restart never does without the shutdown checkpoint. */
   record Checkpointing() implements Phase {}
@@ -167,11 +168,15 @@ final class Requests {
       } else {
         record(seen, request);
       }
-    } else if (jobs.isFree()) {
-      // A trial that was canceled is repeated.
-      phase.enter(new Testing());
+    } else if (jobs.isFree() && isTrialDue(seen)) {
+      phase.enter(new Testing(seen.now()));
       jobs.run(new Job.TrialStart(), (later, result) -> trialEnded(result));
     }
+  }
+
+  /** A canceled trial is repeated after a pause, because a candidate cancels each one at once. */
+  private boolean isTrialDue(Observation seen) {
+    return !(phase.get() instanceof Testing last) || seen.since(last.since()) >= TRIAL_AGAIN_MS;
   }
 
   private void record(Observation seen, ServerRequest request) {

@@ -1,5 +1,7 @@
 package org.rale.pg.sim;
 
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.rules.Data;
@@ -11,6 +13,7 @@ import org.rale.postgres.Address;
 import org.rale.postgres.Position;
 import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Progress;
+import org.rale.sim.SimFailure;
 
 /** Runs the jobs of an agent. They end with it. */
 final class Jobs {
@@ -25,6 +28,9 @@ final class Jobs {
   private int ended;
 
   private @Nullable Job running;
+
+  /** When the last few trial starts were cancelled. */
+  private final Deque<Long> cancelledTrials = new ArrayDeque<>();
 
   Jobs(AgentProcess agent) {
     this.agent = agent;
@@ -75,7 +81,19 @@ final class Jobs {
     finish(result);
   }
 
+  /** Each trial runs initdb, so a loop of them would load a machine that may have to take over. */
+  private void requirePauseBetweenTrials() {
+    cancelledTrials.removeIf(time -> world.now() - time > 5000);
+    cancelledTrials.add(world.now());
+    if (cancelledTrials.size() > 10) {
+      throw new SimFailure(machine + " begins and cancels one trial start after another");
+    }
+  }
+
   void cancel() {
+    if (running instanceof Job.TrialStart) {
+      requirePauseBetweenTrials();
+    }
     if (running != null) {
       interrupt();
       then(1, 200, () -> finish(new Job.Result.Refused("the job was cancelled")));
