@@ -305,7 +305,6 @@ public final class Agent {
     }
     seen = seen.withReport(report, polls.beganAt());
     eligibility.observe(seen);
-    repair.observe(seen);
     syncSetting.observe(seen);
     health.observe(seen, shutdown.isFencing());
     sites.observe(seen);

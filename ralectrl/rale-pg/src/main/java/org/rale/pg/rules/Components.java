@@ -54,7 +54,7 @@ final class Components {
     contest = new LockContest(out, lock, sites);
 
     failover = new FastFailover(out, lock, recovery, grant);
-    repair = new Repair(out, jobs, health, shutdown);
+    repair = new Repair(out, jobs, health, shutdown, eligibility);
     poolers = new Poolers(out);
     requests = new Requests(out, jobs, health, shutdown, poolers);
     receivers = new Receivers(out);

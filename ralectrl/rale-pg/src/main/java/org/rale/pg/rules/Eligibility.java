@@ -22,11 +22,23 @@ final class Eligibility {
   /** The last timeline that these data took without a reservation while it was still free. */
   private long registeredTimeline;
 
+  private long unmanagedSince;
+
   void observe(Observation seen) {
     if (seen.server() instanceof Server.Stopped stopped
         && stopped.ending() == Server.Ending.CRASHED) {
       crashedAt = seen.position();
     }
+    if (seen.data().role() != Data.Role.UNMANAGED) {
+      unmanagedSince = 0;
+    } else if (unmanagedSince == 0) {
+      unmanagedSince = seen.position().timeline();
+    }
+  }
+
+  /** Returns the timeline on which the data were first found unmanaged; 0 while they are not. */
+  long unmanagedSince() {
+    return unmanagedSince;
   }
 
   void timelineRegistered(long timeline) {
@@ -92,12 +104,15 @@ final class Eligibility {
               + last.timeline());
     }
     long timeline = wal.end().timeline();
-    if (timeline != registeredTimeline && isLookalike(seen, timeline)) {
+    // A second promotion by hand, to a free number, must not hide the number that the first took.
+    long doubtful =
+        timeline == registeredTimeline && unmanagedSince != 0 ? unmanagedSince : timeline;
+    if (doubtful != registeredTimeline && isLookalike(seen, timeline)) {
       return ineligible(
           seen,
           ProblemCode.PROMOTED_MANUALLY,
           "this server may not be promoted: it was promoted by hand to timeline "
-              + timeline
+              + doubtful
               + ", and another server may have WAL under that number");
     }
     KnownServer reporter = cluster.reporter();

@@ -92,6 +92,7 @@ final class Repair {
   private final JobSlot jobs;
   private final ServerHealth health;
   private final Shutdown shutdown;
+  private final Eligibility eligibility;
   private final StateMachine<Phase> phase;
 
   final WalComparison comparison;
@@ -100,14 +101,13 @@ final class Repair {
   private Attempts attempts = new Attempts();
   private Position lastFlushed = Position.ZERO;
 
-  /** The timeline on which the data were first found to be unmanaged; 0 while they are not. */
-  private long unmanagedSince;
-
-  Repair(Outbox out, JobSlot jobs, ServerHealth health, Shutdown shutdown) {
+  Repair(
+      Outbox out, JobSlot jobs, ServerHealth health, Shutdown shutdown, Eligibility eligibility) {
     this.out = out;
     this.jobs = jobs;
     this.health = health;
     this.shutdown = shutdown;
+    this.eligibility = eligibility;
     phase = new StateMachine<>(out, new Idle());
     comparison = new WalComparison(out);
   }
@@ -115,14 +115,6 @@ final class Repair {
   /** Returns the name of the state, unless it is idle. */
   Optional<String> activity() {
     return phase.get() instanceof Idle ? Optional.empty() : Optional.of(phase.name());
-  }
-
-  void observe(Observation seen) {
-    if (seen.data().role() != Data.Role.UNMANAGED) {
-      unmanagedSince = 0;
-    } else if (unmanagedSince == 0) {
-      unmanagedSince = seen.position().timeline();
-    }
   }
 
   /** Notes how far the server has written as the primary. */
@@ -354,7 +346,8 @@ final class Repair {
     }
     comparison.inspected(began, source, found);
     Evidence evidence =
-        new Evidence(began, seen, found, comparison.differs(), unmanagedSince, lastFlushed);
+        new Evidence(
+            began, seen, found, comparison.differs(), eligibility.unmanagedSince(), lastFlushed);
     RejoinDecision decision = RejoinDecision.of(evidence, suspicion, attempts.rewinds);
     if (decision.verdict() != Verdict.FOLLOW) {
       plan(decision, source);
