@@ -1,6 +1,8 @@
 package org.rale.pg.rules;
 
+import java.util.HashSet;
 import java.util.Optional;
+import java.util.Set;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
 import org.rale.postgres.KnownServer;
@@ -19,8 +21,8 @@ final class Eligibility {
   /** A shutdown that this agent has recorded in {@link Key#RESUMED}, without writing after it. */
   private Position unusedShutdown = Position.ZERO;
 
-  /** The last timeline that these data took without a reservation while it was still free. */
-  private long registeredTimeline;
+  /** The timelines that these data took without a reservation while they were still free. */
+  private final Set<Long> registeredTimelines = new HashSet<>();
 
   private long unmanagedSince;
 
@@ -28,6 +30,10 @@ final class Eligibility {
     if (seen.server() instanceof Server.Stopped stopped
         && stopped.ending() == Server.Ending.CRASHED) {
       crashedAt = seen.position();
+    }
+    if (seen.data().system().isEmpty()) {
+      // The data may be unreadable for a moment, and return as they were.
+      return;
     }
     if (seen.data().role() != Data.Role.UNMANAGED) {
       unmanagedSince = 0;
@@ -42,7 +48,7 @@ final class Eligibility {
   }
 
   void timelineRegistered(long timeline) {
-    registeredTimeline = timeline;
+    registeredTimelines.add(timeline);
   }
 
   /** Notes that the agent is about to record the present shutdown in {@link Key#RESUMED}. */
@@ -103,11 +109,8 @@ final class Eligibility {
               + ", and lacks the WAL of the last primary on timeline "
               + last.timeline());
     }
-    long timeline = wal.end().timeline();
-    // A second promotion by hand, to a free number, must not hide the number that the first took.
-    long doubtful =
-        timeline == registeredTimeline && unmanagedSince != 0 ? unmanagedSince : timeline;
-    if (doubtful != registeredTimeline && isLookalike(seen, timeline)) {
+    long doubtful = unregisteredTimeline(wal);
+    if (doubtful != 0 && isLookalike(seen, wal.end().timeline())) {
       return ineligible(
           seen,
           ProblemCode.PROMOTED_MANUALLY,
@@ -139,6 +142,20 @@ final class Eligibility {
             "this server is too far behind to be promoted: it lacks "
                 + Text.size(missing)
                 + " of the last primary's WAL, more than maximum_lag");
+  }
+
+  /**
+   * Returns the first timeline that may have been taken by hand after another server had its
+   * number; 0 if there is none. A second promotion by hand, to a free number, must not hide it.
+   */
+  private long unregisteredTimeline(Wal wal) {
+    for (Position fork : wal.forks()) {
+      boolean unmanaged = unmanagedSince != 0 && fork.timeline() >= unmanagedSince;
+      if (unmanaged && !registeredTimelines.contains(fork.timeline())) {
+        return fork.timeline();
+      }
+    }
+    return registeredTimelines.contains(wal.end().timeline()) ? 0 : wal.end().timeline();
   }
 
   private static Optional<Problem> ineligible(Observation seen, ProblemCode code, String message) {
