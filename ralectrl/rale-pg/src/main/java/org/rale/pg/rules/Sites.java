@@ -82,6 +82,10 @@ final class Sites {
       boolean waits = known.site().state().follows() && !isStreamingFromPrimary(seen);
       remote.ask(seen, known, waits);
       known = new SiteMark(known.site(), remote.learn(seen, known.other(), isEditor(seen)));
+      if (!lock.held() && staysOut(seen) && !known.other().state().equals(before.other().state())) {
+        // A request for the lock may still be waiting behind a slow read of the store.
+        out.takeWrite();
+      }
     } else {
       // Questions may still be open when the pairing ends.
       remote.ask(seen, known, false);
