@@ -31,14 +31,17 @@ final class Eligibility {
         && stopped.ending() == Server.Ending.CRASHED) {
       crashedAt = seen.position();
     }
-    if (seen.data().system().isEmpty()) {
+    long timeline = seen.position().timeline();
+    if (timeline == 0) {
       // The data may be unreadable for a moment, and return as they were.
       return;
     }
+    // A running server may be replaying an earlier timeline, but a stopped one has older data.
+    boolean replaced = seen.server() instanceof Server.Stopped && timeline < unmanagedSince;
     if (seen.data().role() != Data.Role.UNMANAGED) {
       unmanagedSince = 0;
-    } else if (unmanagedSince == 0) {
-      unmanagedSince = seen.position().timeline();
+    } else if (unmanagedSince == 0 || replaced) {
+      unmanagedSince = timeline;
     }
   }
 

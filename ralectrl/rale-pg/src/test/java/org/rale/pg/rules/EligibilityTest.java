@@ -37,6 +37,15 @@ final class EligibilityTest {
     assertThat(obstacleOn(4)).contains(ProblemCode.PROMOTED_MANUALLY);
   }
 
+  @Test
+  void p04UsedNumberIsNoticedInDataThatWereReplacedByOlderOnes() {
+    eligibility.observe(promotedByHandTo(5));
+    eligibility.observe(promotedByHandTo(3));
+    eligibility.timelineRegistered(4);
+
+    assertThat(obstacleOn(4)).contains(ProblemCode.PROMOTED_MANUALLY);
+  }
+
   private Optional<ProblemCode> obstacleOn(long timeline) {
     Observation seen = promotedByHandTo(timeline);
     eligibility.observe(seen);
