@@ -116,7 +116,9 @@ final class OwnConfigurationJobIT {
     Path location = primary.disk().resolve("a (1) => b");
     primary.addTablespace(location);
     String oid = primary.value("select oid from pg_tablespace where spcname = 'space'");
-    primary.sql("alter tablespace space rename to \"x (2) => /y\n[db]\"");
+    // PostgreSQL 19 refuses a line break in this name.
+    String gap = primary.host().version() < 19 ? "\n" : " ";
+    primary.sql("alter tablespace space rename to \"x (2) => /y" + gap + "[db]\"");
     repository.backUp();
     Catalog.Backup backup = repository.backups().get(0);
     String script =
