@@ -23,6 +23,12 @@ import org.rale.ralectrl.client.Deadline;
 
 /** The commands of pgBackRest for one stanza in one repository, by default the first. */
 public final class Repository implements ArchivedWal.Reader {
+  /**
+   * With the value "n", this variable makes pgBackRest 2.60 only warn of corrupt pages. Earlier
+   * releases would reject an option.
+   */
+  public static final String FAILS_ON_BAD_PAGES = "PGBACKREST_CHECKSUM_PAGE_ERROR";
+
   private static final long QUERY_SECONDS = 120;
   private static final long UNLIMITED = 0;
   private static final int NOT_FOUND = 127;
@@ -315,9 +321,8 @@ public final class Repository implements ArchivedWal.Reader {
     acceptingDamage().run(UNLIMITED, "expire", expiry(retention, more), line -> {});
   }
 
-  /** Makes pgBackRest 2.60 only warn of corrupt pages. Earlier releases would reject an option. */
   private Repository acceptingDamage() {
-    List<String> words = new ArrayList<>(List.of("env", "PGBACKREST_CHECKSUM_PAGE_ERROR=n"));
+    List<String> words = new ArrayList<>(List.of("env", FAILS_ON_BAD_PAGES + "=n"));
     words.addAll(base);
     return new Repository(tools, words, number);
   }

@@ -23,6 +23,7 @@ import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Job;
 import org.rale.pg.server.archive.UnarchivedWal;
 import org.rale.pg.server.backup.KnownSchedule;
+import org.rale.pg.server.backup.Repository;
 import org.rale.pg.server.backup.StandbyBackup;
 import org.rale.pg.server.data.ConfigurationFiles;
 import org.rale.pg.server.data.Locations;
@@ -210,13 +211,17 @@ public final class Clone {
     }
   }
 
+  /** Returns whether bad pages may be the reason for this clone. */
+  private boolean mayRepairPages() {
+    return job.overwrites() || host.data().has(Sibling.REINIT);
+  }
+
   /** Returns false if the primary must be copied instead. */
   private boolean tryCommand(Path target, Source.Facts primary)
       throws IOException, OperationException {
     byCommand(target, primary.system());
-    // Bad pages may be the reason for a request, and this clone also fulfills one made meanwhile.
-    boolean repairs = job.overwrites() || host.data().has(Sibling.REINIT);
-    if (!repairs || !StandbyBackup.isDoubtful(tools, target, source, primary)) {
+    // This clone also fulfills a request that was made meanwhile.
+    if (!mayRepairPages() || !StandbyBackup.isDoubtful(tools, target, source, primary)) {
       return true;
     } else if (runner.cancelled()) {
       throw new OperationException("it was cancelled");
@@ -376,6 +381,10 @@ public final class Clone {
     shell
         .environment()
         .put("RALE_PG_BACKUP_OPTIONS", policy == null ? "" : String.join(" ", policy.options()));
+    if (mayRepairPages()) {
+      // A damaged backup is then discarded in favor of the primary, which a failure would prevent.
+      shell.environment().put(Repository.FAILS_ON_BAD_PAGES, "n");
+    }
     logBegin();
     int code =
         runner.runWhileAdvancing(PATIENCE, pid -> measure(target), shell, line -> true).code();

@@ -30,6 +30,7 @@ import org.rale.pg.server.Layout;
 import org.rale.pg.server.TestCluster;
 import org.rale.pg.server.TestRepository;
 import org.rale.pg.server.TestServer;
+import org.rale.pg.server.backup.Repository;
 import org.rale.pg.server.data.Replacement;
 import org.rale.pg.server.session.Source;
 import org.rale.postgres.BackupPolicy;
@@ -147,6 +148,10 @@ final class ReinitJobIT {
     assertThat(cloneBeside(damaged, sound)).as("a damaged one").doesNotContain("pgBackRest");
     requireSound(damaged, sound);
 
+    // Without a request, the agent leaves it to the command whether a damaged backup is restored.
+    Files.writeString(
+        script,
+        "test -z \"$%1$s\" && %1$s=n %2$s".formatted(Repository.FAILS_ON_BAD_PAGES, restore));
     damaged.complete(damaged.cloneOf(sound, /* keep= */ false));
     assertThat(damaged.data().file("backup_label"))
         .as("without a request")
