@@ -170,7 +170,10 @@ public final class BackupTimer {
         }
       }
     } catch (OperationException e) {
-      found.add(Problem.of(ProblemCode.BACKUP_FAILED, e.text()).causing(subject));
+      RepositoryError error = new RepositoryError(e.text());
+      found.add(
+          Problem.of(ProblemCode.BACKUP_FAILED, error.withoutRemedy(), error.remedy().orElse(""))
+              .causing(subject));
     }
     return new Survey(lineage, Findings.of(lineage, found, took, Instant.now()));
   }
@@ -214,11 +217,12 @@ public final class BackupTimer {
           repository.tablespaces(backup);
         }
       } catch (OperationException e) {
+        RepositoryError error = new RepositoryError(e.text());
         faults.add(
             Problem.of(
                 ProblemCode.BACKUP_FAILED,
-                "the backup %s is unreadable (%s)".formatted(backup.label(), e.text()),
-                hint));
+                "the backup %s is unreadable (%s)".formatted(backup.label(), error.withoutRemedy()),
+                error.remedy().map(remedy -> remedy + "; otherwise " + hint).orElse(hint)));
       }
     }
     return faults;

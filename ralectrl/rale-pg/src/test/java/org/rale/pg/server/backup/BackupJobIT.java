@@ -304,6 +304,23 @@ final class BackupJobIT {
   }
 
   @Test
+  void unreadableBackupHasChownInItsHint(TestCluster cluster) throws Exception {
+    Path stanza = Path.of(repository.policy().path(), "backup/main");
+    Path backup = stanza.resolve(fullBackup());
+    for (String name : List.of("backup.manifest", "backup.manifest.copy")) {
+      Files.setPosixFilePermissions(backup.resolve(name), Set.of());
+    }
+
+    assertThat(problems(cluster))
+        .singleElement()
+        .satisfies(
+            problem -> {
+              assertThat(problem.message()).contains("Permission denied").doesNotContain("chown");
+              assertThat(problem.hint()).contains("chown -R " + Host.user() + ": " + stanza + ";");
+            });
+  }
+
+  @Test
   void checkOfTheStanzaLoadsAnArchiveCommandThatNobodyHasReloaded() throws Exception {
     primary.sql("alter system set archive_command = 'true'");
     primary.sql("select pg_reload_conf()");
@@ -366,8 +383,12 @@ final class BackupJobIT {
 
   /** Returns what a new timer reports after its first look at the repository. */
   private List<ProblemCode> look(TestCluster cluster) {
+    return problems(cluster).stream().map(Problem::code).toList();
+  }
+
+  private List<Problem> problems(TestCluster cluster) {
     BackupTimer timer = new BackupTimer(primary.host(), Runnable::run);
     timer.step(repository.policy(), cluster.state());
-    return timer.step(repository.policy(), cluster.state()).stream().map(Problem::code).toList();
+    return timer.step(repository.policy(), cluster.state());
   }
 }
