@@ -71,6 +71,10 @@ public final class Server extends Machine {
    * Starts the agent unless it runs. The job has its exit code, and {@link #agentLog} its output.
    */
   public Job startAgent() {
+    if (agent != null && agent.isRunning() && !agent().isAlive()) {
+      // The job ends a moment after its process.
+      agent.await();
+    }
     if (agent == null || !agent.isRunning()) {
       agent = daemon("agent", disk, cluster.agentCommand(this));
     }
