@@ -29,6 +29,26 @@ class LogicalSlotIT {
     followSlotUntilDropped(cluster);
   }
 
+  @ClusterTest
+  @WithCluster(settings = "wal_level = logical", limitSeconds = 480)
+  void formerPrimaryDropsASlotThatWasDroppedWhileItWasDown(PgCluster cluster) {
+    Server first = cluster.primary();
+    first.sql(
+        "select pg_create_logical_replication_slot('changes', 'test_decoding', failover => true)");
+    awaitSynchronized(cluster);
+    // Unlike the original, the promoted copy counts as synchronized when its server returns.
+    first.ralePg("switchover").require();
+    Server second = cluster.awaitNewPrimary(first);
+    awaitSynchronized(cluster);
+
+    Fault crash = second.killAgentAndPostgres();
+    cluster.awaitNewPrimary(second).sql("select pg_drop_replication_slot('changes')");
+    crash.heal();
+    cluster.awaitHealthy();
+    second.awaitSql("select count(*) from pg_replication_slots where slot_name = 'changes'", "0");
+    second.awaitSql("show hot_standby_feedback", "off");
+  }
+
   private static void followSlotUntilDropped(PgCluster cluster) {
     Server first = cluster.primary();
     first.sql(
@@ -68,6 +88,8 @@ class LogicalSlotIT {
   private static void awaitSynchronized(PgCluster cluster) {
     Server primary = cluster.awaitHealthy();
     for (Server standby : cluster.standbys()) {
+      // A former primary's slot looks synchronized even before its agent has enabled that.
+      standby.awaitSql("show sync_replication_slots", "on");
       Until.holds(
           standby + " has a usable copy of the slot",
           Duration.ofMinutes(2),
