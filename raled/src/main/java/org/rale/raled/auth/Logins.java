@@ -118,16 +118,16 @@ final class Logins implements AutoCloseable {
       refuse(Access.BUSY, reply);
       return;
     }
-    long before = users.revision();
     users.refresh(
         REFRESH_MS,
         response -> {
           refreshes.release();
           if (response instanceof Failed failed && failed.code() != ErrorCode.KEY_NOT_FOUND) {
             refuse(cannotCheck(login.user(), failed), reply);
-          } else if (users.revision() == before) {
+          } else if (wrong.has(wrongMark(login))) {
             fail(login, from, reply);
           } else {
+            // The users have changed since the hash began, with or without this refresh.
             check(login, from, reply, () -> fail(login, from, reply));
           }
         });

@@ -22,6 +22,9 @@ public final class CheapHashes implements BeforeAllCallback, AfterAllCallback {
   private static final String NAME = "CheapHashes";
   private static final String ALGORITHM = "PBKDF2WithHmacSHA256";
 
+  /** Runs in every hash, on its thread, until the test class ends. */
+  static volatile Runnable duringHash = () -> {};
+
   @Override
   public void beforeAll(ExtensionContext context) throws NoSuchAlgorithmException {
     Security.insertProviderAt(new CheapProvider(SecretKeyFactory.getInstance(ALGORITHM)), 1);
@@ -30,6 +33,7 @@ public final class CheapHashes implements BeforeAllCallback, AfterAllCallback {
   @Override
   public void afterAll(ExtensionContext context) {
     Security.removeProvider(NAME);
+    duringHash = () -> {};
   }
 
   private static final class CheapProvider extends Provider {
@@ -54,6 +58,7 @@ public final class CheapHashes implements BeforeAllCallback, AfterAllCallback {
 
     @Override
     protected SecretKey engineGenerateSecret(KeySpec spec) throws InvalidKeySpecException {
+      duringHash.run();
       PBEKeySpec asked = (PBEKeySpec) spec;
       int rounds = 1 + asked.getIterationCount() / 1_000;
       return real.generateSecret(
