@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import org.rale.pg.admin.ClusterAdmin;
+import org.rale.pg.clients.Proxies.PoolMode;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.syntax.Option;
@@ -23,8 +24,26 @@ final class ClientConfigCommand extends ClusterCommand {
   static final Option LISTEN =
       Option.text(
           "[HOST:]PORT",
-          "Where haproxy (5000) or pgbouncer (6432) listens; by default on all addresses.",
+          "Where the proxy listens. haproxy needs HOST:PORT, such as 127.0.0.1:5000, and also takes"
+              + " the next port. pgbouncer listens by default on port 6432 of all addresses.",
           "--listen");
+  static final Option POOL_MODE =
+      Option.text(
+          "MODE",
+          "Required for pgbouncer: session, or transaction if your applications keep no state in"
+              + " their sessions.",
+          "--pool-mode");
+
+  private static final List<Option> ALL = List.of(DATABASE, VIA, CA_FILE, LISTEN, POOL_MODE);
+
+  private static final List<String> POOL_MODES =
+      List.of(
+          "session: each client keeps its own connection to PostgreSQL. Every application works,"
+              + " but a switchover ends its sessions, because a pause would wait until all clients"
+              + " disconnect.",
+          "transaction: clients share connections, and rale-pg can hold them back during a"
+              + " switchover. But what outlasts a transaction, such as SET search_path, an advisory"
+              + " lock or a temporary table, passes to other clients.");
 
   /** The options that have an effect on each client's file. */
   private static final Map<String, List<Option>> OPTIONS =
@@ -32,7 +51,7 @@ final class ClientConfigCommand extends ClusterCommand {
           "libpq", List.of(DATABASE, VIA, CA_FILE),
           "jdbc", List.of(DATABASE, VIA, CA_FILE),
           "haproxy", List.of(LISTEN),
-          "pgbouncer", List.of(LISTEN, VIA),
+          "pgbouncer", List.of(LISTEN, VIA, POOL_MODE),
           "prometheus", List.of(CA_FILE));
 
   @Override
@@ -44,10 +63,43 @@ final class ClientConfigCommand extends ClusterCommand {
         List.of(
             "Print a file with this cluster's hosts, ports and TLS. Run it on a database"
                 + " server. Comments that begin with $ are commands for you to run. It is"
-                + " best to run HAProxy on each application's machine, and to connect --via"
-                + " 127.0.0.1:5000; see APPLICATIONS.md."),
+                + " best to run HAProxy on each application's machine, with --listen"
+                + " 127.0.0.1:5000, and to connect --via that address; see APPLICATIONS.md."),
         new Syntax.Positions("CLIENT", "libpq, jdbc, haproxy, pgbouncer or prometheus."),
-        List.of(DATABASE, VIA, CA_FILE, LISTEN));
+        ALL);
+  }
+
+  @Override
+  public void check(Arguments arguments) throws Failure {
+    String client = client(arguments);
+    if (client.equals("pgbouncer")) {
+      var unused = poolMode(arguments);
+    } else if (client.equals("haproxy")
+        && !arguments.options().getOrDefault(LISTEN.name(), "").matches(".+:.*")) {
+      throw Failure.usage(
+              "client-config haproxy needs --listen HOST:PORT",
+              "Run HAProxy on each application's machine, with --listen 127.0.0.1:5000.")
+          .with(
+              List.of(
+                  "PostgreSQL sees every client of HAProxy as HAProxy's machine, which pg_hba.conf"
+                      + " may trust.",
+                  "To serve other machines, give an address of HAProxy's machine, or 0.0.0.0 for"
+                      + " all."));
+    }
+  }
+
+  /** There is no default, because each mode breaks something that the other keeps. */
+  static PoolMode poolMode(Arguments arguments) throws Failure {
+    String given = arguments.options().getOrDefault(POOL_MODE.name(), "");
+    for (PoolMode mode : PoolMode.values()) {
+      if (mode.name().equalsIgnoreCase(given)) {
+        return mode;
+      }
+    }
+    throw Failure.usage(
+            "client-config pgbouncer needs --pool-mode session or --pool-mode transaction",
+            "Choose session, unless you know that no application keeps state in its session.")
+        .with(POOL_MODES);
   }
 
   @Override
@@ -64,7 +116,7 @@ final class ClientConfigCommand extends ClusterCommand {
       throw arguments.usage(
           "client-config takes one of libpq, jdbc, haproxy, pgbouncer and prometheus");
     }
-    for (Option option : List.of(DATABASE, VIA, CA_FILE, LISTEN)) {
+    for (Option option : ALL) {
       if (arguments.has(option) && !allowed.contains(option)) {
         throw arguments.usage(option.name() + " is not for " + client);
       }

@@ -40,8 +40,7 @@ record ClientConfigOutput(Arguments arguments, Terminal terminal, ClientSettings
     Address via = address(VIA);
     Path given = caFile();
     String database = database();
-    Address listen =
-        listen(client.equals("haproxy") ? Proxies.HAPROXY_PORT : Proxies.PGBOUNCER_PORT);
+    Address listen = listen();
     Settings local = settings.ofServer();
     Servers servers = Servers.of(local, admin.state());
     Connection connection =
@@ -50,13 +49,21 @@ record ClientConfigOutput(Arguments arguments, Terminal terminal, ClientSettings
       case "libpq" -> connection.serviceFile(database);
       case "jdbc" -> connection.hikariFile(database);
       case "haproxy" -> haproxy(servers, listen);
-      default ->
-          Proxies.pgbouncer(
-              servers,
-              local,
-              listen,
-              Objects.requireNonNullElse(via, new Address("127.0.0.1", Proxies.HAPROXY_PORT)));
+      default -> pgbouncer(servers, local, listen, via);
     };
+  }
+
+  private String pgbouncer(Servers servers, Settings local, Address listen, @Nullable Address via)
+      throws Failure {
+    Proxies.PoolMode mode = ClientConfigCommand.poolMode(arguments);
+    if (mode == Proxies.PoolMode.SESSION && !local.pgbouncers().isEmpty()) {
+      warn(
+          "a pooler in session mode can't be paused: if pgbouncers in rale-pg.conf names this one,"
+              + " remove it on every server");
+    }
+    Address haproxy =
+        Objects.requireNonNullElse(via, new Address("127.0.0.1", Proxies.HAPROXY_PORT));
+    return Proxies.pgbouncer(servers, local, listen, haproxy, mode);
   }
 
   private String haproxy(Servers servers, Address listen) throws Failure {
@@ -100,9 +107,11 @@ record ClientConfigOutput(Arguments arguments, Terminal terminal, ClientSettings
     return text;
   }
 
-  private Address listen(int standardPort) throws Failure {
-    String text = arguments.options().getOrDefault(LISTEN.name(), Integer.toString(standardPort));
-    Address given = text.contains(":") ? address(LISTEN) : null;
+  /** Only PgBouncer has defaults. */
+  private Address listen() throws Failure {
+    String text =
+        arguments.options().getOrDefault(LISTEN.name(), Integer.toString(Proxies.PGBOUNCER_PORT));
+    Address given = text.matches("(\\*:)?[^:]*") ? null : address(LISTEN);
     // HAProxy also takes the next port.
     long port =
         ValueParser.number(LISTEN.name(), text.substring(text.lastIndexOf(':') + 1), 1, 65534);

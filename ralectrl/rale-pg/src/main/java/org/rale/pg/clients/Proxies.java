@@ -1,6 +1,7 @@
 package org.rale.pg.clients;
 
 import java.nio.file.Path;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.stream.Collectors;
 import org.rale.pg.config.Settings;
@@ -20,8 +21,8 @@ public final class Proxies {
   private static final String HAPROXY =
       """
       # Port %1$d goes to the primary, port %2$d to the standbys. "rale-pg client-config haproxy" prints this for your
-      # cluster. HAProxy asks each agent for its server's role, and passes TLS through. It is best run on each
-      # application's machine, and should then admit only that: add --listen 127.0.0.1:5000.
+      # cluster. HAProxy asks each agent for its server's role, and passes TLS through. PostgreSQL sees every client as
+      # HAProxy's machine, so it is best run on each application's machine, with --listen 127.0.0.1:5000.
       #
       # The agent's port keeps answering while it is restarted, except for a moment in which one check may fail. Keep
       # "fall" at 2 or more.
@@ -65,11 +66,27 @@ public final class Proxies {
       %3$s
       """;
 
-  private static final String PGBOUNCER =
+  private static final String LOGINS =
       """
-      ; PgBouncer on a database server, in front of HAProxy. "rale-pg client-config pgbouncer" prints this for your
-      ; cluster; run it on each server. PgBouncer does not know which server is the primary: HAProxy closes its
-      ; connections to the old one, and it opens new ones.
+      ; $ runuser -u postgres -- psql -XAt %s -c "SELECT format('\\"%%s\\" \\"%%s\\"', replace(rolname, '\\"', '\\"\\"'), rolpassword) FROM pg_authid WHERE rolcanlogin AND NOT rolsuper AND NOT rolreplication AND rolpassword LIKE 'SCRAM-%%'" >/etc/pgbouncer/userlist.txt\
+      """;
+
+  private static final String SESSION_POOLING =
+      """
+      ; Each client keeps its connection to PostgreSQL. At most default_pool_size clients of a role and database are
+      ; served at a time, and the others wait. A pause would wait until all clients disconnect, so rale-pg does not
+      ; pause this pooler, and a switchover ends its sessions.
+      ;
+      ; This gives PgBouncer the logins. Run it in a root shell (sudo -i). Repeat it, with "reload" for "restart", after
+      ; a change of a role or password:
+      %s
+      ; $ systemctl restart pgbouncer\
+      """;
+
+  private static final String TRANSACTION_POOLING =
+      """
+      ; Clients share connections. What outlasts a transaction, such as SET search_path, an advisory lock or a temporary
+      ; table, passes to other clients. If an application relies on any of that, use --pool-mode session.
       ;
       ; So that rale-pg can hold clients back during a switchover or restart, run this once in a root shell (sudo -i).
       ; Set PASSWORD to the same letters and digits on all servers:
@@ -77,22 +94,31 @@ public final class Proxies {
       ; $ printf '\\npassfile = %2$s\\npgbouncers = %3$s\\n' >>%4$s
       ; $ rale-pg --config %4$s reload
       ; This gives PgBouncer the logins. Repeat it, with "reload" for "restart", after a change of a role or password:
-      ; $ runuser -u postgres -- psql -XAt %5$s -c "SELECT format('\\"%%s\\" \\"%%s\\"', replace(rolname, '\\"', '\\"\\"'), rolpassword) FROM pg_authid WHERE rolcanlogin AND NOT rolsuper AND NOT rolreplication AND rolpassword LIKE 'SCRAM-%%'" >/etc/pgbouncer/userlist.txt
+      %5$s
       ; $ runuser -u postgres -- awk -F: '$3 == "pgbouncer" { print "\\"" $4 "\\" \\"" $5 "\\""; exit }' %2$s >>/etc/pgbouncer/userlist.txt
-      ; $ systemctl restart pgbouncer
+      ; $ systemctl restart pgbouncer\
+      """;
+
+  private static final String PGBOUNCER =
+      """
+      ; PgBouncer on a database server, in front of HAProxy. "rale-pg client-config pgbouncer --pool-mode %1$s"
+      ; prints this for your cluster; run it on each server. PgBouncer does not know which server is the primary: HAProxy
+      ; closes its connections to the old one, and it opens new ones.
+      ;
+      %2$s
       [databases]
-      * = host=%6$s port=%7$d
+      * = host=%3$s port=%4$d
 
       [pgbouncer]
-      listen_addr = %10$s
-      listen_port = %8$d
+      listen_addr = %5$s
+      listen_port = %6$d
       unix_socket_dir = /var/run/postgresql
       logfile = /var/log/postgresql/pgbouncer.log
       pidfile = /var/run/postgresql/pgbouncer.pid
       auth_type = scram-sha-256
       auth_file = /etc/pgbouncer/userlist.txt
-      admin_users = %1$s
-      pool_mode = transaction
+      %7$s
+      pool_mode = %1$s
       max_client_conn = 500
       ; Older JDBC drivers send this.
       ignore_startup_parameters = extra_float_digits
@@ -100,10 +126,16 @@ public final class Proxies {
       ; Logins fail while there is no primary. By default PgBouncer would then refuse all clients for 15 s.
       ; With 0 it would retry in a busy loop.
       server_login_retry = 0.1
-      server_connect_timeout = %11$d
+      server_connect_timeout = %8$d
 
       %9$s\
       """;
+
+  /** For how long a client of PgBouncer has a connection to PostgreSQL to itself. */
+  public enum PoolMode {
+    SESSION,
+    TRANSACTION
+  }
 
   private Proxies() {}
 
@@ -158,7 +190,29 @@ public final class Proxies {
   }
 
   /** Returns a pgbouncer.ini for the local server, with the commands that create its logins. */
-  public static String pgbouncer(Servers servers, Settings local, Address listen, Address haproxy) {
+  public static String pgbouncer(
+      Servers servers, Settings local, Address listen, Address haproxy, PoolMode mode) {
+    String logins =
+        LOGINS.formatted(
+            "-h %s -p %d -U %s -d postgres"
+                .formatted(local.socketDirectory(), local.address().port(), local.superuser()));
+    boolean paused = mode == PoolMode.TRANSACTION;
+    return PGBOUNCER.formatted(
+        mode.name().toLowerCase(Locale.ROOT),
+        paused
+            ? transactionPooling(servers, local, listen, logins)
+            : SESSION_POOLING.formatted(logins),
+        haproxy.host(),
+        haproxy.port(),
+        listen.host(),
+        listen.port(),
+        paused ? "admin_users = " + local.pgbouncerUser() : "default_pool_size = 20",
+        3 + servers.extraSeconds(),
+        tls(local));
+  }
+
+  private static String transactionPooling(
+      Servers servers, Settings local, Address listen, String logins) {
     Path passfile =
         Objects.requireNonNullElse(
             local.passfile(), local.dataDirectory().resolveSibling("pgpass"));
@@ -167,19 +221,12 @@ public final class Proxies {
             .map(server -> new Address(server.host(), listen.port()).display())
             .distinct()
             .collect(Collectors.joining(", "));
-    return PGBOUNCER.formatted(
+    return TRANSACTION_POOLING.formatted(
         local.pgbouncerUser(),
         passfile,
         poolers,
         Shell.word(local.file().toAbsolutePath().toString()),
-        "-h %s -p %d -U %s -d postgres"
-            .formatted(local.socketDirectory(), local.address().port(), local.superuser()),
-        haproxy.host(),
-        haproxy.port(),
-        listen.port(),
-        tls(local),
-        listen.host(),
-        3 + servers.extraSeconds());
+        logins);
   }
 
   private static String tls(Settings local) {

@@ -31,6 +31,19 @@ class ArgumentsTest {
   }
 
   @ParameterizedTest
+  @CsvSource({
+    "haproxy --listen 127.0.0.1:5000",
+    "haproxy --listen [::1]:5000",
+    "haproxy --listen *:5000",
+    "pgbouncer --pool-mode Session",
+    "pgbouncer --pool-mode transaction --listen 6433",
+    "libpq"
+  })
+  void clientConfigNeedsNoFurtherOptions(String rest) throws Exception {
+    assertThat(parse("client-config " + rest).verb()).isEqualTo("client-config");
+  }
+
+  @ParameterizedTest
   @CsvSource(
       delimiter = '|',
       textBlock =
@@ -58,6 +71,12 @@ class ArgumentsTest {
           config set a=b --switchover | --switchover needs --restart
           restore | restore needs either --to or --cancel
           upgrade --to 18 --cancel | upgrade needs either --to or --cancel
+          client-config haproxy | --listen 127.0.0.1:5000
+          client-config haproxy --listen 5000 | needs --listen HOST:PORT
+          client-config haproxy --listen :5000 | needs --listen HOST:PORT
+          client-config pgbouncer | needs --pool-mode session or --pool-mode transaction
+          client-config pgbouncer --pool-mode statement | needs --pool-mode session or
+          client-config libpq --pool-mode session | --pool-mode is not for libpq
           site | site needs an action
           site promot | Did you mean promote?
           site add pg2 | too many arguments

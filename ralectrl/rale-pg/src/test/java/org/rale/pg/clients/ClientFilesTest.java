@@ -2,6 +2,8 @@ package org.rale.pg.clients;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.rale.pg.clients.Proxies.PoolMode.SESSION;
+import static org.rale.pg.clients.Proxies.PoolMode.TRANSACTION;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -77,8 +79,9 @@ class ClientFilesTest {
     Connection connection = new Connection(servers, null, null);
     assertExample("pg_service.conf", connection.serviceFile("postgres"));
     assertExample("jdbc.properties", connection.hikariFile("postgres"));
-    assertExample("haproxy.cfg", Proxies.haproxy(servers, new Address("*", Proxies.HAPROXY_PORT)));
-    assertExample("pgbouncer.ini", Proxies.pgbouncer(servers, local(), PGBOUNCER, HAPROXY));
+    assertExample("haproxy.cfg", Proxies.haproxy(servers, HAPROXY));
+    assertExample(
+        "pgbouncer.ini", Proxies.pgbouncer(servers, local(), PGBOUNCER, HAPROXY, TRANSACTION));
 
     String[] status = {
       "http_port=2379", "http_ip=127.0.0.1", "enable_tls=true", "require_auth=true"
@@ -106,8 +109,20 @@ class ClientFilesTest {
             "server pg2 fd00::2:5433 check port 8009",
             "bind 127.0.0.1:7000",
             "bind 127.0.0.1:7001");
-    assertThat(Proxies.pgbouncer(servers, local(), PGBOUNCER, HAPROXY))
+    assertThat(Proxies.pgbouncer(servers, local(), PGBOUNCER, HAPROXY, TRANSACTION))
         .contains("pgbouncers = 10.0.0.1:6432, [fd00::2]:6432");
+  }
+
+  @Test
+  void poolerInSessionModeGetsItsLoginsButIsNotPaused() throws Exception {
+    String file = Proxies.pgbouncer(servers(Map.of()), local(), PGBOUNCER, HAPROXY, SESSION);
+    assertThat(file)
+        .contains("\npool_mode = session\n")
+        .doesNotContain("pgbouncers", "admin_users", "PASSWORD", "pgpass");
+    assertThat(file.lines().filter(line -> line.startsWith("; $ ")))
+        .satisfiesExactly(
+            logins -> assertThat(logins).endsWith(" >/etc/pgbouncer/userlist.txt"),
+            restart -> assertThat(restart).endsWith("systemctl restart pgbouncer"));
   }
 
   @Test
@@ -119,7 +134,7 @@ class ClientFilesTest {
             "inter 1s fastinter 90ms fall 23 ",
             "retries 38",
             "timeout check 1s");
-    assertThat(Proxies.pgbouncer(servers, local(), PGBOUNCER, HAPROXY))
+    assertThat(Proxies.pgbouncer(servers, local(), PGBOUNCER, HAPROXY, TRANSACTION))
         .contains("server_connect_timeout = 8");
     Connection connection = new Connection(servers, null, null);
     assertThat(connection.parameters())

@@ -163,15 +163,45 @@ class ApplicationsIT {
   }
 
   @ClusterTest
+  void pgBouncerInSessionModeKeepsTheSettingsAndLocksOfClientsApart(PgCluster cluster) {
+    Server primary = prepare(cluster);
+    startHaproxy(primary, primary);
+    ClientFile file = ClientFile.print(primary, "pgbouncer", "--pool-mode", "session");
+    file.runCommands(primary, command -> !command.startsWith("systemctl"));
+    primary.start("pgbouncer", "-q", file.install(primary, "pgbouncer.ini"));
+    Machine client = cluster.client();
+    String service = service(primary, client, "pooled", "--via", primary.address() + ":6432");
+    awaitLogin(client, service);
+
+    String lock = "select pg_try_advisory_lock(1), current_setting('search_path') = 'mine'";
+    String second = "\\! psql -XAtc \"%s\" '%s'".formatted(lock, service);
+    assertThat(
+            client
+                .run(
+                    "psql",
+                    "-XAtq",
+                    "-c",
+                    "set search_path = mine",
+                    "-c",
+                    lock,
+                    "-c",
+                    second,
+                    service)
+                .require()
+                .lines())
+        .containsExactly("t|t", "f|f");
+    cluster.switchOver();
+  }
+
+  @ClusterTest
   void switchoverBehindPgBouncerOnEachServerCausesNoError(PgCluster cluster) {
     Server primary = prepare(cluster);
     primary
         .ralePg("shared-names", "set", "db.example.org", "--raled-config", Machine.RALED_CONF)
         .require();
     for (Server server : cluster.servers()) {
-      server.start(
-          "haproxy", "-db", "-f", ClientFile.print(server, "haproxy").install(server, "ha.cfg"));
-      ClientFile file = ClientFile.print(server, "pgbouncer");
+      startHaproxy(server, server);
+      ClientFile file = ClientFile.print(server, "pgbouncer", "--pool-mode", "transaction");
       file.runCommands(server, command -> !command.startsWith("systemctl"));
       server.start("pgbouncer", "-q", file.install(server, "pgbouncer.ini"));
     }
@@ -240,13 +270,17 @@ class ApplicationsIT {
     return primary;
   }
 
+  private static void startHaproxy(Server printer, Machine machine) {
+    ClientFile file = ClientFile.print(printer, "haproxy", "--listen", "127.0.0.1:5000");
+    machine.start("haproxy", "-db", "-f", file.install(machine, "ha.cfg"));
+  }
+
   /** Starts HAProxy and PgBouncer on the client's machine, and returns libpq's string for each. */
   private static Map<String, String> startProxies(PgCluster cluster) {
     Server primary = cluster.primary();
     Machine client = cluster.client();
-    client.start(
-        "haproxy", "-db", "-f", ClientFile.print(primary, "haproxy").install(client, "ha.cfg"));
-    ClientFile pooler = ClientFile.print(primary, "pgbouncer");
+    startHaproxy(primary, client);
+    ClientFile pooler = ClientFile.print(primary, "pgbouncer", "--pool-mode", "transaction");
     pooler.runCommands(primary, command -> command.contains("pg_authid"));
     ClientFile.copy(Machine.HOME + "/userlist.txt", primary, client);
     Pattern.compile("(?m)^client_tls_\\w+_file = (.*)")
