@@ -24,6 +24,7 @@ public record Terminal(InputStream in, PrintStream out, PrintStream err) {
   /** Writes an error in the command line, and returns its exit code. */
   public int reportUsage(Failure failure) {
     note(failure.text());
+    failure.details().forEach(detail -> err.println("  " + Output.printable(detail)));
     err.println("Usage: " + CommandTable.SYNOPSIS);
     err.println(failure.hint());
     return failure.exitCode();

@@ -30,6 +30,17 @@ class ArgumentsTest {
     assertThat(parse("--config a _clone db1 5432").verb()).isEqualTo("_clone");
   }
 
+  @Test
+  void refusalOfAMissingPoolModeExplainsBothModes() {
+    ByteArrayOutputStream said = new ByteArrayOutputStream();
+    PrintStream stream = new PrintStream(said, true, UTF_8);
+    assertThatThrownBy(() -> parse("client-config pgbouncer"))
+        .isInstanceOfSatisfying(
+            Failure.class,
+            new Terminal(InputStream.nullInputStream(), stream, stream)::reportUsage);
+    assertThat(said.toString(UTF_8)).contains("\n  session: ", "\n  transaction: ", "search_path");
+  }
+
   @ParameterizedTest
   @CsvSource({
     "haproxy --listen 127.0.0.1:5000",
