@@ -29,12 +29,16 @@ public record ClientSettings(Path file, String cluster, String node, StoreSettin
         file.orElse(Setting.NODE, "none")
             .orElse(Setting.HOST, "none")
             .orElse(Setting.DATA_DIRECTORY, "/none")
-            .with(
-                Setting.RALE,
-                file.text(Setting.RALE).replaceAll(StoreSettings.PLACEHOLDER + "[^\\s,]*", ""));
+            .with(Setting.RALE, withoutPlaceholders(file.text(Setting.RALE)));
     Settings settings = Settings.of(filled);
     return new ClientSettings(
         path, settings.cluster(), file.text(Setting.NODE), settings.storeWithMembers());
+  }
+
+  /** A witness keeps the package's file as it is, and its commands ask the package's raled. */
+  private static String withoutPlaceholders(String endpoints) {
+    String rest = endpoints.replaceAll(StoreSettings.PLACEHOLDER + "[^\\s,]*[\\s,]*", "");
+    return rest.isEmpty() && !endpoints.isEmpty() ? "unix:/run/rale/raled.sock" : rest;
   }
 
   /**

@@ -29,7 +29,8 @@ final class DraftSettings {
           "4156977284624753",
           "74e91baca0550f02",
           "faddbf99f1078df5",
-          "88f1e516a36fe891");
+          "88f1e516a36fe891",
+          "1bb4df9f85be85ec");
 
   /** The setting that each option gives. */
   private static final Map<String, String> OPTIONS =

@@ -6,7 +6,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.config.Settings;
@@ -153,11 +152,12 @@ final class Service {
     if (unit.contains("@") || !data.startsWith("/var/lib/postgresql/rale")) {
       addDropIn(unit, "data.conf", "[Unit]\nRequiresMountsFor=" + data + "\n");
     }
-    // That group may use raled's control socket, and PostgreSQL's superusers can run programs.
-    if (!draft.get("rale").contains("unix:")
-        && !List.of(postgres.require("id", "-Gn").strip().split(" ")).contains("rale")
-        && canReadCredentials()) {
-      addDropIn(unit, "groups.conf", "[Service]\nSupplementaryGroups=\n");
+    // Only a file that was written by hand names the socket.
+    if (draft.get("rale").contains("unix:/run/rale/")) {
+      addDropIn(unit, "groups.conf", "[Service]\nSupplementaryGroups=rale\n");
+      listener.warn(
+          "the agent needs the group rale for raled's control socket, so PostgreSQL's superusers"
+              + " can administer the store; ralectrl DOCTOR says how to end that");
     }
   }
 
@@ -172,18 +172,6 @@ final class Service {
       Account.changeUnit("enable", unit);
       listener.changed("enabled " + unit);
     }
-  }
-
-  /** A configuration that was written by hand may rely on the unit's group for these files. */
-  private boolean canReadCredentials() throws Failure {
-    for (Map.Entry<String, String> setting : draft.values().entrySet()) {
-      if (setting.getKey().matches(".*(ca|cert|key|login)_file")
-          && !setting.getValue().isEmpty()
-          && !postgres.test("-r", Path.of(setting.getValue()))) {
-        return false;
-      }
-    }
-    return true;
   }
 
   private void addDropIn(String unit, String name, String text) throws Failure {
