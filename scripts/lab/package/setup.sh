@@ -15,6 +15,7 @@ form_cluster() {
   said witness 'ralectrl INIT'
   said witness 'ralectrl JOIN'
   follow $page 'Form the cluster' 1
+  said pg1 "^  ralectrl JOIN - <<<'rale1[a-z0-9]*'$"
   mapfile -t found < <(tokens pg1)
   value[token@pg2]=${found[0]-} value[token@witness]=${found[1]-}
   follow $page 'Form the cluster' 2

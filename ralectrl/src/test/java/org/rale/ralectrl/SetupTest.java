@@ -125,6 +125,16 @@ class SetupTest {
   }
 
   @Test
+  void tokenFileMayHoldTheCommandThatInitPrints() throws Exception {
+    int server = Ports.free();
+    Path file =
+        Files.writeString(directory.resolve("token"), "  " + JoinToken.command(token(server), ""));
+    Program.Run run =
+        run("JOIN", "@" + file, "--rale-port=" + Ports.free(), "--dstore-port=" + Ports.free());
+    assertThat(run.err()).contains("127.0.0.1:" + server + ": connection refused");
+  }
+
+  @Test
   void tokenMayBeSplitByASpace() throws Exception {
     int server = Ports.free();
     String token = token(server);

@@ -4,6 +4,7 @@ import java.util.List;
 import org.rale.postgres.Cause;
 import org.rale.postgres.StoreNodes;
 import org.rale.request.Enrollment;
+import org.rale.tls.JoinToken;
 
 /** Says how to add or replace a node, in a way that this cluster accepts. */
 record MembershipAdvice(Cluster cluster) {
@@ -84,8 +85,8 @@ record MembershipAdvice(Cluster cluster) {
           case BY_TOKEN ->
               "run ralectrl TOKEN"
                   + where(" here")
-                  + ", and on its replacement: ralectrl JOIN TOKEN --replace "
-                  + lost.name();
+                  + ", and on its replacement: "
+                  + JoinToken.command("TOKEN", " --replace " + lost.name());
           case KEY_NEEDED -> KEY.formatted("Replace a dead node");
           case BY_HAND ->
               "run ralectrl REMOVE "

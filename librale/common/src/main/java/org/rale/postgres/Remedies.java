@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.rale.postgres.Cause.Step;
 import org.rale.postgres.StoreNodes.Node;
+import org.rale.tls.JoinToken;
 
 /** Says what to do about a {@link Cause}, with the commands and paths of the package. */
 record Remedies(ClusterState state, StoreNodes store) {
@@ -90,7 +91,9 @@ record Remedies(ClusterState state, StoreNodes store) {
                     step.commands().stream()
                         .map(
                             command ->
-                                command.equals(StoreNodes.JOIN) ? command + options : command)
+                                command.equals(StoreNodes.JOIN)
+                                    ? JoinToken.command("TOKEN", options)
+                                    : command)
                         .toList()))
         .toList();
   }

@@ -7,6 +7,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.rale.request.Enrollment;
 import org.rale.request.NodeInfo;
+import org.rale.tls.JoinToken;
 
 /**
  * The members of the store. They tell a machine that is down from an agent that was stopped.
@@ -15,7 +16,7 @@ import org.rale.request.NodeInfo;
  *     one, how to add a member
  */
 public record StoreNodes(List<Node> nodes, Function<String, List<Cause.Step>> replacement) {
-  static final String JOIN = "ralectrl JOIN TOKEN";
+  static final String JOIN = JoinToken.command("TOKEN", "");
 
   public static final StoreNodes UNKNOWN = seenBy(Map.of(), List.of());
 
@@ -64,7 +65,9 @@ public record StoreNodes(List<Node> nodes, Function<String, List<Cause.Step>> re
     return List.of(
         Cause.Step.of("If it is lost for good, get a token on " + issuer + ":", "ralectrl TOKEN"),
         Cause.Step.of(
-            "Then run on the new machine:", JOIN + " --replace " + lost, "rale-pg setup"));
+            "Then run on the new machine:",
+            JoinToken.command("TOKEN", " --replace " + lost),
+            "rale-pg setup"));
   }
 
   public List<Node> voters() {

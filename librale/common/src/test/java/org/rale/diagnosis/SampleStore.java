@@ -60,7 +60,8 @@ public record SampleStore(Cluster cluster, String doctor, String page, String re
             of(TOKENS, TOKENS, OFFLINE),
             "problem: n3 does not answer: refused",
             "WARNING: n3 is offline",
-            START_N3 + "TOKEN here, and on its replacement: ralectrl JOIN TOKEN --replace n3"),
+            START_N3
+                + "TOKEN here, and on its replacement: ralectrl JOIN - --replace n3 <<<'TOKEN'"),
         new SampleStore(
             of("", "", OFFLINE),
             "problem: n3 does not answer: refused",

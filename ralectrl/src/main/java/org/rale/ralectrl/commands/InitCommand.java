@@ -16,6 +16,7 @@ import org.rale.ralectrl.syntax.Option;
 import org.rale.ralectrl.syntax.ParsedArguments;
 import org.rale.ralectrl.syntax.Syntax;
 import org.rale.request.AccessResponse;
+import org.rale.tls.JoinToken;
 
 final class InitCommand implements Subcommand {
   @Override
@@ -109,16 +110,16 @@ final class InitCommand implements Subcommand {
         %s has founded a cluster, with TLS, a shared secret and required logins.
 
         Run one of these commands on each of two more machines:
-          ralectrl JOIN %s
-          ralectrl JOIN %s
+          %s
+          %s
         Each works once, until %s. "ralectrl TOKEN%s" creates more tokens.
 
         %s\
         """
             .formatted(
                 NodeSetup.describe(node),
-                first.token().text(),
-                second.token().text(),
+                JoinToken.command(first.token().text(), ""),
+                JoinToken.command(second.token().text(), ""),
                 first.expires(),
                 setup.configOption(),
                 setup.advice(node, 1)));

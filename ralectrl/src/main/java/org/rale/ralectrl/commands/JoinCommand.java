@@ -9,6 +9,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.rale.protocol.JsonLine;
 import org.rale.ralectrl.client.ConnectionSecurity;
+import org.rale.ralectrl.config.Passwords;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.output.Output;
@@ -91,11 +92,11 @@ final class JoinCommand implements Subcommand {
       return;
     }
     // The token is a secret, and standard error may be a log.
-    StringBuilder command = new StringBuilder("ralectrl JOIN TOKEN" + setup.configOption());
+    StringBuilder options = new StringBuilder(setup.configOption());
     for (Option option : syntax().options()) {
       String value = setup.options().arguments().text(option);
       if (value != null) {
-        command.append(' ').append(option.name()).append(' ').append(Shell.word(value));
+        options.append(' ').append(option.name()).append(' ').append(Shell.word(value));
       }
     }
     try {
@@ -105,7 +106,8 @@ final class JoinCommand implements Subcommand {
               : "interrupted; "
                   + replace
                   + " may have been removed already, leaving the cluster one voter short");
-      output.hint("To finish, run on this machine: " + command);
+      output.hint(
+          "To finish, run on this machine: " + JoinToken.command("TOKEN", options.toString()));
       output.hint("TOKEN is the same token, or a new one from ralectrl TOKEN on any member.");
     } catch (IOException e) {
       // After SIGHUP, there is no terminal to write to.
@@ -118,6 +120,9 @@ final class JoinCommand implements Subcommand {
     List<Problem> problems = new ArrayList<>();
     String text = argument;
     if (argument.equals("-")) {
+      if (Boolean.getBoolean(Passwords.TERMINAL_INPUT) && !context.output().isJson()) {
+        context.output().note("paste the token, then press Enter and Ctrl-D");
+      }
       text = EditorText.read(context.input(), new Place("standard input", 0), problems).orElse("");
     } else if (argument.startsWith("@")) {
       text = EditorText.read(ValueParser.path("@FILE", argument.substring(1)), problems).orElse("");
@@ -132,7 +137,7 @@ final class JoinCommand implements Subcommand {
       return JoinToken.parse(
           SecretLine.secret(Invisible.cleaned(text))
               .replaceAll("\\s", "")
-              .replaceFirst("(?i)^ralectrlJOIN", ""));
+              .replaceFirst("(?i)^ralectrlJOIN(?:-<<<'(.*)'$)?", "$1"));
     } catch (IllegalArgumentException e) {
       throw Failure.of(
           ExitCode.USAGE,

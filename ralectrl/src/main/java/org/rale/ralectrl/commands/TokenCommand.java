@@ -17,6 +17,7 @@ import org.rale.ralectrl.syntax.ValueParser;
 import org.rale.request.AccessRequest;
 import org.rale.request.AccessResponse;
 import org.rale.request.ErrorCode;
+import org.rale.tls.JoinToken;
 
 final class TokenCommand implements Subcommand {
   static final Option TTL =
@@ -56,7 +57,8 @@ final class TokenCommand implements Subcommand {
     } else {
       output.line(token.token().text());
       output.note(
-          "give this token to JOIN on the new machine; it works once, until " + token.expires());
+          "this token works once, until %s. On the new machine, run: %s"
+              .formatted(token.expires(), JoinToken.command("TOKEN", "")));
     }
   }
 

@@ -309,7 +309,7 @@ class ChecksTest {
                                    If it is lost for good, get a token on n1:
                                        ralectrl TOKEN
                                    Then run on the new machine:
-                                       ralectrl JOIN TOKEN --replace n3
+                                       ralectrl JOIN - --replace n3 <<<'TOKEN'
                                        rale-pg setup\
             """);
     assertThat(report.json())

@@ -143,7 +143,9 @@ class ListOutputTest {
     assertThat(causes.get(0).remedy())
         .flatMap(Cause.Step::commands)
         .startsWith(
-            "ralectrl TOKEN", "ralectrl JOIN TOKEN --name pg2 --replace pg2", "rale-pg setup");
+            "ralectrl TOKEN",
+            "ralectrl JOIN - --name pg2 --replace pg2 <<<'TOKEN'",
+            "rale-pg setup");
   }
 
   @Test

@@ -103,7 +103,7 @@ class AdviceIT {
     primary.ralectrl("REMOVE", "3").require();
 
     assertThat(Advice.on(primary, "only two voters").text())
-        .contains("ralectrl TOKEN", "ralectrl JOIN TOKEN");
+        .contains("ralectrl TOKEN", "ralectrl JOIN - <<<'TOKEN'");
     primary.ralePg("check").requireExit(1);
     Machine witness = cluster.witness();
     witness.stopRaled();
