@@ -132,8 +132,7 @@ record ListOutput(Screen screen, String cluster, StoreNodes store, Instant now) 
     }
     String time = Successors.failoverTime(state);
     boolean lossless =
-        !state.quorum().isEmpty()
-            && state.members().stream().allMatch(each -> each.durabilityRisks().isEmpty());
+        !state.quorum().isEmpty() && state.members().stream().allMatch(ListOutput::keepsCommits);
     if (time.isEmpty()) {
       return "is healthy. A failover "
           + (lossless ? "would lose nothing." : "could lose the latest commits.");
@@ -141,6 +140,12 @@ record ListOutput(Screen screen, String cluster, StoreNodes store, Instant now) 
     return "is healthy. A failover would take about "
         + time
         + (lossless ? " and lose nothing." : ", and could lose the latest commits.");
+  }
+
+  /** A standby in mode off has every commit now, but would lose some as the next primary. */
+  private static boolean keepsCommits(Member member) {
+    return member.durabilityRisks().isEmpty()
+        && !"off".equals(member.agent().inventory().settings().get("synchronous_mode"));
   }
 
   private static String verdictWhileFollowing(

@@ -60,7 +60,7 @@ public record Setting<T>(String name, Kind<T> kind) {
       define("stall_timeout", Kinds.amount(600, 300_000, Unit.MILLISECONDS), "1500");
   static final Setting<Long> PRIMARY_START_TIMEOUT =
       define("primary_start_timeout", Kinds.amount(5000, 3_600_000, Unit.SECONDS), "30");
-  static final Setting<Policy.Mode> SYNCHRONOUS_MODE = define("synchronous_mode", MODE, "off");
+  static final Setting<Policy.Mode> SYNCHRONOUS_MODE = define("synchronous_mode", MODE, "on");
   static final Setting<String> FAILOVER = define("failover", Kinds.word("lease", "fast"), "lease");
   static final Setting<Boolean> STAND_IN = define("stand_in", Kinds.BOOL, "on");
   static final Setting<Boolean> MAY_LEAD = define("may_lead", Kinds.BOOL, "on");

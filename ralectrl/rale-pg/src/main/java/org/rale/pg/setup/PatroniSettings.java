@@ -89,12 +89,9 @@ record PatroniSettings(Yaml local, Yaml dynamic, Path directory) {
       settings.put("replication_cert_file", login.text("sslcert"));
       settings.put("replication_key_file", login.text("sslkey"));
     }
-    Policy.Mode mode = CommitGuarantee.ofPatroni(dynamic).mode();
-    if (mode == Policy.Mode.OFF) {
-      mode = CommitGuarantee.ofNames(postgresql("parameters." + CommitGuarantee.NAMES)).mode();
-    }
-    settings.put("synchronous_mode", CommitGuarantee.word(mode));
-    settings.put("failover", mode == Policy.Mode.OFF ? "lease" : "fast");
+    settings.put(
+        "synchronous_mode", CommitGuarantee.word(isAsynchronous() ? Policy.Mode.ON : mode()));
+    settings.put("failover", isAsynchronous() ? "lease" : "fast");
     settings.put("maximum_lag", dynamic.text("maximum_lag_on_failover"));
     String priority = local.text("tags.failover_priority");
     boolean never =
@@ -104,6 +101,18 @@ record PatroniSettings(Yaml local, Yaml dynamic, Path directory) {
     settings.put("zone", Text.isName(local.text("tags.zone")) ? local.text("tags.zone") : "");
     settings.values().removeIf(String::isEmpty);
     return settings;
+  }
+
+  /** Returns the mode that promises as much as Patroni's configuration does. */
+  private Policy.Mode mode() {
+    Policy.Mode own = CommitGuarantee.ofPatroni(dynamic).mode();
+    return own != Policy.Mode.OFF
+        ? own
+        : CommitGuarantee.ofNames(postgresql("parameters." + CommitGuarantee.NAMES)).mode();
+  }
+
+  private boolean isAsynchronous() {
+    return mode() == Policy.Mode.OFF;
   }
 
   /**
@@ -158,6 +167,12 @@ record PatroniSettings(Yaml local, Yaml dynamic, Path directory) {
 
   List<String> untranslated() {
     List<String> items = new ArrayList<>();
+    if (isAsynchronous()) {
+      items.add(
+          "asynchronous replication can lose commits in a failover, so with synchronous_mode = on,"
+              + " commits wait for a standby; to keep it asynchronous, set synchronous_mode = off"
+              + " in rale-pg.conf on every server afterwards, and run rale-pg reload --all");
+    }
     for (String tag : local.at("tags").keys()) {
       String value = local.text("tags." + tag);
       if (!KNOWN_TAGS.contains(tag) && ValueSyntax.bool(value).orElse(true)) {
@@ -189,8 +204,8 @@ record PatroniSettings(Yaml local, Yaml dynamic, Path directory) {
     if (local.has("watchdog") && ValueSyntax.bool(local.text("watchdog.mode")).orElse(true)) {
       items.add("watchdog is not used unless you set watchdog in rale-pg.conf");
     }
-    if (dynamic.isOn("failsafe_mode") && settings().getOrDefault("failover", "").equals("lease")) {
-      items.add("failsafe_mode needs failover = fast, and so a synchronous standby");
+    if (dynamic.isOn("failsafe_mode") && isAsynchronous()) {
+      items.add("failsafe_mode needs failover = fast");
     }
     return items;
   }

@@ -51,7 +51,7 @@ class SettingsTest {
                 new Address("127.0.0.1", 5432),
                 10_000,
                 1500,
-                Policy.Mode.OFF,
+                Policy.Mode.ON,
                 5000,
                 1500,
                 30_000,
@@ -238,7 +238,6 @@ class SettingsTest {
           http_port = 5432 | must differ
           synchronous_mode = maybe | off, on or strict
           may_lead = never | true or false
-          failover = fast | Set synchronous_mode
           watchdog = on | /dev/watchdog
           host = -h | an IPv4 address
           host = db1:5432 | without a port
@@ -268,6 +267,15 @@ class SettingsTest {
         .isInstanceOfSatisfying(Failure.class, e -> assertThat(e.sentence()).contains(message))
         .isInstanceOfSatisfying(Failure.class, e -> assertThat(e.exitCode()).isEqualTo(2));
     assertThatThrownBy(() -> ClientSettings.read(file)).hasMessageStartingWith(file + ":4: ");
+  }
+
+  @Test
+  void modeIsOffOnlyIfTheFileSaysSo() throws Exception {
+    assertThat(Settings.read(file("failover = fast")).policy().mode()).isEqualTo(Policy.Mode.ON);
+    assertThat(Settings.read(file("synchronous_mode = off")).policy().mode())
+        .isEqualTo(Policy.Mode.OFF);
+    assertThatThrownBy(() -> Settings.read(file("synchronous_mode = off\nfailover = fast")))
+        .hasMessageContaining("needs a synchronous standby");
   }
 
   @Test

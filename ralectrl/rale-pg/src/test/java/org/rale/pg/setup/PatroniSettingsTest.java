@@ -46,7 +46,7 @@ class PatroniSettingsTest {
         .contains(entry("http_port", "8010"), entry("replication_user", "repl"));
     assertThat(settings.passfile()).isEqualTo("*:*:*:repl:a\\:b\\\\c\n");
     assertThat(settings.obstacle()).isEmpty();
-    assertThat(settings.untranslated()).isEmpty();
+    assertThat(settings.untranslated()).singleElement().asString().startsWith("asynchronous");
   }
 
   @ParameterizedTest
@@ -54,21 +54,32 @@ class PatroniSettingsTest {
       delimiter = '|',
       textBlock =
           """
-          {} | off
-          {synchronous_mode_strict: true} | off
-          {synchronous_mode: true} | on
-          {postgresql: {parameters: {synchronous_standby_names: '*'}}} | strict
-          {synchronous_mode: quorum} | on
-          {synchronous_mode: on, synchronous_mode_strict: yes} | strict
+          {} | on | lease
+          {synchronous_mode_strict: true} | on | lease
+          {synchronous_mode: true} | on | fast
+          {postgresql: {parameters: {synchronous_standby_names: '*'}}} | strict | fast
+          {synchronous_mode: quorum} | on | fast
+          {synchronous_mode: on, synchronous_mode_strict: yes} | strict | fast
           """)
-  void synchronousModeIsImported(String dynamic, String mode) throws Failure {
-    assertThat(of(FILE, dynamic).settings()).containsEntry("synchronous_mode", mode);
+  void everyClusterBecomesSynchronous(String dynamic, String mode, String failover) throws Failure {
+    PatroniSettings patroni = of(FILE, dynamic);
+
+    assertThat(patroni.settings())
+        .containsEntry("synchronous_mode", mode)
+        .containsEntry("failover", failover);
+    assertThat(
+            patroni.untranslated().stream()
+                .anyMatch(item -> item.contains("synchronous_mode = off")))
+        .as("the plan says how to stay asynchronous")
+        .isEqualTo(failover.equals("lease"));
   }
 
   @Test
   void tagsBecomeSettingsOrAreReportedAsUntranslated() throws Failure {
     PatroniSettings settings =
-        of(FILE + "tags: {failover_priority: 0, nosync: true, clonefrom: false}", "{}");
+        of(
+            FILE + "tags: {failover_priority: 0, nosync: true, clonefrom: false}",
+            "{synchronous_mode: true}");
     assertThat(settings.settings()).containsEntry("may_lead", "off");
     assertThat(settings.untranslated()).singleElement().asString().contains("nosync");
   }

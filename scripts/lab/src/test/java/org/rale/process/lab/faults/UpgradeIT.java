@@ -48,6 +48,31 @@ class UpgradeIT {
     }
   }
 
+  /** In release 0.8, a file without a mode means off. */
+  @ClusterTest
+  @WithCluster(
+      olderMachines = "all",
+      servers = 2,
+      mode = "off",
+      agentSettings = {"synchronous_mode", "ttl = " + TTL_SECONDS},
+      limitSeconds = 600)
+  void clusterWithoutAModeBecomesSynchronousAndLosesNoCommit(PgCluster cluster) {
+    Server primary = cluster.primary();
+    Server standby = cluster.standby();
+    upgrade(cluster, standby);
+    assertThat(standby.ralePg("list").out())
+        .contains("synchronous_mode is on")
+        .doesNotContain("lose nothing");
+
+    cluster.machines().stream()
+        .filter(machine -> machine != standby)
+        .forEach(machine -> upgrade(cluster, machine));
+    Until.holds("a failover is safe", () -> standby.ralePg("list").out().contains("lose nothing"));
+    primary.link().cut();
+    assertThat(cluster.awaitNewPrimary(primary)).isSameAs(standby);
+    assertThat(cluster.load().missingOn(standby)).isEmpty();
+  }
+
   static void upgrade(PgCluster cluster, Machine machine) {
     List<String> starts = cluster.servers().stream().map(Server::startTime).toList();
     assertRunsInstalledRelease(machine);
