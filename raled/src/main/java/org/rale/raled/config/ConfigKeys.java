@@ -16,6 +16,7 @@ import org.rale.RaleConfig.Founder;
 import org.rale.raled.config.ConfigKey.Trait;
 import org.rale.raled.security.SharedSecret;
 import org.rale.request.Limits;
+import org.rale.settings.IpNetwork;
 import org.rale.settings.Kind;
 import org.rale.settings.Kinds;
 
@@ -369,6 +370,15 @@ final class ConfigKeys {
           Kinds.BOOL,
           "false",
           "TCP clients must log in, and have only the rights of their roles.",
+          RELOADABLE);
+  static final ConfigKey<List<IpNetwork>> TRUSTED_NETWORKS =
+      SECURITY.define(
+          "trusted_networks",
+          IpNetwork.LIST,
+          "",
+          "Where clients need no login, besides this machine and the members: 10.0.0.5,"
+              + " 10.1.0.0/16. Such clients may do everything. With require_auth, no address is"
+              + " trusted.",
           RELOADABLE);
   static final ConfigKey<Boolean> ALLOW_PLAIN =
       SECURITY.define(

@@ -43,7 +43,8 @@ public final class ConfigReader {
           "RALE_LOG_LEVEL_NETWORK",
           "RALE_NODE_ZONE",
           "RALE_EXTERNAL_IP",
-          "RALE_BOOTSTRAP_CLUSTER");
+          "RALE_BOOTSTRAP_CLUSTER",
+          "RALE_TRUSTED_NETWORKS");
 
   private final Map<String, String> environment;
   private final List<Problem> problems = new ArrayList<>();

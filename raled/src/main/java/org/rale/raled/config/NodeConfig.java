@@ -10,6 +10,7 @@ import org.rale.RaleConfig;
 import org.rale.RaleConfig.Founder;
 import org.rale.clusterdb.RewriteLimits;
 import org.rale.raled.security.SecuritySettings;
+import org.rale.settings.IpNetwork;
 import org.rale.settings.Place;
 import org.rale.settings.Problem;
 
@@ -223,6 +224,11 @@ public record NodeConfig(
   /** The additional host names that browsers may use for {@code http_port}; reloadable. */
   public List<String> httpHostNames() {
     return settings.get(ConfigKeys.HTTP_HOST_NAMES);
+  }
+
+  /** Where clients need no login, besides this machine and the members; reloadable. */
+  public List<IpNetwork> trustedNetworks() {
+    return settings.get(ConfigKeys.TRUSTED_NETWORKS);
   }
 
   /** The authority's private key, which may be missing; reloadable. Empty without TLS. */

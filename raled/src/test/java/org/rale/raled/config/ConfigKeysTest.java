@@ -68,6 +68,7 @@ class ConfigKeysTest {
             "shared_secret",
             "shared_secret_file",
             "require_auth",
+            "trusted_networks",
             "allow_plain",
             "log_directory",
             "raled_log_destination",
