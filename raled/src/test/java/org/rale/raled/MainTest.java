@@ -15,6 +15,7 @@ import java.nio.channels.ServerSocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
@@ -75,7 +76,9 @@ class MainTest {
         comm_log_destination = file
         """
             .formatted(OwnAddress.TEXT, dir, dir, dir);
-    return Files.writeString(dir.resolve("n.conf"), text + more).toString();
+    Path file = Files.writeString(dir.resolve("n.conf"), text + more);
+    return Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"))
+        .toString();
   }
 
   @Test

@@ -53,6 +53,9 @@ public final class ConfigReader {
   /** The variables that the file's values refer to. */
   private final Set<String> expanded = new TreeSet<>();
 
+  /** The line that reveals the shared secret to whoever reads the file. */
+  private Optional<Place> writtenSecret = Optional.empty();
+
   private int unknownKeys;
 
   private ConfigReader(Map<String, String> environment) {
@@ -96,6 +99,8 @@ public final class ConfigReader {
     // Cross-check only if all values are valid: a missing value would cause spurious errors.
     if (!Problem.anyError(problems)) {
       CrossChecks.check(settings, problems);
+      writtenSecret.ifPresent(
+          place -> WrittenSecret.check(place, settings.get(ConfigKeys.PATH), problems));
     }
     Optional<SecuritySettings> security =
         Problem.anyError(problems)
@@ -171,6 +176,9 @@ public final class ConfigReader {
           "It was already set at " + earlier.place() + ".",
           "Remove one of the two.");
       return;
+    }
+    if (key.equals(ConfigKeys.SHARED_SECRET) && WrittenSecret.isIn(line)) {
+      writtenSecret = Optional.of(line.place());
     }
     try {
       set(key, Expansion.expand(line.value(), environment), line.place());

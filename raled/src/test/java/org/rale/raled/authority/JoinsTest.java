@@ -7,6 +7,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -66,9 +67,9 @@ class JoinsTest {
         files.config("n1")
             + "tls_ca_key_file = %s\nshared_secret = %s\nrequire_auth = %s\n"
                 .formatted(files.file("ca.key"), SECRET, requireAuth);
-    return ConfigReader.read(Files.writeString(directory.resolve("raled.conf"), text), Map.of())
-        .config()
-        .orElseThrow();
+    Path file = Files.writeString(directory.resolve("raled.conf"), text);
+    Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
+    return ConfigReader.read(file, Map.of()).config().orElseThrow();
   }
 
   private Joins server() {

@@ -1,6 +1,7 @@
 package org.rale.raled.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -13,7 +14,9 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.rale.owner.CurrentUser;
 import org.rale.raled.security.SecuritySettings;
 import org.rale.raled.security.SharedSecret;
 import org.rale.settings.Problem;
@@ -144,12 +147,44 @@ class SecurityReaderTest {
                 .replace("FILE", secret.toString()));
   }
 
+  @ParameterizedTest
+  @CsvSource({"rw-r--r--,a-secret-of-the-cluster", "rw-----w-,'${UNSET:a-secret-of-the-cluster}'"})
+  void secretInAConfigurationThatEveryoneCanOpenIsRefused(String mode, String secret)
+      throws IOException {
+    Path config = file("raled.conf", "path = " + directory + "\nShared_Secret = " + secret, mode);
+    for (var environment :
+        List.of(Map.<String, String>of(), Map.of("RALE_SHARED_SECRET", SECRET))) {
+      Loaded loaded = ConfigReader.read(config, environment);
+      assertThat(loaded.config()).isEmpty();
+      assertThat(problems(loaded))
+          .contains(":2: error: other users can read or write " + config, "chmod 600 " + config)
+          .doesNotContain("of-the-cluster");
+    }
+  }
+
   @Test
-  void aSecretInAConfigurationThatOthersCanReadIsAWarning() throws IOException {
-    Path config = file("raled.conf", "shared_secret = " + SECRET, "rw-r--r--");
+  void remedyForRootsConfigurationLetsTheServiceReadIt() throws IOException {
+    assumeTrue(CurrentUser.name().equals("root"));
+    Files.setAttribute(directory, "unix:uid", 54321);
+    Files.setAttribute(directory, "unix:gid", 54322);
+    Path config =
+        file("raled.conf", "path = " + directory + "/new\nshared_secret = " + SECRET, "rw-r--r--");
     assertThat(problems(ConfigReader.read(config, Map.of())))
-        .contains("warning: other users can read or write shared_secret", "chmod 600 " + config)
-        .doesNotContain("error:");
+        .endsWith("Run: chgrp 54322 " + config + " && chmod 640 " + config);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "rw-------,a-secret-of-the-cluster",
+    "rw-r-----,a-secret-of-the-cluster",
+    "rw-r--r--,${MINE}",
+    "rw-r--r--,${MINE:}",
+    "rw-r--r--,''"
+  })
+  void configurationThatShowsNoSecretToEveryoneIsAccepted(String mode, String secret)
+      throws IOException {
+    Path config = file("raled.conf", "shared_secret = " + secret, mode);
+    assertThat(ConfigReader.read(config, Map.of("MINE", SECRET)).config()).isPresent();
   }
 
   @Test
