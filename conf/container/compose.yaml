@@ -18,6 +18,8 @@ x-node: &node
 # Host names stay valid when the containers are created again with other addresses.
 x-cluster: &cluster
   RALE_CLUSTER_MEMBERS: 1:rale1:rale1:7400:7401, 2:rale2:rale2:7400:7401, 3:rale3:rale3:7400:7401
+  # A client of a published port has an address that the container engine chooses from these networks.
+  RALE_TRUSTED_NETWORKS: 10.0.0.0/8, 172.16.0.0/12, 192.168.0.0/16
 
 services:
   rale1:
