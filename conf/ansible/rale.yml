@@ -128,6 +128,13 @@
       ansible.builtin.apt:
         deb: /var/cache/rale.deb
 
+    # The task above takes a package whose upgrade has halted for installed, although the old release still runs.
+    - name: Complete an upgrade that has halted
+      ansible.builtin.shell: test "$(dpkg-query -W -f '${db:Status-Status}' rale)" != installed || exit 20; dpkg --configure rale
+      register: upgrade
+      changed_when: upgrade.rc == 0
+      failed_when: upgrade.rc not in [0, 20]
+
     # These results are hidden because they have tokens. After a failure, only the error is shown.
     - name: Form the cluster
       block:

@@ -120,6 +120,11 @@ play_again() {
   play -e "rale_postgresql_version=$debians_version" || fail 'the playbook could not be repeated'
   timeout_was 30 STATUS DOCTOR
   play_changed_nothing
+
+  say 'the playbook completes an upgrade that has halted'
+  logged witness dpkg --unpack "$package"
+  play --limit witness || fail 'the playbook has not completed the upgrade'
+  current witness raled || fail 'the witness still runs the replaced files'
   [[ $(start_time pg1) == "$started" ]] || fail 'the primary was restarted'
 }
 

@@ -2,13 +2,14 @@
 # Upgrades clusters that an older package runs, on all machines at once and under load.
 # shellcheck disable=SC2034,SC2154 # variables of scripts/package-trial
 
+# install_older MACHINE SETTING
 install_older() {
   local id=${address[$1]##*.} root=$work/machines/$1
   cp "$cache/$older"/*.deb "$root/root/older.deb"
   apt_get "$1" install ./older.deb netcat-openbsd
   sed -i -e "s/^node_id =.*/node_id = $id/" -e "s/^node_name =.*/node_name = $1/" \
     -e "s/^node_ip =.*/node_ip = ${address[$1]}/" "$root/etc/rale/raled.conf"
-  echo "on_role_change = 'ralectrl --version >/var/lib/rale/hook.out'" >>"$root/etc/rale/raled.conf"
+  printf '%s\n' "on_role_change = 'ralectrl --version >/var/lib/rale/hook.out'" "$2" >>"$root/etc/rale/raled.conf"
   logged "$1" systemctl start raled
   [[ $1 != witness ]] || return 0
   mkdir -p "$root/etc/postgresql-common/createcluster.d"
@@ -30,11 +31,12 @@ systemctl enable --quiet --now rale-pg
 END
 }
 
-older() {
-  local machine started checksum load
+# configure_older_by_hand SETTING
+configure_older_by_hand() {
+  local machine
   say "three machines run the package of $from"
   boot "${machines[@]}"
-  everywhere install_older
+  everywhere install_older "$1"
   for machine in "${machines[@]}"; do
     logged pg1 ralectrl --server 10.0.0.1 ADD "${address[$machine]##*.}" "$machine" "${address[$machine]}" 7400 7401
   done
@@ -44,6 +46,13 @@ older() {
   sql pg1 "create role app login password 'secret'; grant create on schema public to app"
   start_plain_inserts
   synchronous
+}
+
+older() {
+  local machine started checksum load
+  configure_older_by_hand ''
+  # The load comes from the trial's own address. The older release does not read its file again.
+  for machine in "${machines[@]}"; do echo 'trusted_networks = 10.0.0.254' >>"$work/machines/$machine/etc/rale/raled.conf"; done
   checksum=$(configuration pg1) started=$(start_time pg1)
 
   say 'clients write, and all three are upgraded at once'

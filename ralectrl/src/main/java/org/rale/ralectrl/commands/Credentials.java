@@ -19,7 +19,6 @@ import org.rale.ralectrl.client.ConnectionSecurity;
 import org.rale.ralectrl.client.ServerAddress;
 import org.rale.ralectrl.config.ClientDefaults;
 import org.rale.ralectrl.config.ConfigFile;
-import org.rale.ralectrl.config.DefaultNode;
 import org.rale.ralectrl.config.Passwords;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.output.Output;
@@ -144,10 +143,7 @@ final class Credentials implements ConnectionSecurity {
 
   /** Returns the configuration of the node on this machine; null if this user can read none. */
   private @Nullable ConfigFile nodeConfig() {
-    // rale-restart asks other servers as the node, and --config can't be used with --server.
-    String named =
-        options.config() != null ? options.config() : environment.get("RALE_NODE_CONFIG");
-    File file = named == null ? DefaultNode.file(environment) : new File(named);
+    File file = options.nodeFile(environment);
     try {
       return file == null ? null : ConfigFile.read(file.toPath(), environment);
     } catch (Failure e) {

@@ -1,5 +1,6 @@
 package org.rale.ralectrl.commands;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -9,14 +10,23 @@ import org.rale.ralectrl.config.ConfigFile;
 import org.rale.ralectrl.config.DefaultNode;
 import org.rale.ralectrl.doctor.Doctor;
 import org.rale.ralectrl.doctor.DoctorReport;
+import org.rale.ralectrl.doctor.UpgradeCheck;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.syntax.Option;
 import org.rale.ralectrl.syntax.ParsedArguments;
 import org.rale.ralectrl.syntax.Syntax;
 
 final class DoctorCommand implements Subcommand {
   /** A TLS handshake and a login take seconds on a busy machine. */
   private static final Duration TIMEOUT = Duration.ofSeconds(15);
+
+  private static final Option UPGRADE =
+      Option.flag(
+          "Check only whether restarting this machine's node of release 0.8 would lock out a"
+              + " client, and print the line that prevents it. Exits with 1 if it would, and with 3"
+              + " if a member is silent.",
+          "--upgrade");
 
   private int exitCode;
 
@@ -25,7 +35,7 @@ final class DoctorCommand implements Subcommand {
     return new Syntax(
         "DOCTOR",
         "check the whole cluster, and say what to do",
-        List.of("ralectrl [GLOBAL OPTIONS] DOCTOR"),
+        List.of("ralectrl [GLOBAL OPTIONS] DOCTOR [--upgrade]"),
         List.of(
             "Asks every node, and checks the nodes, the number of voters, TCP and datagrams between"
                 + " all nodes, versions, sync times, room, security, certificates, clients without"
@@ -36,14 +46,19 @@ final class DoctorCommand implements Subcommand {
             "Exits with 0 if there is no problem, even with warnings; with 1 if there is one or the"
                 + " login is refused; and with 3 if no node answers."),
         null,
-        List.of());
+        List.of(UPGRADE));
   }
 
   @Override
   public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
+    Doctor doctor = new Doctor(context.access(), context.timeout(TIMEOUT));
+    if (arguments.has(UPGRADE)) {
+      checkUpgrade(doctor, context);
+      return;
+    }
     DoctorReport report;
     try {
-      report = examine(new Doctor(context.access(), context.timeout(TIMEOUT)), context);
+      report = examine(doctor, context);
     } catch (InterruptedException e) {
       throw new IllegalStateException("the main thread is never interrupted", e);
     }
@@ -54,6 +69,20 @@ final class DoctorCommand implements Subcommand {
   @Override
   public int exitCode() {
     return exitCode;
+  }
+
+  private void checkUpgrade(Doctor doctor, CommandContext context) throws Failure, IOException {
+    File file = context.options().nodeFile(context.environment());
+    if (file == null) {
+      throw Failure.usage(
+          "--upgrade needs a node's configuration, and found none that this user can read",
+          "Run it as root on the node's machine, or name the file with --config.");
+    }
+    UpgradeCheck check =
+        doctor.examineUpgrade(
+            context.servers(), ConfigFile.read(file.toPath(), context.environment()));
+    context.output().line(context.output().isJson() ? check.json() : check.text());
+    exitCode = check.exitCode();
   }
 
   private static DoctorReport examine(Doctor doctor, CommandContext context)

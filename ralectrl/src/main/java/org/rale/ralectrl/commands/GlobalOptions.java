@@ -1,7 +1,10 @@
 package org.rale.ralectrl.commands;
 
+import java.io.File;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.rale.ralectrl.config.DefaultNode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.output.Output.Format;
 import org.rale.ralectrl.syntax.Option;
@@ -156,5 +159,12 @@ public record GlobalOptions(ParsedArguments before, ParsedArguments after) {
 
   private boolean has(Option option) {
     return before.has(option) || after.has(option);
+  }
+
+  /** Returns the configuration of the node on this machine; null if there is none. */
+  @Nullable File nodeFile(Map<String, String> environment) {
+    // rale-restart asks other servers as the node, and --config can't be used with --server.
+    String named = config() != null ? config() : environment.get("RALE_NODE_CONFIG");
+    return named == null ? DefaultNode.file(environment) : new File(named);
   }
 }

@@ -16,6 +16,7 @@ import org.rale.diagnosis.ExaminedNode;
 import org.rale.ralectrl.client.ConnectionSecurity;
 import org.rale.ralectrl.client.ServerAddress;
 import org.rale.ralectrl.client.SingleServerClient;
+import org.rale.ralectrl.config.ConfigFile;
 import org.rale.ralectrl.doctor.Finding.Level;
 import org.rale.ralectrl.output.Failure;
 import org.rale.request.NodeInfo;
@@ -84,6 +85,18 @@ public record Doctor(ConnectionSecurity access, Duration timeout) {
       }
     }
     return new DoctorReport(findings);
+  }
+
+  /**
+   * Asks every member whether this node's restart with this release could lock a client out.
+   *
+   * @param file the configuration of the node at these addresses
+   */
+  public UpgradeCheck examineUpgrade(List<ServerAddress> servers, ConfigFile file) throws Failure {
+    ExaminedNode own = first(servers).node();
+    return UpgradeCheck.isNeeded(file, own)
+        ? UpgradeCheck.of(file, own.serves() ? survey(own) : new Cluster(List.of(own)))
+        : UpgradeCheck.PASSED;
   }
 
   static List<Finding> checkNodes(Cluster cluster, Instant now) {
