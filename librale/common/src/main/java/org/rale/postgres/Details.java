@@ -119,6 +119,12 @@ final class Details {
                 .toList());
       }
     }
+    UnloggedTables unlogged = inventory.unlogged();
+    if (unlogged != null) {
+      json.field("survey", unlogged.survey())
+          .strings("unlogged_tables", unlogged.names())
+          .field("more_unlogged", unlogged.more());
+    }
     json.name("settings").open('{');
     inventory
         .settings()
@@ -253,7 +259,13 @@ final class Details {
         json.texts("physical_slots"),
         json.texts("logical_slots"),
         settings,
-        json.has("slot_positions") ? readSlotStates(json) : null);
+        json.has("slot_positions") ? readSlotStates(json) : null,
+        json.has("survey")
+            ? new UnloggedTables(
+                json.number("survey"),
+                json.texts("unlogged_tables"),
+                Boolean.TRUE.equals(json.members().get("more_unlogged")))
+            : null);
   }
 
   private static Inventory.SlotStates readSlotStates(JsonObject json) throws MalformedException {

@@ -16,13 +16,15 @@ import org.jspecify.annotations.Nullable;
  * @param settings those of rale-pg.conf that concern the whole cluster, by name, each in one
  *     spelling. A setting that runs a program has the value {@link #COMMAND}, or is empty
  * @param slotStates null while the slots are not known, and for an agent before release 0.6
+ * @param unlogged null while the slots are not known, and for an agent before release 0.9
  */
 public record Inventory(
     long version,
     List<String> physicalSlots,
     List<String> logicalSlots,
     Map<String, String> settings,
-    @Nullable SlotStates slotStates) {
+    @Nullable SlotStates slotStates,
+    @Nullable UnloggedTables unlogged) {
   public static final Inventory NONE = new Inventory(0, List.of(), List.of(), Map.of());
 
   /** Stands for any command. The text may contain a secret, and may differ for good reasons. */
@@ -84,6 +86,15 @@ public record Inventory(
     this(version, physicalSlots, logicalSlots, settings, null);
   }
 
+  public Inventory(
+      long version,
+      List<String> physicalSlots,
+      List<String> logicalSlots,
+      Map<String, String> settings,
+      @Nullable SlotStates slotStates) {
+    this(version, physicalSlots, logicalSlots, settings, slotStates, null);
+  }
+
   /** The names appear in statements that administrators paste into psql. */
   private static List<String> valid(List<String> slots) {
     return slots.stream()
@@ -93,7 +104,22 @@ public record Inventory(
   }
 
   public Inventory withSettings(Map<String, String> others) {
-    return new Inventory(version, physicalSlots, logicalSlots, others, slotStates);
+    return new Inventory(version, physicalSlots, logicalSlots, others, slotStates, unlogged);
+  }
+
+  public Inventory withUnlogged(UnloggedTables tables) {
+    return new Inventory(version, physicalSlots, logicalSlots, settings, slotStates, tables);
+  }
+
+  /** Returns whether the agent has yet to list the slots, as just after a start of PostgreSQL. */
+  public boolean isPending() {
+    return version == 0 && !settings.isEmpty();
+  }
+
+  /** Returns whether {@link #ACCEPTED_WARNINGS} gives up this slot at a change of the primary. */
+  public boolean acceptsLossOf(String slot) {
+    String code = ProblemCode.SLOT_LOST_AT_FAILOVER.word();
+    return accepts(code) || accepts(code + ":" + slot);
   }
 
   /** Returns one of {@link SlotStates#positions}; {@link Text#UNKNOWN} if it is not reported. */

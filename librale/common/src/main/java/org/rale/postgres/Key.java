@@ -16,6 +16,8 @@ public enum Key {
   SWITCHOVER_FORCE("switchover-force"),
   /** Why the primary refused a switchover. It is written when the request is deleted. */
   SWITCHOVER_REFUSAL("switchover-refusal"),
+  /** Exists while a command waits for the primary to report its {@link UnloggedTables}. */
+  SURVEY("survey"),
   /** The only server that may take the lock, while this key lasts. */
   HANDOVER("handover"),
   /** The primary, and the {@link Quorum} of standbys that has all acknowledged WAL. */

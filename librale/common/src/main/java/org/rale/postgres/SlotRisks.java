@@ -1,5 +1,6 @@
 package org.rale.postgres;
 
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,22 +17,64 @@ public final class SlotRisks {
   private SlotRisks() {}
 
   /**
-   * Returns why a switchover to this standby needs --force: it would lose a usable logical slot
-   * with the option failover. An agent before release 0.6 does not report its copies, and is no
+   * Returns why no switchover is possible without --force: the primary has logical slots that no
+   * standby copies, and whose loss is not accepted.
+   */
+  public static Optional<Problem> ofAnySwitchover(Inventory primary) {
+    List<String> slots = new ArrayList<>(primary.logicalSlots());
+    slots.removeIf(slot -> primary.failoverSlots().contains(slot) || primary.acceptsLossOf(slot));
+    if (slots.isEmpty()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        refusal(
+            "the next primary would lack the logical slot%s %s, and all changes that are still unread"
+                .formatted(slots.size() == 1 ? "" : "s", String.join(", ", slots)),
+            primary.version() >= 170_000
+                ? "give the slot the option failover, and keep slot_size above 0"
+                : "drop the slot once its client has read them",
+            slots.get(0)));
+  }
+
+  /**
+   * Returns why a switchover to this standby needs --force: it lacks a usable copy of a slot whose
+   * loss is not accepted. An agent before release 0.6 does not report its copies, and is no
    * obstacle.
    */
   public static Optional<Problem> ofSwitchover(Inventory primary, Member target) {
     Inventory copies = target.agent().inventory();
-    // Just after a start of PostgreSQL, an agent reports only its settings.
-    boolean pending = copies.version() == 0 && !copies.settings().isEmpty();
-    return primary.failoverSlots().stream()
-        .filter(slot -> pending || lacksCopy(copies, slot))
-        .findFirst()
-        .map(
-            slot ->
-                risk(
-                    target.name() + " has no usable copy of the logical slot " + slot,
-                    HOW_TO_SYNCHRONIZE + ", or give the slot up with --force"));
+    String lacks = target.name() + " has no usable copy of the ";
+    for (String slot : primary.failoverSlots()) {
+      if (!primary.acceptsLossOf(slot) && (copies.isPending() || lacksCopy(copies, slot))) {
+        return Optional.of(refusal(lacks + "logical slot " + slot, HOW_TO_SYNCHRONIZE, slot));
+      }
+    }
+    for (String slot : primary.physicalSlots()) {
+      long needed = primary.position(slot);
+      if (needed > 0
+          && !primary.acceptsLossOf(slot)
+          && (copies.isPending()
+              || copies.lacksPhysicalSlot(slot)
+              || retainsLess(copies, slot, needed))) {
+        return Optional.of(
+            refusal(
+                lacks + "physical slot " + slot,
+                "let its client catch up, and keep slot_size above 0; drop it if it has no client",
+                slot));
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static Problem refusal(String message, String remedy, String slot) {
+    return risk(
+        message,
+        "%s; to give the slot up, use --force, or add %s:%s to %s in rale-pg.conf"
+            .formatted(
+                remedy,
+                ProblemCode.SLOT_LOST_AT_FAILOVER.word(),
+                slot,
+                Inventory.ACCEPTED_WARNINGS));
   }
 
   /** Returns the healthy standbys that could take over now, and pass {@link #ofSwitchover}. */
@@ -127,8 +170,7 @@ public final class SlotRisks {
               "drop it if it has no client; if no copy appears within seconds, run select pg_create_physical_replication_slot('%s', true) there"
                   .formatted(slot)));
     }
-    String ahead =
-        names(successors, other -> other.position(slot) == 0 || other.position(slot) > needed);
+    String ahead = names(successors, other -> retainsLess(other, slot, needed));
     if (needed > 0 && !ahead.isEmpty()) {
       return Optional.of(
           risk(
@@ -165,6 +207,10 @@ public final class SlotRisks {
                         + " could skip commits after a failover to "
                         + each.name(),
                     "make that standby stream again, or set synchronous_mode to on"));
+  }
+
+  private static boolean retainsLess(Inventory standby, String slot, long needed) {
+    return standby.position(slot) == 0 || standby.position(slot) > needed;
   }
 
   private static boolean lacksCopy(Inventory standby, String slot) {

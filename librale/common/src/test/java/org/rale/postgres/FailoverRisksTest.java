@@ -122,6 +122,35 @@ class FailoverRisksTest {
         .isTrue();
   }
 
+  private static Inventory accepting(Inventory primary, String entry) {
+    return primary.withSettings(Map.of(Inventory.ACCEPTED_WARNINGS, entry));
+  }
+
+  @Test
+  void logicalSlotWithoutCopiesRefusesEverySwitchoverUnlessItsLossIsAccepted() {
+    assertThat(SlotRisks.ofAnySwitchover(SLOTS).orElseThrow().text())
+        .contains("logical slot debezium", "--force", "slot_lost_at_failover:debezium");
+    assertThat(SlotRisks.ofAnySwitchover(accepting(SLOTS, "slot_lost_at_failover:barman")))
+        .isPresent();
+    for (String entry : List.of("slot_lost_at_failover", "slot_lost_at_failover:debezium")) {
+      assertThat(SlotRisks.ofAnySwitchover(accepting(SLOTS, entry))).isEmpty();
+    }
+    assertThat(SlotRisks.ofAnySwitchover(logical(List.of("cdc"), List.of("invalid")))).isEmpty();
+  }
+
+  @Test
+  void slotRefusesSwitchoverOnlyIfTheTargetLacksWhatItRetains() {
+    String bare = report("pg2", logical(List.of(), List.of()));
+    assertThat(refusesSwitchover(physical(500), bare)).isTrue();
+    assertThat(refusesSwitchover(physical(500), report("pg2", physical(501)))).isTrue();
+    assertThat(refusesSwitchover(physical(500), report("pg2", physical(400)))).isFalse();
+    assertThat(refusesSwitchover(physical(0), bare)).isFalse();
+    for (Inventory primary : List.of(physical(500), logical(List.of("barman"), List.of()))) {
+      assertThat(refusesSwitchover(accepting(primary, "slot_lost_at_failover:barman"), bare))
+          .isFalse();
+    }
+  }
+
   @Test
   void invalidSlotAndStandbyOfRelease05OnlyCauseWarnings() {
     Inventory usable = logical(List.of("cdc"), List.of());

@@ -37,25 +37,8 @@ public final class PlannedSwitchover {
   public static Result run(ClusterAdmin admin, String standby, boolean force)
       throws Failure, InterruptedException {
     ClusterState before = admin.store.read();
-    SiteRefusal.requireOwnPrimary(before);
-    if (!before.has(Key.PRIMARY)) {
-      throw Failure.failed("there is no primary", "See rale-pg list.");
-    }
-    requireNoMaintenance(before);
-    requireNoOther(before);
+    requirePossible(before, standby);
     String to = standby.isEmpty() ? SwitchoverRequest.ANY : standby;
-    if (!standby.isEmpty()) {
-      Member target = before.member(to);
-      // The primary waits for a standby that is starting.
-      if (target == null
-          || (target.state() != Member.State.REPLICA && target.state() != Member.State.STARTING)) {
-        throw Failure.failed(
-            to
-                + " is not a running standby; "
-                + (to.equals(before.holder()) ? "it is already the primary" : "see rale-pg list"),
-            null);
-      }
-    }
     ClusterState after = request(admin, before, to, force);
     if (isSameLock(before, after)) {
       return new Result.Refused(before.holder(), refusal(before, after));
@@ -70,6 +53,30 @@ public final class PlannedSwitchover {
     }
     requirePrimary(primary, standby.isEmpty() ? primary : standby);
     return new Result.Promoted(primary);
+  }
+
+  /** Fails if {@link #run} would not even ask the primary. */
+  public static void requirePossible(ClusterState state, String standby) throws Failure {
+    SiteRefusal.requireOwnPrimary(state);
+    if (!state.has(Key.PRIMARY)) {
+      throw Failure.failed("there is no primary", "See rale-pg list.");
+    }
+    requireNoMaintenance(state);
+    requireNoOther(state);
+    if (!standby.isEmpty()) {
+      Member target = state.member(standby);
+      // The primary waits for a standby that is starting.
+      if (target == null
+          || (target.state() != Member.State.REPLICA && target.state() != Member.State.STARTING)) {
+        throw Failure.failed(
+            standby
+                + " is not a running standby; "
+                + (standby.equals(state.holder())
+                    ? "it is already the primary"
+                    : "see rale-pg list"),
+            null);
+      }
+    }
   }
 
   /** A request that waited for another switchover would undo it. */

@@ -68,9 +68,9 @@ public final class SiteRoleChange implements AutoCloseable {
     /**
      * Fails unless the change is agreed to.
      *
-     * @return whether a person was asked, so that the answers are too old now
+     * @return whether a person or the primary was asked, so that the answers are too old now
      */
-    boolean obtain(Proposal proposal) throws Failure;
+    boolean obtain(Proposal proposal) throws Failure, InterruptedException;
   }
 
   /**

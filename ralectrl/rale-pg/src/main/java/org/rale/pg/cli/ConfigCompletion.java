@@ -114,12 +114,14 @@ record ConfigCompletion(
   /** Returns the settings that still wait for a restart, by server. */
   private Map<String, List<String>> restart(ClusterState state)
       throws Failure, InterruptedException {
+    boolean switchOver = arguments.has(CommonOptions.SWITCHOVER);
     try {
+      if (switchOver) {
+        new SwitchoverReview(admin, arguments.force(), output::warn, this::confirm)
+            .beforeRestarts();
+      }
       new ServerRequests(admin, output::progress)
-          .restartAll(
-              AgentRequests.order(state),
-              arguments.has(CommonOptions.SWITCHOVER),
-              /* force= */ false);
+          .restartAll(AgentRequests.order(state), switchOver, arguments.force());
     } catch (Failure e) {
       throw Failure.failed(
               "the change is stored, but not every server was restarted with it",
@@ -128,6 +130,18 @@ record ConfigCompletion(
           .with(List.of(e.sentence()));
     }
     return AgentRequests.stillPending(admin);
+  }
+
+  private void confirm(String question, List<String> concerns) throws Failure {
+    concerns.forEach(output::progress);
+    try {
+      if (!arguments.yes()) {
+        output.terminal().confirm(question);
+      }
+    } catch (Failure e) {
+      // Its message says that nothing was changed.
+      throw Failure.failed("the switchover was not confirmed, so nothing was restarted", e.hint());
+    }
   }
 
   private void note(Map<String, String> notes, String server, List<String> names, String what) {

@@ -43,7 +43,7 @@ final class RestartCommand extends ChangeCommand {
     ServerRequests requests = new ServerRequests(admin, dialog::progress);
     List<String> servers = ServerSelection.of(context, admin);
     if (context.arguments().has(SWITCHOVER)) {
-      SwitchoverCommand.warnOfRisks(dialog, admin);
+      SwitchoverReview.of(dialog, admin).beforeRestarts();
     }
     if (context.arguments().all()) {
       requests.restartAll(

@@ -10,12 +10,8 @@ import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.admin.PlannedSwitchover;
 import org.rale.postgres.Answer;
 import org.rale.postgres.ClusterState;
-import org.rale.postgres.Inventory;
 import org.rale.postgres.Member;
-import org.rale.postgres.Problem;
 import org.rale.postgres.ServerRequest;
-import org.rale.postgres.SlotRisks;
-import org.rale.postgres.Successors;
 import org.rale.ralectrl.output.Failure;
 
 /** Asks the agents for reloads, restarts and switchovers, and prints their answers. */
@@ -108,30 +104,11 @@ record ServerRequests(ClusterAdmin admin, Consumer<String> print) {
     return result.primary();
   }
 
-  /** The primary would refuse the switchover too, but only after the standbys' restarts. */
-  private static void requireSlotsSurvive(ClusterState state) throws Failure {
-    Member primary = state.leader();
-    Inventory slots = primary == null ? Inventory.NONE : primary.agent().inventory();
-    List<String> ready = Successors.ready(state);
-    List<String> losses =
-        state.members().stream()
-            .filter(member -> ready.contains(member.name()))
-            .flatMap(member -> SlotRisks.ofSwitchover(slots, member).stream())
-            .map(Problem::message)
-            .toList();
-    if (!losses.isEmpty() && SlotRisks.keepers(slots, state).isEmpty()) {
-      throw Failure.failed(
-          losses.get(0) + ", so nothing was restarted",
-          "Let its client consume changes, leave out --switchover, or give the slot up with rale-pg"
-              + " restart --all --switchover --force.");
-    }
-  }
-
   /**
    * Restarts the standbys and then the primary, and waits until the standbys stream from that.
    *
    * @param servers as {@link AgentRequests#order} returns them
-   * @param switchOver whether the primary returns as a standby
+   * @param switchOver whether the primary returns as a standby; see {@link SwitchoverReview}
    * @param force whether that switchover is forced
    */
   void restartAll(List<String> servers, boolean switchOver, boolean force)
@@ -139,14 +116,6 @@ record ServerRequests(ClusterAdmin admin, Consumer<String> print) {
     ClusterState state = admin.state();
     if (switchOver) {
       String primary = state.holder();
-      if (!state.hasPrimary() || Successors.ready(state).isEmpty()) {
-        throw Failure.failed(
-            "no standby could take over, so nothing was restarted",
-            "See rale-pg list, or leave out --switchover.");
-      }
-      if (!force) {
-        requireSlotsSurvive(state);
-      }
       restart(servers.stream().filter(server -> !server.equals(primary)).toList());
       switchOver("", force);
       AgentRequests.awaitStreaming(admin, primary);

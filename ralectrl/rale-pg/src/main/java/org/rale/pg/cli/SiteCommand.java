@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import org.rale.pg.admin.ClusterAdmin;
+import org.rale.pg.admin.PlannedLosses;
 import org.rale.pg.admin.SitePairingChange;
 import org.rale.pg.admin.SiteRoleChange;
 import org.rale.pg.admin.SiteRoleChange.Kind;
@@ -163,7 +164,9 @@ final class SiteCommand extends ChangeCommand {
               ? "If raled was restored or emptied, start all agents, and see rale-pg list."
               : "To make one, run rale-pg site add.");
     }
-    SiteDialog questions = new SiteDialog(dialog, kind, dialog.terminal.isInteractive());
+    SiteDialog questions =
+        new SiteDialog(
+            dialog, kind, dialog.terminal.isInteractive(), () -> PlannedLosses.survey(admin));
     String password = SitePassword.find(server, state);
     try (SiteRoleChange change =
         new SiteRoleChange(admin, kind, state.site().pairing(), password)) {

@@ -8,7 +8,8 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
+import java.util.TreeSet;
+import org.rale.pg.admin.PlannedLosses;
 import org.rale.pg.admin.SiteRoleChange;
 import org.rale.pg.admin.SiteRoleChange.Kind;
 import org.rale.pg.admin.SiteRoleChange.Proposal;
@@ -17,7 +18,6 @@ import org.rale.pg.rules.SiteReply;
 import org.rale.pg.rules.SiteSwitch.Risk;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Inventory;
-import org.rale.postgres.Member;
 import org.rale.postgres.SiteState;
 import org.rale.ralectrl.output.Failure;
 
@@ -32,19 +32,26 @@ final class SiteDialog implements SiteRoleChange.Consent {
   private final Dialog dialog;
   private final Kind kind;
   private final boolean interactive;
+  private final Survey survey;
   private final Set<Risk> agreed = EnumSet.noneOf(Risk.class);
+
+  /** Finds what a demotion would destroy. */
+  interface Survey {
+    PlannedLosses run() throws Failure, InterruptedException;
+  }
 
   /**
    * @param interactive whether a person types the answers
    */
-  SiteDialog(Dialog dialog, Kind kind, boolean interactive) {
+  SiteDialog(Dialog dialog, Kind kind, boolean interactive, Survey survey) {
     this.dialog = dialog;
     this.kind = kind;
     this.interactive = interactive;
+    this.survey = survey;
   }
 
   @Override
-  public boolean obtain(Proposal proposal) throws Failure {
+  public boolean obtain(Proposal proposal) throws Failure, InterruptedException {
     Risk risk = proposal.risk();
     if (kind == Kind.PROMOTE || agreed.contains(risk)) {
       return false;
@@ -53,7 +60,8 @@ final class SiteDialog implements SiteRoleChange.Consent {
       dialog.progress("The other site has changed meanwhile.");
     }
     boolean lacksConsent = risk == Risk.BOTH_WRITE && !dialog.arguments.has(SiteCommand.BOTH_WRITE);
-    var unused = dialog.show(kind.promotes() ? promotion(proposal) : demotion(proposal));
+    var unused =
+        dialog.show(kind.promotes() ? promotion(proposal) : demotion(proposal, survey.run()));
     if (lacksConsent && !interactive) {
       throw otherSiteWrites();
     }
@@ -68,7 +76,7 @@ final class SiteDialog implements SiteRoleChange.Consent {
       }
     }
     agreed.addAll(EnumSet.range(Risk.NONE, risk));
-    return lacksConsent || !dialog.arguments.yes();
+    return lacksConsent || !dialog.arguments.yes() || !kind.promotes();
   }
 
   private static Failure otherSiteWrites() {
@@ -79,7 +87,7 @@ final class SiteDialog implements SiteRoleChange.Consent {
             + " --both-write.");
   }
 
-  private static List<String> demotion(Proposal proposal) {
+  private static List<String> demotion(Proposal proposal, PlannedLosses losses) {
     ClusterState state = proposal.basis().cluster();
     List<String> steps = new ArrayList<>();
     steps.add(
@@ -99,13 +107,13 @@ final class SiteDialog implements SiteRoleChange.Consent {
               : "The other site is not checked. If it is promoted by force, COMMITS THAT IT LACKS"
                   + " LEAVE THE DATABASE, and are kept only in a copy of the data here.");
     }
-    steps.add(whatEnds(state.leader()));
+    steps.add(whatEnds(losses.inventory()));
+    steps.addAll(losses.tables());
     return steps;
   }
 
-  private static String whatEnds(@Nullable Member primary) {
-    Inventory inventory = primary == null ? Inventory.NONE : primary.agent().inventory();
-    List<String> slots = new ArrayList<>(inventory.logicalSlots());
+  private static String whatEnds(Inventory inventory) {
+    Set<String> slots = new TreeSet<>(inventory.logicalSlots());
     slots.addAll(inventory.failoverSlots());
     slots.addAll(inventory.physicalSlots());
     return "The contents of unlogged tables, logical slots and other clients' slots do not move"
@@ -151,7 +159,7 @@ final class SiteDialog implements SiteRoleChange.Consent {
     steps.add(
         "Nothing fences the other site. If it still runs, stop it or keep all clients away from"
             + " it.");
-    steps.add(whatEnds(null));
+    steps.add(whatEnds(Inventory.NONE));
     return steps;
   }
 

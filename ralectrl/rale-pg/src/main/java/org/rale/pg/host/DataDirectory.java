@@ -3,6 +3,8 @@ package org.rale.pg.host;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
@@ -376,6 +378,20 @@ public final class DataDirectory {
     return hasInitFork(file("base"), 2) || hasInitFork(file("pg_tblspc"), 4);
   }
 
+  /** Like {@link #hasUnloggedRelations()}, for the database with this OID. */
+  public boolean hasUnloggedRelations(String database) throws IOException {
+    List<Path> parents = new ArrayList<>(List.of(file("base")));
+    for (Path tablespace : Disk.list(file("pg_tblspc"))) {
+      parents.addAll(Disk.list(tablespace));
+    }
+    for (Path parent : parents) {
+      if (Files.isDirectory(parent.resolve(database)) && hasInitFork(parent.resolve(database), 1)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   /** Returns the directories that clones have replaced, and that only an administrator removes. */
   public List<Path> kept() throws IOException {
     List<Path> kept = new ArrayList<>();
@@ -391,10 +407,16 @@ public final class DataDirectory {
   }
 
   private static boolean hasInitFork(Path directory, int depth) throws IOException {
+    if (depth == 1) {
+      // A database can have more files than the agent has memory for their names.
+      try (DirectoryStream<Path> forks = Files.newDirectoryStream(directory, "*_init")) {
+        return forks.iterator().hasNext();
+      } catch (DirectoryIteratorException e) {
+        throw e.getCause();
+      }
+    }
     for (Path entry : Disk.list(directory)) {
-      if (depth == 1
-          ? Disk.name(entry).endsWith("_init")
-          : Files.isReadable(entry) && Files.isDirectory(entry) && hasInitFork(entry, depth - 1)) {
+      if (Files.isReadable(entry) && Files.isDirectory(entry) && hasInitFork(entry, depth - 1)) {
         return true;
       }
     }

@@ -1,5 +1,6 @@
 package org.rale.pg.rules;
 
+import java.util.Optional;
 import org.rale.postgres.ArchiveRetention;
 import org.rale.postgres.ChangeCause;
 import org.rale.postgres.Key;
@@ -7,6 +8,7 @@ import org.rale.postgres.Member;
 import org.rale.postgres.Position;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
+import org.rale.postgres.SlotRisks;
 import org.rale.postgres.SwitchoverRequest;
 import org.rale.postgres.Update;
 
@@ -26,8 +28,8 @@ final class Switchover {
 
   /**
    * @param revision that of {@link Key#SWITCHOVER}
-   * @param forced whether a gap in the archive, a target that is not ready, or a pooler that does
-   *     not pause is accepted
+   * @param forced whether a gap in the archive, a lost slot, a target that is not ready, or a
+   *     pooler that does not pause is accepted
    */
   record Request(long revision, boolean forced) {}
 
@@ -141,7 +143,10 @@ final class Switchover {
     if (busy) {
       checks.noteProgress(seen);
     }
-    if (!preparation.failure().isEmpty()) {
+    Optional<Problem> lostSlot = SlotRisks.ofAnySwitchover(seen.report().notes().inventory());
+    if (lostSlot.isPresent() && !request.forced()) {
+      phase.enter(new Refusing(request, lostSlot.get()));
+    } else if (!preparation.failure().isEmpty()) {
       phase.enter(
           new Refusing(
               request,

@@ -37,6 +37,7 @@ import org.rale.pg.server.reload.SettingsReload;
 import org.rale.pg.server.site.SiteDirectory;
 import org.rale.pg.server.site.SiteWork;
 import org.rale.postgres.ClusterState;
+import org.rale.postgres.Key;
 import org.rale.postgres.Member;
 import org.rale.postgres.Problem;
 import org.rale.ralectrl.output.ExitCode;
@@ -246,7 +247,12 @@ public final class LocalServer implements AutoCloseable {
 
   /** Takes the latest state of the cluster. */
   public void observe(ClusterState state) {
+    boolean asked = state.get(Key.SURVEY).revision() > cluster.get(Key.SURVEY).revision();
     cluster = state;
+    if (asked) {
+      // A command is waiting for the next report.
+      serverChanged();
+    }
     archive.observe(state);
     guard.grantors().observe(state);
   }

@@ -55,6 +55,7 @@ final class ServerPoller {
   private final StandInProcess standIn;
   private final ReinitRequest reinitRequest;
   private final Reload reload;
+  private final UnloggedSurvey unlogged;
   private @Nullable SqlMaintenance sqlMaintenance;
   private @Nullable SessionProbe sessionProbe;
   private Observer.@Nullable Observation last;
@@ -91,6 +92,8 @@ final class ServerPoller {
         new StandInProcess(host, background, () -> inputs.accept(new Input.ServerChanged()));
     this.reinitRequest = new ReinitRequest(host.settings());
     this.reload = new Reload(host, configuration, background, inputs);
+    this.unlogged =
+        new UnloggedSurvey(host, background, () -> inputs.accept(new Input.ServerChanged()));
     this.backgroundMaintenance =
         new BackgroundMaintenance(host, log, replacement, configuration, background);
   }
@@ -156,7 +159,7 @@ final class ServerPoller {
       warnings.add(0, Problem.of(ProblemCode.TASK_FAILED, observer.failure()));
     }
     if (sqlMaintenance != null) {
-      sqlMaintenance.prepareReport(last.server(), cluster);
+      sqlMaintenance.prepareReport(last.server(), cluster, unlogged);
     }
     Report.Notes notes =
         sqlMaintenance == null

@@ -38,6 +38,7 @@ import org.rale.postgres.NearMisses;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Text;
+import org.rale.postgres.UnloggedTables;
 
 /** The routine work on one run of PostgreSQL that needs a session. Only the poll thread uses it. */
 final class SqlMaintenance {
@@ -109,7 +110,7 @@ final class SqlMaintenance {
   private String durabilityRisks = "";
   private Inventory inventory = Inventory.NONE;
 
-  /** The revision of the last request for a switchover. */
+  /** The revision of the last request for a switchover or a survey. */
   private long listedFor;
 
   private interface Task {
@@ -297,11 +298,16 @@ final class SqlMaintenance {
   }
 
   /** A switchover must also know of a slot that was created just before it was requested. */
-  void prepareReport(Server server, ClusterState cluster) {
-    long request = cluster.get(Key.SWITCHOVER).revision();
-    if (server instanceof Server.Primary && request != 0 && request != listedFor) {
+  void prepareReport(Server server, ClusterState cluster, UnloggedSurvey survey) {
+    boolean primary = server instanceof Server.Primary;
+    long request =
+        Math.max(cluster.get(Key.SWITCHOVER).revision(), cluster.get(Key.SURVEY).revision());
+    if (primary && request != 0 && request != listedFor) {
       listedFor = request;
       listSlots(/* primary= */ true);
+    }
+    if (inventory.version() > 0) {
+      inventory = inventory.withUnlogged(primary ? survey.poll(cluster) : UnloggedTables.UNASKED);
     }
   }
 

@@ -15,14 +15,17 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.rale.pg.admin.PlannedLosses;
 import org.rale.pg.admin.SiteRoleChange;
 import org.rale.pg.admin.SiteRoleChange.Kind;
 import org.rale.pg.admin.SiteRoleChange.Proposal;
 import org.rale.pg.rules.SiteSwitch;
 import org.rale.pg.rules.SiteSwitch.Risk;
+import org.rale.postgres.Inventory;
 import org.rale.postgres.States;
 import org.rale.ralectrl.output.Failure;
 
@@ -34,6 +37,11 @@ final class SiteDialogTest {
           new SiteSwitch(following(), List.of(answer("writing", 1, 0))),
           List.of(),
           Risk.BOTH_WRITE);
+
+  private static final PlannedLosses LOSSES =
+      new PlannedLosses(
+          new Inventory(150_014, List.of("barman"), List.of("capture"), Map.of()),
+          List.of("Unlogged, and would be emptied: public.staging in the database app."));
 
   private final ByteArrayOutputStream output = new ByteArrayOutputStream();
 
@@ -52,7 +60,8 @@ final class SiteDialogTest {
   private SiteDialog dialog(Kind kind, String line, boolean interactive, String typed)
       throws Failure {
     Terminal terminal = terminal(typed.replace('/', '\n').getBytes(UTF_8));
-    return new SiteDialog(new Dialog(parse("site " + line), terminal), kind, interactive);
+    return new SiteDialog(
+        new Dialog(parse("site " + line), terminal), kind, interactive, () -> LOSSES);
   }
 
   private SiteDialog forced(String options, boolean interactive, String typed) throws Failure {
@@ -81,7 +90,7 @@ final class SiteDialogTest {
     "'', true, yes/both write/, true"
   })
   void serversAreAskedAgainOnlyAfterAPersonWas(
-      String options, boolean terminal, String typed, boolean asked) throws Failure {
+      String options, boolean terminal, String typed, boolean asked) throws Exception {
     SiteDialog dialog = forced(options, terminal, typed);
 
     assertThat(dialog.obtain(WRITING)).isEqualTo(asked);
@@ -91,7 +100,7 @@ final class SiteDialogTest {
   }
 
   @Test
-  void riskThatHasGrownNeedsANewConsent() throws Failure {
+  void riskThatHasGrownNeedsANewConsent() throws Exception {
     SiteDialog dialog = forced("", true, "yes/");
 
     assertThat(dialog.obtain(SILENT)).isTrue();
@@ -99,7 +108,7 @@ final class SiteDialogTest {
   }
 
   @Test
-  void forcedPromotionSaysWhatIsKnownOfTheLoss() throws Failure {
+  void forcedPromotionSaysWhatIsKnownOfTheLoss() throws Exception {
     SiteSwitch basis = new SiteSwitch(following("server/pg3=conn=db3:5432"), silence(true));
     var unused =
         forced("--yes", false, "")
@@ -116,7 +125,7 @@ final class SiteDialogTest {
   }
 
   @Test
-  void plannedPromotionAsksNothing() throws Failure {
+  void plannedPromotionAsksNothing() throws Exception {
     Proposal planned = new Proposal(SILENT.basis(), List.of(), Risk.NONE);
 
     assertThat(dialog(Kind.PROMOTE, "promote", false, "").obtain(planned)).isFalse();
@@ -138,7 +147,8 @@ final class SiteDialogTest {
                 dialog(Kind.DEMOTE, "demote", true, "no/")
                     .obtain(new Proposal(basis, List.of(), risk)))
         .hasMessageContaining("not confirmed");
-    assertThat(output.toString(UTF_8)).contains(words, "Stop the primary, pg1", "unlogged tables");
+    assertThat(output.toString(UTF_8))
+        .contains(words, "Stop the primary, pg1", "lost: barman, capture.", "public.staging");
   }
 
   @ParameterizedTest

@@ -216,6 +216,8 @@ final class Scenario {
                   List.of(),
                   Map.of(),
                   new Inventory.SlotStates(Map.of(), words, List.of()));
+      case "logical-slots" ->
+          machine.inventory = new Inventory(150_000, List.of(), words, Map.of());
       case "finding" ->
           machine.findings =
               List.of(Problem.of(constant(ProblemCode.class, words.get(0)), "a finding"));

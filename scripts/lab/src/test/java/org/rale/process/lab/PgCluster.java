@@ -385,7 +385,7 @@ public sealed class PgCluster implements Fixture permits PatroniCluster {
   }
 
   public void switchOver() {
-    standby().ralePg("switchover").require();
+    standby().ralePg("switchover", "--yes").require();
   }
 
   public void moveStoreLeader(Machine target) {

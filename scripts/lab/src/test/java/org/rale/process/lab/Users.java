@@ -153,7 +153,7 @@ public final class Users {
       requirePrepared(cluster.primary());
       // A standby shows them only once it is promoted.
       for (Server next : cluster.standbys()) {
-        next.ralePg("switchover", "--to", next.name()).require();
+        next.ralePg("switchover", "--to", next.name(), "--yes").require();
         requirePrepared(cluster.awaitProtection());
       }
       prepared.forEach(name -> cluster.primary().sql("commit prepared '" + name + "'"));

@@ -54,7 +54,7 @@ public final class ClientSlots {
         // WAL is removed by segments, so a copy also serves a client that is slightly behind it.
         positions.put(
             row.name(), row.restart() - (primary ? 0 : row.restart() % facts.segmentBytes()));
-      } else if (!(row.failover() && host.settings().slots().enabled())) {
+      } else if (!row.invalidated() && !(row.failover() && host.settings().slots().enabled())) {
         logical.add(row.name());
       }
       // A former primary's original is about to be dropped, and does not count.

@@ -77,7 +77,8 @@ class AdviceIT {
 
     former.sql("select pg_create_logical_replication_slot('cdc', 'pgoutput')");
     Advice.on(former, "cdc would be missing");
-    cluster.switchOver();
+    former.ralePg("switchover", "--force").require();
+    cluster.awaitNewPrimary(former);
     Advice.on(former, "cdc was missing").follow("rm ");
   }
 

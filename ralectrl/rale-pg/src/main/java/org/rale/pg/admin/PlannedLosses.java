@@ -1,0 +1,114 @@
+package org.rale.pg.admin;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Inventory;
+import org.rale.postgres.Key;
+import org.rale.postgres.Member;
+import org.rale.postgres.Problem;
+import org.rale.postgres.SlotRisks;
+import org.rale.postgres.Successors;
+import org.rale.postgres.UnloggedTables;
+import org.rale.postgres.Update;
+import org.rale.ralectrl.client.Deadline;
+import org.rale.ralectrl.output.Failure;
+
+/**
+ * What the primary has that a planned change of the primary would destroy.
+ *
+ * @param inventory its report; {@link Inventory#NONE} if there is no primary
+ * @param tables the lines that tell of unlogged tables with rows; empty if there are none, or if
+ *     the agent is not {@link #isCurrent current}
+ */
+public record PlannedLosses(Inventory inventory, List<String> tables) {
+  /** Longer than a survey, and as long as a primary waits for a copy of a slot. */
+  private static final Duration PATIENCE = Duration.ofSeconds(15);
+
+  /** Has the primary's agent look, because a routine report could lack what was just created. */
+  public static PlannedLosses survey(ClusterAdmin admin) throws Failure, InterruptedException {
+    ClusterState state = admin.state();
+    if (!isCurrent(inventoryOf(state))) {
+      return new PlannedLosses(inventoryOf(state), List.of());
+    }
+    try (RequestLease lease = new RequestLease(admin)) {
+      long asked = Long.MAX_VALUE;
+      Deadline deadline = Deadline.in(PATIENCE);
+      for (; mayAnswer(state.leader()) && !deadline.isOver(); state = admin.next()) {
+        UnloggedTables answer = inventoryOf(state).unlogged();
+        if (answer != null && answer.survey() >= asked) {
+          return new PlannedLosses(inventoryOf(state), describe(answer));
+        }
+        // Another command may have replaced the request, and ended.
+        if (asked == Long.MAX_VALUE || !state.has(Key.SURVEY)) {
+          admin.write(Update.NONE.put(Key.SURVEY.path(), "1", lease.id()));
+          long revision = admin.state().get(Key.SURVEY).revision();
+          asked = revision == 0 ? asked : Math.min(asked, revision);
+        }
+        lease.keepAlive();
+      }
+    }
+    return new PlannedLosses(
+        inventoryOf(state),
+        List.of("The primary has not said whether it has unlogged tables. Any would be emptied."));
+  }
+
+  private static boolean mayAnswer(@Nullable Member primary) {
+    return primary != null && (primary.acceptsWrites() || primary.state() == Member.State.BUSY);
+  }
+
+  private static Inventory inventoryOf(ClusterState state) {
+    Member primary = state.leader();
+    return primary == null ? Inventory.NONE : primary.agent().inventory();
+  }
+
+  /** Returns whether there is a primary whose agent can name the tables: release 0.9 or later. */
+  public boolean isCurrent() {
+    return isCurrent(inventory);
+  }
+
+  private static boolean isCurrent(Inventory inventory) {
+    return inventory.unlogged() != null || inventory.isPending();
+  }
+
+  private static List<String> describe(UnloggedTables found) {
+    if (found.names().isEmpty()) {
+      return found.more()
+          ? List.of("Not all unlogged tables could be examined in time. All would be emptied.")
+          : List.of();
+    }
+    List<String> lines = new ArrayList<>();
+    found.names().forEach(name -> lines.add("Unlogged, and would be emptied: " + name + "."));
+    if (found.more()) {
+      lines.add("Further unlogged tables may have rows too.");
+    }
+    return lines;
+  }
+
+  /**
+   * Waits briefly until some standby that could take over has a copy of each slot. Returns the
+   * obstacle if none has.
+   */
+  public static Optional<Problem> awaitCopies(ClusterAdmin admin)
+      throws Failure, InterruptedException {
+    Deadline deadline = Deadline.in(PATIENCE);
+    for (ClusterState state = admin.state(); ; state = admin.next()) {
+      Inventory slots = inventoryOf(state);
+      List<String> ready = Successors.ready(state);
+      Optional<Problem> loss =
+          state.members().stream()
+              .filter(member -> ready.contains(member.name()))
+              .flatMap(member -> SlotRisks.ofSwitchover(slots, member).stream())
+              .findFirst();
+      if (loss.isEmpty() || !SlotRisks.keepers(slots, state).isEmpty()) {
+        return Optional.empty();
+      } else if (deadline.isOver()) {
+        return loss;
+      }
+      admin.progress("waiting: " + loss.get().message());
+    }
+  }
+}

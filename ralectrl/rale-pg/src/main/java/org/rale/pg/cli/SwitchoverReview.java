@@ -1,0 +1,106 @@
+package org.rale.pg.cli;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.rale.pg.admin.ClusterAdmin;
+import org.rale.pg.admin.PlannedLosses;
+import org.rale.pg.admin.PlannedSwitchover;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Diagnosis;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
+import org.rale.postgres.SlotRisks;
+import org.rale.postgres.Successors;
+import org.rale.ralectrl.output.Failure;
+
+/**
+ * What every command does before its switchover, and before it restarts any server for that: it
+ * refuses to lose a slot, warns, and asks about the {@link #concerns}.
+ *
+ * @param force whether slots may be lost. It answers no question
+ */
+record SwitchoverReview(ClusterAdmin admin, boolean force, Consumer<String> warn, Consent consent) {
+  private static final String QUESTION = "Switch over?";
+
+  /** Shows the concerns, and fails unless the administrator or --yes accepts them. */
+  interface Consent {
+    void obtain(String question, List<String> concerns) throws Failure;
+  }
+
+  static SwitchoverReview of(Dialog dialog, ClusterAdmin admin) {
+    return new SwitchoverReview(admin, dialog.arguments.force(), dialog::warn, dialog::confirm);
+  }
+
+  /**
+   * @param standby the target; empty if the primary chooses
+   */
+  void beforeSwitchover(String standby) throws Failure, InterruptedException {
+    PlannedSwitchover.requirePossible(admin.state(), standby);
+    PlannedLosses losses = PlannedLosses.survey(admin);
+    if (!force) {
+      refuse("no switchover", SlotRisks.ofAnySwitchover(losses.inventory()));
+    }
+    ask(losses, standby);
+  }
+
+  /** The primary would refuse too, but only after the standbys' restarts. */
+  void beforeRestarts() throws Failure, InterruptedException {
+    ClusterState state = admin.state();
+    if (!state.hasPrimary() || Successors.ready(state).isEmpty()) {
+      throw Failure.failed(
+          "no standby could take over, so nothing was restarted",
+          "See rale-pg list, or leave out --switchover.");
+    }
+    PlannedLosses losses = PlannedLosses.survey(admin);
+    if (!force) {
+      refuse("nothing was restarted", SlotRisks.ofAnySwitchover(losses.inventory()));
+      refuse("nothing was restarted", PlannedLosses.awaitCopies(admin));
+    }
+    ask(losses, "");
+  }
+
+  private static void refuse(String outcome, Optional<Problem> reason) throws Failure {
+    if (reason.isPresent()) {
+      throw Failure.failed(outcome + ", because " + reason.get().text(), null);
+    }
+  }
+
+  private void ask(PlannedLosses losses, String standby) throws Failure {
+    ClusterState state = admin.state();
+    Predicate<String> mayBeTarget =
+        server -> standby.isEmpty() ? !server.equals(state.holder()) : server.equals(standby);
+    warnOfRisks(state, mayBeTarget);
+    if (!losses.isCurrent()) {
+      warn.accept(
+          "any unlogged tables will be emptied; the agent of %s needs release 0.9 to name them"
+              .formatted(state.holder()));
+    }
+    List<String> concerns = concerns(losses);
+    if (!concerns.isEmpty()) {
+      consent.obtain(QUESTION, concerns);
+    }
+  }
+
+  /** Returns a sentence for each harm that needs consent. One question covers them all. */
+  private static List<String> concerns(PlannedLosses losses) {
+    List<String> concerns = new ArrayList<>();
+    concerns.addAll(losses.tables());
+    return concerns;
+  }
+
+  /** Even an accepted warning names something that is about to stop working. */
+  private void warnOfRisks(ClusterState state, Predicate<String> mayBeTarget) {
+    Diagnosis diagnosis = Diagnosis.of(state);
+    Stream.concat(diagnosis.problems().stream(), diagnosis.accepted().stream())
+        .filter(
+            each ->
+                each.code() == ProblemCode.SLOT_LOST_AT_FAILOVER
+                    || each.code() == ProblemCode.AGENT_SETTING_DIFFERS
+                    || (each.code().isDamage() && mayBeTarget.test(each.subject())))
+        .forEach(each -> warn.accept(each.summary()));
+  }
+}
