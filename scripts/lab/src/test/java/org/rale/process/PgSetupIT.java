@@ -14,6 +14,8 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -21,6 +23,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** rale-pg setup without systemd, beside a raled with TLS and logins. */
 @Timeout(value = 600, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -188,6 +192,42 @@ class PgSetupIT {
             .contains("rale-encrypted:")
             .doesNotContain("hunter");
       }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void adoptionKeepsListenAddressesAndAnnouncesWhatLeavesItsDefault(boolean running)
+      throws Exception {
+    Files.setPosixFilePermissions(home, PosixFilePermissions.fromString("rwxrwxrwx"));
+    String create =
+        "%s/initdb --no-sync -D a/data >/dev/null && echo port = %d >>a/data/postgresql.conf"
+            .formatted(BIN, ports.get("a"));
+    String start = " && %s/pg_ctl start -D $PWD/a/data -l a/log -o \"-k $PWD/a\"".formatted(BIN);
+    assertThat(asOwner(create + (running ? start : "")).waitFor()).isZero();
+    try (Daemon raled = new Daemon(home, 1)) {
+      startSecured(raled);
+      List<String> asText = setUpCommand(raled, "a", "--host", "127.0.2.1");
+      asText.set(asText.indexOf("json"), "text");
+      String plan = run("a", asText).end().err();
+      assertThat(plan)
+          .contains(
+              "listen_addresses changes from 'localhost' to 'localhost,127.0.2.1'",
+              "wal_log_hints changes from 'off' to 'on'",
+              "wal_sender_timeout changes from '60000'",
+              "wal_keep_size changes from '0' to '256'",
+              "ssl changes from 'off' to 'on'",
+              "Type yes")
+          .doesNotContain("hot_standby", "full_page_writes");
+
+      String done = succeeded(setUp(raled, "a", "--host", "127.0.2.1", "--yes"));
+      assertThat(
+              Pattern.compile("\\w+ changes from").matcher(done).results().map(MatchResult::group))
+          .as("the changes that the running server shows")
+          .isNotEmpty()
+          .doesNotHaveDuplicates()
+          .allMatch(plan::contains);
+      assertThat(sql("a", "show listen_addresses")).isEqualTo("localhost,127.0.2.1");
     }
   }
 

@@ -14,11 +14,17 @@ import org.rale.ralectrl.syntax.ValueParser;
 /**
  * What a program on a node's machine needs from raled.conf.
  *
+ * @param bindIp the value of bind_ip; empty if it is unset
  * @param caFile the value of tls_ca_file; empty if it is unset or TLS is off, as is {@code
  *     caKeyFile}. A relative path begins at raled's working directory
  */
 public record NodeConfiguration(
-    Path file, ServerAddress.Unix socket, boolean tls, String caFile, String caKeyFile) {
+    Path file,
+    ServerAddress.Unix socket,
+    String bindIp,
+    boolean tls,
+    String caFile,
+    String caKeyFile) {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   /**
@@ -44,6 +50,7 @@ public record NodeConfiguration(
     return new NodeConfiguration(
         file.file(),
         socket,
+        text(file, "bind_ip"),
         tls,
         tls ? text(file, ClientDefaults.CA_FILE) : "",
         tls ? text(file, "tls_ca_key_file") : "");

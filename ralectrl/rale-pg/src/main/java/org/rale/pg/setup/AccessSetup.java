@@ -148,12 +148,12 @@ record AccessSetup(
         if (!Files.exists(certificate)
             || !Files.exists(key)
             || !issuer().hasIssued(authority, certificate)
-            || (draft.moved && !identity.hosts.isEmpty())) {
+            || (draft.moved() && !identity.hosts.isEmpty())) {
           issuer().issue(identity.name + identity.hosts, key, certificate);
         } else if (!identity.hosts.isEmpty()) {
           issuer().addMachineNames(certificate);
         }
-      } else if (draft.moved && certificate.isAbsolute() && !identity.hosts.isEmpty()) {
+      } else if (draft.moved() && certificate.isAbsolute() && !identity.hosts.isEmpty()) {
         listener.warn("replace " + certificate + " by a certificate for " + draft.get("host"));
       }
     }

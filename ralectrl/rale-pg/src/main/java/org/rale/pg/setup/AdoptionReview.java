@@ -12,6 +12,7 @@ import org.rale.pg.config.Settings;
 import org.rale.pg.managers.ServerConfiguration;
 import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Policy;
+import org.rale.pg.server.slots.SlotSettings;
 import org.rale.postgres.ClusterState;
 import org.rale.ralectrl.output.Failure;
 
@@ -74,9 +75,13 @@ record AdoptionReview(
     if (guarantee.mode() == Policy.Mode.STRICT) {
       draft.chooseStrict();
     }
+    draft.keepListening(before.value(database, ListenAddresses.NAME));
     Settings agent = draft.settings();
-    List<EffectiveSettings.Change> changes =
-        before.changesAtStart(database, agent.serverOptions(database.programs().version()));
+    List<String> overrides = new ArrayList<>(agent.serverOptions(database.programs().version()));
+    if (database.setting("wal_keep_size").equals("0") && altered.value("wal_keep_size").isEmpty()) {
+      overrides.add("wal_keep_size=" + DatabaseAdoption.WAL_KEEP_SIZE);
+    }
+    List<EffectiveSettings.Change> changes = before.changesAtStart(database, overrides);
     List<String> losses = new ArrayList<>(guarantee.weakenedBy(agent.policy().mode(), changes));
     if (guarantee.namesReceivers() && database.isRunning()) {
       for (String receiver : database.rows(RECEIVERS)) {
@@ -144,6 +149,11 @@ record AdoptionReview(
     changes.stream()
         .filter(change -> !CommitGuarantee.weakens(change))
         .forEach(change -> notes.add(change.toString()));
+    if (draft.settings().slots().enabled() && !before.chosen().contains(SlotSettings.KEEP_SIZE)) {
+      notes.add(
+          SlotSettings.KEEP_SIZE
+              + " gets a limit by slot_size, as long as all replication slots are rale-pg's");
+    }
     return notes;
   }
 
@@ -159,13 +169,25 @@ record AdoptionReview(
     }
   }
 
+  /** A new rale-pg.conf names the certificates only once they have been issued. */
+  void warnOfCertificates(SetupListener listener) throws Failure {
+    if (before.value(database, "ssl").equals("off")) {
+      listener.warn(new EffectiveSettings.Change("ssl", "off", "on").toString());
+    }
+    listener.warn("ssl_cert_file, ssl_key_file and ssl_ca_file will name the cluster's files");
+  }
+
   /** Asks the server that now runs under the agent, and reports any further change. */
   void verify(SetupListener listener) {
     try {
       Map<String, String> after = new TreeMap<>(EffectiveSettings.of(database.adopted()).values());
-      after.keySet().retainAll(before.chosen());
-      // The agent wraps it.
-      after.remove("restore_command");
+      // The agent wraps the first, and the plan has announced the others without their values.
+      after
+          .keySet()
+          .removeIf(
+              name ->
+                  name.matches(
+                      "restore_command|ssl(_(cert|key|ca)_file)?|" + SlotSettings.KEEP_SIZE));
       before.changesTo(after).stream()
           .filter(change -> !changes.contains(change))
           .forEach(change -> listener.warn(change.toString()));

@@ -19,6 +19,9 @@ import org.rale.ralectrl.output.Failure;
 record DatabaseAdoption(Database database) {
   private static final int MIN_WAL_SENDERS = 5;
 
+  /** Replaces a wal_keep_size of 0. */
+  static final String WAL_KEEP_SIZE = "256MB";
+
   /** apt-mark replaces this file without a sync. */
   private static final Path APT_MARKS = Path.of("/var/lib/apt/extended_states");
 
@@ -184,7 +187,7 @@ record DatabaseAdoption(Database database) {
     if (Program.PATRONI.hasUsed(data)) {
       settings = settings.replaceAll("(?im)^\\h*primary_slot_name\\b", "#$0");
     }
-    String keep = "\nwal_keep_size = '256MB'\n";
+    String keep = "\nwal_keep_size = '" + WAL_KEEP_SIZE + "'\n";
     boolean lacksIt = database.setting("wal_keep_size").equals("0") && !settings.contains(keep);
     put(data.resolve("postgresql.conf"), lacksIt ? settings + keep : settings, listener);
 

@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
@@ -50,6 +51,9 @@ final class DraftSettings {
           Superuser.OPTION,
           "superuser");
 
+  /** No option of the command line: the bind_ip of this machine's raled. */
+  static final String BIND_IP = "bind_ip";
+
   private static final String HEADER =
       """
       # The settings of rale-pg on this machine. "rale-pg setup" wrote this file, and leaves it to you.
@@ -65,8 +69,11 @@ final class DraftSettings {
   /** The directory for keys and the like, and for the data of a new database. */
   final Path home;
 
-  /** Whether the file still has the address that this machine and its raled had before a MOVE. */
-  final boolean moved;
+  /** The settings in which the file still has an address from before a MOVE. */
+  private final List<String> outdated = new ArrayList<>();
+
+  /** Where the raled at this server's host listens; empty if that is the host, or is unknown. */
+  private final String bindIp;
 
   private final Map<String, String> values = new LinkedHashMap<>();
 
@@ -101,14 +108,14 @@ final class DraftSettings {
       values.put("data_directory", parsed.dataDirectory().toString());
       values.put("bin_directory", parsed.programs().toString());
     }
-    moved =
-        !fresh
-            && raled.host().equals(options.get("--host"))
-            && !raled.host().equals(get("host"))
-            && get("rale").equals(new Address(get("host"), raled.dstorePort()).toString());
-    if (moved) {
-      values.put("host", raled.host());
-      values.put("rale", raled.host() + ":" + raled.dstorePort());
+    bindIp =
+        raled.host().equals(options.getOrDefault("--host", get("host")))
+            ? options.getOrDefault(BIND_IP, "")
+            : "";
+    if (!fresh
+        && raled.host().equals(options.get("--host"))
+        && get("rale").equals(new Address(get("host"), raled.dstorePort()).toString())) {
+      moveTo(raled);
     }
     for (Map.Entry<String, String> option : OPTIONS.entrySet()) {
       String given = options.get(option.getKey());
@@ -122,6 +129,31 @@ final class DraftSettings {
       }
     }
     var unused = settings();
+  }
+
+  private void moveTo(NodeInfo raled) {
+    ListenAddresses before = ListenAddresses.of(get(ListenAddresses.NAME));
+    ListenAddresses after = before.moved(get("host"), raled.host(), bindIp);
+    if (!raled.host().equals(get("host"))) {
+      outdated.addAll(List.of("host", "rale"));
+      values.put("host", raled.host());
+      values.put("rale", raled.host() + ":" + raled.dstorePort());
+    }
+    if (!after.equals(before)) {
+      outdated.add(ListenAddresses.NAME);
+      values.put(ListenAddresses.NAME, after.toString());
+    }
+  }
+
+  /** Returns whether {@link #save} will correct the addresses in the file. */
+  boolean moved() {
+    return !outdated.isEmpty();
+  }
+
+  /** Gives a new file the addresses of an existing server, or Patroni's, and that for standbys. */
+  void keepListening(String ofServer) {
+    ListenAddresses kept = ListenAddresses.of(values.getOrDefault(ListenAddresses.NAME, ofServer));
+    set(ListenAddresses.NAME, kept.reachableAt(get("host"), bindIp));
   }
 
   /**
@@ -232,14 +264,17 @@ final class DraftSettings {
 
   /** Writes the file, unless it exists. After a move, it corrects the addresses. */
   void save(SetupListener listener) throws Failure {
-    if (moved) {
+    if (moved()) {
       Account owner = Account.owning(Disk.parent(file));
       String text = owner.read(file);
-      for (String key : List.of("host", "rale")) {
+      for (String key : outdated) {
         text = text.replaceAll("(?im)^\\h*" + key + "\\h*=.*", key + " = " + get(key));
       }
       owner.write(file, text, /* secret= */ false);
       listener.changed("changed the address in " + file + " to " + get("host"));
+      if (outdated.contains(ListenAddresses.NAME)) {
+        listener.changed("changed listen_addresses to " + get(ListenAddresses.NAME));
+      }
     } else if (fresh) {
       var unused = settings();
       StringBuilder text = new StringBuilder(HEADER);

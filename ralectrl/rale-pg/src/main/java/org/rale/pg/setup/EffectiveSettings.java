@@ -30,12 +30,19 @@ record EffectiveSettings(Map<String, String> values, Set<String> chosen) {
       select lower(name), case source when 'session' then reset_val <> boot_val else source <> 'default' end,
           translate(reset_val, E'\\n\\r', '  ')
         from pg_settings where context <> 'internal'
-          and (source in ('default', 'configuration file', 'command line') or %s)
+          and (source in ('default', 'configuration file', 'command line') or name = 'port' or %s)
       """
           .formatted(SessionSettings.SET_OVER_SERVER_VALUE);
 
   private static final Pattern OPTION =
       Pattern.compile("\"(?:-c\" \"|-c|--)([\\w.-]+)=(.*?)\"(?= \"|$)");
+
+  /** The short options of postgres that the agent's own replace. */
+  private static final Map<String, String> SHORT_OPTIONS =
+      Map.of(
+          "\"-h(?:\" \")?", ListenAddresses.NAME,
+          "\"-p(?:\" \")?", "port",
+          "\"-k(?:\" \")?", "unix_socket_directories");
 
   record Change(String name, String before, String after) {
     @Override
@@ -58,8 +65,7 @@ record EffectiveSettings(Map<String, String> values, Set<String> chosen) {
         }
       }
     }
-    Map<String, String> options =
-        options(database.postgres().readIfPresent(database.data().resolve("postmaster.opts")));
+    Map<String, String> options = ofLastStart(database);
     Set<String> names = new TreeSet<>(options.keySet());
     names.addAll(database.files().settings().keySet());
     names.removeAll(settings.values.keySet());
@@ -68,17 +74,32 @@ record EffectiveSettings(Map<String, String> values, Set<String> chosen) {
     return settings;
   }
 
+  /** Returns the settings on the server's last command line. */
+  static Map<String, String> ofLastStart(Database database) throws Failure {
+    return options(database.postgres().readIfPresent(database.data().resolve("postmaster.opts")));
+  }
+
   /** Returns the settings in a postmaster.opts. */
   static Map<String, String> options(String commandLine) {
+    String spelledOut = commandLine.replace(" \"-i\"", " \"-h*\"");
+    for (Map.Entry<String, String> each : SHORT_OPTIONS.entrySet()) {
+      spelledOut = spelledOut.replaceAll(" " + each.getKey(), " \"--" + each.getValue() + "=");
+    }
     Map<String, String> options = new TreeMap<>();
     OPTION
-        .matcher(commandLine)
+        .matcher(spelledOut)
         .results()
         .forEach(
             option ->
                 options.put(
                     option.group(1).toLowerCase(Locale.ROOT).replace('-', '_'), option.group(2)));
     return options;
+  }
+
+  /** Returns a value, even if a stopped server has left it at its default. */
+  String value(Database database, String name) throws Failure {
+    String known = values.get(name);
+    return known != null ? known : database.setting(name);
   }
 
   /** Returns what would change if the server were started from its files, with these NAME=VALUE. */
@@ -93,7 +114,12 @@ record EffectiveSettings(Map<String, String> values, Set<String> chosen) {
     // Only a running server loads extensions, and computes the value that -1 stands for.
     names.removeIf(
         name -> inFiles.contains(name) && (name.contains(".") || name.equals("wal_buffers")));
-    return changesTo(atStart(database, names, options));
+    names.addAll(options.keySet());
+    Map<String, String> before = new TreeMap<>(values);
+    for (String name : options.keySet()) {
+      before.put(name, value(database, name));
+    }
+    return new EffectiveSettings(before, chosen).changesTo(atStart(database, names, options));
   }
 
   List<Change> changesTo(Map<String, String> after) {
@@ -101,7 +127,11 @@ record EffectiveSettings(Map<String, String> values, Set<String> chosen) {
     values.forEach(
         (name, value) -> {
           String next = after.getOrDefault(name, value);
-          if (!next.equals(value) && !name.matches(TRANSLATED)) {
+          boolean same =
+              name.equals(ListenAddresses.NAME)
+                  ? ListenAddresses.of(next).equals(ListenAddresses.of(value))
+                  : next.equals(value);
+          if (!same && !name.matches(TRANSLATED)) {
             changes.add(new Change(name, value, next));
           }
         });

@@ -97,6 +97,11 @@ record LocalDatabases(@Nullable DatabaseAdoption adoption, List<Database> inTheW
         // The settings of an adopted database are lost, for example after a purge.
         draft.set("port", options.getOrDefault("--port", local.port()));
       }
+      // If rale-pg.conf is lost, only the agent's last command line has this.
+      String listened = EffectiveSettings.ofLastStart(local).getOrDefault(ListenAddresses.NAME, "");
+      if (adoption == null && !listened.isEmpty()) {
+        draft.keepListening(listened);
+      }
     } else if (named) {
       throw Failure.failed(
           "%s has no database, or %s can't read it"
@@ -239,7 +244,7 @@ record LocalDatabases(@Nullable DatabaseAdoption adoption, List<Database> inTheW
   }
 
   /** Returns what the user has to agree to; empty if nothing is stopped. */
-  String question() throws Failure {
+  String question(DraftSettings draft) throws Failure {
     StringBuilder text = new StringBuilder();
     for (Database each : inTheWay) {
       text.append(
@@ -255,10 +260,13 @@ record LocalDatabases(@Nullable DatabaseAdoption adoption, List<Database> inTheW
           """
           rale-pg can adopt %s. Back it up first. The data stays in %s.
           Its configuration is kept there too from now on, with rules for replication in pg_hba.conf.
-          It will be stopped and disabled, and rale-pg will start it again on all network addresses.
+          It will be stopped and disabled, and rale-pg will start it again with listen_addresses = %s.
           (For a new database beside it, answer no, and use --port with a free port.)
           """
-              .formatted(adoption.database(), adoption.database().data()));
+              .formatted(
+                  adoption.database(),
+                  adoption.database().data(),
+                  draft.settings().listenAddresses()));
     }
     return text.isEmpty() ? "" : text + "No data is deleted.";
   }

@@ -108,6 +108,10 @@ final class LocalRaled implements ClusterStore.Channel, AutoCloseable {
             () -> Objects.requireNonNullElse(rights(role), List.<AccessRight>of()).contains(read));
   }
 
+  String bindIp() {
+    return configuration.bindIp();
+  }
+
   boolean hasTls() {
     return configuration.tls();
   }

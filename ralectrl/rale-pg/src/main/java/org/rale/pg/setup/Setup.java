@@ -79,6 +79,7 @@ public final class Setup {
         patroniFile == null ? null : new PatroniTakeover(patroniFile, postgres, listener);
     this.options = new HashMap<>(patroni == null ? Map.of() : patroni.settings.options());
     this.options.putAll(options);
+    this.options.put(DraftSettings.BIND_IP, raled.bindIp());
     this.config =
         DraftSettings.fileFor(config.toAbsolutePath().normalize(), this.options.get("--cluster"));
   }
@@ -258,8 +259,12 @@ public final class Setup {
           patroni == null && choosesCertificates(draft, databases, founder, founds);
       if (draft.fresh && certificates) {
         access(draft).checkCertificates(path(options, "--certificates"));
+        if (review != null) {
+          review.warnOfCertificates(listener);
+        }
       }
-      String question = (replacement == null ? "" : replacement.question()) + databases.question();
+      String question =
+          (replacement == null ? "" : replacement.question()) + databases.question(draft);
       if (!question.isEmpty() && !options.containsKey("--yes") && agreed.add(question)) {
         listener.confirm(question);
         // The answer may have taken long, so everything is checked again.
@@ -375,7 +380,7 @@ public final class Setup {
     ClusterWaiter waiter =
         new ClusterWaiter(
             new ClusterStore(raled, draft.get("cluster")), draft, postgres, service, listener);
-    if (draft.moved && Service.stop(draft.file, draft.path("data_directory"), postgres)) {
+    if (draft.moved() && Service.stop(draft.file, draft.path("data_directory"), postgres)) {
       listener.changed("stopped the agent and PostgreSQL, which use the former address");
     }
     waiter.forName();

@@ -69,6 +69,15 @@ class CommitGuaranteeTest {
   }
 
   @Test
+  void shortOptionsForAddressesCountAsTheirSettings() {
+    assertThat(EffectiveSettings.options("postgres \"-h\" \"a,b\" \"-p5433\" \"-k\" \"/s\"\n"))
+        .isEqualTo(
+            Map.of("listen_addresses", "a,b", "port", "5433", "unix_socket_directories", "/s"));
+    assertThat(EffectiveSettings.options("postgres \"-i\"\n"))
+        .isEqualTo(Map.of("listen_addresses", "*"));
+  }
+
+  @Test
   void stalePatroniSettingsDoNotOverrideExplicitSynchronousStandbyNames() throws Failure {
     CommitGuarantee saved =
         CommitGuarantee.ofPatroni(Yaml.parse("dynamic", "{synchronous_mode: true}"));

@@ -16,6 +16,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.rale.pg.managers.DebianCluster;
 import org.rale.postgres.ClusterState;
@@ -69,6 +70,28 @@ class SetupTest {
     assertThat(second.settings().policy().fast()).isTrue();
     assertThatThrownBy(() -> draft(Map.of("--port", "5434")))
         .hasMessageContaining("has port = 5433, but --port is 5434");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "listen_addresses = localhost, 127.0.2.1 | listen_addresses = localhost,127.0.3.1",
+        "listen_addresses = * # for the virtual address | listen_addresses = * # for the virtual"
+            + " address",
+        "port = 5432 | port = 5432"
+      })
+  void moveReplacesTheAddressInListenAddressesOnlyIfItIsThere(String before, String after)
+      throws Exception {
+    String text = "node = a\ndata_directory = /srv/a\nhost = %1$s\nrale = %1$s:7401\n%2$s\n";
+    Path file = Files.writeString(home.resolve("pg.conf"), text.formatted("127.0.2.1", before));
+    NodeInfo moved = new NodeInfo(1, "a", "127.0.3.1", 7400, 7401, "leader", true, 1, false);
+    Map<String, String> options = Map.of("--host", moved.host());
+
+    new DraftSettings(file, options, Map.of(), moved, Account.SELF).save(listener);
+
+    assertThat(file).hasContent(text.formatted("127.0.3.1", after));
+    assertThat(new DraftSettings(file, options, Map.of(), moved, Account.SELF).moved()).isFalse();
   }
 
   @Test
