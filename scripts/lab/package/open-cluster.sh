@@ -23,7 +23,7 @@ open_cluster() {
   [[ ! -e $work/machines/pg2/etc/systemd/system/rale-pg.service.d ]] || fail 'the agent of pg2 keeps the group'
   for machine in "${machines[@]}"; do
     said "$machine" 'read or write /etc/rale/raled.conf'
-    logged "$machine" sh -c "$(sed -n 's/^ *hint: Run: //p' "$work/output.$machine")"
+    logged "$machine" sh -c "$(sed -n 's/^ *hint: Run: //p' "$work/output.$machine" | tr -d '\r')"
   done
   logged witness chmod 600 /etc/rale/raled.conf
   refused 'the service could not read' at witness rale-restart
@@ -47,10 +47,10 @@ open_cluster() {
   puts_go_on
   ! grep -v -e '^OK' -e '^ERROR.*\(leader\|shutting down\|outcome\|starting\)' "$work/puts" || fail 'the client was refused'
   say "the client was never refused, in $(wc -l <"$work/puts") requests"
-  [[ $(bash -c "$(put_through pg2)") == *10.0.0.254*trusted_networks* ]] || fail 'another host is not refused'
   [[ $(start_time pg1) == "$started" ]] || fail 'the upgrade restarted PostgreSQL'
   leave_unit_group
   no_row_lost
+  [[ $(bash -c "$(put_through pg2)") == *10.0.0.254*trusted_networks* ]] || fail 'another host is not refused'
 }
 
 # halts MACHINE COMMAND...
