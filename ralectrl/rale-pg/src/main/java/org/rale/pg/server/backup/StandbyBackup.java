@@ -39,11 +39,12 @@ public final class StandbyBackup {
 
   private static final int ATTEMPTS = 3;
 
-  /** The beginning of a backup_label, on one line. */
-  private static final Pattern START =
-      Pattern.compile(
-          "START WAL LOCATION: (\\p{XDigit}{1,8}/\\p{XDigit}{1,8}) \\(file ([0-9A-F]{24})\\)"
-              + ".* LABEL: pgBackRest ");
+  /** The first line of any backup_label. Its groups are the LSN and the segment. */
+  public static final String LABEL_START =
+      "START WAL LOCATION: (\\p{XDigit}{1,8}/\\p{XDigit}{1,8}) \\(file ([0-9A-F]{24})\\)";
+
+  /** The beginning of pgBackRest's backup_label, on one line. */
+  private static final Pattern START = Pattern.compile(LABEL_START + ".* LABEL: pgBackRest ");
 
   private final Repository repository;
   private final Catalog.Backup backup;
@@ -128,30 +129,42 @@ public final class StandbyBackup {
     }
   }
 
-  /**
-   * Returns whether clone_command has restored a backup of pgBackRest that may have bad pages which
-   * the primary lacks. It says nothing of a copy that was made in another way.
-   */
-  public static boolean isDoubtful(Tools tools, Path copy, Source source, Source.Facts primary)
+  /** What is known of the pages that clone_command has restored. */
+  public enum Pages {
+    /** They are the primary's, or the copy is no backup of pgBackRest, so nothing can be known. */
+    ACCEPTED,
+    /** pgBackRest found none bad, but they are another server's, and may differ unnoticed. */
+    OF_OTHER_SERVER,
+    /** pgBackRest found bad ones, or the backup could not be looked up. */
+    DOUBTFUL
+  }
+
+  /** Looks up the backup that clone_command has restored. */
+  public static Pages judge(Tools tools, Path copy, Source source, Source.Facts primary)
       throws IOException, OperationException {
     String label = Disk.read(copy.resolve("backup_label")).replace('\n', ' ');
     Matcher start = START.matcher(label);
     if (!start.lookingAt()) {
-      return false;
+      return Pages.ACCEPTED;
     }
     boolean origin = source.originLabel().startsWith(start.group());
     for (Repository repository : repositoriesOf(tools, copy)) {
       try {
         for (Catalog.Backup each : repository.catalog().backups()) {
           if (each.database().system().equals(primary.system()) && hasLabel(each, label)) {
-            return each.damaged() || !(origin || isOfPrimary(each, repository, primary));
+            if (each.damaged()) {
+              return Pages.DOUBTFUL;
+            }
+            return origin || isOfPrimary(each, repository, primary)
+                ? Pages.ACCEPTED
+                : Pages.OF_OTHER_SERVER;
           }
         }
       } catch (OperationException e) {
         tools.host().log().warn("could not look up what clone_command has restored: " + e.text());
       }
     }
-    return !origin;
+    return origin ? Pages.ACCEPTED : Pages.DOUBTFUL;
   }
 
   /**

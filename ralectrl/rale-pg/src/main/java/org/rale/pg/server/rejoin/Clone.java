@@ -213,15 +213,17 @@ public final class Clone {
 
   /** Returns whether bad pages may be the reason for this clone. */
   private boolean mayRepairPages() {
-    return job.overwrites() || host.data().has(Sibling.REINIT);
+    // A request counts if it was withdrawn meanwhile, and if it was made meanwhile.
+    return job.overwrites() || requested || host.data().has(Sibling.REINIT);
   }
 
   /** Returns false if the primary must be copied instead. */
   private boolean tryCommand(Path target, Source.Facts primary)
       throws IOException, OperationException {
     byCommand(target, primary.system());
-    // This clone also fulfills a request that was made meanwhile.
-    if (!mayRepairPages() || !StandbyBackup.isDoubtful(tools, target, source, primary)) {
+    StandbyBackup.Pages pages = StandbyBackup.judge(tools, target, source, primary);
+    if (pages == StandbyBackup.Pages.ACCEPTED
+        || (pages == StandbyBackup.Pages.OF_OTHER_SERVER && !mayRepairPages())) {
       return true;
     } else if (runner.cancelled()) {
       throw new OperationException("it was cancelled");
@@ -381,10 +383,8 @@ public final class Clone {
     shell
         .environment()
         .put("RALE_PG_BACKUP_OPTIONS", policy == null ? "" : String.join(" ", policy.options()));
-    if (mayRepairPages()) {
-      // A damaged backup is then discarded in favor of the primary, which a failure would prevent.
-      shell.environment().put(Repository.FAILS_ON_BAD_PAGES, "n");
-    }
+    // A damaged backup is discarded in favor of the primary, which a failure would prevent.
+    shell.environment().put(Repository.FAILS_ON_BAD_PAGES, "n");
     logBegin();
     int code =
         runner.runWhileAdvancing(PATIENCE, pid -> measure(target), shell, line -> true).code();

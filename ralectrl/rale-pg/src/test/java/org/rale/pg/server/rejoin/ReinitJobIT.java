@@ -148,15 +148,38 @@ final class ReinitJobIT {
     assertThat(cloneBeside(damaged, sound)).as("a damaged one").doesNotContain("pgBackRest");
     requireSound(damaged, sound);
 
-    // Without a request, the agent leaves it to the command whether a damaged backup is restored.
+    // As pgBackRest 2.60 does, the command fails on bad pages unless the agent asks it not to.
     Files.writeString(
-        script,
-        "test -z \"$%1$s\" && %1$s=n %2$s".formatted(Repository.FAILS_ON_BAD_PAGES, restore));
-    damaged.complete(damaged.cloneOf(sound, /* keep= */ false));
-    assertThat(damaged.data().file("backup_label"))
-        .as("without a request")
-        .content()
-        .contains("pgBackRest");
+        script, "test \"$%s\" = n && %s".formatted(Repository.FAILS_ON_BAD_PAGES, restore));
+    assertThat(cloneUnasked(damaged, sound)).as("without a request").doesNotContain("pgBackRest");
+    requireSound(damaged, sound);
+  }
+
+  @Test
+  void p15AnotherServersSoundBackupIsUsedUnlessARepairWasRequested() throws Exception {
+    TestRepository repository = TestRepository.create(cluster, Layout.PLAIN);
+    TestServer former = repository.primary();
+    repository.introduceTo(former);
+    former.insert("one");
+    TestServer primary = cluster.standbyOf(former);
+    repository.backUp();
+    former.stop();
+    primary.promote(2);
+    new TestRepository(repository.policy(), primary).archiveWal();
+    // The command withdraws any request.
+    Files.writeString(
+        former.host().settings().file(),
+        "clone_command = rm -f %s; pgbackrest $RALE_PG_BACKUP_OPTIONS --log-level-file=off --spool-path=%s --pg1-path=$RALE_PG_TARGET restore\n"
+            .formatted(former.data().beside(Sibling.REINIT), cluster.shared("spool")),
+        StandardOpenOption.APPEND);
+    former.restartAgent();
+
+    assertThat(cloneUnasked(former, primary)).contains("pgBackRest");
+    requireSound(former, primary);
+
+    former.data().markIncomplete();
+    assertThat(cloneBeside(former, primary)).as("withdrawn").doesNotContain("pgBackRest");
+    requireSound(former, primary);
   }
 
   @Test
@@ -398,6 +421,10 @@ final class ReinitJobIT {
   /** Carries out a plain reinit, and returns the new backup_label. */
   private static String cloneBeside(TestServer server, TestServer primary) throws Exception {
     new ReinitRequest(server.host().settings()).submit();
+    return cloneUnasked(server, primary);
+  }
+
+  private static String cloneUnasked(TestServer server, TestServer primary) throws Exception {
     server.complete(server.cloneOf(primary, /* keep= */ false));
     // pgBackRest refuses a link to a link.
     server.removeAliases(primary);
