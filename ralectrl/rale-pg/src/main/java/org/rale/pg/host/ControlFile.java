@@ -22,12 +22,12 @@ import org.jspecify.annotations.Nullable;
  * @param checkpoint the LSN at which the last checkpoint record begins
  * @param minRecoveryPoint the LSN up to which recovery has changed the data files; may be 0
  * @param timeline that of the last checkpoint or of the minimum recovery point, whichever is higher
- * @param nextOid the first OID that was not reserved at the last checkpoint
  * @param inBackup whether recovery has yet to reach the end of a base backup or a rewind
  * @param minimalWal whether the server last ran with wal_level = minimal
  * @param required the least values of the settings that a standby needs for replay
  * @param segmentSize in bytes
  * @param pageSize of the WAL, in bytes
+ * @param blockSize of the other files, in bytes
  */
 public record ControlFile(
     String system,
@@ -35,12 +35,13 @@ public record ControlFile(
     long checkpoint,
     long minRecoveryPoint,
     long timeline,
-    long nextOid,
+    Counters counters,
     boolean inBackup,
     boolean minimalWal,
     Map<String, Long> required,
     long segmentSize,
-    int pageSize) {
+    int pageSize,
+    int blockSize) {
   /** The number of bytes that PostgreSQL writes atomically. They hold all fields. */
   static final int SIZE = 512;
 
@@ -53,6 +54,17 @@ public record ControlFile(
           "max_wal_senders", "max_wal_senders setting",
           "max_prepared_transactions", "max_prepared_xacts setting",
           "max_locks_per_transaction", "max_locks_per_xact setting");
+
+  /**
+   * What was in use when the last checkpoint began.
+   *
+   * @param redo the LSN of that moment, at which recovery begins
+   * @param nextOid the first OID that was not reserved
+   * @param nextXid without its epoch
+   */
+  public record Counters(long redo, long nextOid, long nextXid, long nextMultixact) {
+    static final Counters UNKNOWN = new Counters(0, 0, 0, 0);
+  }
 
   /** PostgreSQL's DBState, in its order. */
   public enum State {
@@ -90,12 +102,13 @@ public record ControlFile(
         header.getLong(32),
         0,
         Integer.toUnsignedLong(header.getInt(48)),
-        0,
+        Counters.UNKNOWN,
         false,
         false,
         Map.of(),
         sizeAt < 0 ? 16 << 20 : header.getInt(sizeAt),
-        sizeAt < 0 ? 8 << 10 : header.getInt(sizeAt - Integer.BYTES));
+        sizeAt < 0 ? 8 << 10 : header.getInt(sizeAt - Integer.BYTES),
+        8 << 10);
   }
 
   /**
@@ -145,12 +158,17 @@ public record ControlFile(
           Math.max(
               Long.parseLong(field.apply("Latest checkpoint's TimeLineID")),
               Long.parseLong(field.apply("Min recovery ending loc's timeline"))),
-          Long.parseLong(field.apply("Latest checkpoint's NextOID")),
+          new Counters(
+              TimelineHistory.parseLsn(field.apply("Latest checkpoint's REDO location")),
+              Long.parseLong(field.apply("Latest checkpoint's NextOID")),
+              Long.parseLong(field.apply("Latest checkpoint's NextXID").replaceFirst(".*:", "")),
+              Long.parseLong(field.apply("Latest checkpoint's NextMultiXactId"))),
           !field.apply("Backup start location").matches("0/0+"),
           field.apply("wal_level setting").equals("minimal"),
           required,
           Long.parseLong(field.apply("Bytes per WAL segment")),
-          Integer.parseInt(field.apply("WAL block size")));
+          Integer.parseInt(field.apply("WAL block size")),
+          Integer.parseInt(field.apply("Database block size")));
     } catch (IllegalArgumentException e) {
       return null;
     }

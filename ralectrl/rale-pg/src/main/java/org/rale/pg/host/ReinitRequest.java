@@ -15,11 +15,14 @@ import org.rale.postgres.Text;
 
 /**
  * A request of {@code rale-pg reinit}. It is the file DATA.reinit, empty unless it has a {@link
- * Consent}, which stays until the data have been replaced. Releases up to 0.4 know only a file in
- * the state directory, which a reboot removes, so the command also leaves that one, and the agent
- * converts it.
+ * Consent} or is the agent's own, which stays until the data have been replaced. Releases up to 0.4
+ * know only a file in the state directory, which a reboot removes, so the command also leaves that
+ * one, and the agent converts it.
  */
 public final class ReinitRequest {
+  /** It has no version, so that every release takes it for a request without a consent. */
+  private static final String FOR_FILE_COPY = "cause=file-copy\n";
+
   private final String node;
   private final Path data;
   private final Path durable;
@@ -62,6 +65,11 @@ public final class ReinitRequest {
       }
       throw e;
     }
+  }
+
+  /** Makes the agent's own request, for data whose recovery would miscopy a database (P-16). */
+  public void submitForFileCopy() throws IOException {
+    Disk.replace(durable, FOR_FILE_COPY);
   }
 
   /** Asks for a clone in place. The caller must not be root. */
@@ -132,13 +140,18 @@ public final class ReinitRequest {
               + " complete",
           "wait for the clone");
     }
+    String remedy = primary ? "run rale-pg switchover" : "wait for the clone";
+    if (Disk.read(durable).equals(FOR_FILE_COPY)) {
+      return Problem.of(
+          ProblemCode.REINIT_PENDING,
+          "this server must be cloned, because it crashed just after a database was copied or"
+              + " moved, and recovery gets that database wrong",
+          remedy + "; the log of rale-pg has the database's OID");
+    }
     return Problem.of(
         ProblemCode.REINIT_PENDING,
         "rale-pg reinit was run on this server, but its data have not been replaced yet",
-        (primary ? "run rale-pg switchover" : "wait for the clone")
-            + ", or remove "
-            + durable
-            + " to keep the data");
+        remedy + ", or remove " + durable + " to keep the data");
   }
 
   /** Returns false if the file exists. Root may be the caller, so a link is not followed. */

@@ -9,15 +9,16 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
+import org.rale.pg.rules.Wal;
 import org.rale.postgres.Position;
 
 /**
  * Finds the end of the valid records in pg_wal, as recovery would. pg_waldump can't serve for that:
  * it fails in the same way at the end of the WAL and after a read error, and can't continue where
- * it has stopped. The layouts are those of PostgreSQL's xlog_internal.h and xlogrecord.h. It is not
- * thread-safe.
+ * it has stopped. The layouts are those of PostgreSQL's xlog_internal.h. It is not thread-safe.
  */
 public final class WalReader {
   // XLogPageHeaderData
@@ -30,35 +31,19 @@ public final class WalReader {
   private static final int CONTINUES_RECORD = 1;
   private static final int OVERWRITES_RECORD_UNTIL_18 = 8;
   private static final int OVERWRITES_RECORD = 4;
-  private static final int MAGIC_OF_18 = 0xD118;
-
-  // XLogRecord
-  private static final int RECORD_PREVIOUS = 8;
-  private static final int RECORD_INFO = 16;
-  private static final int RECORD_MANAGER = 17;
-  private static final int RECORD_CHECKSUM = 20;
-  private static final int RECORD_HEADER = 24;
-
-  // pg_control.h
-  private static final int XLOG_CHECKPOINT_SHUTDOWN = 0x00;
-  private static final int XLOG_NEXTOID = 0x30;
-  private static final int XLOG_SWITCH = 0x40;
 
   /** VAR_OID_PREFETCH: how many OIDs one record reserves. */
   private static final int OID_BATCH = 8192;
 
-  /** CheckPoint.nextOid, behind the header of the record and that of its data. */
-  private static final int CHECKPOINT_NEXT_OID_UNTIL_18 = RECORD_HEADER + 2 + 32;
-
-  /** Enough for that field, and for a whole XLOG_NEXTOID with all optional headers. */
-  private static final int KEPT_BYTES = 64;
-
-  private static final long STEP_BYTES = 16 << 20;
+  /** How much is read between two looks at anything else. */
+  public static final long STEP_BYTES = 16 << 20;
 
   private final WalDirectory wal;
   private final ControlFile control;
   private final Segments segments;
   private final ByteBuffer page;
+  private final ByteBuffer header =
+      ByteBuffer.allocate(WalRecord.KEPT_BYTES).order(ByteOrder.nativeOrder());
 
   private @Nullable FileChannel file;
   private long fileAddress;
@@ -78,17 +63,22 @@ public final class WalReader {
    * @param start the LSN at which a record begins, or the previous one ends
    */
   public WalReader(WalDirectory wal, ControlFile control, long timeline, long start) {
+    this(wal, control, wal.endingAt(timeline, 0), start);
+  }
+
+  /** Follows another server's history, whose files the directory need not have. */
+  public WalReader(WalDirectory wal, ControlFile control, Wal history, long start) {
     this.wal = wal;
     this.control = control;
-    segments = new Segments(wal.endingAt(timeline, 0), control.segmentSize());
+    segments = new Segments(history, control.segmentSize());
     page = ByteBuffer.allocate(control.pageSize()).order(ByteOrder.nativeOrder());
     end = start;
-    nextOid = control.nextOid();
+    nextOid = control.counters().nextOid();
   }
 
   /**
    * Returns the OID with which a server would go on if it were promoted at {@link #end}, or a
-   * somewhat lower one. Reading must have begun at the last checkpoint.
+   * somewhat lower one. Reading must have begun at the last checkpoint, or at its redo point.
    */
   public long nextOid() {
     return nextOid;
@@ -109,11 +99,16 @@ public final class WalReader {
    * follows.
    */
   public boolean advance(long bytes) throws IOException {
+    return advance(bytes, record -> {});
+  }
+
+  /** Like {@link #advance(long)}, and shows each record to a listener. */
+  public boolean advance(long bytes, Consumer<WalRecord> listener) throws IOException {
     fileAddress = -1;
     pageAddress = -1;
     try {
       for (long limit = end + bytes; end < limit; ) {
-        if (!readRecord()) {
+        if (!readRecord(listener)) {
           return true;
         }
       }
@@ -127,7 +122,12 @@ public final class WalReader {
 
   /** Returns false if it was cancelled first. */
   public boolean readToEnd(BooleanSupplier cancelled) throws IOException {
-    while (!advance(STEP_BYTES)) {
+    return readToEnd(cancelled, record -> {});
+  }
+
+  public boolean readToEnd(BooleanSupplier cancelled, Consumer<WalRecord> listener)
+      throws IOException {
+    while (!advance(STEP_BYTES, listener)) {
       if (cancelled.getAsBoolean()) {
         return false;
       }
@@ -186,8 +186,7 @@ public final class WalReader {
     return true;
   }
 
-  private boolean readRecord() throws IOException {
-    ByteBuffer header = ByteBuffer.allocate(KEPT_BYTES).order(ByteOrder.nativeOrder());
+  private boolean readRecord(Consumer<WalRecord> listener) throws IOException {
     CRC32C checksum = new CRC32C();
     long start = 0;
     int left = 0;
@@ -212,38 +211,42 @@ public final class WalReader {
         left = page.getInt(offset);
         header.clear();
         checksum.reset();
-        if (left < RECORD_HEADER) {
+        if (left < WalRecord.HEADER) {
           return false;
         }
       }
       int length = Math.min(left, page.capacity() - offset);
-      int ofHeader = Math.min(length, Math.max(0, RECORD_HEADER - header.position()));
+      int ofHeader = Math.min(length, Math.max(0, WalRecord.HEADER - header.position()));
       header.put(page.array(), offset, Math.min(length, header.remaining()));
       checksum.update(page.array(), offset + ofHeader, length - ofHeader);
       position += length;
       left -= length;
     } while (left > 0);
 
-    checksum.update(header.array(), 0, RECORD_CHECKSUM);
-    if ((int) checksum.getValue() != header.getInt(RECORD_CHECKSUM)
-        || (lastRecord != 0 && header.getLong(RECORD_PREVIOUS) != lastRecord)) {
+    WalRecord record = new WalRecord(header, page.getChar(PAGE_MAGIC));
+    checksum.update(header.array(), 0, WalRecord.CHECKSUM);
+    if ((int) checksum.getValue() != header.getInt(WalRecord.CHECKSUM)
+        || (lastRecord != 0 && record.previous() != lastRecord)) {
       return false;
     }
-    int type = header.get(RECORD_MANAGER) == 0 ? header.get(RECORD_INFO) & 0xF0 : -1;
-    if (type == XLOG_NEXTOID) {
-      // A record's data come last.
-      nextOid = Integer.toUnsignedLong(header.getInt(header.position() - Integer.BYTES));
-      firstReservedOid = OptionalLong.of(firstReservedOid.orElse(beforeBatch(nextOid)));
-    } else if (type == XLOG_CHECKPOINT_SHUTDOWN && start != control.checkpoint()) {
-      // It gives back the unused OIDs. The layout of later versions differs.
-      nextOid =
-          isAfterVersion18()
-              ? beforeBatch(nextOid)
-              : Integer.toUnsignedLong(header.getInt(CHECKPOINT_NEXT_OID_UNTIL_18));
-    }
+    countOids(record, start);
+    listener.accept(record);
     lastRecord = start;
-    end = position + Math.floorMod(-position, type == XLOG_SWITCH ? segments.size() : Long.BYTES);
+    end =
+        position
+            + Math.floorMod(-position, record.switchesSegment() ? segments.size() : Long.BYTES);
     return true;
+  }
+
+  private void countOids(WalRecord record, long start) {
+    OptionalLong reserved = record.endOfReservedOids();
+    if (reserved.isPresent()) {
+      nextOid = reserved.getAsLong();
+      firstReservedOid = OptionalLong.of(firstReservedOid.orElse(beforeBatch(nextOid)));
+    } else if (record.isShutdown() && start != control.checkpoint()) {
+      // It gives back the unused OIDs.
+      nextOid = record.nextOidOfCheckpoint().orElse(beforeBatch(nextOid));
+    }
   }
 
   /** Returns the first of the OIDs that one record reserves, given the OID after them. */
@@ -253,11 +256,9 @@ public final class WalReader {
 
   /** PostgreSQL 19 has moved it to a bit that earlier versions set on almost every page. */
   private int overwriteFlag() {
-    return isAfterVersion18() ? OVERWRITES_RECORD : OVERWRITES_RECORD_UNTIL_18;
-  }
-
-  private boolean isAfterVersion18() {
-    return page.getChar(PAGE_MAGIC) > MAGIC_OF_18;
+    return page.getChar(PAGE_MAGIC) > WalRecord.MAGIC_OF_18
+        ? OVERWRITES_RECORD
+        : OVERWRITES_RECORD_UNTIL_18;
   }
 
   /** Returns false if the page is zero, or left over from the file's earlier use. */

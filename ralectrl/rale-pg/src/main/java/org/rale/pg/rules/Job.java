@@ -139,6 +139,9 @@ public sealed interface Job {
       }
     }
 
+    /** A rewind can't give the primary's files, however often it is tried (P-16). */
+    record NeedsClone(String problem) implements Result {}
+
     /**
      * @param primary the primary's WAL
      * @param oldest the LSN at which the primary's oldest WAL segment begins; 0 if unknown

@@ -14,7 +14,7 @@ import org.rale.postgres.Position;
  *     {@link Position#ZERO} without an inspection
  */
 record RejoinDecision(Verdict verdict, Reason reason, Position fork) {
-  private static final int MAX_REWINDS = 3;
+  static final int MAX_REWINDS = 3;
 
   /**
    * A clone treats the old data as described here, unless an administrator has consented to

@@ -470,6 +470,9 @@ final class Repair {
       comparison.settle();
       health.resetFailures();
       retryNow();
+    } else if (result instanceof Job.Result.NeedsClone) {
+      attempts.rewinds = RejoinDecision.MAX_REWINDS;
+      out.warn("this server is cloned instead of being rewound: " + result.problem());
     } else if (result instanceof Job.Result.Failed failed) {
       findings.problem = Problem.of(code, failed.problem(), failed.hint());
       // Each attempt loads the primary, too.

@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.config.Settings;
 import org.rale.pg.config.Sibling;
@@ -16,6 +17,7 @@ import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Processes;
+import org.rale.pg.host.ReinitRequest;
 import org.rale.pg.host.Runner;
 import org.rale.pg.host.WalDirectory;
 import org.rale.pg.rules.Command;
@@ -27,6 +29,7 @@ import org.rale.pg.server.data.Replacement;
 import org.rale.pg.server.data.UnmanagedFiles;
 import org.rale.pg.server.fencing.Guard;
 import org.rale.pg.server.rejoin.Divergence;
+import org.rale.pg.server.rejoin.RepeatedReplay;
 import org.rale.pg.server.rejoin.StrayFiles;
 import org.rale.pg.server.site.SiteWork;
 import org.rale.postgres.Address;
@@ -48,6 +51,9 @@ final class Starter {
   private final SiteWork sites;
   private final ServerLog log;
   private final ConfigurationKeeper configuration;
+
+  /** The state of the data for which a clone was last requested. */
+  private @Nullable ControlFile refused;
 
   Starter(
       Host host,
@@ -82,6 +88,7 @@ final class Starter {
 
   void start(Command.Start start, long fencesSeen) throws IOException, OperationException {
     ControlFile control = prepare(start.source(), start.syncNames(), start.usesArchive());
+    requireHarmlessReplay(control);
     archive.beginOnOwnTimeline(mayHaveDiverged(control));
     data.markStarting(control);
     keepFromStrayFiles(control);
@@ -103,6 +110,23 @@ final class Starter {
     }
     overrides.add("restore_command=" + archive.wrapper());
     launch(overrides, fencesSeen);
+  }
+
+  /**
+   * Requests a clone instead of a recovery that would falsify a database. The rules start such a
+   * server again only if it may have the only copy of a commit, or if the request is withdrawn.
+   */
+  private void requireHarmlessReplay(ControlFile control) throws IOException, OperationException {
+    if (control.equals(refused) || data.has(Sibling.REINIT)) {
+      return;
+    }
+    Optional<String> harm = RepeatedReplay.findHarm(host, control);
+    if (harm.isPresent()) {
+      new ReinitRequest(host.settings()).submitForFileCopy();
+      refused = control;
+      host.log().warn("this server must be cloned, because " + harm.get());
+      throw new OperationException(harm.get() + ": wait for the clone");
+    }
   }
 
   /** No primary can be asked yet, and a later timeline could give a stray file to a table. */

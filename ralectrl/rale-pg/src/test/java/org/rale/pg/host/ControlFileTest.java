@@ -15,6 +15,10 @@ class ControlFileTest {
       Latest checkpoint location:           1/3000148
       Latest checkpoint's TimeLineID:       2
       Latest checkpoint's NextOID:          4294967000
+      Latest checkpoint's REDO location:    1/3000028
+      Latest checkpoint's NextXID:          3:4294967001
+      Latest checkpoint's NextMultiXactId:  77
+      Database block size:                  16384
       Minimum recovery ending location:     1/4000000
       Min recovery ending loc's timeline:   4
       wal_level setting:                    replica
@@ -36,7 +40,9 @@ class ControlFileTest {
     assertThat(control.checkpoint()).isEqualTo(0x1_0300_0148L);
     assertThat(control.minRecoveryPoint()).isEqualTo(0x1_0400_0000L);
     assertThat(control.timeline()).isEqualTo(4);
-    assertThat(control.nextOid()).isEqualTo(4_294_967_000L);
+    assertThat(control.counters())
+        .isEqualTo(new ControlFile.Counters(0x1_0300_0028L, 4_294_967_000L, 4_294_967_001L, 77));
+    assertThat(control.blockSize()).isEqualTo(16_384);
     assertThat(control.segmentSize()).isEqualTo(1 << 20);
     assertThat(control.required())
         .containsEntry("max_connections", 200L)

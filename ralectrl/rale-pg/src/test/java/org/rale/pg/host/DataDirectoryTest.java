@@ -79,11 +79,12 @@ final class DataDirectoryTest {
         checkpoint,
         0,
         0,
-        0,
+        ControlFile.Counters.UNKNOWN,
         false,
         false,
         Map.of(),
         1 << 20,
+        8192,
         8192);
   }
 }

@@ -38,7 +38,11 @@ public final class FakePrograms {
         Minimum recovery ending location: %s
         Backup start location: %s
         Latest checkpoint's NextOID: %s
+        Latest checkpoint's REDO location: %3$s
+        Latest checkpoint's NextXID: 0:1000
+        Latest checkpoint's NextMultiXactId: 1
         Latest checkpoint's TimeLineID: 1
+        Database block size: 8192
         Min recovery ending loc's timeline: 1
         Bytes per WAL segment: %s
         WAL block size: %s

@@ -22,7 +22,18 @@ class WalDirectoryTest {
   private static final String FOURTH = SECOND + "\n2\t1/A0\tno recovery target specified\n";
   private static final ControlFile CONTROL =
       new ControlFile(
-          "1", ControlFile.State.IN_PRODUCTION, 0, 0, 1, 0, false, false, Map.of(), SEGMENT, PAGE);
+          "1",
+          ControlFile.State.IN_PRODUCTION,
+          0,
+          0,
+          1,
+          ControlFile.Counters.UNKNOWN,
+          false,
+          false,
+          Map.of(),
+          SEGMENT,
+          PAGE,
+          PAGE);
 
   @TempDir Path path;
   private WalDirectory wal;
@@ -88,11 +99,12 @@ class WalDirectoryTest {
         checkpoint,
         recoveredTo,
         timeline,
-        0,
+        ControlFile.Counters.UNKNOWN,
         false,
         false,
         Map.of(),
         SEGMENT,
+        PAGE,
         PAGE);
   }
 

@@ -273,11 +273,12 @@ final class WalReaderTest {
             FIRST,
             0,
             1,
-            OID_AT_CHECKPOINT,
+            new ControlFile.Counters(FIRST, OID_AT_CHECKPOINT, 3, 1),
             false,
             false,
             Map.of(),
             SEGMENT,
+            PAGE,
             PAGE);
     return new WalReader(new WalDirectory(directory), control, timeline);
   }

@@ -153,10 +153,21 @@ public final class TestServer {
 
   /** Restarts the agent with an installation in which one program always fails. */
   public void breakProgram(String name) throws Exception {
+    wrapProgram(name, "exit 1");
+  }
+
+  /** Restarts the agent with shell commands that precede a program, which they know as $real. */
+  public void wrapProgram(String name, String commands) throws Exception {
     Path programs = Files.createDirectory(home.resolve("bin"));
     for (Path each : Disk.list(installation.programs())) {
-      Files.createSymbolicLink(
-          programs.resolve(Disk.name(each)), each.endsWith(name) ? Path.of("/bin/false") : each);
+      Path link = programs.resolve(Disk.name(each));
+      if (each.endsWith(name)) {
+        Files.writeString(
+            link, "#!/bin/sh\nreal=%s\n%s\nexec \"$real\" \"$@\"\n".formatted(each, commands));
+        Files.setPosixFilePermissions(link, PosixFilePermissions.fromString("rwx------"));
+      } else {
+        Files.createSymbolicLink(link, each);
+      }
     }
     Path file = home.resolve("rale-pg.conf");
     Files.writeString(

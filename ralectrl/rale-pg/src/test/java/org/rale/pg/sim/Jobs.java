@@ -316,6 +316,8 @@ final class Jobs {
       finish(new Job.Result.Failed("pg_rewind failed"));
     } else if (idle) {
       finish(new Job.Result.Done());
+    } else if (hasCopiedDatabase(source, fork)) {
+      refuseToMiscopy();
     } else {
       if (recovers) {
         noteRecovery(disk, job.fork());
@@ -334,6 +336,10 @@ final class Jobs {
               finish(new Job.Result.Failed("the connection was lost"));
               return;
             }
+            if (hasCopiedDatabase(source, fork)) {
+              refuseToMiscopy();
+              return;
+            }
             install(source, fork);
             // The source's next record may lie behind a page header.
             machine.disk.consistentAt++;
@@ -341,6 +347,21 @@ final class Jobs {
             finish(new Job.Result.Done());
           });
     }
+  }
+
+  /** A random run decides without its dice, so that a seed's faults don't depend on this. */
+  private boolean hasCopiedDatabase(Postgres source, long fork) {
+    for (Log part = source.disk.log; part != null && part.end() > fork; part = part.stint().base) {
+      if (part.stint().templateChanged > fork) {
+        return true;
+      }
+    }
+    return !world.plan.faults().isEmpty() && fork / Log.RECORD % 11 == 0;
+  }
+
+  private void refuseToMiscopy() {
+    machine.suspect = true;
+    finish(new Job.Result.NeedsClone("the primary has copied a database"));
   }
 
   private Job.Result check(Postgres source, Job.Clone job) {

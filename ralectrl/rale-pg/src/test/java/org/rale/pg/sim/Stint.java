@@ -56,6 +56,9 @@ final class Stint {
    */
   boolean seenUnarchived;
 
+  /** The end of the last change of a template whose files were copied; 0 if there is none. */
+  long templateChanged;
+
   /** Whether a forced failover gave up commits of this stint. */
   boolean abandoned;
 

@@ -372,6 +372,10 @@ public final class Clone {
     if (!output.succeeded()) {
       throw new OperationException("pg_basebackup failed: " + CopyProgress.error(output));
     }
+    Optional<String> miscopied = NewDatabases.findMiscopiedIn(target, host, runner, source);
+    if (miscopied.isPresent()) {
+      throw new OperationException("during the copy, " + miscopied.get());
+    }
   }
 
   private void byCommand(Path target, String system) throws IOException, OperationException {

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
 import org.rale.pg.host.ControlFile;
@@ -83,6 +84,10 @@ public final class CrashRecovery {
       return new Job.Result.Failed(
           "this former primary has WAL of timeline %s that its control file does not cover, so it must be cloned"
               .formatted(timeline));
+    }
+    Optional<String> harm = RepeatedReplay.findHarm(host, control);
+    if (harm.isPresent()) {
+      return new Job.Result.NeedsClone(harm.get());
     }
     data.markIfCrashed(control);
     if (role == Data.Role.PRIMARY) {

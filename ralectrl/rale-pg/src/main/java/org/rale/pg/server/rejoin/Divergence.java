@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.regex.Pattern;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.host.ControlFile;
@@ -108,11 +109,13 @@ public final class Divergence {
       if (!local.crashed() && !host.data().wasWritten(control)) {
         return false;
       }
-      WalReader reader = new WalReader(wal, control, local.wal().end().timeline());
-      return reader.readToEnd(runner::cancelled)
+      WalReader reader =
+          new WalReader(wal, control, local.wal().end().timeline(), control.counters().redo());
+      StrayStatuses statuses = new StrayStatuses(host.data().path(), control, host.version());
+      return reader.readToEnd(runner::cancelled, statuses)
           && reader.end().equals(fork)
           && reader.isFollowedByNothing()
-          && (!local.crashed() || hasSameFiles(source, reader.nextOid()));
+          && (!local.crashed() || hasSameFiles(source, fork, reader.nextOid(), statuses));
     } catch (IOException | OperationException e) {
       host.log()
           .warn(
@@ -122,8 +125,17 @@ public final class Divergence {
     }
   }
 
-  private boolean hasSameFiles(Source source, long nextOid) throws IOException, OperationException {
-    Optional<String> difference = new StrayFiles(host).differenceFrom(source, nextOid);
+  private boolean hasSameFiles(Source source, Position fork, long nextOid, StrayStatuses statuses)
+      throws IOException, OperationException {
+    Optional<String> difference = statuses.find();
+    if (difference.isEmpty()) {
+      difference = new StrayFiles(host).differenceFrom(source, nextOid);
+    }
+    if (difference.isEmpty()) {
+      difference =
+          new NewDatabases(host, runner, source, fork, OptionalLong.of(statuses.nextXid()))
+              .findNamesake(RelationFiles.of(host.data()).databases());
+    }
     difference.ifPresent(
         what -> host.log().info("this server's WAL ends at the fork, but " + what));
     return difference.isEmpty();

@@ -8,9 +8,11 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.rale.pg.host.DataDirectory;
 import org.rale.pg.host.DataLayout;
@@ -51,7 +53,7 @@ record RelationFiles(Map<String, List<String>> directories) {
           select path from spaces union all
           select concat_ws(' ', path,
               (select string_agg(f, ' ') from pg_ls_dir(path, true, false) f
-                where f ~ '^%s$' or f = 'PG_VERSION'))
+                where f ~ '^%s$'))
             from databases) lines(line))
       """;
 
@@ -65,11 +67,6 @@ record RelationFiles(Map<String, List<String>> directories) {
     /** Returns whether it marks its relation as unlogged, so that recovery empties the relation. */
     boolean isInitFork() {
       return name.contains("_init");
-    }
-
-    /** Returns the OID of its database; 0 for a shared catalog. */
-    long database() {
-      return parents.isEmpty() ? 0 : parents.get(parents.size() - 1);
     }
 
     Stream<Long> oids() {
@@ -142,9 +139,12 @@ record RelationFiles(Map<String, List<String>> directories) {
     return files;
   }
 
-  /** Returns whether a directory has a database's catalogs, and not only some of its tables. */
-  boolean isHomeOfDatabase(String directory) {
-    return directories.getOrDefault(directory, List.of()).contains("PG_VERSION");
+  /** Returns the OIDs of the databases that have files. */
+  Set<Long> databases() {
+    return directories.keySet().stream()
+        .filter(path -> !path.equals("global") && !in(path).isEmpty())
+        .map(path -> Long.valueOf(Disk.name(Path.of(path))))
+        .collect(Collectors.toSet());
   }
 
   /** Returns the OIDs of the tablespaces. */

@@ -7,9 +7,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.host.ControlFile;
@@ -96,10 +98,12 @@ public final class Rewind {
       return needsClone("some of the WAL after the fork is missing");
     }
     doubtfulFiles.addAll(stray.numbered(reused.get()));
-    CopiedDatabases copies = new CopiedDatabases(host, source, job.fork(), reused.get());
-    Optional<String> obstacle = obstacle(copies);
+    Set<Long> ownDatabases = new HashSet<>(RelationFiles.of(data).databases());
+    ownDatabases.removeIf(reused.get()::contains);
+    NewDatabases databases = NewDatabases.after(job.fork(), host, runner, source);
+    Optional<Job.Result> obstacle = obstacle(databases, ownDatabases);
     if (obstacle.isPresent()) {
-      return needsClone(obstacle.get());
+      return obstacle.get();
     }
     Runner.Output output;
     try {
@@ -137,9 +141,9 @@ public final class Rewind {
       return needsClone("after pg_rewind, " + missing + " is missing");
     }
     // The primary has gone on working meanwhile.
-    obstacle = obstacle(copies);
+    obstacle = obstacle(databases, ownDatabases);
     if (obstacle.isPresent()) {
-      return needsClone(obstacle.get());
+      return obstacle.get();
     }
     own.restore(data.path(), source.isClonedByCommand());
     data.markCopied();
@@ -148,14 +152,23 @@ public final class Rewind {
     return new Job.Result.Done();
   }
 
-  /** Returns why replay after a rewind would not give the primary's databases. */
-  private Optional<String> obstacle(CopiedDatabases copies) throws IOException, OperationException {
+  /**
+   * Returns the failure if replay after a rewind may not give the primary's databases.
+   *
+   * @param own the local databases whose files are not replaced whole
+   */
+  private Optional<Job.Result> obstacle(NewDatabases databases, Set<Long> own)
+      throws IOException, OperationException {
     try {
-      return copies.find().map(place -> "the primary has copied or moved a database to " + place);
+      Optional<String> found = databases.findMiscopied();
+      return (found.isPresent() ? found : databases.findNamesake(own))
+          .map(Job.Result.NeedsClone::new);
     } catch (OperationException e) {
       // If the primary has gone away, the data directory is not at fault.
       source.inspect();
-      return Optional.of("could not list the primary's files (" + e.text() + ")");
+      return Optional.of(
+          needsClone(
+              "could not rule out that the primary has copied a database (" + e.text() + ")"));
     }
   }
 

@@ -86,19 +86,25 @@ public final class StrayFiles {
   }
 
   /**
-   * Returns whether replaying another server's WAL could give a stray file to a new table.
+   * Returns whether replaying another server's WAL could give a stray file to a new table, or a
+   * {@linkplain StrayStatuses stray status} to a new transaction.
    *
    * @param timeline that on which the server has crashed
    */
   public boolean mayBeReused(ControlFile control, long timeline) throws IOException {
     RelationFiles own = RelationFiles.of(data);
-    // After a primary's own checkpoint the counter only rises, so its WAL need not delay a start.
-    if (control.minRecoveryPoint() == 0 && within(own, since(control.nextOid())).isEmpty()) {
-      return false;
+    // After a primary's own checkpoint the counters only rise, so its WAL need not delay a start.
+    boolean checksFiles =
+        control.minRecoveryPoint() != 0
+            || !within(own, since(control.counters().nextOid())).isEmpty();
+    WalReader reader = new WalReader(wal(), control, timeline, control.counters().redo());
+    StrayStatuses statuses = new StrayStatuses(data.path(), control, host.version());
+    boolean ended = false;
+    while (!ended && (checksFiles || statuses.find().isPresent())) {
+      ended = reader.advance(WalReader.STEP_BYTES, statuses);
     }
-    WalReader reader = new WalReader(wal(), control, timeline);
-    reader.readToEnd(() -> false);
-    return !within(own, new OidRange(reader.nextOid(), UNLOGGED_OIDS)).isEmpty();
+    return statuses.find().isPresent()
+        || (checksFiles && !within(own, new OidRange(reader.nextOid(), UNLOGGED_OIDS)).isEmpty());
   }
 
   /**
@@ -120,9 +126,9 @@ public final class StrayFiles {
     if (!complete || reader.end().lsn() <= control.checkpoint()) {
       return Optional.empty();
     }
-    long first = reader.firstReservedOid().orElse(control.nextOid());
-    return Optional.of(
-        new OidRange(first, OidRange.distance(first, control.nextOid()) + UNLOGGED_OIDS));
+    long next = control.counters().nextOid();
+    long first = reader.firstReservedOid().orElse(next);
+    return Optional.of(new OidRange(first, OidRange.distance(first, next) + UNLOGGED_OIDS));
   }
 
   /** Returns the files that have one of these numbers, or whose database or tablespace has. */
@@ -138,7 +144,9 @@ public final class StrayFiles {
     try {
       // A checkpoint records the end of the reserved OIDs, which the counter may not have reached.
       List<RelationFiles.File> files =
-          within(RelationFiles.of(data), since(WalReader.beforeBatch(data.control().nextOid())));
+          within(
+              RelationFiles.of(data),
+              since(WalReader.beforeBatch(data.control().counters().nextOid())));
       if (!files.isEmpty()) {
         skipNumbersOf(files);
       }

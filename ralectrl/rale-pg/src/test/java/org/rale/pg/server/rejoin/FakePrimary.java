@@ -31,6 +31,7 @@ record FakePrimary(Source source, Source.Facts facts, Path wal) {
         *pg_current_xact_id*) ;;
         *'min(substr'*) echo 'row|0000000000000001' ;;
         *pg_ls_dir*pg_wal*) printf 'row|%s\\n' *[0-9A-F] ;;
+        *pg_database*) echo 'row|' ;;
         *pg_tblspc*) echo 'row|base,base/1 1,global 1262' ;;
         *base64*) base64 "$segment" >"$3" ;;
         *sha256*)

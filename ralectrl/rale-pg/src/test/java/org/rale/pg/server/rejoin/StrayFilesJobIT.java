@@ -2,6 +2,9 @@ package org.rale.pg.server.rejoin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.rale.pg.server.rejoin.LostWal.BUFFERS;
+import static org.rale.pg.server.rejoin.LostWal.crashDuring;
+import static org.rale.pg.server.rejoin.LostWal.startAsStandby;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,16 +14,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.rale.pg.host.Disk;
-import org.rale.pg.host.OidRange;
 import org.rale.pg.host.OperationException;
-import org.rale.pg.host.Processes;
 import org.rale.pg.host.Runner;
 import org.rale.pg.host.WalDirectory;
 import org.rale.pg.host.WalReader;
 import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Job;
-import org.rale.pg.rules.Server;
 import org.rale.pg.server.JobTests;
 import org.rale.pg.server.Layout;
 import org.rale.pg.server.TestCluster;
@@ -31,9 +31,6 @@ import org.rale.pg.server.session.SqlSession;
 /** What a crashed primary has put on its disk ahead of its WAL never reaches a table (P-16). */
 @JobTests
 final class StrayFilesJobIT {
-  /** WAL that fits into the buffers is not written. */
-  private static final String BUFFERS = "wal_buffers = 4MB";
-
   private static final String SLOW_CHECKPOINTS = "checkpoint_timeout = 1d\nmax_wal_size = 100GB";
   private static final String ACCOUNTS =
       "create table accounts (id int primary key); insert into accounts select generate_series(1,"
@@ -258,39 +255,6 @@ final class StrayFilesJobIT {
     assertThat(server.poll().data().role()).isEqualTo(Data.Role.PRIMARY);
   }
 
-  @ParameterizedTest
-  @ValueSource(
-      strings = {"alter database shop set tablespace space", "create database copy template shop"})
-  void p16RewindFailsIfReplayWouldCopyADatabaseFromTheRewoundFiles(
-      String statement, TestCluster cluster) throws Exception {
-    TestServer server = cluster.primary(Layout.LINKED);
-    server.sql("create database shop");
-    try (SqlSession session = SqlSession.openRegular(server.host(), "shop")) {
-      session.setTimeout(0);
-      session.query("create table public.orders as select 1");
-      if (statement.startsWith("alter")) {
-        // No file of a catalog keeps its number.
-        session.query("vacuum full");
-      }
-    }
-    TestServer primary = cluster.divergeFrom(server);
-    boolean hasStrategies = server.host().version() >= 15;
-    primary.sql("create database plain");
-    if (hasStrategies && statement.startsWith("create")) {
-      primary.sql("create database logged template shop strategy wal_log");
-    }
-    Job.Rewind rewind = server.rewindTo(primary);
-    Source source = new Source(server.host(), new Runner(server.host()), primary.address());
-    assertThat(new CopiedDatabases(server.host(), source, rewind.fork(), new OidRange(0, 0)).find())
-        .isEmpty();
-
-    primary.sql(
-        statement + (hasStrategies && statement.startsWith("create") ? " strategy file_copy" : ""));
-
-    assertThat(server.run(rewind).problem()).contains("copied or moved a database");
-    assertThat(server.poll().data().role()).isEqualTo(Data.Role.PRIMARY);
-  }
-
   /** In mode strict, the commits that hold them would wait for this server. */
   @Test
   void crashedPrimaryIsInspectedAlthoughItsSuccessorHasNoFreeConnection(TestCluster cluster)
@@ -328,43 +292,6 @@ final class StrayFilesJobIT {
     server.stop();
     server.resume();
     return cluster.standbyOf(server);
-  }
-
-  /** Kills a primary whose standby has all WAL but that of the statement, which nobody has. */
-  private static void crashDuring(String statement, TestServer server, TestServer standby)
-      throws Exception {
-    suspend(server, "background writer");
-    standby.catchUp(server);
-    standby.await(
-        "it has all WAL",
-        () ->
-            standby
-                .value("select pg_last_wal_replay_lsn()")
-                .equals(server.value("select pg_current_wal_flush_lsn()")));
-    suspend(server, "walwriter");
-    try (SqlSession session = server.session()) {
-      session.query("reset search_path; begin; " + statement);
-      server.kill();
-    }
-  }
-
-  private static void suspend(TestServer server, String process) throws Exception {
-    String row = "from pg_stat_activity where backend_type = '" + process + "'";
-    // It holds no lock while it sleeps.
-    server.await(
-        "its " + process + " is idle",
-        () -> server.value("select wait_event_type " + row).equals("Activity"));
-    Processes.signal("STOP", List.of(Long.valueOf(server.value("select pid " + row))));
-  }
-
-  private static void startAsStandby(TestServer server) {
-    server.poll(new Command.Start(null, ""));
-    server.await(
-        "it has replayed all that it can",
-        () ->
-            server.poll().server() instanceof Server.Standby standby
-                && standby.hot()
-                && standby.replay() == Server.Replay.IDLE);
   }
 
   /** Returns the table's file, of which the former primary has a namesake. */
