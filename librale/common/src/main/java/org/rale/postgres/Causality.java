@@ -80,7 +80,9 @@ record Causality(ClusterState state, List<Problem> problems, StoreNodes store) {
       case BLOCKED_BY_MAINTENANCE -> any(MAINTENANCE);
       case POOLERS_PAUSED -> any(CUTOVER_IN_PROGRESS);
       case NO_FAILOVER_CANDIDATE ->
-          standbyOutage(name -> true).or(() -> any(STANDBY_STALLED, SYNC_STANDBY_FAILED));
+          standbyOutage(name -> true)
+              .or(() -> any(STANDBY_STALLED, SYNC_STANDBY_FAILED))
+              .or(() -> first(this::barsStandby));
       case WAITING_FOR_SYNC_STANDBY ->
           standbyOutage(name -> state.quorum().isEmpty() || state.quorum().contains(name));
       case COMMITS_IN_ONE_ZONE -> standbyOutage(this::isInOtherZone);
@@ -134,6 +136,11 @@ record Causality(ClusterState state, List<Problem> problems, StoreNodes store) {
               : on(state.holder(), ARCHIVE_FAILING, ARCHIVE_LAGGING, BACKUP_FAILED);
       default -> Optional.empty();
     };
+  }
+
+  private boolean barsStandby(Problem problem) {
+    return problem.code() == ProblemCode.COLLATION_CHANGED
+        && member(problem.subject()).filter(Member::barred).isPresent();
   }
 
   static boolean isAbsence(Problem problem) {

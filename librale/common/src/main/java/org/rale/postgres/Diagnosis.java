@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -127,9 +128,16 @@ public record Diagnosis(
           Problem.of(ProblemCode.PRIMARY_NOT_WRITABLE, "holds the lock, but does not accept writes")
               .about(state.holder()));
     }
-    return Successors.ready(state).isEmpty()
-        ? Optional.of(Problem.of(ProblemCode.NO_FAILOVER_CANDIDATE, "no standby could take over"))
-        : Optional.empty();
+    if (!Successors.ready(state).isEmpty()) {
+      return Optional.empty();
+    }
+    String reasons =
+        state.members().stream()
+            .filter(member -> member.mayLead() && member.barred())
+            .map(member -> "; " + member.name() + " sorts text differently from the primary")
+            .collect(Collectors.joining());
+    return Optional.of(
+        Problem.of(ProblemCode.NO_FAILOVER_CANDIDATE, "no standby could take over" + reasons));
   }
 
   /** The primary can accept a warning about any server, and a standby those about itself. */

@@ -11,7 +11,12 @@ import org.jspecify.annotations.Nullable;
  *     last the primary; {@link Position#ZERO} if none. It is the end of a record
  */
 public record KnownServer(
-    String name, @Nullable Address address, String zone, Position acknowledged) {
+    String name, @Nullable Address address, String zone, Position acknowledged, Sorting sorting) {
+
+  /** Creates a record that the server's agent has yet to complete. */
+  public KnownServer(String name, @Nullable Address address, String zone, Position acknowledged) {
+    this(name, address, zone, acknowledged, Sorting.UNKNOWN);
+  }
 
   static KnownServer parse(String name, String value) {
     Map<String, String> fields = Text.fields(value);
@@ -19,7 +24,8 @@ public record KnownServer(
         name,
         Address.parse(fields.getOrDefault("conn", "")),
         Traits.parse(fields).zone(),
-        Position.of(fields.getOrDefault("tl", ""), fields.getOrDefault("acknowledged", "")));
+        Position.of(fields.getOrDefault("tl", ""), fields.getOrDefault("acknowledged", "")),
+        Text.constant(fields.getOrDefault("sorting", ""), Sorting.UNKNOWN));
   }
 
   /** Returns the value for the store. */
@@ -30,6 +36,7 @@ public record KnownServer(
         + acknowledged.timeline()
         + " acknowledged="
         + acknowledged.lsn()
-        + (zone.isEmpty() ? "" : " zone=" + zone);
+        + (zone.isEmpty() ? "" : " zone=" + zone)
+        + (sorting == Sorting.UNKNOWN ? "" : " sorting=" + Text.word(sorting));
   }
 }

@@ -20,6 +20,8 @@ import org.rale.protocol.MessageWord;
  * @param replayed the end of the WAL that a standby has replayed, in bytes
  * @param pendingRestart the settings that wait for a restart
  * @param lagSeconds how long a standby has been behind the primary's reported position
+ * @param barred whether only an administrator may make it the primary, because it sorts text
+ *     differently from the primary
  * @param yields whether the server has released the lock, and lets the others go first
  * @param fast whether the agent takes part in fast failover
  * @param overwrites whether the agent knows the option --in-place, which came with release 0.6
@@ -49,6 +51,7 @@ public record Member(
     List<String> pendingRestart,
     long lagSeconds,
     boolean mayLead,
+    boolean barred,
     boolean yields,
     boolean fast,
     boolean overwrites,
@@ -146,6 +149,7 @@ public record Member(
         pending.isEmpty() || pending.equals("0") ? List.of() : List.of(pending.split(",")),
         Text.number(fields.getOrDefault("lag", "")),
         !"off".equals(fields.get("lead")),
+        "1".equals(fields.get("barred")),
         "1".equals(fields.get("yields")),
         "1".equals(fields.get("fast")),
         "1".equals(fields.get("overwrites")),
@@ -196,6 +200,9 @@ public record Member(
     text.append(" lag=").append(lagSeconds).append(" lead=").append(mayLead ? "on" : "off");
     if (receiverPort != Text.UNKNOWN) {
       text.append(" receiver=").append(receiverPort);
+    }
+    if (barred) {
+      text.append(" barred=1");
     }
     if (yields) {
       text.append(" yields=1");
@@ -256,6 +263,7 @@ public record Member(
         pendingRestart,
         lagSeconds,
         mayLead,
+        barred,
         yields,
         fast,
         overwrites,
@@ -269,6 +277,16 @@ public record Member(
         durabilityRisks,
         slots,
         traits);
+  }
+
+  /** Returns whether the agents may choose it as the primary by themselves. */
+  public boolean mayTakeOver() {
+    return mayLead && !barred;
+  }
+
+  /** Returns whether it has the warning {@link ProblemCode#COLLATION_CHANGED}. */
+  public boolean hasChangedCollation() {
+    return agent.warnings().stream().anyMatch(each -> each.code() == ProblemCode.COLLATION_CHANGED);
   }
 
   /** Returns false if another server with the same WAL would make a better primary. */

@@ -9,8 +9,8 @@ public final class Successors {
   private Successors() {}
 
   /**
-   * Returns the standbys that could take over if the primary failed now. One that may not lead is
-   * not among them, but counts towards the number that a failover needs.
+   * Returns the standbys that could take over if the primary failed now. One that may not lead, or
+   * is barred, is not among them, but counts towards the number that a failover needs.
    */
   public static List<String> ready(ClusterState cluster) {
     List<String> names = new ArrayList<>();
@@ -18,7 +18,7 @@ public final class Successors {
     for (Member member : cluster.members()) {
       if (isEligible(cluster, member) && member.streaming()) {
         streaming++;
-        if (member.mayLead()) {
+        if (member.mayTakeOver()) {
           names.add(member.name());
         }
       }
@@ -33,7 +33,7 @@ public final class Successors {
   public static boolean canReplace(ClusterState cluster, String failed) {
     int standbys = 0;
     for (Member member : cluster.members()) {
-      if (isEligible(cluster, member) && member.mayLead() && !member.name().equals(failed)) {
+      if (isEligible(cluster, member) && member.mayTakeOver() && !member.name().equals(failed)) {
         standbys++;
       }
     }

@@ -3,28 +3,32 @@ package org.rale.postgres;
 import java.util.Map;
 
 /**
- * The settings of a server that the other agents need to know.
+ * What the other agents need to know of a server's settings, and of its agent.
  *
  * @param zone its failure domain; empty if it has none
  * @param priority the higher one is preferred among equally safe candidates
  * @param httpPort its agent's port for health checks; 0 if there is none
  * @param pauseToleranceMs 0 if its agent knows neither that setting nor {@link Key#LEASE_EXTENSION}
+ * @param release its agent's, such as 0.9.0; empty before that release
  */
-public record Traits(String zone, long priority, long httpPort, long pauseToleranceMs) {
+public record Traits(
+    String zone, long priority, long httpPort, long pauseToleranceMs, String release) {
   public static final Traits DEFAULT = new Traits("", 1, 0);
 
   /** Creates the traits of an agent of release 0.4. */
   public Traits(String zone, long priority, long httpPort) {
-    this(zone, priority, httpPort, 0);
+    this(zone, priority, httpPort, 0, "");
   }
 
   static Traits parse(Map<String, String> fields) {
     String zone = fields.getOrDefault("zone", "");
+    String release = fields.getOrDefault("release", "");
     return new Traits(
         Text.isName(zone) ? zone : "",
         Math.max(DEFAULT.priority, Text.number(fields.getOrDefault("priority", ""))),
         Math.max(0, Text.number(fields.getOrDefault("http", ""))),
-        Math.max(0, Text.number(fields.getOrDefault("tolerance", ""))));
+        Math.max(0, Text.number(fields.getOrDefault("tolerance", ""))),
+        release.length() < 64 && Text.consistsOf(release, ".-") ? release : "");
   }
 
   /** Returns the fields for a {@link Member}, each after a blank. */
@@ -32,7 +36,8 @@ public record Traits(String zone, long priority, long httpPort, long pauseTolera
     return (zone.isEmpty() ? "" : " zone=" + zone)
         + (priority == DEFAULT.priority ? "" : " priority=" + priority)
         + (httpPort == 0 ? "" : " http=" + httpPort)
-        + (pauseToleranceMs == 0 ? "" : " tolerance=" + pauseToleranceMs);
+        + (pauseToleranceMs == 0 ? "" : " tolerance=" + pauseToleranceMs)
+        + (release.isEmpty() ? "" : " release=" + release);
   }
 
   /** Returns whether both servers have a zone, and not the same one. */

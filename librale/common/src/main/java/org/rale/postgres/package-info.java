@@ -71,6 +71,11 @@
  * history/N}. No reader depends on N.
  *
  * <p>A standby reports its {@link org.rale.postgres.ArchiveRetention} in the field {@code retains}.
+ *
+ * <h2>New in release 0.9</h2>
+ *
+ * <p>{@code node/NAME} has the fields {@code release} and {@code barred}, and {@code server/NAME}
+ * has {@code sorting}. Earlier agents ignore them.
  */
 @NullMarked
 package org.rale.postgres;

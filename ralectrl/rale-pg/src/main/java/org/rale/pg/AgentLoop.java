@@ -108,7 +108,9 @@ final class AgentLoop {
     health = new HealthPort(Uptime::now, server::frozen, log);
     Agent.Inheritance inheritance = relieves ? server.inheritance() : null;
     inheritedStatus =
-        inheritance == null ? null : RoleStatus.asReported(reported, settings.node(), inheritance);
+        inheritance == null
+            ? null
+            : RoleStatus.asReported(reported, 0, settings.policy(), inheritance);
     if (inheritedStatus != null) {
       var unusedActions = newAgent().step(new Input.Tick(), Uptime.now(), 0);
       health.prepare(settings);
@@ -306,6 +308,7 @@ final class AgentLoop {
         report.reinit(),
         report.consent(),
         report.scanningArchive(),
+        report.examined(),
         report.failure(),
         new Report.Notes(
             notes.pendingRestart(),

@@ -42,6 +42,7 @@ final class CaretakerLoop {
   private final HealthPort health;
   private final BlockingQueue<Input> inbox = new LinkedBlockingQueue<>();
   private @Nullable ClusterState cluster;
+  private long readAt = Uptime.now();
 
   private CaretakerLoop(Settings settings, Logger log) throws IOException, OperationException {
     this.settings = settings;
@@ -109,6 +110,7 @@ final class CaretakerLoop {
       for (Input input = new Input.Tick(); server.isNeeded(); input = next(caretaker.wakeAt())) {
         if (input instanceof Input.Exchanged exchanged) {
           cluster = exchanged.cluster();
+          readAt = Uptime.now();
         }
         List<Action> actions = caretaker.step(input, Uptime.now(), System.currentTimeMillis());
         if (caretaker.hasFenced()) {
@@ -136,7 +138,9 @@ final class CaretakerLoop {
 
   private void publish(Agent.Inheritance inheritance) {
     health.publish(
-        RoleStatus.asReported(cluster, settings.node(), inheritance), cluster, List.of());
+        RoleStatus.asReported(cluster, Uptime.now() - readAt, settings.policy(), inheritance),
+        cluster,
+        List.of());
   }
 
   private void perform(Action action) {

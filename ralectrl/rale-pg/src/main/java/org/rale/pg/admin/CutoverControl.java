@@ -274,7 +274,7 @@ public final class CutoverControl {
         && state.missing().isEmpty()
         && standbys.stream()
             .allMatch(each -> each.streaming() && each.timeline() == leader.timeline())
-        && (standbys.stream().noneMatch(each -> each.mayLead() && each.isFit())
+        && (standbys.stream().noneMatch(each -> each.mayTakeOver() && each.isFit())
             || !Successors.ready(state).isEmpty());
   }
 

@@ -83,6 +83,12 @@ public record ForcedFailover(ClusterState state, Member target) {
     } else {
       addReports(lines, state, has);
     }
+    if (target.barred()) {
+      lines.add(
+          target.name()
+              + " sorts text differently from the last primary. Until its indexes are rebuilt,"
+              + " queries can miss rows, and it can accept duplicate keys.");
+    }
     for (Member other : state.members()) {
       if (other.position().isAfter(has)) {
         lines.add(other.name() + " has more WAL, up to " + other.position() + ".");

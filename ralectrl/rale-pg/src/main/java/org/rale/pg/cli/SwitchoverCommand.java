@@ -27,9 +27,9 @@ final class SwitchoverCommand extends ChangeCommand {
       throws Failure, InterruptedException {
     String standby =
         context.arguments().to().equals(SwitchoverRequest.ANY) ? "" : context.arguments().to();
-    SwitchoverReview.of(dialog, admin).beforeSwitchover(standby);
+    String target = SwitchoverReview.of(dialog, admin).beforeSwitchover(standby);
     String primary =
-        new ServerRequests(admin, dialog::say).switchOver(standby, context.arguments().force());
+        new ServerRequests(admin, dialog::say).switchOver(target, context.arguments().force());
     dialog.json.field("changed", true).field("primary", primary);
   }
 }

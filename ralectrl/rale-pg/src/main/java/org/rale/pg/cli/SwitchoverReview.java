@@ -11,6 +11,7 @@ import org.rale.pg.admin.PlannedLosses;
 import org.rale.pg.admin.PlannedSwitchover;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Diagnosis;
+import org.rale.postgres.Member;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
 import org.rale.postgres.SlotRisks;
@@ -36,15 +37,33 @@ record SwitchoverReview(ClusterAdmin admin, boolean force, Consumer<String> warn
   }
 
   /**
-   * @param standby the target; empty if the primary chooses
+   * @param named the target; empty if the administrator has named none
+   * @return the target to request; empty if the primary chooses
    */
-  void beforeSwitchover(String standby) throws Failure, InterruptedException {
+  String beforeSwitchover(String named) throws Failure, InterruptedException {
+    String standby = named.isEmpty() ? lastResort(admin.state()) : named;
     PlannedSwitchover.requirePossible(admin.state(), standby);
     PlannedLosses losses = PlannedLosses.survey(admin);
     if (!force) {
       refuse("no switchover", SlotRisks.ofAnySwitchover(losses.inventory()));
     }
     ask(losses, standby);
+    return standby;
+  }
+
+  /** The primary never chooses a barred standby, so that one must be named if there is no other. */
+  private static String lastResort(ClusterState state) {
+    List<Member> standbys = streaming(state, "");
+    return standbys.size() == 1 && standbys.get(0).barred() ? standbys.get(0).name() : "";
+  }
+
+  /** Returns the standbys that a switchover could promote: the named one, or else all. */
+  private static List<Member> streaming(ClusterState state, String named) {
+    return state.members().stream()
+        .filter(
+            each ->
+                named.isEmpty() ? each.streaming() && each.mayLead() : each.name().equals(named))
+        .toList();
   }
 
   /** The primary would refuse too, but only after the standbys' restarts. */
@@ -79,16 +98,27 @@ record SwitchoverReview(ClusterAdmin admin, boolean force, Consumer<String> warn
           "any unlogged tables will be emptied; the agent of %s needs release 0.9 to name them"
               .formatted(state.holder()));
     }
-    List<String> concerns = concerns(losses);
+    List<String> concerns = concerns(losses, state, standby);
     if (!concerns.isEmpty()) {
       consent.obtain(QUESTION, concerns);
     }
   }
 
   /** Returns a sentence for each harm that needs consent. One question covers them all. */
-  private static List<String> concerns(PlannedLosses losses) {
-    List<String> concerns = new ArrayList<>();
-    concerns.addAll(losses.tables());
+  private static List<String> concerns(PlannedLosses losses, ClusterState state, String standby) {
+    List<String> concerns = new ArrayList<>(losses.tables());
+    List<Member> targets = streaming(state, standby);
+    Member primary = state.leader();
+    // To accept the warning is not to choose this moment.
+    boolean sound = primary != null && !primary.hasChangedCollation();
+    if (targets.stream().allMatch(each -> each.barred() || (sound && each.hasChangedCollation()))) {
+      targets.forEach(
+          each ->
+              concerns.add(
+                  each.name()
+                      + " sorts text differently from the primary. Until its indexes are rebuilt,"
+                      + " queries can miss rows, and it can accept duplicate keys."));
+    }
     return concerns;
   }
 

@@ -8,6 +8,7 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
+import org.rale.Build;
 import org.rale.pg.rules.Policy;
 import org.rale.postgres.Address;
 import org.rale.postgres.Traits;
@@ -207,7 +208,8 @@ public record Settings(
             Objects.requireNonNullElse(file.optional(Setting.ZONE), "").toLowerCase(Locale.ROOT),
             file.get(Setting.PRIORITY),
             HttpPortSetting.of(file, fast).number(),
-            toleranceMs),
+            toleranceMs,
+            Build.CURRENT.version()),
         fingerprint(poolers, file.get(Setting.PGBOUNCER_DATABASES), file.get(Setting.NODE)));
   }
 

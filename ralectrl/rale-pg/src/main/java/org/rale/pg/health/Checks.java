@@ -5,6 +5,7 @@ import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.rale.pg.rules.RoleStatus;
+import org.rale.pg.rules.RoleStatus.Sync;
 import org.rale.postgres.Position;
 
 /**
@@ -15,7 +16,8 @@ import org.rale.postgres.Position;
  */
 record Checks(String cluster, String node, RoleStatus roleStatus, boolean alive, ClusterView view) {
   static final RoleStatus DOWN =
-      new RoleStatus(false, false, false, false, false, Position.ZERO, 0, 0, false, List.of());
+      new RoleStatus(
+          false, false, false, false, Sync.ASYNCHRONOUS, Position.ZERO, 0, 0, false, List.of());
 
   /**
    * The release of Patroni whose roles and states the replies use. Clients such as check_patroni
@@ -43,13 +45,15 @@ record Checks(String cluster, String node, RoleStatus roleStatus, boolean alive,
   private Reply get(String target) {
     String[] parts = target.split("\\?", 2);
     String path = parts[0].substring(1);
-    long maxLag = Long.MAX_VALUE;
+    boolean withinLag = true;
     // No server has tags, so none matches a check that asks for one.
     boolean untagged = true;
     boolean inState = true;
     for (String parameter : (parts.length > 1 ? parts[1] : "").split("&", -1)) {
       if (parameter.startsWith("lag=")) {
-        maxLag = bytes(parameter.substring("lag=".length()));
+        withinLag =
+            roleStatus.lagBytes() != RoleStatus.UNKNOWN_LAG
+                && roleStatus.lagBytes() <= bytes(parameter.substring("lag=".length()));
       }
       untagged &= !parameter.startsWith("tag_");
       if (parameter.startsWith("replication_state=")) {
@@ -57,9 +61,9 @@ record Checks(String cluster, String node, RoleStatus roleStatus, boolean alive,
       }
     }
     boolean primary = roleStatus.primary();
-    boolean replica = roleStatus.standby() && inState && roleStatus.lagBytes() <= maxLag;
-    boolean quorum = replica && roleStatus.quorum();
-    boolean sync = replica && roleStatus.synchronous() && !roleStatus.quorum();
+    boolean replica = roleStatus.standby() && !roleStatus.barred() && inState && withinLag;
+    boolean quorum = replica && roleStatus.sync() == Sync.QUORUM;
+    boolean sync = replica && roleStatus.sync() == Sync.SYNCHRONOUS;
     boolean passed;
     switch (path.endsWith("/") ? path.substring(0, path.length() - 1) : path) {
       case "", "primary", "master", "leader", "read-write" -> passed = primary;
@@ -67,7 +71,8 @@ record Checks(String cluster, String node, RoleStatus roleStatus, boolean alive,
       case "replica" -> passed = untagged && replica;
       case "sync", "synchronous" -> passed = untagged && sync;
       case "quorum" -> passed = untagged && quorum;
-      case "async", "asynchronous" -> passed = untagged && replica && !roleStatus.synchronous();
+      case "async", "asynchronous" ->
+          passed = untagged && replica && roleStatus.sync() == Sync.ASYNCHRONOUS;
       case "read-only" -> passed = untagged && (primary || replica);
       case "read-only-sync", "read-only-synchronous" -> passed = untagged && (primary || sync);
       case "read-only-quorum" -> passed = untagged && (primary || quorum);
@@ -112,9 +117,10 @@ record Checks(String cluster, String node, RoleStatus roleStatus, boolean alive,
       if (roleStatus.streaming()) {
         json.append(", \"replication_state\": \"streaming\"");
       }
-      if (roleStatus.synchronous()) {
-        json.append(
-            roleStatus.quorum() ? ", \"quorum_standby\": true" : ", \"sync_standby\": true");
+      if (roleStatus.sync() == Sync.SYNCHRONOUS) {
+        json.append(", \"sync_standby\": true");
+      } else if (roleStatus.sync() == Sync.QUORUM) {
+        json.append(", \"quorum_standby\": true");
       }
     } else {
       json.append("\"unknown\", \"role\": \"unknown\"");

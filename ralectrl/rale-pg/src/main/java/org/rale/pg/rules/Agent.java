@@ -47,6 +47,8 @@ public final class Agent {
   private final StoreExchanges exchanges;
   private final Roles roles;
   private final Sites sites;
+  private final CollationBar collations;
+  private final Freshness freshness = new Freshness();
   private Observation seen;
   private boolean takingOver;
   private long firstStepAt = Long.MAX_VALUE;
@@ -68,6 +70,7 @@ public final class Agent {
       SiteMark mark) {
     Components parts = new Components(policy, inheritance, roster, mark);
     sites = parts.sites;
+    collations = parts.collations;
     polls = parts.polls;
     out = parts.out;
     witnesses = parts.witnesses;
@@ -193,9 +196,8 @@ public final class Agent {
         serves && answers && !shutdown.isFencing() && !health.hung(seen),
         standby != null && standby.hot(),
         standby != null && standby.streaming(),
-        seen.cluster().quorum().contains(seen.node()),
-        seen.cluster().quorum().contains(seen.node())
-            && seen.cluster().quorum().standbys().size() > 1,
+        standby != null && collations.barsReads(seen),
+        RoleStatus.Sync.of(seen.cluster(), seen.node(), freshness.knowsSync(seen)),
         seen.position(),
         replayed,
         standby == null ? 0 : lagBytes(replayed),
@@ -204,9 +206,12 @@ public final class Agent {
   }
 
   private long lagBytes(long replayed) {
-    return sites.isLagUnknown(seen)
-        ? Long.MAX_VALUE
-        : Math.max(0, sites.primaryPosition(seen).lsn() - replayed);
+    if (sites.isLagUnknown(seen) || !freshness.knowsLag(seen)) {
+      return RoleStatus.UNKNOWN_LAG;
+    }
+    // Without the store, only the stream shows how far the primary is.
+    long received = seen.fresh() ? 0 : seen.position().lsn();
+    return Math.max(0, Math.max(received, sites.primaryPosition(seen).lsn()) - replayed);
   }
 
   /**
@@ -274,6 +279,7 @@ public final class Agent {
       polls.noteEvent();
     }
     seen = seen.withCluster(reply.cluster());
+    freshness.storeAnswered(seen, exchanges.sentAt());
     exchanges.succeeded(seen, reply);
   }
 
@@ -308,6 +314,8 @@ public final class Agent {
     syncSetting.observe(seen);
     health.observe(seen, shutdown.isFencing());
     sites.observe(seen);
+    collations.observe(seen);
+    freshness.observe(seen);
     if (!seen.running() && !polls.isReportOutdated()) {
       shutdown.completed();
       lock.disarm();

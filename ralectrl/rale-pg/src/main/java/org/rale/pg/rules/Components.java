@@ -18,6 +18,7 @@ final class Components {
   final SyncSetting syncSetting;
   final StandbyRecovery recovery;
   final Eligibility eligibility;
+  final CollationBar collations;
   final LockContest contest;
   final Grant grant;
   final FastFailover failover;
@@ -51,8 +52,8 @@ final class Components {
     sites = new Sites(out, lock, health, mark);
     recovery = new StandbyRecovery(out, jobs, health, shutdown, syncSetting, grant, sites);
     eligibility = new Eligibility();
-    contest = new LockContest(out, lock, sites);
-
+    collations = new CollationBar(health);
+    contest = new LockContest(out, lock, sites, collations);
     failover = new FastFailover(out, lock, recovery, grant);
     repair = new Repair(out, jobs, health, shutdown, eligibility);
     poolers = new Poolers(out);

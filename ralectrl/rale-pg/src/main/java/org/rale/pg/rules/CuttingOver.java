@@ -162,7 +162,7 @@ final class CuttingOver implements Role {
             .anyMatch(
                 member ->
                     member.state() == Member.State.REPLICA
-                        && member.mayLead()
+                        && member.mayTakeOver()
                         && cluster.syncAllows(member.name())
                         && shutdown.hasReached(seen, member));
   }

@@ -243,9 +243,13 @@ final class FastFailover {
         && standby.hot()
         && donor.address() != null
         && fetchedFor != challenge.revision()
-        && seen.policy().mayLead()) {
+        && seen.policy().mayLead()
+        && !CollationBar.bars(seen)) {
       fetchedFor = challenge.revision();
-      out.info("fetching the last WAL from " + donor.name() + ", which lags in replay");
+      out.info(
+          "fetching the last WAL from "
+              + donor.name()
+              + (donor.barred() ? ", which sorts text differently" : ", which lags in replay"));
       phase.enter(new Fetching(challenge, donor.lsn(), seen.now()));
       recovery.follow(seen, donor.address());
     }
@@ -256,13 +260,12 @@ final class FastFailover {
     Member self = seen.cluster().member(seen.node());
     long own = seen.data().wal().endOn(seen.cluster().position().timeline());
     return self != null
-        && self.disk() != DiskState.OK
         && seen.since(challenge.dueAt()) < seen.policy().ttlMs()
         && seen.cluster().members().stream()
             .anyMatch(
                 other ->
-                    other.disk() == DiskState.OK
-                        && other.mayLead()
+                    Criterion.SOUND_DISK.prefers(other, self)
+                        && other.mayTakeOver()
                         && other.revoked() == challenge.revision()
                         && other.lsn() >= own);
   }
@@ -281,32 +284,34 @@ final class FastFailover {
                         && seen.cluster().quorum().contains(other.name())
                         && other.state() == Member.State.REPLICA
                         && other.disk() == DiskState.OK
-                        && other.mayLead()
+                        && other.mayTakeOver()
                         && (other.revoked() != challenge.revision() || other.lsn() >= own));
   }
 
   /**
-   * Damage counts before the priority, but never makes this standby wait for a report or for
-   * replay.
+   * Impairments count first. Damage counts before the priority, but never makes this standby wait
+   * for a report or for replay.
    */
   private static boolean outranks(Observation seen, Member other, Challenge challenge) {
     Member self = seen.cluster().member(seen.node());
-    boolean preferred = other.traits().priority() > seen.policy().traits().priority();
-    if (self == null
-        || self.isDamaged() == other.isDamaged()
-        || !LockContest.allWeighDamage(seen.cluster())) {
-      return preferred;
+    if (self == null) {
+      return false;
     }
     boolean ready =
-        other.revoked() == challenge.revision()
-            && !ReplayLag.isBehind(other.replayed(), self.replayed());
-    return self.isDamaged() && (preferred || ready);
+        other.revoked() == challenge.revision() && !Criterion.REPLAY.prefers(self, other);
+    boolean worthWaiting = ready || Criterion.PRIORITY.prefers(other, self);
+    Criterion damage = worthWaiting ? Criterion.UNDAMAGED : Criterion.NONE;
+    return impairments(seen).then(damage).then(Criterion.PRIORITY).prefers(other, self);
+  }
+
+  private static Criterion impairments(Observation seen) {
+    return Criterion.hasFormerRelease(seen.cluster()) ? Criterion.NONE : Criterion.UNIMPAIRED;
   }
 
   private static boolean yieldsToQuicker(
       Observation seen, Server.Standby standby, Detached detached) {
     return seen.since(detached.since()) < ReplayLag.YIELD_MS
-        && ReplayLag.hasQuickerRival(seen, standby);
+        && ReplayLag.hasQuickerRival(seen, standby, impairments(seen));
   }
 
   private boolean suspectsPrimary(Observation seen) {

@@ -168,6 +168,8 @@ final class Incidents {
       return "stopped streaming";
     } else if (member == null) {
       return "lost its agent";
+    } else if (member.barred()) {
+      return "sorted text differently";
     }
     return member.mayLead()
         ? "was streaming, but commits could not rely on it"

@@ -295,7 +295,7 @@ final class Leaving implements Role {
     }
     boolean rivals = false;
     for (Member member : seen.cluster().members()) {
-      if (!member.name().equals(seen.node()) && member.mayLead()) {
+      if (!member.name().equals(seen.node()) && member.mayTakeOver()) {
         if (shutdown.hasReached(seen, member)) {
           return false;
         }

@@ -2,11 +2,11 @@ package org.rale.pg.rules;
 
 import static org.rale.pg.rules.Observation.LONG_AGO;
 
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.DiskState;
+import java.util.Optional;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
 import org.rale.postgres.Position;
+import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Successors;
 
@@ -21,6 +21,7 @@ final class LockContest {
   private final Outbox out;
   private final PrimaryLock lock;
   private final Sites sites;
+  private final CollationBar collations;
 
   /** The revision of {@link Key#LAST} during this vacancy; -1 while the lock is held. */
   private long vacancy = -1;
@@ -29,8 +30,9 @@ final class LockContest {
   private long lastHolderAwayAt;
   private long releasedAt = LONG_AGO;
 
-  LockContest(Outbox out, PrimaryLock lock, Sites sites) {
+  LockContest(Outbox out, PrimaryLock lock, Sites sites, CollationBar collations) {
     this.sites = sites;
+    this.collations = collations;
     this.out = out;
     this.lock = lock;
   }
@@ -70,6 +72,7 @@ final class LockContest {
     for (Member member : seen.cluster().members()) {
       if (yields(seen)
           && isRival(seen, member)
+          && !member.barred()
           && member.state() == Member.State.REPLICA
           && Successors.canReplace(seen.cluster(), seen.node())) {
         out.report(
@@ -107,6 +110,18 @@ final class LockContest {
         }
         continue;
       }
+      if (member.barred()) {
+        if (hasCommitsBeyond(seen, member, own)) {
+          out.report(
+              ProblemCode.MISSING_WAL,
+              "this server may not be promoted: "
+                  + member.name()
+                  + " may have acknowledged WAL that it lacks",
+              "run rale-pg failover --to " + member.name() + ", and rebuild its indexes");
+          return false;
+        }
+        continue;
+      }
       int order = member.position().compareTo(own);
       if ((order > 0 || (order == 0 && winsTie(seen, member))) && waited < PRECEDENCE_MS) {
         out.report(
@@ -118,35 +133,18 @@ final class LockContest {
     return true;
   }
 
-  /** An agent before release 0.7 would not agree, and each might wait for the other. */
-  static boolean allWeighDamage(ClusterState cluster) {
-    return cluster.members().stream().allMatch(each -> each.agent().nearMisses() != null);
+  /**
+   * A barred standby won't take the lock, but its WAL counts while it is synchronous (P-22). Only
+   * replayed WAL is compared, because the rest may end in a record that was never completed.
+   */
+  private static boolean hasCommitsBeyond(Observation seen, Member barred, Position own) {
+    return seen.cluster().quorum().contains(barred.name())
+        && new Position(barred.timeline(), Math.min(barred.lsn(), barred.replayed())).isAfter(own);
   }
 
   private static boolean winsTie(Observation seen, Member rival) {
     Member self = seen.cluster().member(seen.node());
-    // Agents that report no disk go by the name alone.
-    if (self != null && rival.disk() != DiskState.UNKNOWN) {
-      if (self.isFit() != rival.isFit()) {
-        return rival.isFit();
-      }
-      if (self.impairments().isEmpty() != rival.impairments().isEmpty()) {
-        return rival.impairments().isEmpty();
-      }
-      // Release 0.4, which reports no tolerance, would not agree.
-      if (rival.traits().pauseToleranceMs() != 0
-          && (ReplayLag.isBehind(self.replayed(), rival.replayed())
-              || ReplayLag.isBehind(rival.replayed(), self.replayed()))) {
-        return rival.replayed() > self.replayed();
-      }
-      if (self.isDamaged() != rival.isDamaged() && allWeighDamage(seen.cluster())) {
-        return self.isDamaged();
-      }
-      if (self.traits().priority() != rival.traits().priority()) {
-        return rival.traits().priority() > self.traits().priority();
-      }
-    }
-    return rival.name().compareTo(seen.node()) < 0;
+    return self == null || Criterion.AMONG_EQUALS.prefers(rival, self);
   }
 
   void acquire(Observation seen) {
@@ -157,7 +155,12 @@ final class LockContest {
           "start another server, or turn may_lead on");
       return;
     }
-    if (sites.mayElect(seen)) {
+    Optional<Problem> bar = CollationBar.obstacle(seen);
+    if (bar.isPresent()) {
+      out.report(bar.get());
+    } else if (collations.awaitsExamination(seen)) {
+      out.pollSoon();
+    } else if (sites.mayElect(seen)) {
       out.info("requesting the lock");
       out.write(seen, LockUpdates.takeLock(seen, lock));
     }

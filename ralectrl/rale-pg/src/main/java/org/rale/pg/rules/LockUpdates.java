@@ -217,9 +217,7 @@ public final class LockUpdates {
             .put(Key.SYNC, Quorum.NONE.encode(seen.node(), 0))
             .put(Key.TIMELINE, timeline)
             .put(Key.POSITION, replayed.encode())
-            .put(
-                new KnownServer(
-                    seen.node(), seen.policy().address(), seen.policy().traits().zone(), replayed))
+            .put(seen.record(replayed))
             .put(Key.REASON, cause.encode(state.get(Key.LAST).revision()))
             .delete(Key.SUSPECT)
             .delete(Key.SWITCHOVER)
@@ -292,9 +290,7 @@ public final class LockUpdates {
         .ifUnchanged(state, Key.PRIMARY, Key.LAST)
         .put(Key.SYNC, Quorum.NONE.encode(seen.node(), 0))
         .put(Key.POSITION, end.encode())
-        .put(
-            new KnownServer(
-                seen.node(), seen.policy().address(), seen.policy().traits().zone(), end))
+        .put(seen.record(end))
         .put(Key.ABANDONED, end.timeline() - 1)
         .delete(Key.ARCHIVE_BACKLOG);
   }

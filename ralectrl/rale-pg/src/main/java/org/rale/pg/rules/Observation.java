@@ -3,6 +3,7 @@ package org.rale.pg.rules;
 import org.jspecify.annotations.Nullable;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
+import org.rale.postgres.KnownServer;
 import org.rale.postgres.Member;
 import org.rale.postgres.Position;
 import org.rale.postgres.Update;
@@ -41,6 +42,7 @@ record Observation(
             Sessions.UNTROUBLED,
             false,
             Consent.NONE,
+            false,
             false,
             "",
             Report.Notes.NONE);
@@ -134,6 +136,12 @@ record Observation(
     return member == null || member.instance().isEmpty() || identity.includes(member.instance())
         ? null
         : member;
+  }
+
+  /** Returns the record of the local server, with the WAL that it has acknowledged. */
+  KnownServer record(Position acknowledged) {
+    return new KnownServer(
+        node(), policy.address(), policy.traits().zone(), acknowledged, CollationBar.sorting(this));
   }
 
   /** Returns an update that applies only while the lock is as it was read. */

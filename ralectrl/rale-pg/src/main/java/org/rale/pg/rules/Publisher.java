@@ -94,7 +94,7 @@ final class Publisher {
     if (stored == null
         || lease != current
         || isDue(seen, member, stored)
-        || (reports && isPositionDue(seen))) {
+        || (reports ? isPositionDue(seen) : outdatedRecord(seen) != null)) {
       Update update = Update.NONE.ifUnchanged(cluster, path).put(member, current);
       if (reports) {
         update =
@@ -103,6 +103,8 @@ final class Publisher {
                 update.ifUnchanged(cluster, Key.PRIMARY, Key.SYNC),
                 AcknowledgedWal.end(seen));
         update = archived.addTo(update, cluster);
+      } else {
+        update = withRecord(seen, update);
       }
       publishedAt = seen.now();
       out.write(seen, update, later -> published(current));
@@ -165,6 +167,7 @@ final class Publisher {
   private boolean isDue(Observation seen, Member member, Member stored) {
     boolean urgent =
         member.state() != stored.state()
+            || member.barred() != stored.barred()
             || member.after() != stored.after()
             || member.revoked() != stored.revoked()
             || member.receiverPort() != stored.receiverPort()
@@ -182,7 +185,33 @@ final class Publisher {
   private boolean isPositionDue(Observation seen) {
     KnownServer reporter = seen.cluster().reporter();
     return seen.since(publishedAt) >= POSITIONS_MS
-        && (reporter == null || AcknowledgedWal.end(seen) > reporter.acknowledged().lsn());
+        && (reporter == null
+            || AcknowledgedWal.end(seen) > reporter.acknowledged().lsn()
+            || reporter.sorting() != CollationBar.sorting(seen));
+  }
+
+  /**
+   * Returns the local server's record, if it is to be corrected. That of the last primary proves
+   * its position by its revision, so it changes only with that position.
+   */
+  private static @Nullable KnownServer outdatedRecord(Observation seen) {
+    ClusterState cluster = seen.cluster();
+    KnownServer own = cluster.server(seen.node());
+    return own == null
+            || own.equals(seen.record(own.acknowledged()))
+            || own.equals(cluster.reporter())
+            || cluster.isRestored()
+        ? null
+        : own;
+  }
+
+  private static Update withRecord(Observation seen, Update update) {
+    KnownServer own = outdatedRecord(seen);
+    return own == null
+        ? update
+        : update
+            .ifUnchanged(seen.cluster(), ClusterState.SERVER + own.name())
+            .put(seen.record(own.acknowledged()));
   }
 
   /** Records the servers that are new, and timelines that were taken without a reservation. */
@@ -197,21 +226,6 @@ final class Publisher {
         out.write(seen, Update.NONE.ifUnchanged(cluster, path).put(server));
         return;
       }
-    }
-    KnownServer own = cluster.server(seen.node());
-    String zone = seen.policy().traits().zone();
-    // The record of the last primary proves its position by its revision, so it changes only with
-    // that.
-    if (own != null
-        && !(seen.policy().address().equals(own.address()) && zone.equals(own.zone()))
-        && !own.equals(cluster.reporter())
-        && !cluster.isRestored()) {
-      out.write(
-          seen,
-          Update.NONE
-              .ifUnchanged(cluster, ClusterState.SERVER + own.name())
-              .put(new KnownServer(own.name(), seen.policy().address(), zone, own.acknowledged())));
-      return;
     }
     long timeline = seen.position().timeline();
     if (cluster.has(Key.TIMELINE)
@@ -270,6 +284,7 @@ final class Publisher {
         seen.report().notes().pendingRestart(),
         lagSeconds(seen, standby),
         seen.policy().mayLead(),
+        CollationBar.bars(seen),
         contest.yields(seen),
         seen.policy().fast(),
         /* overwrites= */ true,

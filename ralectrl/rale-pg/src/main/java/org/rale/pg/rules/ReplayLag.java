@@ -23,15 +23,23 @@ final class ReplayLag {
     return otherReplayed - replayed >= SIGNIFICANT;
   }
 
-  /** Returns whether another standby of the quorum would accept writes sooner. */
-  static boolean hasQuickerRival(Observation seen, Server.Standby standby) {
+  /**
+   * Returns whether another standby of the quorum would accept writes sooner.
+   *
+   * @param first what counts before the replay
+   */
+  static boolean hasQuickerRival(Observation seen, Server.Standby standby, Criterion first) {
+    Member self = seen.cluster().member(seen.node());
     return rivals(seen)
-        .anyMatch(
-            other ->
-                other.mayLead() && other.isFit() && isBehind(standby.replayed(), other.replayed()));
+        .filter(other -> other.mayTakeOver() && other.isFit())
+        .filter(other -> self == null || !first.prefers(self, other))
+        .anyMatch(other -> isBehind(standby.replayed(), other.replayed()));
   }
 
-  /** Returns the detached standby with the most WAL, if it has more than this one but lags. */
+  /**
+   * Returns the detached standby with the most WAL, if it has more than this one, but lags or is
+   * barred.
+   */
   static Optional<Member> donor(Observation seen, Server.Standby standby, long challenge) {
     return rivals(seen)
         .filter(other -> other.revoked() == challenge && other.lsn() > seen.position().lsn())
@@ -39,7 +47,7 @@ final class ReplayLag {
         .filter(
             other ->
                 other.timeline() == seen.position().timeline()
-                    && isBehind(other.replayed(), standby.replayed()));
+                    && (other.barred() || isBehind(other.replayed(), standby.replayed())));
   }
 
   private static Stream<Member> rivals(Observation seen) {

@@ -19,6 +19,7 @@ import org.rale.postgres.Update;
  * @param data {@link Data#NONE} if there is no database
  * @param reinit whether {@code rale-pg reinit} has asked for a clone
  * @param scanningArchive whether a {@link Command.ScanArchive} is still under way
+ * @param examined whether the notes have what was found in every database since the server started
  * @param failure why a command of this poll failed, and what to do; empty if none did. The commands
  *     after it were skipped
  */
@@ -29,6 +30,7 @@ public record Report(
     boolean reinit,
     Consent consent,
     boolean scanningArchive,
+    boolean examined,
     String failure,
     Notes notes) {
 

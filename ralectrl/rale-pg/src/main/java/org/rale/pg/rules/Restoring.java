@@ -265,7 +265,7 @@ final class Restoring implements Role {
         continue;
       }
       needed = later(needed, replayed(member));
-      if (member.mayLead() && (best == null || precedes(seen, member, best))) {
+      if (member.mayTakeOver() && (best == null || precedes(seen, member, best))) {
         best = member;
       }
     }
@@ -281,6 +281,8 @@ final class Restoring implements Role {
               + "so any server may have the latest commits: waiting for "
               + String.join(", ", silent),
           "if their data is lost, run " + command);
+    } else if (CollationBar.bars(seen) && (best == null || needed.isAfter(replayed(best)))) {
+      CollationBar.obstacle(seen).ifPresent(out::report);
     } else if (best == null || needed.isAfter(replayed(best))) {
       out.report(
           ProblemCode.STORE_RESTORE_BLOCKED,
@@ -288,13 +290,11 @@ final class Restoring implements Role {
           "turn may_lead on for a server that has it, or accept the loss with " + command);
     } else if (best.name().equals(seen.node()) && !needed.isAfter(own)) {
       out.info("of all servers, this one has the most WAL: up to " + own);
-      KnownServer self =
-          new KnownServer(seen.node(), seen.policy().address(), seen.policy().traits().zone(), own);
       out.write(
           seen,
           replacement(seen, cluster.get(Key.TIMELINE).number())
               .put(Key.POSITION, own.encode())
-              .put(self));
+              .put(seen.record(own)));
     } else {
       out.report(
           ProblemCode.WAITING_FOR_OTHER_SERVER,

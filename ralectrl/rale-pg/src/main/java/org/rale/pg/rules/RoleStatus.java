@@ -12,50 +12,87 @@ import org.rale.postgres.Position;
  *
  * @param primary whether it accepts writes under the lock
  * @param standby whether it answers queries in recovery
- * @param synchronous whether {@link Key#SYNC} names it as a standby
- * @param quorum whether it is one of several synchronous standbys
+ * @param barred whether its queries could miss rows; see {@link Member#barred}
  * @param replayed the end of a standby's replayed WAL, in bytes
  * @param lagBytes how much of the WAL that the primary last reported a standby has not replayed;
- *     {@link Long#MAX_VALUE} at a following site that has not heard of a primary lately
+ *     {@link #UNKNOWN_LAG} if it has not heard of a primary lately
  * @param forks see {@link Wal}
  */
 public record RoleStatus(
     boolean primary,
     boolean standby,
     boolean streaming,
-    boolean synchronous,
-    boolean quorum,
+    boolean barred,
+    Sync sync,
     Position position,
     long replayed,
     long lagBytes,
     boolean pendingRestart,
     List<Position> forks) {
+  /** No limit admits it. */
+  public static final long UNKNOWN_LAG = Long.MAX_VALUE;
+
+  /** What {@link Key#SYNC} says of a standby. */
+  public enum Sync {
+    ASYNCHRONOUS,
+    /** It is the only synchronous standby. */
+    SYNCHRONOUS,
+    /** It is one of several. */
+    QUORUM,
+    /** The key named it, but the primary may have gone on without it since. */
+    UNKNOWN;
+
+    /**
+     * @param current whether the key can still be believed
+     */
+    static Sync of(ClusterState cluster, String node, boolean current) {
+      if (!cluster.quorum().contains(node)) {
+        return ASYNCHRONOUS;
+      } else if (!current) {
+        return UNKNOWN;
+      }
+      return cluster.quorum().standbys().size() > 1 ? QUORUM : SYNCHRONOUS;
+    }
+  }
 
   /**
    * Returns the role of an inherited server, for as long as no agent has looked at it.
    *
-   * @param cluster has the last report of the previous agent; null if the store does not answer
+   * @param cluster has the last report of the previous agent; null if the store has not answered
+   * @param ageMs how long ago the store gave that state
    */
   public static RoleStatus asReported(
-      @Nullable ClusterState cluster, String node, Agent.Inheritance inheritance) {
+      @Nullable ClusterState cluster, long ageMs, Policy policy, Agent.Inheritance inheritance) {
     boolean armed = inheritance.deadline() != Action.Deadline.NONE;
-    Member self = cluster == null ? null : cluster.member(node);
+    Member self = cluster == null ? null : cluster.member(policy.node());
     if (cluster == null || self == null) {
-      long unknownLag = armed ? 0 : Long.MAX_VALUE;
+      long unknownLag = armed ? 0 : UNKNOWN_LAG;
       return new RoleStatus(
-          armed, !armed, false, false, false, Position.ZERO, 0, unknownLag, false, List.of());
+          armed,
+          !armed,
+          false,
+          false,
+          Sync.ASYNCHRONOUS,
+          Position.ZERO,
+          0,
+          unknownLag,
+          false,
+          List.of());
     }
     boolean standby = !armed && self.isHotStandby();
-    boolean synchronous = cluster.quorum().contains(node);
+    long lag =
+        self.streaming() && ageMs < policy.ttlMs()
+            ? Math.max(0, cluster.position().lsn() - self.replayed())
+            : UNKNOWN_LAG;
     return new RoleStatus(
         armed && (self.acceptsWrites() || self.state() == Member.State.BUSY),
         standby,
         self.streaming(),
-        synchronous,
-        synchronous && cluster.quorum().standbys().size() > 1,
+        self.barred(),
+        Sync.of(cluster, policy.node(), self.streaming() && ageMs < Freshness.promiseMs(policy)),
         new Position(self.timeline(), self.lsn()),
         self.replayed(),
-        standby ? Math.max(0, cluster.position().lsn() - self.replayed()) : 0,
+        standby ? lag : 0,
         !self.pendingRestart().isEmpty(),
         List.of());
   }

@@ -38,12 +38,12 @@ final class SiteElection {
   private static final Comparator<Member> BY_WAL =
       Comparator.comparing(SiteElection::receivedBy).thenComparing(Member::position);
 
-  private static final Comparator<Member> BY_PRECEDENCE =
-      BY_WAL
-          .thenComparing(Member::isFit)
-          .thenComparingLong(Member::replayed)
-          .thenComparingLong(member -> member.traits().priority())
-          .thenComparing(Member::name, Comparator.reverseOrder());
+  /** See {@link Criterion#hasFormerRelease}. */
+  private static final Criterion FORMER_ORDER =
+      Criterion.FIT
+          .then(Criterion.highest(Comparator.comparingLong(Member::replayed)))
+          .then(Criterion.PRIORITY)
+          .then(Criterion.NAME);
 
   private final Outbox out;
   private final JobSlot jobs;
@@ -188,12 +188,9 @@ final class SiteElection {
   private void choose(Observation seen, Server.Standby standby) {
     ClusterState cluster = seen.cluster();
     List<Member> candidates = cluster.members().stream().filter(Member::mayLead).toList();
-    Member best =
-        candidates.stream()
-            .filter(member -> member.revoked() == revision)
-            .max(BY_PRECEDENCE)
-            .orElse(null);
-    if (best == null) {
+    List<Member> reported =
+        candidates.stream().filter(member -> member.revoked() == revision).toList();
+    if (reported.isEmpty()) {
       if (!seen.policy().mayLead()) {
         out.report(
             ProblemCode.MAY_LEAD_OFF,
@@ -202,6 +199,8 @@ final class SiteElection {
       }
       return;
     }
+    Criterion ties = Criterion.hasFormerRelease(cluster) ? FORMER_ORDER : Criterion.AMONG_EQUALS;
+    Member best = Criterion.highest(BY_WAL).then(ties).best(reported).get(0);
     Optional<Member> awaited =
         candidates.stream().filter(member -> isAwaited(seen, member, best)).findFirst();
     if (awaited.isPresent() && awaited.get().name().equals(seen.node())) {

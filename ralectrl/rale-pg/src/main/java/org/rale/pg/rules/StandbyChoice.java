@@ -5,7 +5,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Member;
 import org.rale.postgres.Quorum;
@@ -111,28 +111,31 @@ public final class StandbyChoice {
   private static Quorum best(
       Observation seen, Server.Primary primary, List<String> standbys, boolean fast) {
     String target = seen.cluster().switchoverTarget();
-    preferOtherZones(seen, standbys, target);
-    List<String> healthy = new ArrayList<>(standbys);
-    healthy.removeIf(
-        name -> !name.equals(target) && wouldDelayFailover(seen.cluster().member(name), fast));
-    if (!healthy.contains(target)) {
-      dropImpaired(seen.cluster(), healthy);
+    List<Member> apart =
+        Criterion.otherZone(seen.policy()).sparing(target).best(members(seen.cluster(), standbys));
+    List<Member> prompt =
+        apart.stream()
+            .filter(member -> member.name().equals(target) || !wouldDelayFailover(member, fast))
+            .toList();
+    // Bad pages don't count: the standby's WAL is as good a copy as any.
+    Criterion health =
+        standbys.contains(target) ? Criterion.NONE : Criterion.UNBARRED.then(Criterion.UNIMPAIRED);
+    if (fast && !prompt.isEmpty()) {
+      return Quorum.of(health.best(prompt).stream().map(Member::name).toList());
     }
-    if (fast && !healthy.isEmpty()) {
-      return Quorum.of(healthy);
-    }
-    return Quorum.of(
-        List.of(single(seen.cluster(), primary, healthy.isEmpty() ? standbys : healthy)));
+    Member single =
+        Criterion.named(List.of(target))
+            .then(prompt.isEmpty() ? Criterion.UNBARRED : health)
+            .then(Criterion.PRIORITY)
+            .then(Criterion.named(List.of(primary.syncNames())))
+            .best(prompt.isEmpty() ? apart : prompt)
+            .get(0);
+    return Quorum.of(List.of(single.name()));
   }
 
-  private static String single(
-      ClusterState cluster, Server.Primary primary, List<String> standbys) {
-    if (standbys.contains(cluster.switchoverTarget())) {
-      return cluster.switchoverTarget();
-    }
-    keepHighestPriority(cluster, standbys);
-    String present = primary.syncNames();
-    return standbys.contains(present) ? present : standbys.get(0);
+  /** Returns the reports of these servers, in the same order. */
+  static List<Member> members(ClusterState cluster, List<String> names) {
+    return names.stream().flatMap(name -> Stream.ofNullable(cluster.member(name))).toList();
   }
 
   /**
@@ -187,46 +190,9 @@ public final class StandbyChoice {
         && member.pause() != Member.Pause.SETTING;
   }
 
-  /**
-   * Keeps only the target and the standbys in other zones than the primary's, if there are such.
-   */
-  static void preferOtherZones(Observation seen, List<String> standbys, String target) {
-    if (standbys.stream().anyMatch(name -> isApart(seen, name))) {
-      standbys.removeIf(name -> !name.equals(target) && !isApart(seen, name));
-    }
-  }
-
-  private static boolean isApart(Observation seen, String standby) {
-    Member member = seen.cluster().member(standby);
-    return member != null && member.traits().isApartFrom(seen.policy().traits());
-  }
-
-  static void keepHighestPriority(ClusterState cluster, List<String> standbys) {
-    long highest = standbys.stream().mapToLong(name -> priority(cluster, name)).max().orElse(0);
-    standbys.removeIf(name -> priority(cluster, name) < highest);
-  }
-
-  private static long priority(ClusterState cluster, String name) {
-    Member member = cluster.member(name);
-    return member == null ? 0 : member.traits().priority();
-  }
-
-  /** Removes the standbys on which applications would fail, unless that would leave none. */
-  static void dropImpaired(ClusterState cluster, List<String> standbys) {
-    List<String> impaired =
-        cluster.members().stream()
-            .filter(member -> !member.impairments().isEmpty())
-            .map(Member::name)
-            .toList();
-    if (!impaired.containsAll(standbys)) {
-      standbys.removeAll(impaired);
-    }
-  }
-
   /** A fast failover needs the position of each standby, which is final only if replay goes on. */
-  private static boolean wouldDelayFailover(@Nullable Member member, boolean fast) {
-    return member == null
-        || !member.isFit()
+  private static boolean wouldDelayFailover(Member member, boolean fast) {
+    return !member.isFit()
         || (fast && (member.pause() != Member.Pause.NONE || !member.isHotStandby()));
   }
 }

@@ -58,6 +58,11 @@ final class StoreExchanges {
     return exchanging;
   }
 
+  /** Returns when the last exchange began. Its reply is no older than that. */
+  long sentAt() {
+    return sentAt;
+  }
+
   boolean isWriting() {
     return sent != null;
   }

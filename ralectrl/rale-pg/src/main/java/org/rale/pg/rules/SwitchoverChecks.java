@@ -60,43 +60,45 @@ final class SwitchoverChecks {
     return best(seen, primary, StandbyChoice.standbys(seen.cluster(), primary));
   }
 
-  /** Returns the one of these standbys that would make the best primary; empty if there is none. */
+  /**
+   * Returns the one of these standbys that would make the best primary; empty if there is none.
+   *
+   * @param candidates the most advanced first
+   */
   static String best(Observation seen, Server.Primary primary, List<String> candidates) {
-    List<String> standbys = new ArrayList<>(candidates);
+    List<Member> standbys =
+        StandbyChoice.members(seen.cluster(), candidates).stream()
+            .filter(Member::mayTakeOver)
+            .toList();
+    // As in the choice of the synchronous standby, the zone comes before the health.
+    return keepingSlots(seen)
+        .then(
+            seen.policy().mode() == Policy.Mode.OFF
+                ? Criterion.NONE
+                : Criterion.otherZone(seen.policy()))
+        .then(Criterion.preferring(member -> member.isFit() && member.isHotStandby()))
+        .then(Criterion.UNIMPAIRED)
+        .then(
+            Criterion.UNDAMAGED.onlyIfOneIs(
+                member -> !member.isDamaged() && isPrompt(seen, member)))
+        .then(Criterion.PRIORITY)
+        .then(Criterion.named(List.of(primary.syncNames())))
+        .best(standbys)
+        .stream()
+        .map(Member::name)
+        .findFirst()
+        .orElse("");
+  }
+
+  private static Criterion keepingSlots(Observation seen) {
     List<String> keepers = SlotRisks.keepers(seen.report().notes().inventory(), seen.cluster());
-    if (standbys.stream().anyMatch(keepers::contains)) {
-      standbys.removeIf(name -> lostSlot(seen, name).isPresent());
-    }
-    // As in the choice of the synchronous standby, the zone comes first.
-    if (seen.policy().mode() != Policy.Mode.OFF) {
-      StandbyChoice.preferOtherZones(seen, standbys, "");
-    }
-    List<String> fit =
-        seen.cluster().members().stream()
-            .filter(member -> member.isFit() && member.isHotStandby())
-            .map(Member::name)
-            .toList();
-    if (standbys.stream().anyMatch(fit::contains)) {
-      standbys.retainAll(fit);
-    }
-    StandbyChoice.dropImpaired(seen.cluster(), standbys);
-    // A sound standby that lags, or is not synchronous, could get the switchover refused.
-    List<String> sound =
-        seen.cluster().members().stream()
-            .filter(member -> !member.isDamaged() && member.lagSeconds() * 1000 < MAX_LAG_MS)
-            .map(Member::name)
-            .filter(seen.cluster()::syncAllows)
-            .toList();
-    if (standbys.stream().anyMatch(sound::contains)) {
-      seen.cluster().members().stream()
-          .filter(Member::isDamaged)
-          .forEach(member -> standbys.remove(member.name()));
-    }
-    StandbyChoice.keepHighestPriority(seen.cluster(), standbys);
-    if (standbys.contains(primary.syncNames())) {
-      return primary.syncNames();
-    }
-    return standbys.isEmpty() ? "" : standbys.get(0);
+    return Criterion.preferring(member -> lostSlot(seen, member.name()).isEmpty())
+        .onlyIfOneIs(member -> keepers.contains(member.name()));
+  }
+
+  /** A standby that lags, or is not synchronous, could get the switchover refused. */
+  private static boolean isPrompt(Observation seen, Member standby) {
+    return standby.lagSeconds() * 1000 < MAX_LAG_MS && seen.cluster().syncAllows(standby.name());
   }
 
   @Nullable Obstacle obstacle(Observation seen, Server.Primary primary, String target) {

@@ -32,7 +32,8 @@
  *       Follower}, {@code Leader}, {@code Restoring}, {@code CuttingOver}, {@code FollowingSite},
  *       {@code Leaving}
  *   <li><b>The lock, and who may take it:</b> {@code PrimaryLock}, {@code LockUpdates}, {@code
- *       LockContest}, {@code Eligibility}, {@code AcknowledgedWal}, {@code RosterKeeper}
+ *       LockContest}, {@code Eligibility}, {@code CollationBar}, {@code Criterion}, {@code
+ *       AcknowledgedWal}, {@code RosterKeeper}
  *   <li><b>Fast failover, on a standby:</b> {@code FastFailover}, {@code FailureDetector}, {@code
  *       Grant}, {@code ReplayLag}
  *   <li><b>Fast failover, on the primary:</b> {@code ShortLease}, {@code LeaseExtension}, {@code
@@ -52,8 +53,9 @@
  *       RemoteServers}, {@code SiteReport}, {@code SiteReply}, {@code SiteElection}, {@code
  *       SiteLag}
  *   <li><b>Two sites, in the commands:</b> {@code SiteSwitch}, {@code SitePairing}
- *   <li><b>Status and history:</b> {@code Publisher}, {@code RoleStatus}, {@code Workload}, {@code
- *       ReplayMeter}, {@code PromotionHistory}, {@code OutageWatch}, {@code Incidents}
+ *   <li><b>Status and history:</b> {@code Publisher}, {@code RoleStatus}, {@code Freshness}, {@code
+ *       Workload}, {@code ReplayMeter}, {@code PromotionHistory}, {@code OutageWatch}, {@code
+ *       Incidents}
  * </ul>
  *
  * <h2>Safety rules</h2>
@@ -82,6 +84,8 @@
  *   <li>P-19: {@code Pairing}, {@code FollowingSite}, {@code StandbyRecovery}
  *   <li>P-20: {@code Sites}, {@code LockContest}
  *   <li>P-21: {@code FollowingSite}, {@code LockUpdates}
+ *   <li>P-22: {@code CollationBar}, {@code LockContest}
+ *   <li>P-23: {@code Freshness}
  * </ul>
  */
 @NullMarked

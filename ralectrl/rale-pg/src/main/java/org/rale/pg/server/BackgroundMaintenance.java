@@ -44,6 +44,7 @@ import org.rale.settings.FileStamp;
 /** The routine work that may be slow, and so runs in the background. The poll thread starts it. */
 final class BackgroundMaintenance {
   private static final int MAX_KEPT_WARNINGS = 3;
+  private static final String REHEARSAL = "rehearse a failover";
 
   private final Host host;
   private final ServerLog log;
@@ -60,6 +61,11 @@ final class BackgroundMaintenance {
   private final Interval reviewInterval = new Interval(5000);
   private final Interval startFilesInterval = new Interval(10_000);
   private final Interval rehearsalInterval = new Interval(5000);
+  private final Interval examinationInterval = new Interval(3000);
+
+  /** The run of the server in which the databases were last examined ahead of a rehearsal. */
+  private @Nullable Postmaster examinedEarly;
+
   private final Interval poolersInterval = new Interval(15_000);
   private final Interval savedWalInterval = new Interval(10_000);
   private final Interval slotInterval = new Interval(3000);
@@ -203,10 +209,28 @@ final class BackgroundMaintenance {
         || cluster.has(Key.SWITCHOVER)) {
       rehearsalInterval.postpone();
     } else if (rehearsalInterval.due() || databasesChanged) {
-      start(
-          "rehearse a failover",
-          () -> rehearsal.runIfDue(cluster, databases, postmaster::lockedLogins));
+      start(REHEARSAL, () -> rehearsal.runIfDue(cluster, databases, postmaster));
     }
+    if (answers && server instanceof Server.Standby) {
+      examineEarly(postmaster, cluster);
+    }
+  }
+
+  /** A standby's promotion depends on its collations, so these can't wait for a rehearsal. */
+  private void examineEarly(Postmaster postmaster, ClusterState cluster) {
+    // A finding may be out of date: the last primary may just have rebuilt the indexes.
+    boolean inDoubt = !rehearsal.hasExamined(postmaster) || rehearsal.hasChangedCollation();
+    if (!running.contains(REHEARSAL)
+        && (!postmaster.equals(examinedEarly)
+            || (inDoubt && !cluster.has(Key.PRIMARY) && examinationInterval.due()))) {
+      examinedEarly = postmaster;
+      start(REHEARSAL, () -> rehearsal.examine(postmaster));
+    }
+  }
+
+  /** See {@link org.rale.pg.rules.Report#examined}. */
+  boolean hasExamined(Postmaster postmaster) {
+    return rehearsal.hasExamined(postmaster);
   }
 
   private void keepSiteRule() {

@@ -98,6 +98,18 @@ final class DatabaseCheck {
     repeat = true;
   }
 
+  /** Makes all databases due at once, because the server has started and may have new libraries. */
+  void forgetExamined() {
+    examined.clear();
+    unfinished = true;
+    repeat = false;
+  }
+
+  /** Returns whether the last round has reached every database. */
+  boolean isComplete() {
+    return !unfinished && !hasSkipped() && loginFailure == null;
+  }
+
   boolean isUnfinished() {
     return unfinished || repeat;
   }
@@ -120,7 +132,7 @@ final class DatabaseCheck {
    * Examines the next databases, and those with a finding. Returns false if a passing condition,
    * such as a lock, has prevented that.
    *
-   * @param lockedLogins see {@link ReadinessCheck#runIfDue}
+   * @param lockedLogins looks whether a login to a database waits for a lock
    */
   boolean run(Supplier<Predicate<String>> lockedLogins) {
     List<String> databases;

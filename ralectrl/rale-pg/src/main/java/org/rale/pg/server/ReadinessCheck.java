@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Predicate;
-import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.Interval;
@@ -20,6 +20,7 @@ import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Runner;
 import org.rale.pg.host.Uptime;
 import org.rale.pg.server.backup.ArchiveCheck;
+import org.rale.pg.server.fencing.Postmaster;
 import org.rale.pg.server.rejoin.RewindObstacles;
 import org.rale.pg.server.session.DiscardingReceiver;
 import org.rale.pg.server.session.LocalLogin;
@@ -49,7 +50,13 @@ final class ReadinessCheck {
 
   private final Host host;
   private final DatabaseCheck databases;
-  private volatile List<Problem> findings = List.of();
+  private volatile List<Problem> databaseFindings = List.of();
+  private volatile List<Problem> otherFindings = List.of();
+
+  /** The run of the server in which the databases are being examined, and in which all were. */
+  private @Nullable Postmaster examining;
+
+  private volatile @Nullable Postmaster examined;
   private volatile long dueAt;
   private List<Object> circumstances = List.of();
   private final Interval allDatabases = new Interval(INTERVAL_MS);
@@ -62,7 +69,39 @@ final class ReadinessCheck {
 
   /** Returns the result of the last round. Any thread may call it. */
   List<Problem> findings() {
-    return findings;
+    return Stream.concat(databaseFindings.stream(), otherFindings.stream()).toList();
+  }
+
+  /** Returns whether the findings cover every database of this run. Any thread may call it. */
+  boolean hasExamined(Postmaster server) {
+    return server.equals(examined);
+  }
+
+  /** Any thread may call it. */
+  boolean hasChangedCollation() {
+    return databaseFindings.stream().anyMatch(each -> each.code() == ProblemCode.COLLATION_CHANGED);
+  }
+
+  /** Examines only the databases that are due. Returns false if a passing condition prevents it. */
+  boolean examine(Postmaster server) {
+    if (!server.equals(examining)) {
+      examining = server;
+      databases.forgetExamined();
+    }
+    boolean ran =
+        !server.lockedLogins().test(SqlSession.DATABASE) && databases.run(server::lockedLogins);
+    databaseFindings = logNew(databaseFindings, databases.findings());
+    if (ran && databases.isComplete()) {
+      examined = server;
+    }
+    return ran;
+  }
+
+  private List<Problem> logNew(List<Problem> before, List<Problem> found) {
+    found.stream()
+        .filter(each -> !before.contains(each))
+        .forEach(each -> host.log().warn(each.text()));
+    return List.copyOf(found);
   }
 
   /** Makes the next call of {@link #runIfDue} run a round. Any thread may call it. */
@@ -75,17 +114,16 @@ final class ReadinessCheck {
    *
    * @param catalog see {@link SharedCatalogs#databases}. A database's directory would not do,
    *     because it appears long before the database does
-   * @param lockedLogins looks whether a login to a database waits for a lock. Another would take up
-   *     a slot too
    */
-  void runIfDue(ClusterState cluster, String catalog, Supplier<Predicate<String>> lockedLogins)
-      throws IOException {
+  void runIfDue(ClusterState cluster, String catalog, Postmaster server) throws IOException {
     Map<String, Address> peers = Logins.peers(host, cluster);
     long postmaster = Disk.readNumber(host.state("postmaster"));
     List<Object> now =
         List.of(
             peers,
             cluster.members().stream().map(Member::accessRules).toList(),
+            // A finding that the primary shares must not bar a standby for minutes.
+            cluster.members().stream().filter(Member::barred).map(Member::name).toList(),
             postmaster,
             areProgramsReplaced(postmaster),
             catalog,
@@ -94,17 +132,18 @@ final class ReadinessCheck {
             Disk.list(host.data().file("pg_tblspc")),
             RewindObstacles.unreadable(host.data().path(), 1));
     boolean changed = !now.equals(circumstances) || dueAt == 0;
+    // A login that waits for a lock would take up a connection.
     if (!(changed || Uptime.now() >= dueAt || databases.isUnfinished())
-        || lockedLogins.get().test(SqlSession.DATABASE)) {
+        || server.lockedLogins().test(SqlSession.DATABASE)) {
       return;
     }
     circumstances = now;
     if (allDatabases.due() || changed) {
       databases.startOver();
     }
-    boolean examined = databases.run(lockedLogins);
-    List<Problem> found = new ArrayList<>(databases.findings());
-    boolean complete = tryPeers(peers, found) && examined;
+    boolean ran = examine(server);
+    List<Problem> found = new ArrayList<>();
+    boolean complete = tryPeers(peers, found) && ran;
     found.addAll(Logins.risks(host, cluster));
     checkFiles(postmaster, cluster.servers().size() > 1 || cluster.site().isPaired(), found);
     if (cluster.site().state().follows()) {
@@ -115,13 +154,12 @@ final class ReadinessCheck {
     if (complete && !peers.isEmpty() && host.settings().policy().usesStandIn()) {
       tryStandIn(found);
     }
-    found.stream()
-        .filter(each -> !findings.contains(each))
-        .forEach(each -> host.log().warn(each.text()));
-    findings = List.copyOf(found);
+    otherFindings = logNew(otherFindings, found);
     dueAt =
         Uptime.now()
-            + (complete && found.isEmpty() && !databases.hasSkipped() ? INTERVAL_MS : REPEAT_MS);
+            + (complete && findings().isEmpty() && !databases.hasSkipped()
+                ? INTERVAL_MS
+                : REPEAT_MS);
   }
 
   /** The sites share no configuration, but replay has left the primary's limits in pg_control. */

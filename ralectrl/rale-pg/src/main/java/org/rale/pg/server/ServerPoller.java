@@ -133,6 +133,8 @@ final class ServerPoller {
           new SqlMaintenance(host, monitor, wal, slots, archive, sites.newRole(), background);
       sessionProbe = new SessionProbe(host, monitor, background);
     }
+    // Read first, so that the warnings include all that the examination has found.
+    boolean examined = monitor != null && backgroundMaintenance.hasExamined(monitor.postmaster());
     List<Problem> warnings = new ArrayList<>(backgroundMaintenance.warnings());
     warnings.addAll(guard.warnings());
     // A clone may be completing the request at this moment.
@@ -188,6 +190,7 @@ final class ServerPoller {
             reinit || superseding != null || consent instanceof Consent.Used,
             consent,
             scanning,
+            examined,
             failure,
             notes);
     inputs.accept(new Input.Polled(report));

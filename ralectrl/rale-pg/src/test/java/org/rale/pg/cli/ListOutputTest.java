@@ -184,6 +184,17 @@ class ListOutputTest {
   }
 
   @Test
+  void standbyInModeOffEndsThePromiseEvenIfTheDifferenceIsAccepted() throws IOException {
+    String store =
+        recorded("healthy")
+            .replaceAll("(detail/node/pg2 .*\"synchronous_mode\":)\"on\"", "$1\"off\"")
+            .replace(
+                "\"accepted_warnings\":\"\"", "\"accepted_warnings\":\"agent_setting_differs\"");
+
+    assertThat(list(store).replace('\n', ' ')).contains("could lose the latest commits");
+  }
+
+  @Test
   void offlineWitnessIsAWarningBeforeAnyAgentReportsIt() throws IOException {
     assertThat(list(recorded("healthy").replace("3:7401 online", "3:7401 offline")))
         .contains("needs attention", "WARNING   raled on witness", "systemctl start raled");

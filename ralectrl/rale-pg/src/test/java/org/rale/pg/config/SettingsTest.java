@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.rale.Build;
 import org.rale.pg.rules.Policy;
 import org.rale.postgres.Address;
 import org.rale.postgres.ProblemCode;
@@ -59,7 +60,7 @@ class SettingsTest {
                 true,
                 false,
                 true,
-                new Traits("", 1, 0, 300),
+                new Traits("", 1, 0, 300, Build.CURRENT.version()),
                 ""));
     assertThat(settings.fixed())
         .isEqualTo(

@@ -9,21 +9,29 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.rale.pg.rules.RoleStatus;
+import org.rale.pg.rules.RoleStatus.Sync;
 import org.rale.postgres.Position;
 
 class ChecksTest {
   private static final Position AT = new Position(2, 9000);
   static final RoleStatus PRIMARY =
-      new RoleStatus(true, false, false, false, false, AT, 0, 0, false, List.of());
+      new RoleStatus(true, false, false, false, Sync.ASYNCHRONOUS, AT, 0, 0, false, List.of());
   private static final Map<String, RoleStatus> SERVERS =
       Map.of(
           "primary", PRIMARY,
-          "sync", new RoleStatus(false, true, true, true, false, AT, 9000, 0, false, List.of()),
-          "quorum", new RoleStatus(false, true, true, true, true, AT, 9000, 0, false, List.of()),
-          "async", new RoleStatus(false, true, true, false, false, AT, 6952, 2048, true, List.of()),
-          "detached",
-              new RoleStatus(false, true, false, false, false, AT, 9000, 0, false, List.of()),
+          "sync", standby(true, false, Sync.SYNCHRONOUS, 0),
+          "quorum", standby(true, false, Sync.QUORUM, 0),
+          "async",
+              new RoleStatus(
+                  false, true, true, false, Sync.ASYNCHRONOUS, AT, 6952, 2048, true, List.of()),
+          "detached", standby(false, false, Sync.ASYNCHRONOUS, 0),
+          "cut", standby(false, false, Sync.UNKNOWN, RoleStatus.UNKNOWN_LAG),
+          "barred", standby(true, true, Sync.SYNCHRONOUS, 0),
           "down", Checks.DOWN);
+
+  private static RoleStatus standby(boolean streaming, boolean barred, Sync sync, long lag) {
+    return new RoleStatus(false, true, streaming, barred, sync, AT, 9000, lag, false, List.of());
+  }
 
   private static String ask(String server, String line) {
     Reply reply =
@@ -37,7 +45,8 @@ class ChecksTest {
       textBlock =
           """
           / /primary /primary/ /master /leader /read-write /primary?tag_a=b | primary
-          /replica /replica?lag=2048 /replica?lag=2kB /replica?lag=0.5MB | sync quorum async detached
+          /replica | sync quorum async detached cut
+          /replica?lag=2048 /replica?lag=2kB /replica?lag=0.5MB | sync quorum async detached
           /replica?lag= /replica?lag=soon /replica?lag=999999999999999999TB | sync quorum async detached
           /replica?lag=2047 /replica?a&lag=1kB /replica?lag=1%20kB | sync quorum detached
           /replica?replication_state=streaming | sync quorum async
@@ -45,11 +54,12 @@ class ChecksTest {
           /sync /synchronous | sync
           /quorum | quorum
           /async /asynchronous | async detached
-          /read-only /health | primary sync quorum async detached
+          /read-only | primary sync quorum async detached cut
+          /health | primary sync quorum async detached cut barred
           /read-only-sync | primary sync
           /read-only-quorum | primary quorum
           /readiness | primary sync quorum async
-          /liveness /patroni | primary sync quorum async detached down
+          /liveness /patroni | primary sync quorum async detached cut barred down
           /standby-leader /replica?tag_a=b /switchover | ''
           """)
   void eachPathReturns200OnlyForMatchingServers(String paths, String passing) {

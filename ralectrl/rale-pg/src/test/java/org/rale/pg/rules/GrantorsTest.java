@@ -145,6 +145,7 @@ final class GrantorsTest {
                     false,
                     Consent.NONE,
                     false,
+                    false,
                     "",
                     Report.Notes.NONE),
                 0);

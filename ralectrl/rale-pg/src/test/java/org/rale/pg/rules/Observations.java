@@ -13,7 +13,15 @@ final class Observations {
   static Observation of(Server server, Data data, ClusterState cluster) {
     Report report =
         new Report(
-            server, data, Sessions.UNTROUBLED, false, Consent.NONE, false, "", Report.Notes.NONE);
+            server,
+            data,
+            Sessions.UNTROUBLED,
+            false,
+            Consent.NONE,
+            false,
+            false,
+            "",
+            Report.Notes.NONE);
     return Observation.initial(policy(Policy.Mode.ON), new Observation.Identity("i", ""))
         .withCluster(cluster)
         .withReport(report, 0);

@@ -3,6 +3,8 @@ package org.rale.pg.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
+import org.rale.pg.rules.Command;
+import org.rale.pg.server.fencing.Postmaster;
 import org.rale.pg.server.session.SqlSession;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
@@ -19,13 +21,15 @@ final class ReadinessJobIT {
     TestServer server = cluster.primary(Layout.PLAIN);
     server.sql("create database shop allow_connections false");
     ReadinessCheck check = new ReadinessCheck(server.host());
+    Postmaster postmaster = new Postmaster(server.host(), 0);
+    postmaster.refresh();
     try (SqlSession agent = server.session();
         SqlSession creator = server.session()) {
       String before = SharedCatalogs.read(agent).databases();
       creator.query("vacuum freeze pg_database");
       creator.query("begin; " + BREAK);
       assertThat(SharedCatalogs.read(agent).databases()).isEqualTo(before);
-      check.runIfDue(cluster.state(), before, () -> database -> false);
+      check.runIfDue(cluster.state(), before, postmaster);
       assertThat(check.findings()).isEmpty();
 
       creator.query("commit");
@@ -33,10 +37,30 @@ final class ReadinessJobIT {
       server.await(
           "it names the database",
           () -> {
-            check.runIfDue(cluster.state(), after, () -> database -> false);
+            check.runIfDue(cluster.state(), after, postmaster);
             return check.findings().toString().contains("shop cannot be opened");
           });
     }
+  }
+
+  @Test
+  void standbyIsExaminedAfterEachStartEvenWithoutAPrimary(TestCluster cluster) throws Exception {
+    TestServer primary = cluster.primary(Layout.PLAIN);
+    TestServer standby = cluster.standbyOf(primary);
+    standby.await("it is examined", () -> standby.poll().examined());
+    assertThat(standby.warnings()).doesNotContain(ProblemCode.COLLATION_CHANGED);
+    primary.sql("create collation english from \"C\"");
+    primary.sql("create table words (word text collate english primary key)");
+    primary.sql(
+        "update pg_collation set collcollate = 'C.UTF-8', collversion = '1' where collname ="
+            + " 'english'");
+    standby.catchUp(primary);
+    standby.stop();
+    primary.stop();
+
+    assertThat(standby.poll(new Command.Start(null, "", false)).examined()).isFalse();
+    standby.await("it is examined again", () -> standby.poll().examined());
+    assertThat(standby.warnings()).contains(ProblemCode.COLLATION_CHANGED);
   }
 
   @Test

@@ -2,12 +2,14 @@ package org.rale.pg.sim;
 
 import java.util.List;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import org.rale.dstore.Origin;
 import org.rale.dstore.StoreCommand;
 import org.rale.pg.rules.Action;
 import org.rale.pg.rules.Agent;
 import org.rale.pg.rules.Caretaker;
 import org.rale.pg.rules.Input;
+import org.rale.pg.rules.RoleStatus;
 
 /** One life of an agent or its caretaker: gives it its inputs, and carries out its actions. */
 final class AgentProcess {
@@ -28,6 +30,7 @@ final class AgentProcess {
   private final LongSupplier wakeAt;
   private final Polls polls;
   private final Jobs jobs;
+  private @Nullable Agent agent;
   private boolean ended;
   private boolean announcing;
 
@@ -40,6 +43,7 @@ final class AgentProcess {
 
   AgentProcess(Machine machine, Agent agent) {
     this(machine, agent::step, agent::wakeAt);
+    this.agent = agent;
   }
 
   AgentProcess(Machine machine, Caretaker caretaker) {
@@ -55,6 +59,10 @@ final class AgentProcess {
     polls = new Polls(this);
     jobs = new Jobs(this);
     site = new SiteChannel(this);
+  }
+
+  RoleStatus roleStatus() {
+    return agent.roleStatus();
   }
 
   boolean isStopped() {
@@ -106,6 +114,9 @@ final class AgentProcess {
     for (Action action : rules.step(input, machine.clock(), 1_700_000_000_000L + world.now())) {
       contracts.began(action);
       perform(action);
+    }
+    if (agent != null && machine.lastContactAt < world.now() - World.TICK_MS) {
+      Answers.published(machine, roleStatus());
     }
     setAlarm();
   }

@@ -102,6 +102,8 @@ enum Fault {
   REPLY_MISSED(Trouble.REPLY_MISSED),
   REMOTE_APPLY(Trouble.REMOTE_APPLY),
   CALLS_REFUSED(Trouble.CALLS_REFUSED),
+  /** The machine reboots with a C library that sorts differently. */
+  LIBRARIES_UPGRADED,
 
   /**
    * A transaction on the primary has more than 64 subtransactions, until it or the primary ends.

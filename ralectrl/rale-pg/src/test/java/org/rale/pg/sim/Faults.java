@@ -223,6 +223,10 @@ final class Faults {
       case SYNC_WRITE_HELD -> holdsSyncWrite = true;
       case RESTORE_HANGS -> world.timelines.excuseForeign();
       case POWER_LOST -> machine.losePower(forMs);
+      case LIBRARIES_UPGRADED -> {
+        machine.suffer(Trouble.NEW_LIBRARIES, forMs + 2 * world.plan.ttlMs());
+        machine.losePower(500);
+      }
       case SNAPSHOT_RESTORED -> restoreSnapshot(machine, forMs);
       case DISK_WIPED, DATA_DAMAGED -> destroyData(machine, fault == Fault.DISK_WIPED, forMs);
       case IMPOSTOR -> addImpostor(machine.name, until);

@@ -118,6 +118,9 @@ final class Machine {
   /** When a guard first met the present {@link Trouble#CALLS_REFUSED}. */
   long callsRefusedSince = Long.MAX_VALUE;
 
+  /** When it was last connected to the store or to other servers. */
+  long lastContactAt;
+
   private final long[] troubledUntil = new long[Trouble.COUNT];
   private final long[] dropsUntil;
   private final double usualClockRate;
@@ -270,6 +273,9 @@ final class Machine {
   }
 
   void tick() {
+    if (!has(Trouble.NETWORK_CUT) || !has(Trouble.STORE_CUT)) {
+      lastContactAt = world.now();
+    }
     if (guard != null) {
       guard.tick();
     } else {

@@ -110,6 +110,7 @@ final class Operator {
     for (Machine machine : world.machines) {
       if (machine.up
           && machine.hasUsableData()
+          && (state.member(machine.name) == null || !state.member(machine.name).barred())
           && state.syncAllows(machine.name)
           && (!state.quorum().contains(machine.name) || hasQuorum(state))) {
         Log own = machine.disk.log.complete();

@@ -3,6 +3,7 @@ package org.rale.pg.sim;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import org.rale.Build;
 import org.rale.pg.rules.Policy;
 import org.rale.postgres.Address;
 import org.rale.postgres.Traits;
@@ -93,6 +94,10 @@ record Plan(
     }
     if (fast && seed % 20 == 13) {
       faults.addAll(Collections.nCopies(1 + faults.size() / 3, Fault.CALLS_REFUSED));
+    }
+    if (seed % 19 < 3) {
+      faults.addAll(Collections.nCopies(1 + faults.size() / 4, Fault.LIBRARIES_UPGRADED));
+      faults.addAll(List.of(Fault.POWER_LOST, Fault.AGENT_RESTARTED, Fault.ISOLATION));
     }
     if (seed % 5 == 1) {
       faults.addAll(
@@ -231,7 +236,8 @@ record Plan(
         zones.isEmpty() ? "" : zones.substring(index, index + 1),
         priorities.isEmpty() ? 1 : priorities.charAt(index) - '0',
         0,
-        toleranceMs);
+        toleranceMs,
+        toleranceMs == 0 ? "" : Build.CURRENT.version());
   }
 
   Policy policy(String node, Policy.Mode ownMode, boolean mayLead, boolean ownFast) {

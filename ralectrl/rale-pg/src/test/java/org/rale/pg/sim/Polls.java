@@ -17,6 +17,8 @@ import org.rale.postgres.KeptSlots;
 import org.rale.postgres.LsnRanges;
 import org.rale.postgres.NearMisses;
 import org.rale.postgres.Position;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
 
 /** Carries out the commands of an agent, and reports on its server. */
 final class Polls {
@@ -32,6 +34,11 @@ final class Polls {
   private long scanFrom;
   private long scanEndsAt;
   private String lastTraced = "";
+
+  /** The run of PostgreSQL whose databases the agent examines, and when that ends. */
+  private @Nullable Postgres examining;
+
+  private long examinationEndsAt;
 
   Polls(AgentProcess agent) {
     this.agent = agent;
@@ -279,12 +286,17 @@ final class Polls {
       }
       lastTraced = summary;
     }
+    boolean examined = examine(server);
+    List<Problem> warnings = world.overwrites.warnings(machine);
+    if (examined && postgres.sortsDifferently()) {
+      warnings.add(Problem.of(ProblemCode.COLLATION_CHANGED, "a collation has another version"));
+    }
     Report.Notes notes =
         new Report.Notes(
             List.of(),
             "",
             archived(server),
-            world.overwrites.warnings(machine),
+            warnings,
             "",
             machine.has(Trouble.REMOTE_APPLY),
             new KeptSlots(List.of(), false, true, machine.retention),
@@ -298,8 +310,19 @@ final class Polls {
         machine.reinit || (machine.disk != null && machine.disk.overwritten),
         machine.world.overwrites.consent(machine),
         scanning,
+        examined,
         failure,
         notes);
+  }
+
+  /** Returns whether all databases have been examined. */
+  private boolean examine(Server server) {
+    if (server.answers() && examining != machine.postgres) {
+      examining = machine.postgres;
+      examinationEndsAt = world.now() + 50 + world.now() % 300;
+      examining.hasBeenExaminable = true;
+    }
+    return examining != null && examining == machine.postgres && world.now() >= examinationEndsAt;
   }
 
   /** The rules ask only whether a backlog is on record, so it always lacks the same WAL. */

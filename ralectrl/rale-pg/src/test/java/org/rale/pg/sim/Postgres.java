@@ -67,6 +67,11 @@ final class Postgres {
   private int crashes;
   private Runnable drain = () -> {};
 
+  private final boolean hasNewLibraries;
+
+  /** Whether an agent has had a session in it. */
+  boolean hasBeenExaminable;
+
   Postgres(Machine machine, @Nullable Address source, String syncNames) {
     this.machine = machine;
     world = machine.world;
@@ -74,9 +79,14 @@ final class Postgres {
     recovery = new Startup(this, source);
     syncCommit = new SyncCommit(this, syncNames);
     grantor = new Grantor(machine);
+    hasNewLibraries = machine.has(Trouble.NEW_LIBRARIES);
     autoConf = new AutoConf(this, source, syncNames);
     readyAt = world.in(50, 400);
     disk.log = disk.log.complete();
+  }
+
+  boolean sortsDifferently() {
+    return hasNewLibraries && machine.has(Trouble.NEW_LIBRARIES);
   }
 
   /** Returns whether a client could write now, or as soon as a hang or a crash recovery ends. */

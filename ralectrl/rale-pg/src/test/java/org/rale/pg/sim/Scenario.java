@@ -221,6 +221,11 @@ final class Scenario {
       case "finding" ->
           machine.findings =
               List.of(Problem.of(constant(ProblemCode.class, words.get(0)), "a finding"));
+      case "accept" ->
+          machine.inventory =
+              machine.inventory.withSettings(Map.of(Inventory.ACCEPTED_WARNINGS, words.get(0)));
+      case "mode" ->
+          world.operator.configure(machine, constant(Policy.Mode.class, words.get(0)), true);
       case "snapshot" -> world.faults.takeSnapshot(machine);
       case "steal-name" ->
           world.store.write(

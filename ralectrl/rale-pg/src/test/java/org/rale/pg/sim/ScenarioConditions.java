@@ -8,6 +8,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.rules.Action;
+import org.rale.pg.rules.RoleStatus;
 import org.rale.pg.rules.Server;
 import org.rale.postgres.Answer;
 import org.rale.postgres.ClusterState;
@@ -95,6 +96,10 @@ final class ScenarioConditions {
                 && primary != null
                 && machine.postgres.recovery.streamsFrom(primary);
           };
+      case "barred" ->
+          () -> state().member(machine.name) != null && state().member(machine.name).barred();
+      case "passes" ->
+          () -> machine.agent != null && passes(machine.agent.roleStatus(), words.get(0));
       case "knows-lag" -> () -> state().member(machine.name).lagSeconds() >= 0;
       case "has-archived" -> () -> machine.disk.unarchived() == 0;
       case "has-stand-in" -> () -> machine.postgres.syncCommit.standInRow().isPresent();
@@ -134,6 +139,18 @@ final class ScenarioConditions {
       }
       default -> throw new IllegalArgumentException("unknown condition " + verb);
     };
+  }
+
+  private static boolean passes(RoleStatus status, String check) {
+    return status.standby()
+        && !status.barred()
+        && switch (check) {
+          case "replica" -> true;
+          case "lag" -> status.lagBytes() != RoleStatus.UNKNOWN_LAG;
+          case "sync" -> status.sync() == RoleStatus.Sync.SYNCHRONOUS;
+          case "quorum" -> status.sync() == RoleStatus.Sync.QUORUM;
+          default -> throw new IllegalArgumentException("unknown check " + check);
+        };
   }
 
   private static boolean reports(@Nullable Member member, ProblemCode code) {

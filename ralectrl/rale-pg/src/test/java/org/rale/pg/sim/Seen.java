@@ -65,6 +65,8 @@ enum Seen implements Coverage.Situation {
   KILLED_FROZEN("primaries killed after a freeze of ttl"),
   RESIGNED("primaries that challenged themselves"),
   UNKILLABLE("ticks in which a hung disk kept killed processes from ending"),
+  CUT_OFF_STANDBY("health checks of a standby that had long been cut off"),
+  BARRED("changes of the store while a standby was barred for its collations"),
   CLOCK_WRONG("clocks that were wildly wrong"),
   STORE_RESTORED("stores restored from a backup"),
   STORE_EMPTIED("stores emptied"),

@@ -227,6 +227,7 @@ final class Store implements ClusterStore.Channel {
     world.cutovers.storeChanged(before, state);
     if (!world.restores.isPending()) {
       world.commits.storeChanged(before, state);
+      Answers.storeChanged(world, before, state);
     }
     world.faults.storeChanged(before, state);
     if (world.sites != null) {

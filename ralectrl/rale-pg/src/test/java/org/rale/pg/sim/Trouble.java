@@ -73,6 +73,8 @@ enum Trouble {
   REMOTE_APPLY,
   /** It streams, but no guard reaches it, as at an address that the cluster does not know. */
   CALLS_REFUSED,
+  /** The next start of PostgreSQL sorts text differently. */
+  NEW_LIBRARIES,
   POOLER_BUSY,
   POOLER_CUT,
   /** No process runs, but the clock does. */

@@ -50,6 +50,9 @@
  *       failed and the primary refuses, ends or delays its agent's sessions.
  *   <li>{@code KeptData}: a rewind or clone keeps acknowledged commits that the primary lacks. A
  *       server that can stream is not cloned.
+ *   <li>{@code Answers}: no agent takes the lock unasked for a standby that sorts differently from
+ *       the last primary. A standby that is cut off for longer than {@code ttl} claims neither to
+ *       be synchronous nor to know its lag.
  *   <li>{@code Timelines}: agents never give one number to two histories.
  *   <li>{@code Contracts}: an agent has one exchange, poll and job at a time, does not spin, and
  *       aborts no promotion that is making progress.

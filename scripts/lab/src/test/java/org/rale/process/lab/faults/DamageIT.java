@@ -80,6 +80,11 @@ class DamageIT {
     upgradeSystem(cluster, upgraded);
     assertThat(upgraded.awaitProblem(ProblemCode.COLLATION_CHANGED).message())
         .endsWith("the collation public.english");
+    cluster.store().awaitProblem(ProblemCode.NO_FAILOVER_CANDIDATE);
+    assertThat(former.ralePg("check").requireExit(1).replaceAll("\\s+", " "))
+        .contains(upgraded.name() + " sorts text differently from the primary");
+    assertThat(former.ralePg("switchover").succeeded()).isFalse();
+    assertThat(cluster.primary()).isSameAs(former);
 
     Runbook runbook =
         new Runbook(
@@ -114,6 +119,6 @@ class DamageIT {
         """);
     server.preload("/run/newer.so");
     stop.heal();
-    cluster.awaitHealthy();
+    Until.holds(server + " streams", () -> cluster.primary().waitsFor(server));
   }
 }

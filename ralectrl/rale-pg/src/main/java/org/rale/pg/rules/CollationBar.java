@@ -1,0 +1,141 @@
+package org.rale.pg.rules;
+
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Key;
+import org.rale.postgres.KnownServer;
+import org.rale.postgres.Member;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
+import org.rale.postgres.Sorting;
+
+/**
+ * Keeps a standby that sorts text differently from the primary out of failovers and read pools
+ * (P-22). It would miss rows, and accept duplicate keys.
+ *
+ * <p>Each agent judges its own server, and the others go by {@link Member#barred}. What the verdict
+ * rests on is kept in each {@link KnownServer}, because reports vanish with their agents.
+ */
+final class CollationBar {
+  private static final ProblemCode FINDING = ProblemCode.COLLATION_CHANGED;
+
+  /** How long a server that has just started waits for the examination of its databases. */
+  private static final long EXAMINATION_MS = 2000;
+
+  private final ServerHealth health;
+
+  /** Since when the examination has been possible and outstanding. */
+  private long outstandingSince = Long.MAX_VALUE;
+
+  CollationBar(ServerHealth health) {
+    this.health = health;
+  }
+
+  void observe(Observation seen) {
+    // A running server keeps the libraries that it was started with, so its record still holds.
+    boolean outstanding =
+        seen.server() instanceof Server.Standby standby
+            && standby.hot()
+            && !seen.report().examined()
+            && !health.isInherited();
+    if (outstanding) {
+      outstandingSince = Math.min(outstandingSince, seen.now());
+    } else if (!seen.running() || seen.report().examined()) {
+      outstandingSince = Long.MAX_VALUE;
+    }
+  }
+
+  /** Returns whether the server has just started, perhaps with new libraries that would bar it. */
+  boolean awaitsExamination(Observation seen) {
+    return outstandingSince != Long.MAX_VALUE
+        && seen.since(outstandingSince) < EXAMINATION_MS
+        && !accepts(seen)
+        && !isChosen(seen)
+        && ofPrimary(seen.cluster()) == Sorting.SOUND;
+  }
+
+  /** Returns whether queries should stay away from this standby. */
+  boolean barsReads(Observation seen) {
+    // Without a first answer from the store, the agent can't know of its own earlier verdict.
+    boolean unjudged = seen.cluster() == ClusterState.EMPTY && hasFinding(seen) && !accepts(seen);
+    return unjudged || bars(seen) || awaitsExamination(seen);
+  }
+
+  /** Returns the value for {@link Member#barred}. */
+  static boolean bars(Observation seen) {
+    return sorting(seen) == Sorting.DIFFERENT;
+  }
+
+  static Optional<Problem> obstacle(Observation seen) {
+    return bars(seen)
+        ? Optional.of(
+            Problem.of(
+                FINDING,
+                "this server is not promoted automatically: it sorts text differently from the last"
+                    + " primary, so it could accept duplicate keys",
+                "start another server, or stop the applications, run rale-pg failover --to "
+                    + seen.node()
+                    + ", and rebuild the indexes (see \"Upgrade the operating system\" in"
+                    + " POSTGRESQL_RUNBOOKS.md)"))
+        : Optional.empty();
+  }
+
+  /** Returns the value for the local {@link KnownServer}. */
+  static Sorting sorting(Observation seen) {
+    if (accepts(seen)) {
+      return Sorting.TOLERATED;
+    }
+    Sorting recorded = recorded(seen.cluster().server(seen.node()));
+    if (!hasFinding(seen)) {
+      if (seen.report().examined()) {
+        return Sorting.SOUND;
+      } else if (recorded != Sorting.DIFFERENT) {
+        return recorded;
+      }
+    }
+    Sorting primary = ofPrimary(seen.cluster());
+    boolean differs =
+        primary == Sorting.SOUND || (primary == Sorting.UNKNOWN && recorded == Sorting.DIFFERENT);
+    return differs && !isChosen(seen) ? Sorting.DIFFERENT : Sorting.TOLERATED;
+  }
+
+  /** Returns whether this is the last primary, or the successor that an administrator has named. */
+  private static boolean isChosen(Observation seen) {
+    ClusterState cluster = seen.cluster();
+    String self = seen.node();
+    KnownServer reporter = cluster.reporter();
+    // The last holder of the lock may have failed before its promotion.
+    boolean served =
+        cluster.syncPrimary().equals(self) || (reporter != null && reporter.name().equals(self));
+    return cluster.lastHolder().equals(self)
+        || cluster.handoverTarget().equals(self)
+        || (served && !cluster.has(Key.PRIMARY));
+  }
+
+  private static Sorting ofPrimary(ClusterState cluster) {
+    if (cluster.site().hasNoLeader()) {
+      return Sorting.UNKNOWN;
+    }
+    Member leader = cluster.leader();
+    if (leader == null || !leader.traits().release().isEmpty()) {
+      return recorded(cluster.server(cluster.lastHolder()));
+    }
+    // An agent of release 0.8 keeps no record.
+    return leader.hasChangedCollation() || leader.agent().inventory().accepts(FINDING.word())
+        ? Sorting.TOLERATED
+        : Sorting.SOUND;
+  }
+
+  private static Sorting recorded(@Nullable KnownServer server) {
+    return server == null ? Sorting.UNKNOWN : server.sorting();
+  }
+
+  private static boolean hasFinding(Observation seen) {
+    return seen.report().notes().warnings().stream().anyMatch(each -> each.code() == FINDING);
+  }
+
+  private static boolean accepts(Observation seen) {
+    return seen.report().notes().inventory().accepts(FINDING.word());
+  }
+}

@@ -1,0 +1,81 @@
+package org.rale.pg.rules;
+
+import static org.rale.pg.rules.Observation.LONG_AGO;
+
+import org.rale.postgres.Position;
+
+/**
+ * Decides for how long a standby may tell load balancers that it is synchronous, or how far it lags
+ * (P-23). Both answers come from keys that go stale once the standby is cut off.
+ */
+final class Freshness {
+  /**
+   * How long a failover can leave a standby without both its primary and the store. That is one
+   * unresponsive raled, and an election.
+   */
+  private static final long FAILOVER_MS = 3000;
+
+  private long storeAt = LONG_AGO;
+  private long primaryAt = LONG_AGO;
+
+  /** Until when the primary's silence is no sign of a cut. */
+  private long quietUntil = LONG_AGO;
+
+  /** Until when the standby may go without following any server. */
+  private long followsUntil = LONG_AGO;
+
+  /** The lock's token when the standby last followed; 0 once a successor has had its time. */
+  private long followed;
+
+  private Position position = Position.ZERO;
+
+  /** Returns for how long a standby stays synchronous after the last news of the store. */
+  static long promiseMs(Policy policy) {
+    return FAILOVER_MS + policy.pauseToleranceMs();
+  }
+
+  void storeAnswered(Observation seen, long askedAt) {
+    storeAt = askedAt;
+    if (followed != 0 && seen.token() > followed && seen.now() < followsUntil) {
+      // A new primary needs a moment. One that keeps failing must not extend this for ever.
+      followed = 0;
+      followsUntil = Math.max(followsUntil, seen.now() + seen.policy().ttlMs());
+    }
+  }
+
+  void observe(Observation seen) {
+    if (!(seen.server() instanceof Server.Standby standby)) {
+      return;
+    }
+    long ttlMs = seen.policy().ttlMs();
+    boolean fast = seen.cluster().term() != 0;
+    // WAL from the archive counts too.
+    if (standby.streaming()
+        || (!position.equals(Position.ZERO) && seen.position().isAfter(position))) {
+      followed = seen.token();
+      // Without fast failover, a successor first waits for ttl.
+      followsUntil = seen.reportedAt() + ttlMs + (fast ? 0 : FAILOVER_MS);
+    }
+    position = seen.position();
+    if (standby.streaming()) {
+      long callMs = standby.upstream().callSilentMs();
+      boolean called = fast && callMs >= 0;
+      long silentMs = Math.min(standby.sourceSilentMs(), called ? callMs : Long.MAX_VALUE);
+      primaryAt = seen.reportedAt() - silentMs;
+      // A guard calls all the time. A WAL receiver asks a quiet primary only after half of ttl.
+      quietUntil = primaryAt + (called ? 0 : ttlMs / 2) + promiseMs(seen.policy());
+    }
+  }
+
+  /** Returns whether the key sync, as last read, can still be believed. */
+  boolean knowsSync(Observation seen) {
+    return seen.now() < followsUntil
+        && (seen.since(storeAt) < promiseMs(seen.policy()) || seen.now() < quietUntil);
+  }
+
+  /** Returns whether the primary's position, as last heard, can still be believed. */
+  boolean knowsLag(Observation seen) {
+    return seen.now() < followsUntil
+        && seen.since(Math.max(storeAt, primaryAt)) < seen.policy().ttlMs();
+  }
+}
