@@ -60,14 +60,15 @@ class UpgradeIT {
     Server primary = cluster.primary();
     Server standby = cluster.standby();
     upgrade(cluster, standby);
-    assertThat(standby.ralePg("list").out())
+    assertThat(standby.ralePg("list").output())
         .contains("synchronous_mode is on")
         .doesNotContain("lose nothing");
 
     cluster.machines().stream()
         .filter(machine -> machine != standby)
         .forEach(machine -> upgrade(cluster, machine));
-    Until.holds("a failover is safe", () -> standby.ralePg("list").out().contains("lose nothing"));
+    Until.holds(
+        "a failover is safe", () -> standby.ralePg("list").output().contains("lose nothing"));
     primary.link().cut();
     assertThat(cluster.awaitNewPrimary(primary)).isSameAs(standby);
     assertThat(cluster.load().missingOn(standby)).isEmpty();
