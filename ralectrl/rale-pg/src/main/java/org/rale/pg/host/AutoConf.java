@@ -8,14 +8,19 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Edits postgresql.auto.conf directly, because ALTER SYSTEM needs a running server. */
+/**
+ * Edits postgresql.auto.conf directly, because ALTER SYSTEM needs a running server, and catalogs
+ * that users can lock.
+ */
 public final class AutoConf {
   /** Before a setting's name, it makes the name of the note that {@link #manage} leaves. */
   private static final String NOTE = "rale.";
@@ -39,12 +44,14 @@ public final class AutoConf {
   private static final Pattern NAME_END = Pattern.compile("[ \\t=']");
 
   private final Path file;
+  private final AutoConfWriter writer;
   private volatile Parsed parsed = new Parsed("", new ConcurrentHashMap<>());
 
   private record Parsed(String text, Map<String, String> values) {}
 
   public AutoConf(Path dataDirectory) {
     this.file = dataDirectory.resolve("postgresql.auto.conf");
+    this.writer = new AutoConfWriter(file);
   }
 
   public Path file() {
@@ -53,23 +60,38 @@ public final class AutoConf {
 
   /** Returns the lines that rale-pg has not written, in Latin-1. */
   public String usersLines() throws IOException {
-    return lines(/* own= */ false);
+    return lines(writer.read(), /* own= */ false);
   }
 
-  /** Replaces {@link #usersLines}. The agent's lines stay, because safety depends on them. */
-  public synchronized void replaceUsersLines(String text) throws IOException {
-    write(text + lines(/* own= */ true));
+  /**
+   * Replaces {@link #usersLines}, unless they differ from the expected ones. The agent's lines
+   * stay, because safety depends on them.
+   *
+   * @return what {@link #usersLines} returns now; empty if the user has changed them meanwhile
+   */
+  public synchronized Optional<String> replaceUsersLines(String expected, String replacement)
+      throws IOException {
+    UnaryOperator<String> replace = text -> replacement + lines(text, /* own= */ true);
+    writer.edit(
+        text -> lines(text, /* own= */ false).equals(expected) ? replace.apply(text) : text);
+    String text = writer.read();
+    return Optional.of(lines(text, /* own= */ false))
+        .filter(lines(replace.apply(text), /* own= */ false)::equals);
   }
 
-  private String lines(boolean own) throws IOException {
-    String text = read();
+  /** Lets ALTER SYSTEM work again after an agent was killed in the middle of a write. */
+  public synchronized void removeStaleLock() throws IOException {
+    writer.removeStaleLock();
+  }
+
+  private static String lines(String text, boolean own) {
     StringBuilder selected = new StringBuilder();
     for (String line : text.split("\n")) {
       String name = NAME_END.split(line.strip(), 2)[0].toLowerCase(Locale.ROOT);
       boolean isOwn =
           OWN.contains(name)
               || name.startsWith(NOTE)
-              || (!name.isEmpty() && text.contains(NOTE + name) && isManaged(name));
+              || (!name.isEmpty() && text.contains(NOTE + name) && isManaged(text, name));
       if (isOwn == own) {
         selected.append(line).append('\n');
       }
@@ -112,49 +134,57 @@ public final class AutoConf {
 
   /** Sets a value atomically and durably. Nothing is written if the file has it already. */
   public synchronized void set(String name, String value) throws IOException {
-    if (value.equals(get(name))) {
-      return;
-    }
-    write(with(read(), name, value));
+    writer.edit(
+        text -> inLatin1(value).equals(valueIn(text, name)) ? text : with(text, name, value));
   }
 
   /**
    * Sets values that rale-pg may withdraw later, and returns whether the file has changed. An empty
-   * value withdraws. A note beside each tells it from the user's values; the note is a setting,
-   * because ALTER SYSTEM removes comments. It ends with | if an empty value was replaced.
+   * value withdraws, and so does any value if the user has set one. A note beside each tells it
+   * from the user's values; the note is a setting, because ALTER SYSTEM removes comments. It ends
+   * with | if an empty value was replaced.
    */
   public synchronized boolean manage(Map<String, String> values) throws IOException {
-    String before = read();
-    String text = before;
-    for (Map.Entry<String, String> each : values.entrySet()) {
-      String name = each.getKey();
-      String value = each.getValue();
-      if (value.isEmpty() && before.contains(NOTE + name)) {
-        text = with(isManaged(name) ? with(text, name, usersValue(name)) : text, NOTE + name, null);
-      } else if (!value.isEmpty() && !value.equals(get(name))) {
-        String note = usersValue(name) == null ? value : value + "|";
-        text = with(with(text, name, value), NOTE + name, note);
-      }
+    return writer.edit(
+        before -> {
+          String text = before;
+          for (Map.Entry<String, String> each : values.entrySet()) {
+            text = managing(text, each.getKey(), each.getValue());
+          }
+          return text;
+        });
+  }
+
+  private static String managing(String text, String name, String value) {
+    String users = usersValue(text, name);
+    if (value.isEmpty() || (users != null && !users.isEmpty())) {
+      return with(isManaged(text, name) ? with(text, name, users) : text, NOTE + name, null);
     }
-    if (text.equals(before)) {
-      return false;
-    }
-    write(text);
-    return true;
+    return value.equals(valueIn(text, name))
+        ? text
+        : with(with(text, name, value), NOTE + name, users == null ? value : value + "|");
   }
 
   /** Returns whether the setting has its value from {@link #manage}. */
   public boolean isManaged(String name) {
-    String note = get(NOTE + name);
-    return note != null && note.replace("|", "").equals(get(name));
+    return isManaged(Disk.read(file), name);
+  }
+
+  private static boolean isManaged(String text, String name) {
+    String note = valueIn(text, NOTE + name);
+    return note != null && note.replace("|", "").equals(valueIn(text, name));
   }
 
   /** Returns what {@link #get} would without {@link #manage}. */
   public @Nullable String usersValue(String name) {
-    if (!isManaged(name)) {
-      return get(name);
+    return usersValue(Disk.read(file), name);
+  }
+
+  private static @Nullable String usersValue(String text, String name) {
+    if (!isManaged(text, name)) {
+      return valueIn(text, name);
     }
-    return String.valueOf(get(NOTE + name)).endsWith("|") ? "" : null;
+    return String.valueOf(valueIn(text, NOTE + name)).endsWith("|") ? "" : null;
   }
 
   /** Returns the text with this value for a setting, or with none if it is null. */
@@ -164,8 +194,12 @@ public final class AutoConf {
       return rest;
     }
     String line = name + " = '" + value.replace("\\", "\\\\").replace("'", "''") + "'\n";
-    String added = new String(line.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
-    return rest + (rest.isEmpty() || rest.endsWith("\n") ? "" : "\n") + added;
+    return rest + (rest.isEmpty() || rest.endsWith("\n") ? "" : "\n") + inLatin1(line);
+  }
+
+  /** Returns a text as it is read from the file. */
+  private static String inLatin1(String text) {
+    return new String(text.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
   }
 
   /** Returns the slots that rale-pg has created. */
@@ -194,26 +228,18 @@ public final class AutoConf {
 
   /** Removes what only works with an agent. A standby keeps its primary_conninfo. */
   public synchronized void release(boolean standby) throws IOException {
-    String text =
-        with(
-            with(usersLines(), "wal_log_hints", "on"),
-            "primary_conninfo",
-            standby ? get("primary_conninfo") : null);
-    write(text);
+    String source = standby ? get("primary_conninfo") : null;
+    writer.edit(
+        text ->
+            with(
+                with(lines(text, /* own= */ false), "wal_log_hints", "on"),
+                "primary_conninfo",
+                source));
   }
 
   /** Replaces a text wherever it occurs. */
-  public synchronized void replaceAll(String text, String replacement) throws IOException {
-    write(read().replace(text, replacement));
-  }
-
-  /** The file may have any encoding, and Latin-1 preserves every byte. */
-  private String read() throws IOException {
-    return Files.exists(file) ? Files.readString(file, StandardCharsets.ISO_8859_1) : "";
-  }
-
-  private void write(String text) throws IOException {
-    Disk.replace(file, text.getBytes(StandardCharsets.ISO_8859_1));
+  public synchronized void replaceAll(String target, String replacement) throws IOException {
+    writer.edit(text -> text.replace(target, replacement));
   }
 
   private static Pattern assignments(String name) {

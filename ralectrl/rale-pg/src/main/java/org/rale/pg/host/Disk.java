@@ -84,6 +84,17 @@ public final class Disk {
 
   /** Replaces a file atomically and durably, and keeps its permissions. */
   public static void replace(Path file, byte[] content) throws IOException {
+    Path next = prepare(file, content);
+    try {
+      rename(next, file);
+    } catch (IOException e) {
+      deleteEntry(next);
+      throw naming(file, e);
+    }
+  }
+
+  /** Writes the next version of a file durably, and returns its {@link #temporary} name. */
+  static Path prepare(Path file, byte[] content) throws IOException {
     Path next = temporary(file);
     try {
       DiskStep.announce(DiskStep.Kind.WRITE, next);
@@ -99,7 +110,7 @@ public final class Disk {
         // The administrator has made the file read-only.
         throw new AccessDeniedException(file.toString());
       }
-      rename(next, file);
+      return next;
     } catch (IOException e) {
       deleteEntry(next);
       throw naming(file, e);

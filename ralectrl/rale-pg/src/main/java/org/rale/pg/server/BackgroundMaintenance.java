@@ -151,6 +151,7 @@ final class BackgroundMaintenance {
       start(
           "check Debian's clusters",
           () -> debianWarnings = new OtherStarters(host).withdrawFromDebian());
+      start("unlock postgresql.auto.conf", host.data().autoConf()::removeStaleLock);
       if (log.isFull()) {
         start("rotate PostgreSQL's log", log::rotate);
       }

@@ -71,6 +71,36 @@ class AutoConfTest {
   }
 
   @Test
+  void p05StatementThatHasReadTheEarlierTextDoesNotUndoAWrite() throws IOException {
+    AutoConf conf = new AutoConf(data);
+    conf.set("synchronous_standby_names", "earlier");
+    String altered = Files.readString(conf.file()) + "work_mem = '5MB'\n";
+    DiskStep.LISTENER.set(
+        step -> {
+          if (step.path().equals(data)) {
+            DiskStep.LISTENER.remove();
+            Files.writeString(conf.file(), altered);
+          }
+        });
+
+    conf.set("synchronous_standby_names", "later");
+
+    assertThat(conf.get("synchronous_standby_names")).isEqualTo("later");
+    assertThat(conf.get("work_mem")).isEqualTo("5MB");
+  }
+
+  @Test
+  void p05StatementThatHangsLosesItsFileAndHoldsUpNoWrite() throws IOException {
+    AutoConf conf = new AutoConf(data);
+    Path unfinished = Files.writeString(data.resolve("postgresql.auto.conf.tmp"), "earlier");
+
+    conf.set("synchronous_standby_names", "later");
+
+    assertThat(conf.file()).hasContent("synchronous_standby_names = 'later'");
+    assertThat(Disk.list(data)).containsExactly(conf.file()).doesNotContain(unfinished);
+  }
+
+  @Test
   void agentsLinesAreNeitherCopiedNorReplacedWithTheUsers() throws IOException {
     AutoConf conf = new AutoConf(data);
     List<String> own =
@@ -86,7 +116,10 @@ class AutoConfTest {
     conf.manage(Map.of("primary_slot_name", "rale_a"));
     conf.set("work_mem", "5MB");
     assertThat(conf.usersLines()).isEqualTo("work_mem = '5MB'\n");
-    conf.replaceUsersLines("synchronous_standby_names = ''\n");
+    assertThat(conf.replaceUsersLines("work_mem = '4MB'\n", "")).isEmpty();
+    assertThat(conf.get("work_mem")).as("what ALTER SYSTEM has set meanwhile").isEqualTo("5MB");
+    assertThat(conf.replaceUsersLines(conf.usersLines(), "synchronous_standby_names = ''\n"))
+        .contains(conf.usersLines());
     assertThat(own).map(conf::get).containsOnly("own");
     assertThat(conf.get("work_mem")).isNull();
   }

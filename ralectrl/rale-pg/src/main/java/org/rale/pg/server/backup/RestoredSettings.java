@@ -79,6 +79,7 @@ final class RestoredSettings {
   static void removeRecoverySettings(Path directory) throws IOException {
     AutoConf auto = new AutoConf(directory);
     auto.replaceUsersLines(
+        auto.usersLines(),
         auto.usersLines().replaceAll("(?m)^(restore_command|recovery_target\\w*)\\b.*\\n?", ""));
   }
 

@@ -48,6 +48,9 @@ final class Reversion {
   private Snapshot written;
   private int checks;
 
+  /** The user's lines of postgresql.auto.conf, unless ALTER SYSTEM has changed them since. */
+  private String alterations;
+
   Reversion(DataDirectory data, Snapshot edited, Part part, Check check) {
     this.data = data;
     this.edited = edited;
@@ -55,6 +58,7 @@ final class Reversion {
     this.check = check;
     this.saved = rejected(data).resolve(TIME.format(Instant.now()));
     this.written = edited;
+    this.alterations = edited.texts(Part.SETTINGS).getOrDefault(data.autoConf().file(), "");
   }
 
   /** Returns the directory that has the saved files of each reversion in a subdirectory. */
@@ -141,7 +145,7 @@ final class Reversion {
 
   private void write(Map<Path, String> texts) throws IOException, OperationException {
     if (!Snapshot.of(data).equals(written)) {
-      throw new OperationException("the files were edited in the meantime");
+      throw editedMeanwhile();
     }
     Map<Path, String> wanted = new HashMap<>(texts);
     wanted.entrySet().removeAll(edited.texts(part).entrySet());
@@ -162,9 +166,16 @@ final class Reversion {
     written = Snapshot.of(data);
   }
 
-  private void write(Path file, String text) throws IOException {
+  private static OperationException editedMeanwhile() {
+    return new OperationException("the files were edited in the meantime");
+  }
+
+  private void write(Path file, String text) throws IOException, OperationException {
     if (file.equals(data.autoConf().file())) {
-      data.autoConf().replaceUsersLines(text);
+      alterations =
+          data.autoConf()
+              .replaceUsersLines(alterations, text)
+              .orElseThrow(Reversion::editedMeanwhile);
     } else {
       AtomicFile.createDirectories(Disk.parent(file));
       Disk.replace(Disk.real(file), text.getBytes(StandardCharsets.ISO_8859_1));
@@ -172,7 +183,7 @@ final class Reversion {
   }
 
   /** Reverses {@link #save} and any writes since. */
-  private void putBack(Path file) throws IOException {
+  private void putBack(Path file) throws IOException, OperationException {
     Snapshot.File original = edited.files().get(file);
     if (original != null) {
       write(file, original.text());
