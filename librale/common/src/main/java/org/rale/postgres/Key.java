@@ -70,6 +70,8 @@ public enum Key {
    * were disabled, and after a following site has recorded a new repository.
    */
   LAST_BACKUP("last-backup"),
+  /** When the last backup ended that followed a gap in the archive, in epoch seconds. */
+  GAP_BACKUP("gap-backup"),
 
   /** The {@link Site}, once the cluster has been paired with another. */
   SITE("site"),

@@ -3,6 +3,7 @@ package org.rale.pg;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
@@ -168,13 +169,16 @@ final class OrderWatcher {
     }
     found.stream().filter(this::isNew).forEach(each -> host.log().warn(each.text()));
     warnings = found;
-    long recorded = cluster.get(Key.LAST_BACKUP).number();
-    long last = timer.lastBackup().map(Instant::getEpochSecond).orElse(recorded);
+    record(Key.GAP_BACKUP, timer.recentGapBackup(), cluster, keys);
+    record(Key.LAST_BACKUP, timer.lastBackup(), cluster, keys);
+  }
+
+  private static void record(
+      Key key, Optional<Instant> ended, ClusterState cluster, ClusterStore keys) throws Failure {
+    long recorded = cluster.get(key).number();
+    long last = ended.map(Instant::getEpochSecond).orElse(recorded);
     if (last != recorded) {
-      keys.write(
-          Update.NONE
-              .ifUnchanged(cluster, Key.PRIMARY, Key.LAST_BACKUP)
-              .put(Key.LAST_BACKUP, last));
+      keys.write(Update.NONE.ifUnchanged(cluster, Key.PRIMARY, key).put(key, last));
     }
   }
 

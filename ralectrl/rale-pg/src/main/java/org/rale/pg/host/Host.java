@@ -29,6 +29,7 @@ public final class Host {
   private final Logger log;
   private final DataDirectory data;
   private final RemoteSite remote;
+  private final InheritedWal inheritedWal;
   private final LibpqEnvironment libpq = new LibpqEnvironment(this::systemConfigurationDirectory);
   private volatile List<LoginRole> roles = List.of();
   private volatile Programs programs;
@@ -44,6 +45,7 @@ public final class Host {
     this.log = log;
     this.data = new DataDirectory(this, settings.dataDirectory());
     this.remote = new RemoteSite(settings.dataDirectory());
+    this.inheritedWal = new InheritedWal();
     this.programs = new Programs(settings.programs(), 0);
     usePrograms(programs.directory());
   }
@@ -75,6 +77,7 @@ public final class Host {
     this.log = original.log;
     this.data = original.data;
     this.remote = original.remote;
+    this.inheritedWal = original.inheritedWal;
     this.programs = original.programs;
     this.roles = original.roles;
   }
@@ -89,6 +92,10 @@ public final class Host {
     Host other = with(settings);
     other.usePrograms(directory);
     return other;
+  }
+
+  public InheritedWal inheritedWal() {
+    return inheritedWal;
   }
 
   /** Returns the directory of the programs. */

@@ -4,11 +4,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.host.Host;
+import org.rale.pg.host.InheritedWal;
 import org.rale.pg.host.Segments;
 import org.rale.pg.host.WalDirectory;
 import org.rale.pg.rules.Data;
@@ -26,6 +29,12 @@ import org.rale.postgres.Text;
 /** Looks after the WAL archive during one run of a primary. One thread at a time may use it. */
 public final class Archiving {
   private static final long SEARCH_AGAIN_MS = 30_000;
+
+  /** For how long a server that does not stream may still bring WAL before that counts as lost. */
+  private static final long RETURN_MS = 60_000;
+
+  /** For how long a rewind or a clone extends that. The server has saved its WAL for afterwards. */
+  private static final long REPAIR_MS = 600_000;
 
   /** Runs restore_command. */
   public interface Restorer {
@@ -54,6 +63,15 @@ public final class Archiving {
   private @Nullable CompletableFuture<List<String>> search;
   private List<Object> searchedWith = List.of();
   private long searchAgainAt;
+
+  /** The circumstances of the last search that has ended. */
+  private List<Object> finishedWith = List.of();
+
+  /** The time of the first step, which follows the promotion or the start of the agent. */
+  private long beganAt;
+
+  private long awaitedUntil;
+
   private final AtomicBoolean cloned = new AtomicBoolean();
 
   /** Whether a base backup was taken that needs no inherited WAL. */
@@ -143,6 +161,8 @@ public final class Archiving {
       queue.requireOpen();
       AbandonedSegments.withhold(wal, segments);
       backups = new BackupWatch(wal);
+      beganAt = now;
+      awaitedUntil = now + RETURN_MS;
     }
     finishSearch(segments, now);
     ArchiveBacklog backlog = archiver.backlog(segments, recorded);
@@ -154,16 +174,39 @@ public final class Archiving {
       queue.step(statistics, timeline, now);
     }
     backedUp |= backups.poll(cloned.getAndSet(false));
-    startSearch(new SegmentSearch(host, restorer, segments, data.system()), absent, cluster, now);
+    List<Member> standbys =
+        cluster.members().stream()
+            .filter(each -> each.streaming() && each.timeline() == timeline)
+            .toList();
+    boolean exhausted =
+        search(new SegmentSearch(host, restorer, segments, data.system()), absent, standbys, now);
+    boolean repairing =
+        hasMemberIn(cluster, Member.State.CLONE) || hasMemberIn(cluster, Member.State.REWIND);
+    if (repairing && now - beganAt < REPAIR_MS) {
+      awaitedUntil = now + RETURN_MS;
+    }
+    boolean awaitsServer =
+        !absent.isEmpty() && standbys.size() + 1 < cluster.servers().size() && now < awaitedUntil;
+    boolean settled = exhausted && !archiver.isBusy() && !awaitsServer;
+    long lostUntil = endOfGap(segments, absent);
+    InheritedWal shared = host.inheritedWal();
+    shared.setLostUntil(timeline, settled ? OptionalLong.of(lostUntil) : OptionalLong.empty());
+    // The repository also shows a backup that ended during a clone, or under an earlier agent.
+    boolean covered = backedUp || (lostUntil > 0 && lostUntil <= shared.backupBegin(timeline));
     // WAL that can still be found is archived even after a backup, for recovery to an earlier time.
-    if (backedUp
-        && search == null
-        && !archiver.isBusy()
-        && !hasMemberIn(cluster, Member.State.CLONE)
-        && !hasMemberIn(cluster, Member.State.REWIND)) {
+    if (covered && search == null && !archiver.isBusy() && !repairing) {
       archiver.giveUp(segments, absent);
     }
-    return backedUp ? null : gap(segments, absent);
+    return covered ? null : gap(segments, absent, cluster);
+  }
+
+  /** Returns where the last segment ends that is absent or refused; 0 if there is none. */
+  private long endOfGap(Segments segments, LsnRanges absent) {
+    return LongStream.concat(
+            absent.ranges().stream().mapToLong(LsnRanges.Range::to),
+            queue.refused().stream().mapToLong(name -> segments.startOf(name) + segments.size()))
+        .max()
+        .orElse(0);
   }
 
   private boolean isArchived(String history) {
@@ -184,24 +227,21 @@ public final class Archiving {
     return recorded != null && recorded.timeline() != wal.end().timeline();
   }
 
-  private void startSearch(SegmentSearch next, LsnRanges absent, ClusterState cluster, long now) {
+  /** Starts a search if one is due. Returns whether none is needed, or the same one has failed. */
+  private boolean search(SegmentSearch next, LsnRanges absent, List<Member> standbys, long now) {
     List<String> failed = archiver.failed();
     // More segments would only fill pg_wal while the archiver is busy with the last ones.
     LsnRanges wanted = archiver.isBusy() ? LsnRanges.NONE : absent;
-    if (search != null || (failed.isEmpty() && wanted.isEmpty())) {
-      return;
+    if (failed.isEmpty() && wanted.isEmpty()) {
+      return true;
     }
-    long timeline = next.segments().wal().end().timeline();
-    List<Member> standbys =
-        cluster.members().stream()
-            .filter(each -> each.streaming() && each.timeline() == timeline)
-            .toList();
     List<Object> circumstances =
         List.of(failed, wanted, standbys.stream().map(Member::name).toList());
-    if (now >= searchAgainAt || !circumstances.equals(searchedWith)) {
+    if (search == null && (now >= searchAgainAt || !circumstances.equals(searchedWith))) {
       searchedWith = circumstances;
       search = CompletableFuture.supplyAsync(() -> next.run(failed, wanted, standbys), background);
     }
+    return circumstances.equals(finishedWith);
   }
 
   private void finishSearch(Segments segments, long now) throws IOException {
@@ -210,23 +250,26 @@ public final class Archiving {
         archiver.foundInArchive(segments, name);
       }
       search = null;
+      finishedWith = searchedWith;
       searchAgainAt = now + SEARCH_AGAIN_MS;
     }
   }
 
-  private @Nullable Problem gap(Segments segments, LsnRanges absent) {
+  private @Nullable Problem gap(Segments segments, LsnRanges absent, ClusterState cluster) {
     if (!absent.isEmpty()) {
       long bytes = absent.ranges().stream().mapToLong(range -> range.to() - range.from()).sum();
       return needsBackup(
           "the archive lacks %s of an earlier primary's WAL, beginning with %s"
               .formatted(Text.size(bytes), segments.nameAt(absent.firstFrom(0))),
-          "start a server that still has this WAL");
+          "start a server that still has this WAL",
+          cluster);
     }
     if (!queue.refused().isEmpty()) {
       return needsBackup(
           "archive_command refuses %s, of which the archive may have an incomplete copy"
               .formatted(queue.refused().get(0)),
-          "remove that copy");
+          "remove that copy",
+          cluster);
     }
     return archiver.failed().stream()
         .filter(queue::isDeferred)
@@ -240,12 +283,15 @@ public final class Archiving {
         .orElse(null);
   }
 
-  private Problem needsBackup(String cause, String remedy) {
+  private Problem needsBackup(String cause, String remedy, ClusterState cluster) {
     return Problem.of(
         ProblemCode.ARCHIVE_GAP,
         "a new backup is needed, because " + cause,
-        "take a base backup of the primary, or %s. After a backup made in another way, run %s"
-            .formatted(remedy, reset()));
+        cluster.get(Key.LAST_BACKUP).number() > 0
+            ? "wait for the backup that the agent takes by itself, run rale-pg backup take, or "
+                + remedy
+            : "take a base backup of the primary, or %s. After a backup made in another way, run %s"
+                .formatted(remedy, reset()));
   }
 
   private Problem archivingEnded() {

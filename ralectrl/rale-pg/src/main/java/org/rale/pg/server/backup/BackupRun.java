@@ -32,6 +32,8 @@ record BackupRun(
     SCHEDULE,
     /** Like {@link #SCHEDULE}, for the full backup that follows the promotion of a site. */
     SITE_PROMOTED,
+    /** In addition to the schedule, after a gap in the archive. It makes nothing expire (B-03). */
+    ARCHIVE_GAP,
     REQUEST,
     REQUEST_FOR_FULL
   }
@@ -66,6 +68,18 @@ record BackupRun(
             : "After the next backup, delete " + names(expired) + ".");
   }
 
+  /** Waits for the end of any backup that this agent is taking. */
+  static void awaitOthers(Repository repository) throws IOException, OperationException {
+    lock(repository);
+    TAKING.unlock();
+  }
+
+  private static void lock(Repository repository) throws IOException, OperationException {
+    while (!Processes.await(1000, 200, TAKING::tryLock)) {
+      repository.requireNotCancelled();
+    }
+  }
+
   /**
    * Backs up the primary: in full once a week, and otherwise what differs from the last full
    * backup. Nothing is deleted before the result is known.
@@ -76,9 +90,7 @@ record BackupRun(
     // for it.
     if (!TAKING.tryLock()) {
       progress.accept("waiting for the agent's own backup");
-      while (!Processes.await(1000, 200, TAKING::tryLock)) {
-        repository.requireNotCancelled();
-      }
+      lock(repository);
     }
     try {
       return takeAlone(occasion, progress);
@@ -92,10 +104,8 @@ record BackupRun(
     Retention retention = repository.retention(policy.keep());
     Catalog before = repository.catalog();
     repository.backUp(
-        occasion == Occasion.REQUEST_FOR_FULL
-            || occasion == Occasion.SITE_PROMOTED
-            || BackupSchedule.isFullDue(before, Instant.now()),
-        Map.of(),
+        isFull(occasion, before),
+        occasion == Occasion.ARCHIVE_GAP ? BackupSeries.AFTER_GAP : Map.of(),
         progress,
         warn);
     Catalog catalog = repository.catalog();
@@ -117,6 +127,9 @@ record BackupRun(
     if (!retention.automatic()) {
       return backup;
     }
+    if (occasion == Occasion.ARCHIVE_GAP) {
+      return backup;
+    }
     boolean unattended = occasion == Occasion.SCHEDULE || occasion == Occasion.SITE_PROMOTED;
     if (unattended && BackupSchedule.hasLeapt(catalog, Instant.now())) {
       warn.accept(
@@ -136,6 +149,32 @@ record BackupRun(
               + " that to expire too, or run rale-pg backup expire");
     }
     return backup;
+  }
+
+  private boolean isFull(Occasion occasion, Catalog catalog) throws IOException {
+    return switch (occasion) {
+      case REQUEST_FOR_FULL, SITE_PROMOTED -> true;
+      case REQUEST, SCHEDULE -> BackupSchedule.isFullDue(catalog, Instant.now());
+      case ARCHIVE_GAP ->
+          BackupSchedule.isFullByLabel(catalog, Instant.now()).orElse(!hasReadableFull(catalog));
+    };
+  }
+
+  /** The catalog goes on listing a backup whose files are gone. */
+  private boolean hasReadableFull(Catalog catalog) throws IOException {
+    Optional<Catalog.Backup> full =
+        catalog.backups().stream()
+            .filter(
+                each -> each.type().equals("full") && catalog.belongsTo(each.database().system()))
+            .reduce((earlier, later) -> later);
+    try {
+      if (full.isPresent()) {
+        repository.tablespaces(full.get());
+      }
+      return full.isPresent();
+    } catch (OperationException e) {
+      return false;
+    }
   }
 
   /** Applies the retention, even to the last sound backup and to the ways back. */

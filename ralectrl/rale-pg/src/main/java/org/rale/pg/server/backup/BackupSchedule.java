@@ -131,16 +131,24 @@ final class BackupSchedule {
 
   /** Returns whether the next backup is a full one, as it is once a week. */
   static boolean isFullDue(Catalog catalog, Instant now) {
-    // pgBackRest needs a label that sorts after all others. A label begins with the date of its
-    // full backup, so only one type can follow a backup from the future.
+    return isFullByLabel(catalog, now).orElseGet(() -> isWeekOver(catalog, now));
+  }
+
+  /**
+   * Returns whether the next backup must be a full one, or must not; empty if either type works.
+   * pgBackRest needs a label that sorts after all others. A label begins with the date of its full
+   * backup, so only one type can follow a backup from the future.
+   */
+  static Optional<Boolean> isFullByLabel(Catalog catalog, Instant now) {
     Optional<Catalog.Backup> last =
         last(catalog.backups().stream())
             .filter(each -> catalog.belongsTo(each.database().system()));
-    if (last.isPresent() && misdatedFull(catalog, now).isPresent()) {
-      return false;
-    } else if (last.filter(each -> each.isMisdated(now)).isPresent()) {
-      return true;
-    }
+    return last.isPresent() && misdatedFull(catalog, now).isPresent()
+        ? Optional.of(false)
+        : last.filter(each -> each.isMisdated(now)).map(each -> true);
+  }
+
+  private static boolean isWeekOver(Catalog catalog, Instant now) {
     return catalog.backups().stream()
         .filter(each -> each.type().equals("full") && catalog.belongsTo(each.database().system()))
         // Otherwise nothing would ever expire where a restore takes place each week.
@@ -200,7 +208,7 @@ final class BackupSchedule {
    * Returns what keeps the last backup of a repository from being restored to the present.
    *
    * @param archived the file that PostgreSQL had archived last before the repository was read
-   * @param hint how to take a backup
+   * @param hint how a gap is closed
    */
   static List<Problem> faults(Catalog catalog, Lineage lineage, String archived, String hint) {
     List<Problem> faults = new ArrayList<>();
@@ -210,14 +218,11 @@ final class BackupSchedule {
     }
     Catalog.Backup backup = latest.get();
     String lacks = "the last backup can't be restored to the present, because the archive lacks ";
-    boolean known =
-        WalDirectory.isSegment(archived) && WalDirectory.timelineOf(archived) == lineage.timeline();
-    // With archive-async, the segments that are still under way arrive in any order.
-    Optional<String> gap =
-        lineage.gapAfter(backup).filter(name -> !known || name.compareTo(archived) <= 0);
+    Optional<String> gap = gap(lineage, backup, archived);
     if (gap.isPresent()) {
       faults.add(Problem.of(ProblemCode.ARCHIVE_GAP, lacks + gap.get(), hint));
-    } else if (known && lineage.segments().startOf(archived) > lineage.lastSegment()) {
+    } else if (isOfTimeline(archived, lineage)
+        && lineage.segments().startOf(archived) > lineage.lastSegment()) {
       faults.add(
           Problem.of(
               ProblemCode.ARCHIVE_GAP,
@@ -228,6 +233,18 @@ final class BackupSchedule {
       faults.add(damage(backup, catalog, lineage));
     }
     return faults;
+  }
+
+  /** Returns the first segment after a backup that is missing, although a later one has arrived. */
+  static Optional<String> gap(Lineage lineage, Catalog.Backup backup, String archived) {
+    // With archive-async, the segments that are still under way arrive in any order.
+    return lineage
+        .gapAfter(backup)
+        .filter(name -> !isOfTimeline(archived, lineage) || name.compareTo(archived) <= 0);
+  }
+
+  private static boolean isOfTimeline(String file, Lineage lineage) {
+    return WalDirectory.isSegment(file) && WalDirectory.timelineOf(file) == lineage.timeline();
   }
 
   /** Describes a backup with corrupt pages, and what is kept because of it. */

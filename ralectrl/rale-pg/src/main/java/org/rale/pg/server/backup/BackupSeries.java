@@ -20,7 +20,7 @@ import org.rale.postgres.TypedOrder.PlanExpiry.After;
  * has taken for that, or the last one of an earlier major version.
  *
  * @param ends see {@link Catalog#ends}
- * @param uncounted the ways back that were taken in addition to the regular backups, and see {@link
+ * @param uncounted the backups that were taken in addition to the regular ones, and see {@link
  *     #asOf}
  * @param waysBack all ways back
  */
@@ -30,6 +30,9 @@ record BackupSeries(
 
   /** The annotation of a backup that a command takes as its way back. It is stored. */
   static final Map<String, String> WAY_BACK = Map.of(PURPOSE, "way-back");
+
+  /** The annotation of a backup that the agent takes after a gap in the archive. It is stored. */
+  static final Map<String, String> AFTER_GAP = Map.of(PURPOSE, "archive-gap");
 
   /** One is too few, because an upgrade takes that itself, and a restore can make one due. */
   private static final int OUTLASTED_BY = 2;
@@ -50,7 +53,9 @@ record BackupSeries(
       boolean full = backup.type().equals("full");
       boolean endsTimeline =
           next.map(each -> each.end().timeline()).orElse(timeline) > backup.end().timeline();
-      if (isMarked(catalog, backup)
+      if (has(catalog, backup, AFTER_GAP)) {
+        uncounted.add(backup.label());
+      } else if (has(catalog, backup, WAY_BACK)
           || (!annotated && full && endsTimeline && backup.began().isBefore(fullDue))) {
         uncounted.add(backup.label());
         waysBack.add(backup.label());
@@ -67,8 +72,13 @@ record BackupSeries(
     return new BackupSeries(catalog.ends(), uncounted, waysBack);
   }
 
+  /** Returns whether a backup was taken in addition to the regular ones. */
   static boolean isMarked(Catalog catalog, Catalog.Backup backup) {
-    return catalog.annotation(backup.label(), PURPOSE).equals(WAY_BACK.get(PURPOSE));
+    return has(catalog, backup, WAY_BACK) || has(catalog, backup, AFTER_GAP);
+  }
+
+  static boolean has(Catalog catalog, Catalog.Backup backup, Map<String, String> purpose) {
+    return catalog.annotation(backup.label(), PURPOSE).equals(purpose.get(PURPOSE));
   }
 
   /** Returns the series as the next expiry will find it, if the backups until then are sound. */

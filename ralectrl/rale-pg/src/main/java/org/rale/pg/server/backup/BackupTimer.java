@@ -8,13 +8,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.Executor;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Runner;
 import org.rale.pg.host.TimelineHistory;
+import org.rale.pg.host.WalDirectory;
+import org.rale.pg.server.archive.ArchiveLag;
 import org.rale.pg.server.backup.BackupSchedule.Findings;
 import org.rale.pg.server.session.Tools;
 import org.rale.postgres.BackupPolicy;
@@ -26,17 +30,20 @@ import org.rale.postgres.Text;
 import org.rale.ralectrl.client.Deadline;
 
 /**
- * On the primary, takes the scheduled backups, and checks that each repository could restore the
- * present. The repository shows what is due, so a new primary makes up for a backup that the last
- * one has missed. One thread calls {@link #step}.
+ * On the primary, takes the scheduled backups and the {@link GapBackups}, and checks that each
+ * repository could restore the present. The repository shows what is due, so a new primary makes up
+ * for a backup that the last one has missed. One thread calls {@link #step}.
  */
 public final class BackupTimer {
+  /** pgBackRest's default archive-timeout. An archiver that is further behind fails a backup. */
+  private static final long ARCHIVER_SECONDS = 60;
 
   private final Host host;
   private final Executor background;
   private final ArchiverWatch archiver = new ArchiverWatch();
   private volatile @Nullable Runner running;
   private volatile Look last = new Look(Findings.NONE);
+  private volatile Instant gapBackupEnded = Instant.EPOCH;
   private List<Object> circumstances = List.of();
   private boolean uninformed;
 
@@ -46,8 +53,12 @@ public final class BackupTimer {
     }
   }
 
-  /** The lineage of the first repository, and the findings on all. */
-  private record Survey(Lineage lineage, Findings findings) {}
+  /**
+   * The contents of the first repository, and the findings on all.
+   *
+   * @param hasGap see {@link GapBackups#isNeeded}
+   */
+  private record Survey(Catalog catalog, Lineage lineage, boolean hasGap, Findings findings) {}
 
   public BackupTimer(Host host, Executor background) {
     this.host = host;
@@ -58,7 +69,9 @@ public final class BackupTimer {
   public List<Problem> step(BackupPolicy policy, ClusterState cluster) {
     Instant now = Instant.now();
     Instant needed = BackupSchedule.neededSince(policy, lastTablespace(), now);
-    List<Object> present = List.of(policy, needed, cluster.position().timeline());
+    long timeline = cluster.position().timeline();
+    List<Object> present =
+        List.of(policy, needed, timeline, host.inheritedWal().lostUntil(timeline).orElse(0));
     Look found = last;
     uninformed = found.findings().equals(Findings.NONE);
     if (running == null && (found.next().isOver() || !present.equals(circumstances))) {
@@ -81,6 +94,11 @@ public final class BackupTimer {
   /** Returns when the latest backup ended, if there is known to be one. */
   public Optional<Instant> lastBackup() {
     return Optional.ofNullable(last.findings().last()).filter(Instant.EPOCH::isBefore);
+  }
+
+  /** Returns when a backup after a gap ended, if that is too recent for another. */
+  public Optional<Instant> recentGapBackup() {
+    return Optional.of(gapBackupEnded).filter(end -> GapBackups.isRecent(end, Instant.now()));
   }
 
   /** Returns whether the last step had no result yet. */
@@ -121,21 +139,17 @@ public final class BackupTimer {
     boolean backingUp = false;
     try {
       Survey survey = survey(repository, cluster);
-      boolean promoted = SiteBackups.isNeeded(cluster.site(), survey.lineage());
-      if (promoted || BackupSchedule.isDue(policy, survey.lineage(), needed, Instant.now())) {
+      Optional<BackupRun.Occasion> due = occasion(repository, policy, cluster, survey, needed);
+      if (due.isPresent()) {
         backingUp = true;
-        // A failure stands until a backup has succeeded.
-        if (last.findings().found().stream()
-            .noneMatch(each -> each.code() == ProblemCode.BACKUP_FAILED)) {
-          last = new Look(survey.findings());
-        }
+        showMeanwhile(survey);
         BackupRun run =
             new BackupRun(
                 host, repository, policy, cluster.position().timeline(), host.log()::warn);
-        Catalog.Backup taken =
-            run.take(
-                promoted ? BackupRun.Occasion.SITE_PROMOTED : BackupRun.Occasion.SCHEDULE,
-                progress -> {});
+        Catalog.Backup taken = run.take(due.get(), progress -> {});
+        if (due.get() == BackupRun.Occasion.ARCHIVE_GAP) {
+          gapBackupEnded = taken.ended();
+        }
         host.log().info("took the backup " + taken.label());
         return survey(repository, cluster).findings().after(taken, Instant.now());
       }
@@ -147,13 +161,74 @@ public final class BackupTimer {
     }
   }
 
+  /** A failure stands until a backup has succeeded. */
+  private void showMeanwhile(Survey survey) {
+    if (last.findings().found().stream()
+        .noneMatch(each -> each.code() == ProblemCode.BACKUP_FAILED)) {
+      last = new Look(survey.findings());
+    }
+  }
+
+  /** Returns why a backup is due, if one is. A regular one closes a gap too. */
+  private Optional<BackupRun.Occasion> occasion(
+      Repository repository,
+      BackupPolicy policy,
+      ClusterState cluster,
+      Survey survey,
+      Instant needed)
+      throws IOException, OperationException {
+    if (SiteBackups.isNeeded(cluster.site(), survey.lineage())) {
+      return Optional.of(BackupRun.Occasion.SITE_PROMOTED);
+    } else if (BackupSchedule.isDue(policy, survey.lineage(), needed, Instant.now())) {
+      return Optional.of(BackupRun.Occasion.SCHEDULE);
+    }
+    Instant recorded = GapBackups.recorded(cluster);
+    Optional<Instant> recent =
+        GapBackups.recent(survey.catalog(), Stream.of(recorded, gapBackupEnded), Instant.now());
+    recent.ifPresent(end -> gapBackupEnded = end);
+    if (recent.isPresent() || !survey.hasGap()) {
+      return Optional.empty();
+    }
+    showMeanwhile(survey);
+    if (!archives(repository)) {
+      return Optional.empty();
+    }
+    // Meanwhile the missing WAL may have arrived, or an administrator begun a backup.
+    BackupRun.awaitOthers(repository);
+    if (!survey(repository, cluster).hasGap()) {
+      return Optional.empty();
+    }
+    host.log().info("taking a backup, because the archive lacks WAL that can't be fetched");
+    return Optional.of(BackupRun.Occasion.ARCHIVE_GAP);
+  }
+
+  /** Returns whether a new segment reaches the repository. Other problems say why none does. */
+  private boolean archives(Repository repository) throws IOException {
+    WalDirectory wal = new WalDirectory(host.data().file("pg_wal"));
+    // Each test adds a segment to those that wait.
+    if (ArchiveLag.of(wal, Instant.now()).seconds() >= ARCHIVER_SECONDS) {
+      return false;
+    }
+    try {
+      repository.administer("check");
+      return true;
+    } catch (OperationException e) {
+      host.log().debug("no backup can close the gap in the archive yet: " + e.text());
+      return false;
+    }
+  }
+
   private Survey survey(Repository repository, ClusterState cluster)
       throws IOException, OperationException {
     long began = System.nanoTime();
+    long timeline = Objects.requireNonNull(cluster.leader()).timeline();
+    OptionalLong lostUntil = host.inheritedWal().lostUntil(timeline);
     List<Problem> found = new ArrayList<>(archiver.poll(host).stream().toList());
     Catalog catalog = ownCatalog(repository, cluster);
-    long timeline = Objects.requireNonNull(cluster.leader()).timeline();
     Lineage lineage = lineage(host, repository, catalog, timeline);
+    host.inheritedWal()
+        .setBackupBegin(
+            timeline, lineage.latest(Instant.MAX).map(Catalog.Backup::begin).orElse(0L));
     found.addAll(
         SiteBackups.isNeeded(cluster.site(), lineage)
             ? List.of(SiteBackups.NEEDED)
@@ -175,7 +250,11 @@ public final class BackupTimer {
           Problem.of(ProblemCode.BACKUP_FAILED, error.withoutRemedy(), error.remedy().orElse(""))
               .causing(subject));
     }
-    return new Survey(lineage, Findings.of(lineage, found, took, Instant.now()));
+    return new Survey(
+        catalog,
+        lineage,
+        GapBackups.isNeeded(lineage, archiver.archived(), lostUntil),
+        Findings.of(lineage, found, took, Instant.now()));
   }
 
   /** The administrator takes the backups there, and decides what is kept. */
@@ -204,7 +283,12 @@ public final class BackupTimer {
       throws IOException {
     String hint = repository.backupHint();
     List<Problem> faults =
-        new ArrayList<>(BackupSchedule.faults(catalog, lineage, archiver.archived(), hint));
+        new ArrayList<>(
+            BackupSchedule.faults(
+                catalog,
+                lineage,
+                archiver.archived(),
+                repository.isFirst() ? GapBackups.HINT : hint));
     BackupSchedule.misdated(
             catalog, repository.isFirst() ? hint : hint + " --type=full", Instant.now())
         .ifPresent(faults::add);

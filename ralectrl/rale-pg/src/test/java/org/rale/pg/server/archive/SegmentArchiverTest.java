@@ -19,6 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.PlainFiles;
@@ -290,6 +291,51 @@ final class SegmentArchiverTest {
     assertThat(wal.ready()).hasSize(stops ? 0 : 1);
     assertThat(archiving.progress(SEGMENTS.wal(), cluster, 0, false).backlog())
         .isEqualTo(new ArchiveBacklog(3, at(8), 0, from(5).minus(at(8), at(10))).encode());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "state=replica tl=3 streaming=1, 1",
+    "state=dead, 60",
+    "state=rewind, 659",
+    "state=clone, 659"
+  })
+  void b04WalCountsAsLostOnlyAfterASearchAndAWaitForTheOtherServer(
+      String other, long seconds, @TempDir Path home) throws Exception {
+    Host host = PlainFiles.host(home);
+    Files.createDirectories(host.data().file("pg_wal/archive_status"));
+    Archiving steps =
+        new Archiving(
+            host,
+            new Archiving.Mode(true, false, SIZE),
+            () -> {},
+            (name, target) -> false,
+            Runnable::run);
+    Data data = new Data("42", SEGMENTS.wal(), 3, Data.Role.PRIMARY);
+    ClusterState cluster =
+        new ClusterState(
+            Map.of(
+                Key.ARCHIVE_BACKLOG.path(),
+                new Entry(1, stored.encode()),
+                "server/pg1",
+                new Entry(1, "conn=pg1:5432"),
+                "server/pg2",
+                new Entry(1, "conn=pg2:5432"),
+                "node/pg2",
+                new Entry(1, other)),
+            null);
+
+    for (long second = 0; second < seconds; second++) {
+      steps.step(null, data, cluster, 1000 * second);
+      assertThat(host.inheritedWal().lostUntil(3)).isEmpty();
+    }
+    assertThat(steps.step(null, data, cluster, 1000 * seconds)).isNotNull();
+    assertThat(host.inheritedWal().lostUntil(3)).hasValue(at(8));
+
+    host.inheritedWal().setBackupBegin(3, at(7) + 40);
+    assertThat(steps.step(null, data, cluster, 1000 * seconds)).as("it needs that WAL").isNotNull();
+    host.inheritedWal().setBackupBegin(3, at(8) + 40);
+    assertThat(steps.step(null, data, cluster, 1000 * seconds)).isNull();
   }
 
   private HistoryArchiver histories() {

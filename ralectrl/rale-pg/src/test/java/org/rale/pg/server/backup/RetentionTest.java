@@ -49,6 +49,9 @@ final class RetentionTest {
           """
           # pgBackRest's options, backups,             after,            deleted
           full=2,                 1F 2wF 3wF,          NEXT_BACKUP,      ''
+          full=2,                 1F 2gF 3gF,          FULL_BACKUP,      ''
+          full=1,                 1F 2gF,              FULL_BACKUP,      1F 2gF
+          diff=2,                 3F 4D 5gD 6gD,       NEXT_BACKUP,      ''
           full=2,                 1F 2wF 3wF,          FULL_BACKUP,      ''
           full=2,                 1F 2wF 3wF,          NO_BACKUP,        ''
           full=2,                 1F 2wF 3wF 4F,       FULL_BACKUP,      1F 2wF 3wF
@@ -117,7 +120,8 @@ final class RetentionTest {
   }
 
   @Test
-  void wayBackDoesNotPostponeTheWeeklyFullBackup() {
+  void additionalBackupDoesNotPostponeTheWeeklyFullOne() {
+    assertThat(BackupSchedule.isFullDue(catalog("1F 8gF"), day(9))).isTrue();
     assertThat(BackupSchedule.isFullDue(catalog("1F 8wF"), day(9))).isTrue();
     assertThat(BackupSchedule.isFullDue(catalog("1F 8F"), day(9))).isFalse();
   }
@@ -205,8 +209,8 @@ final class RetentionTest {
   }
 
   /**
-   * Takes the words promotion and upgrade, and labels. One with a w is marked as a way back, and
-   * one with a c has corrupt pages.
+   * Takes the words promotion and upgrade, and labels. One with a w is marked as a way back, one
+   * with a g has followed a gap in the archive, and one with a c has corrupt pages.
    */
   private static Catalog catalog(String events) {
     int database = 1;
@@ -222,7 +226,7 @@ final class RetentionTest {
                 {"label": "%s", "type": "%s", "database": {"id": %d}, "info": {"size": 1},
                  "archive": {"start": "%08X0000000000000001", "stop": "%<08X0000000000000001"},
                  "lsn": {"start": "0/1000028", "stop": "0/1000100"},
-                 "timestamp": {"start": %d, "stop": %<d}, "annotation": {"%s": "way-back"},
+                 "timestamp": {"start": %d, "stop": %<d}, "annotation": {"rale-pg-purpose": "%s"},
                  "error": %s}
                 """
                     .formatted(
@@ -231,7 +235,9 @@ final class RetentionTest {
                         database,
                         timeline,
                         day(event.charAt(0) - '0').getEpochSecond(),
-                        event.contains("w") ? "rale-pg-purpose" : "other",
+                        event.contains("w")
+                            ? "way-back"
+                            : event.contains("g") ? "archive-gap" : "other",
                         event.contains("c")));
       }
     }

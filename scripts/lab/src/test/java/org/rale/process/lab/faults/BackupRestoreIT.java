@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.EnumSet;
 import java.util.stream.Stream;
+import org.rale.postgres.Key;
 import org.rale.postgres.ProblemCode;
 import org.rale.process.Until;
 import org.rale.process.lab.Advice;
@@ -147,6 +148,9 @@ class BackupRestoreIT {
         primary.sql("select pg_walfile_name(pg_logical_emit_message(true, 'lab', ''))");
     primary.writeWalSegments(2);
     primary.awaitSql("select last_archived_wal > '" + segment + "' from pg_stat_archiver", "t");
+    // As if the agent had just taken a backup after another gap.
+    String key = Key.GAP_BACKUP.path();
+    cluster.store().put(key, Long.toString(Instant.now().getEpochSecond()));
     primary.shell("rm %s/archive/main/*/*/%s-*".formatted(REPOSITORY, segment));
     assertThat(primary.ralePg("restore", "--to", "latest", "--yes").requireExit(1))
         .contains("lacks the WAL segment " + segment);
@@ -154,6 +158,23 @@ class BackupRestoreIT {
     primary.ralePg("backup", "take", "--yes").require();
     primary.awaitNoProblem(ProblemCode.ARCHIVE_GAP);
     assertThat(primary.startTime()).isEqualTo(started);
+  }
+
+  @ClusterTest
+  void agentTakesABackupAfterAGapAndRecordsThat(PgCluster cluster) {
+    Server primary = enableBackups(cluster, "never");
+    String segment =
+        primary.sql("select pg_walfile_name(pg_logical_emit_message(true, 'lab', ''))");
+    primary.writeWalSegments(2);
+    primary.awaitSql("select last_archived_wal > '" + segment + "' from pg_stat_archiver", "t");
+    primary.shell("rm %s/archive/main/*/*/%s-*".formatted(REPOSITORY, segment));
+
+    // A new agent reads the repository at once.
+    primary.restartAgent();
+
+    Until.holds("the backup is recorded", () -> cluster.store().state().has(Key.GAP_BACKUP));
+    primary.awaitNoProblem(ProblemCode.ARCHIVE_GAP);
+    primary.ralePg("backup", "verify", "--yes").require();
   }
 
   @ClusterTest
