@@ -16,6 +16,8 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
@@ -72,9 +74,11 @@ final class ArchitectureTest {
   private static final DescribedPredicate<JavaClass> PURE_AND_FILES =
       PURE.or(resideInAnyPackage("java.io..", "java.nio.."));
 
-  /** Configuration names certificates and keys. */
+  /** Configuration names certificates, keys and addresses. */
   private static final DescribedPredicate<JavaClass> PURE_AND_FILES_AND_PATTERNS =
-      PURE_AND_FILES.or(resideInAnyPackage("java.util.regex..", "java.security..", "java.math.."));
+      PURE_AND_FILES
+          .or(resideInAnyPackage("java.util.regex..", "java.security..", "java.math.."))
+          .or(belongToAnyOf(InetAddress.class, UnknownHostException.class));
 
   /** Jackson's exceptions are IOExceptions, hence java.io. */
   private static final DescribedPredicate<JavaClass> PURE_AND_JSON =
