@@ -14,6 +14,11 @@ public final class Founding {
   /** An empty file that exists once another cluster has claimed the founder as its member. */
   public static final String CONTESTED = "cluster.db.contested";
 
+  private static final long FACTOR = 0x9e3779b97f4a7c15L;
+
+  /** Its product with {@link #FACTOR} is 1. */
+  private static final long INVERSE = 0xf1de83e19937733dL;
+
   private Founding() {}
 
   /** Draws the id of a cluster that this node founds without any data. */
@@ -26,10 +31,20 @@ public final class Founding {
     return node.clusterId() == signed(node.clusterId(), node.incarnation());
   }
 
+  /**
+   * Returns the identity with another incarnation, which follows from the cluster's id alone. It
+   * gives the same answer to {@link #isFounder}.
+   */
+  public static Identity disguise(Identity node) {
+    long id = node.clusterId();
+    long product = (isFounder(node) ? id : ~id) << 32 | 1;
+    return new Identity(id, node.nodeId(), (id >>> 32) ^ (product * INVERSE));
+  }
+
   /** Stored ids depend on this function, so it must never change. */
   private static long signed(long id, long incarnation) {
     long upper = id >>> 32;
-    return (upper << 32) | (((upper ^ incarnation) * 0x9e3779b97f4a7c15L) >>> 32) | 1;
+    return (upper << 32) | (((upper ^ incarnation) * FACTOR) >>> 32) | 1;
   }
 
   static void markContested(Storage storage) throws IOException {

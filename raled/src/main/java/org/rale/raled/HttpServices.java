@@ -74,7 +74,7 @@ final class HttpServices {
     monitoring =
         new Monitoring(
             new RunningNode(requests, access.counters(), node, net, config, security),
-            caller -> checks.allows(caller, READS_ALL));
+            answer -> checks.allows(answer, READS_ALL));
     page = new Page(requests, node::view, config, members);
     port = new HttpPort(this::route, names::contains, EtcdServer.JSON_LIMIT, etcd::acceptGrpc);
   }

@@ -39,6 +39,7 @@ import org.rale.raled.process.ExitCode;
 import org.rale.raled.process.StartException;
 import org.rale.raled.process.Warmup;
 import org.rale.raled.security.SecurityContext;
+import org.rale.raled.security.TrustedHosts;
 import org.rale.raled.security.seal.SealWarmup;
 import org.rale.raled.session.SessionFactory;
 import org.rale.raled.startup.MemberListCheck;
@@ -102,8 +103,12 @@ public final class RaleNode implements Node {
   private volatile @Nullable HttpServices http;
 
   RaleNode(NodeConfig config) {
+    this(config, new TrustedHosts());
+  }
+
+  RaleNode(NodeConfig config, TrustedHosts hosts) {
     this.config = config;
-    this.security = new SecurityContext(config.security());
+    this.security = new SecurityContext(config.security(), hosts);
     this.names = new AllowedHosts(config, security);
     this.progress = new StartProgress(config.nodeId(), config.nodeName(), System::nanoTime);
     this.hooks = new Hooks(config.nodeName(), config.clusterName(), config.hooks());
@@ -115,6 +120,8 @@ public final class RaleNode implements Node {
             "ralectrl --socket " + config.controlSocket() + " USER add NAME --role admin");
     this.joins = new Joins(handler(0), security, config, Clock.systemUTC());
     access.serveJoins(joins);
+    access.trust(hosts);
+    access.useNetworks(config.trustedNetworks());
     access.useSecrets(config.security().secrets());
     this.rotations = new Rotations(handler(0), security, access::users);
     rotations.configure(config);
@@ -125,6 +132,7 @@ public final class RaleNode implements Node {
 
   @Override
   public String start(boolean mayFound) throws StartException {
+    security.hosts().cluster().start(config.dataDirectory(), config.hosts());
     if (!mayFound) {
       config = config.withoutFounders();
     }
@@ -197,7 +205,12 @@ public final class RaleNode implements Node {
 
   private void turned() {
     turns.incrementAndGet();
+    noteLeader(Objects.requireNonNull(rale).view());
     access.turned();
+  }
+
+  private void noteLeader(ClusterView view) {
+    access.leaderIs(Objects.requireNonNull(network).transport().reachableLeader(view), view.term());
   }
 
   private long appliedIndex() {
@@ -211,6 +224,7 @@ public final class RaleNode implements Node {
 
   private void viewChanged(ClusterView view) {
     leaderAge.viewChanged(view);
+    noteLeader(view);
     hooks.viewChanged(view);
     rotations.viewChanged(view);
     HttpServices server = http;
@@ -393,6 +407,7 @@ public final class RaleNode implements Node {
     renewal.configure(next);
     rotations.configure(next);
     access.useSecrets(next.security().secrets());
+    access.useNetworks(next.trustedNetworks());
     access.require(next.security().requireAuth());
     Network net = network;
     if (net != null) {
@@ -466,6 +481,7 @@ public final class RaleNode implements Node {
     } finally {
       net.close();
       access.close();
+      security.hosts().cluster().close();
       Objects.requireNonNull(witness).close();
       joins.close();
       rotations.close();

@@ -151,6 +151,7 @@ final class StatusFields implements AutoCloseable {
     if (!settings.requireAuth()) {
       addUnlessEmpty(
           fields, "hosts_without_login", access.counters().hostsWithoutLogin().describe());
+      addUnlessEmpty(fields, "hosts_refused", security.hosts().describeRefused());
     }
   }
 

@@ -31,7 +31,7 @@ final class SecurityChecks {
         "Set shared_secret_file." + MANUAL);
     check.warning(
         cluster.serving(node -> node.isRecent() && !node.is("require_auth")),
-        "no login is required on %s, so any client controls the cluster",
+        "no login is required on %s, so any client at a trusted address controls the cluster",
         "Create users, and set require_auth." + MANUAL);
     check.warning(
         cluster.serving(node -> node.is("allow_plain")),
@@ -146,6 +146,13 @@ final class SecurityChecks {
             "%s serves clients without a login: %s"
                 .formatted(node.name(), node.text("hosts_without_login")),
             "Give each a user (ralectrl USER add) before you set require_auth.");
+      }
+      if (!node.text("hosts_refused").isEmpty()) {
+        check.warning(
+            "%s has refused clients without a login: %s"
+                .formatted(node.name(), node.text("hosts_refused")),
+            "If they are yours, give them a user, or add their addresses to trusted_networks on"
+                + " every node, and reload raled.");
       }
     }
     List<ExaminedNode> seen = cluster.serving(node -> node.is("enable_tls"));

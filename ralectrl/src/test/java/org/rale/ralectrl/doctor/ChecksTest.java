@@ -138,6 +138,7 @@ class ChecksTest {
         "certificate_expires=soon|warning: n3 reports no valid date",
         "certificate_renewal=failing|warning: n3 can't renew its certificates",
         "clients_plain=1 hosts_plain=10.0.0.9|warning: n3 serves clients without TLS: 10.0.0.9",
+        "hosts_refused=10.0.0.9|warning: n3 has refused clients without a login: 10.0.0.9",
         "hosts_without_login=10.0.0.9|warning: n3 serves clients without a login: 10.0.0.9"
       })
   void oneFaultOfAFollowerGivesOneFinding(String fields, String expected) {

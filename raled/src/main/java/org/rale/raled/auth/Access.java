@@ -1,5 +1,6 @@
 package org.rale.raled.auth;
 
+import io.netty.channel.Channel;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.SocketAddress;
 import java.security.SecureRandom;
@@ -18,12 +19,14 @@ import org.rale.access.Users.User;
 import org.rale.protocol.AccessNames;
 import org.rale.raled.io.RequestHandler;
 import org.rale.raled.security.SharedSecret;
+import org.rale.raled.security.TrustedHosts;
 import org.rale.request.AccessRequest;
 import org.rale.request.AccessResponse;
 import org.rale.request.ErrorCode;
 import org.rale.request.Limits;
 import org.rale.request.Response.Failed;
 import org.rale.request.Secret;
+import org.rale.settings.IpNetwork;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,6 +54,8 @@ public final class Access implements AutoCloseable {
           "log in first: AUTH user password, \"auth\":\"USER:PASSWORD\" in JSON, or ralectrl"
               + " --api-key");
 
+  private static final String BECAUSE_OF_ADDRESS = NOT_LOGGED_IN.message() + ", because ";
+
   public static final Failed BUSY =
       Failed.of(
           ErrorCode.OVERLOADED,
@@ -61,6 +66,7 @@ public final class Access implements AutoCloseable {
   private final CurrentUsers users;
   private final Logins logins;
   private final UserAdministration administration;
+  final StaleUsersGate gate;
   private final AccessCounters counters = new AccessCounters();
 
   private final Tokens tokens = new Tokens(System::currentTimeMillis);
@@ -74,6 +80,11 @@ public final class Access implements AutoCloseable {
 
   private final String firstUserCommand;
   private volatile boolean required;
+  private volatile TrustedHosts hosts = new TrustedHosts();
+
+  /** Whether a client has needed a login because of its address. */
+  private volatile boolean strangerSeen;
+
   private volatile long graceBegan = System.nanoTime();
 
   /** Whether there is an administrator, or the log says how to make one. */
@@ -100,6 +111,7 @@ public final class Access implements AutoCloseable {
     this.users = new CurrentUsers(node, appliedIndex, timer, () -> graceBegan = System.nanoTime());
     this.logins = new Logins(users, timer, counters, random);
     this.administration = new UserAdministration(node, users, logins, random);
+    this.gate = new StaleUsersGate(users, appliedIndex);
     this.required = required;
     this.firstUserCommand = firstUserCommand;
   }
@@ -112,6 +124,22 @@ public final class Access implements AutoCloseable {
   /** Passes ROTATE to this handler from now on. */
   public void serveRotations(KeyHandler handler) {
     rotations = handler;
+  }
+
+  /** Serves these hosts without a login, unless {@code require_auth} is on. */
+  public void trust(TrustedHosts trusted) {
+    hosts = trusted;
+  }
+
+  public TrustedHosts hosts() {
+    return hosts;
+  }
+
+  /** Applies the setting {@code trusted_networks}. */
+  public void useNetworks(List<IpNetwork> networks) {
+    if (hosts.configure(networks)) {
+      graceBegan = System.nanoTime();
+    }
   }
 
   /** Applies the shared secrets. Tokens that depend on another one are no longer valid. */
@@ -130,9 +158,30 @@ public final class Access implements AutoCloseable {
     required = on;
   }
 
-  /** Whether clients must log in. */
-  public boolean isRequired() {
+  /** The setting {@code require_auth}. */
+  public boolean isRequiredOfAll() {
     return required;
+  }
+
+  /** Whether this client must log in, and has only the rights of its roles. */
+  public boolean isRequired(Channel client) {
+    if (required) {
+      return true;
+    }
+    boolean stranger = !hosts.trusts(client);
+    if (stranger && !strangerSeen) {
+      strangerSeen = true;
+    }
+    return stranger;
+  }
+
+  /**
+   * Called on the node's loop, at least once in each turn.
+   *
+   * @param leaderId -1 if the node knows no leader, or has no link to it
+   */
+  public void leaderIs(int leaderId, long term) {
+    gate.leaderIs(leaderId, term);
   }
 
   public AccessCounters counters() {
@@ -142,13 +191,14 @@ public final class Access implements AutoCloseable {
   /** Called on the node's loop after each turn. */
   public void turned() {
     users.turned();
-    if (required && !administratorKnown && appliedIndex.getAsLong() > 0) {
-      firstUser();
+    boolean due = required ? !administratorKnown : strangerSeen && !users.isConfirmed();
+    if (due && appliedIndex.getAsLong() > 0) {
+      confirmUsers();
     }
   }
 
-  /** Says how to make the first administrator, once it is certain that the cluster has none. */
-  private void firstUser() {
+  /** Also says how to make the first administrator, if one is required and there is none. */
+  private void confirmUsers() {
     long now = System.nanoTime();
     if (looking || now - lookAgainNanos < 0) {
       return;
@@ -158,7 +208,7 @@ public final class Access implements AutoCloseable {
     users.refresh(
         TIMEOUT_MS,
         response -> {
-          if (CurrentUsers.isAuthoritative(response) && !administratorKnown) {
+          if (CurrentUsers.isAuthoritative(response) && required && !administratorKnown) {
             administratorKnown = true;
             if (users().users().values().stream().noneMatch(User::isAdmin)) {
               // The set-up needs none, because root uses the control socket.
@@ -231,11 +281,12 @@ public final class Access implements AutoCloseable {
    */
   public void administer(
       Caller caller,
-      SocketAddress from,
+      Channel client,
       AccessRequest request,
       int timeoutMs,
       Consumer<AccessResponse> reply) {
-    Failed refusal = refusal(caller, new Need.Admin());
+    SocketAddress from = Authenticator.addressOf(client);
+    Failed refusal = refusal(caller, client, new Need.Admin());
     if (refusal != null) {
       reply.accept(new AccessResponse.Refused(refusal));
       return;
@@ -250,7 +301,7 @@ public final class Access implements AutoCloseable {
     }
     administration.submit(
         request,
-        required || caller.equals(Caller.OWNER) ? caller : Caller.NODE,
+        isRequired(client) || caller.equals(Caller.OWNER) ? caller : Caller.NODE,
         timeoutMs,
         response -> {
           if (response instanceof AccessResponse.Done done && request.changes()) {
@@ -290,10 +341,11 @@ public final class Access implements AutoCloseable {
   }
 
   /**
-   * Returns why the caller may not do this, or null if it may. Without {@code require_auth},
-   * refusals are only counted, so that the operator can see whether it is safe to turn on.
+   * Returns why the caller may not do this, or null if it may. Where no login is required, refusals
+   * are only counted, so that the operator can see whether {@code require_auth} is safe to turn on.
    */
-  public @Nullable Failed refusal(Caller caller, Need need) {
+  public @Nullable Failed refusal(Caller caller, Channel client, Need need) {
+    boolean enforced = isRequired(client);
     boolean nobody = caller.equals(Caller.NOBODY);
     if (nobody && !(need instanceof Need.Nothing)) {
       counters.withoutLogin.increment();
@@ -302,7 +354,7 @@ public final class Access implements AutoCloseable {
       counters.requestOf(login, users());
     }
     Failed refusal = Permissions.refusal(caller, need, users());
-    if (refusal != null && !nobody && required && !users.isConfirmed()) {
+    if (refusal != null && !nobody && enforced && !users.isConfirmed()) {
       return new Failed(
           ErrorCode.SHUTTING_DOWN,
           "this node can't check the rights of user " + caller + " at present",
@@ -313,7 +365,31 @@ public final class Access implements AutoCloseable {
     if (refusal != null && !nobody) {
       counters.forbidden.increment();
     }
-    return required ? refusal : null;
+    if (refusal == null || !enforced) {
+      return null;
+    }
+    return nobody && !required ? untrusted(client) : refusal;
+  }
+
+  private Failed untrusted(Channel client) {
+    if (!hosts.cluster().isSettled()) {
+      // Clients give up after FORBIDDEN, and this one may be on a member's machine.
+      return new Failed(
+          ErrorCode.SHUTTING_DOWN,
+          "this node is starting, and does not know the addresses of all members yet",
+          "so far, " + TrustedHosts.reason(client),
+          "ask another node, or try again",
+          0);
+    }
+    hosts.noteRefusal(client);
+    return Permissions.forbidden(
+        BECAUSE_OF_ADDRESS + TrustedHosts.reason(client),
+        "log in, or " + TrustedHosts.remedy(client));
+  }
+
+  /** Whether this refuses a client that would need no login at a trusted address. */
+  public static boolean isForAddress(Failed refusal) {
+    return refusal.message().startsWith(BECAUSE_OF_ADDRESS);
   }
 
   /** Whether the value in the key of the users can't be read. */
@@ -322,9 +398,12 @@ public final class Access implements AutoCloseable {
     return known != null && known.fault() != null;
   }
 
-  /** Whether clients may not have noticed yet that they must log in, or do so again. */
+  /**
+   * Whether clients may not have noticed yet that they must log in, or do so again. A cluster
+   * without users and without {@code require_auth} has no login to wait for.
+   */
   public boolean isInGrace() {
-    return isInGrace(System.nanoTime());
+    return (required || !users().users().isEmpty()) && isInGrace(System.nanoTime());
   }
 
   boolean isInGrace(long nowNanos) {

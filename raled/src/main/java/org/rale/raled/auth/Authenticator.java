@@ -8,10 +8,12 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.rale.access.Need;
 import org.rale.raled.limits.AnonymousConnections;
 import org.rale.raled.security.Tls;
 import org.rale.request.AccessRequest;
 import org.rale.request.AccessResponse;
+import org.rale.request.Response.Failed;
 
 /**
  * Identifies the sender of the requests of one connection, whatever its protocol. The connection
@@ -41,7 +43,7 @@ public final class Authenticator {
       Function<String, Optional<Caller>> withSecret) {
     this.access = access;
     this.channel = channel;
-    this.address = Objects.requireNonNullElse(channel.remoteAddress(), LocalAddress.ANY);
+    this.address = addressOf(channel);
     this.caller = caller;
     this.withSecret = withSecret;
     if (!caller.equals(Caller.NOBODY)) {
@@ -54,13 +56,19 @@ public final class Authenticator {
     return caller;
   }
 
-  public SocketAddress address() {
-    return address;
+  static SocketAddress addressOf(Channel client) {
+    return Objects.requireNonNullElse(client.remoteAddress(), LocalAddress.ANY);
   }
 
-  /** The setting {@code require_auth}. */
+  /** Whether {@code require_auth} is on, or the client's address is not trusted. */
   public boolean isLoginRequired() {
-    return access.isRequired();
+    return access.isRequired(channel);
+  }
+
+  /** The refusal of a request that needs a login and has none. */
+  public Failed refusalWithoutLogin() {
+    return Objects.requireNonNullElse(
+        access.refusal(Caller.NOBODY, channel, new Need.Login()), Access.NOT_LOGGED_IN);
   }
 
   /**

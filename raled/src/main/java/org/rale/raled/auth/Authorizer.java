@@ -1,5 +1,6 @@
 package org.rale.raled.auth;
 
+import io.netty.channel.Channel;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -8,6 +9,7 @@ import org.rale.access.UsersKey;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.KeyRange;
 import org.rale.raled.io.RequestHandler;
+import org.rale.replica.requests.PendingReads;
 import org.rale.request.AccessRight.Kind;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
@@ -22,13 +24,18 @@ public record Authorizer(Access access) {
   /** The read by which {@code --rejoin} learns that a node still leads. It ignores the result. */
   private static final Request LEADER_CHECK = new Request.Keys(Bytes.EMPTY, 1);
 
+  /** How long a reply may wait for the users. The node has just been in contact with a leader. */
+  private static final int RECHECK_MS = 2_000;
+
   /**
    * Passes a request on if the caller may make it.
    *
+   * @param client the caller's connection
    * @param node carries it out
    */
   public void submit(
       Caller caller,
+      Channel client,
       RequestHandler node,
       Request request,
       int timeoutMs,
@@ -49,32 +56,72 @@ public record Authorizer(Access access) {
       pass(node, request, hidden, timeoutMs, reply);
       return;
     }
-    if (caller instanceof Caller.Joining && access.isRequired() && request.equals(LEADER_CHECK)) {
-      node.submit(hidden, timeoutMs, response -> reply.accept(withoutKeys(response)));
-      return;
-    }
-    Consumer<Response> allowed =
-        request.awaitsNews() ? recheckingRights(caller, hidden, reply) : reply;
-    boolean required = access.isRequired();
+    boolean required = access.isRequired(client);
     if (!required && caller.equals(Caller.NOBODY)) {
       // Most clusters have no users, and working out the rights that a request needs takes time.
       if (!(request instanceof Request.Ping)) {
         access.counters().withoutLogin.increment();
       }
+      Consumer<Response> allowed =
+          request.awaitsNews() ? recheckingRights(caller, client, hidden, reply) : reply;
       pass(node, request, hidden, timeoutMs, allowed);
-      return;
+    } else if (required && caller instanceof Caller.Joining && request.equals(LEADER_CHECK)) {
+      node.submit(hidden, timeoutMs, response -> reply.accept(withoutKeys(response)));
+    } else if (required
+        && caller instanceof Caller.User
+        && access.gate.isClosed()
+        && isHeld(request)) {
+      access.gate.await(
+          caller,
+          timeoutMs,
+          leftMs -> check(caller, client, node, request, hidden, leftMs, reply),
+          reply);
+    } else {
+      check(caller, client, node, request, hidden, timeoutMs, reply);
     }
+  }
+
+  /**
+   * Whether the request has an effect, or must keep its place among those that have. The reply of
+   * any other is checked instead. A MOVE may be what the cluster needs to get a leader.
+   */
+  private static boolean isHeld(Request request) {
+    return request.ordering() == Request.Ordering.SEQUENCED
+        || request instanceof Request.LeaseKeepAlive
+        || request instanceof Request.Add
+        || request instanceof Request.Remove
+        || request instanceof Request.Transfer;
+  }
+
+  private void check(
+      Caller caller,
+      Channel client,
+      RequestHandler node,
+      Request request,
+      Request hidden,
+      int timeoutMs,
+      Consumer<Response> reply) {
+    boolean required = access.isRequired(client);
     Need need = Need.of(hidden);
-    Failed refusal = access.refusal(caller, need);
+    Failed refusal = access.refusal(caller, client, need);
+    Consumer<Response> allowed =
+        readsLater(request) ? recheckingRights(caller, client, hidden, reply) : reply;
     if (refusal != null) {
       reply.accept(refusal);
     } else if (required && need instanceof Need.KeysOfLease ofLease) {
-      revoke(caller, ofLease.lease(), node, request, timeoutMs, reply);
+      revoke(caller, client, ofLease.lease(), node, request, timeoutMs, reply);
     } else if (required && request instanceof Request.LeaseTime) {
-      node.submit(request, timeoutMs, response -> reply.accept(readable(caller, response)));
+      node.submit(request, timeoutMs, response -> allowed.accept(readable(caller, response)));
     } else {
       pass(node, request, hidden, timeoutMs, allowed);
     }
+  }
+
+  /** Whether the reply may have data that the node learns of while the request waits. */
+  private static boolean readsLater(Request request) {
+    return request.isRead()
+        && !PendingReads.isLocal(request)
+        && !(request instanceof Request.Probe || request instanceof Request.LeaseKeepAlive);
   }
 
   private static Response withoutKeys(Response response) {
@@ -83,17 +130,36 @@ public record Authorizer(Access access) {
         : response;
   }
 
-  /** While a request waits, its caller may lose the right, or logins may become required. */
+  /** While a read waits, its caller may lose the right, or a login may become required. */
   private Consumer<Response> recheckingRights(
-      Caller caller, Request request, Consumer<Response> reply) {
+      Caller caller, Channel client, Request request, Consumer<Response> reply) {
+    long revision = access.revision();
+    Consumer<Response> checked =
+        response -> {
+          boolean due = request.awaitsNews() || access.revision() != revision;
+          Failed late =
+              due && access.isRequired(client)
+                  ? access.refusal(caller, client, Need.of(request))
+                  : null;
+          reply.accept(late == null ? response : late);
+        };
+    if (!(caller instanceof Caller.User) || request instanceof Request.WatchLeader) {
+      return checked;
+    }
     return response -> {
-      Failed late = access.isRequired() ? access.refusal(caller, Need.of(request)) : null;
-      reply.accept(late == null ? response : late);
+      if (access.gate.isBehindTable()
+          && access.isRequired(client)
+          && !(response instanceof Failed failed && failed.code() != ErrorCode.KEY_NOT_FOUND)) {
+        access.gate.await(caller, RECHECK_MS, leftMs -> checked.accept(response), reply);
+      } else {
+        checked.accept(response);
+      }
     };
   }
 
   private void revoke(
       Caller caller,
+      Channel client,
       long lease,
       RequestHandler node,
       Request request,
@@ -108,7 +174,7 @@ public record Authorizer(Access access) {
                 found.keys().stream()
                     .map(key -> new Need.Part(Kind.WRITE, KeyRange.of(key)))
                     .toList();
-            Failed refusal = access.refusal(caller, new Need.Keys(parts));
+            Failed refusal = access.refusal(caller, client, new Need.Keys(parts));
             if (refusal != null) {
               boolean mayName = found.keys().stream().allMatch(key -> mayRead(caller, key));
               reply.accept(mayName ? refusal : notAllKeys(caller, lease));

@@ -63,6 +63,11 @@ public final class CallerIdentifier {
     return of(channel, channel.attr(SealedHandler.SESSION).get() != null);
   }
 
+  /** Whether the connection's layers prove a member. */
+  public boolean isNode(Channel channel) {
+    return of(channel).equals(Caller.NODE);
+  }
+
   /**
    * Returns who is behind a connection whose client has sent a valid {@link SecretProof}; empty for
    * any other text.
@@ -116,8 +121,8 @@ public final class CallerIdentifier {
    * Why a link from a node that the membership known here does not name is refused.
    *
    * <p>That membership may be out of date, so the secret is enough. Without a secret, the node has
-   * to wait until a known member has told this one about it. Without {@code require_auth} a refusal
-   * would protect nothing, since every client may add a node.
+   * to wait until a known member has told this one about it. Without {@code require_auth}, the
+   * address or the incarnation of such a node decides.
    */
   public Optional<String> unknownNode(Channel channel) {
     SecuritySettings security = context.settings();

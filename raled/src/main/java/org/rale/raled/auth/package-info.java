@@ -5,7 +5,9 @@
  * secret prove. The connection's {@link org.rale.raled.auth.Authenticator} checks passwords and
  * tokens. {@link org.rale.raled.auth.Authorizer} passes a request on if its {@link
  * org.rale.raled.auth.Caller} has the rights that {@link org.rale.access.Need} names. {@link
- * org.rale.raled.auth.Access} has the users and roles for all of them.
+ * org.rale.raled.auth.Access} has the users and roles for all of them. Rights are enforced with
+ * {@code require_auth}, and for a connection that {@link org.rale.raled.security.TrustedHosts} does
+ * not trust.
  *
  * <p>With a node's certificate, {@code AUTH raled PROOF} proves the shared secret. PROOF is the
  * base64 HMAC-SHA-256, keyed by the secret, of {@code rale proof of a client} and the client's and

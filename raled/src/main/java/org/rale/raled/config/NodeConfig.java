@@ -226,6 +226,11 @@ public record NodeConfig(
     return settings.get(ConfigKeys.HTTP_HOST_NAMES);
   }
 
+  /** The hosts of {@code node_ip} and {@code cluster_members}. */
+  public List<String> hosts() {
+    return Stream.concat(Stream.of(nodeIp), founders.stream().map(Founder::host)).toList();
+  }
+
   /** Where clients need no login, besides this machine and the members; reloadable. */
   public List<IpNetwork> trustedNetworks() {
     return settings.get(ConfigKeys.TRUSTED_NETWORKS);

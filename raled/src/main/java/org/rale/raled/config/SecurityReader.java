@@ -13,6 +13,7 @@ import static org.rale.raled.config.ConfigKeys.TLS_CA_FILE;
 import static org.rale.raled.config.ConfigKeys.TLS_CA_KEY_FILE;
 import static org.rale.raled.config.ConfigKeys.TLS_CERT_FILE;
 import static org.rale.raled.config.ConfigKeys.TLS_KEY_FILE;
+import static org.rale.raled.config.ConfigKeys.TRUSTED_NETWORKS;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -260,9 +261,13 @@ record SecurityReader(Settings settings, List<Problem> problems) {
       missing.add("shared_secret_file = FILE");
     }
     if (!missing.isEmpty()) {
+      boolean trustsAll =
+          settings.get(TRUSTED_NETWORKS).stream().anyMatch(network -> network.prefixBits() == 0);
       warn(
           place,
-          "anyone who can reach this node's ports can control the cluster",
+          trustsAll
+              ? "anyone who can reach this node's ports can control the cluster"
+              : "anyone who can use a trusted address, such as a member's, can control the cluster",
           "To prevent this, set "
               + String.join(" and ", missing)
               + " on all nodes (docs/SECURITY.md).");

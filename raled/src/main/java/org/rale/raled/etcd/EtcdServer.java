@@ -85,7 +85,7 @@ public final class EtcdServer {
             .map(
                 service ->
                     ServerInterceptors.intercept(
-                        service, authentication, new UnsupportedCalls(), calls))
+                        service, new UnsupportedCalls(), authentication, calls))
             .toList();
     calls.viewChanged(view.get());
     List<ServerServiceDefinition> overGrpc = new ArrayList<>(guarded);

@@ -42,8 +42,8 @@ public final class HttpGate {
   /**
    * Returns the route for callers that have this right.
    *
-   * @param management takes the requests of administrators that have one of its methods. Without
-   *     {@code require_auth} there is no administrator
+   * @param management takes the requests of administrators that have one of its methods. Where no
+   *     login is required, there is no administrator
    */
   public Route guard(Route route, Need need, @Nullable Route management) {
     Route.Endpoint checked =
@@ -52,12 +52,12 @@ public final class HttpGate {
           if (!(need instanceof Need.Nothing)) {
             answer.session().noteIfWithoutLogin(caller);
           }
-          Failed refusal = access.refusal(caller, need);
+          Failed refusal = access.refusal(caller, answer.session().channel(), need);
           if (refusal != null) {
-            refuse(answer, caller.equals(Caller.NOBODY) ? LOG_IN : refusal);
+            refuse(answer, refusal.equals(Access.NOT_LOGGED_IN) ? LOG_IN : refusal);
           } else if (management != null
               && management.methods().contains(request.method())
-              && isAdministrator(caller)) {
+              && isAdministrator(answer)) {
             management.endpoint().serve(request, answer);
           } else {
             route.endpoint().serve(request, answer);
@@ -70,13 +70,14 @@ public final class HttpGate {
    * Returns whether the caller has a right that adds to an answer. A lack of it is not counted as a
    * forbidden request.
    */
-  public boolean allows(Caller caller, Need need) {
-    return !access.isRequired() || Permissions.refusal(caller, need, access.users()) == null;
+  public boolean allows(Answer answer, Need need) {
+    return !answer.session().authenticator().isLoginRequired()
+        || Permissions.refusal(answer.caller(), need, access.users()) == null;
   }
 
-  private boolean isAdministrator(Caller caller) {
-    return access.isRequired()
-        && Permissions.refusal(caller, new Need.Admin(), access.users()) == null;
+  private boolean isAdministrator(Answer answer) {
+    return answer.session().authenticator().isLoginRequired()
+        && Permissions.refusal(answer.caller(), new Need.Admin(), access.users()) == null;
   }
 
   private void identify(FullHttpRequest request, Answer answer, Route.Endpoint endpoint) {
@@ -89,7 +90,7 @@ public final class HttpGate {
     boolean basic = header.regionMatches(true, 0, BASIC, 0, BASIC.length());
     AccessRequest.Login login = basic ? basic(header.substring(BASIC.length())) : null;
     Caller caller = basic ? null : authenticator.checkToken(header, /* evenIfExpired= */ false);
-    if (login != null && access.isRequired()) {
+    if (login != null && authenticator.isLoginRequired()) {
       answer.setCaller(Caller.NOBODY);
       request.retain();
       authenticator.checkPassword(
@@ -98,7 +99,8 @@ public final class HttpGate {
       return;
     }
     if (login != null && access.users().user(login.user()) != null) {
-      // Without require_auth, only a cached password counts, so that a wrong one delays nothing.
+      // Where no login is required, only a cached password counts, so that a wrong one delays
+      // nothing.
       CompletableFuture<LoginResult> cached = new CompletableFuture<>();
       authenticator.checkPassword(login, cached::complete);
       caller =

@@ -5,19 +5,20 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.util.AttributeKey;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiPredicate;
-import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.rale.raled.limits.ConnectionGate.Verdict;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The connections that have shown no valid credentials while {@code require_auth} is on. Any host
- * can open them, so they give way to new ones, and get only a part of the {@link MemoryPool}. Any
- * thread may use this.
+ * The connections that need a login and have shown no valid credentials. Any host can open them, so
+ * they give way to new ones, and get only a part of the {@link MemoryPool}. Any thread may use
+ * this.
  *
  * <p>When a port is full, the oldest unauthenticated connection of the host that has the most is
  * closed. When a host's unauthenticated connections use more than 10 % of a thread, those that send
@@ -39,13 +40,13 @@ public final class AnonymousConnections {
 
   private record Entry(AnonymousConnections all, Group group, Channel connection, Runnable leave) {}
 
-  private final BooleanSupplier loginRequired;
+  private final Predicate<Channel> loginRequired;
   private final ConnectionFailureLog closed = new ConnectionFailureLog(log);
 
   /** The oldest come first, also within a group. */
   private final Map<Group, Set<Entry>> groups = new LinkedHashMap<>();
 
-  public AnonymousConnections(BooleanSupplier loginRequired) {
+  public AnonymousConnections(Predicate<Channel> loginRequired) {
     this.loginRequired = loginRequired;
   }
 
@@ -76,7 +77,7 @@ public final class AnonymousConnections {
   /** Whether this connection is anonymous. */
   public static boolean include(Channel connection) {
     Entry entry = connection.attr(ENTRY).get();
-    return entry != null && entry.all().loginRequired.getAsBoolean();
+    return entry != null && entry.all().loginRequired.test(connection);
   }
 
   /**
@@ -85,9 +86,6 @@ public final class AnonymousConnections {
    * connects again.
    */
   public Verdict enter(ConnectionGate gate) {
-    if (!loginRequired.getAsBoolean()) {
-      return gate.enter();
-    }
     if (!gate.hasRoom()) {
       boolean anyHelps = !gate.isAtOwnLimit();
       displace((other, slot) -> slot == Verdict.SERVE && (anyHelps || other == gate));
@@ -116,17 +114,21 @@ public final class AnonymousConnections {
 
   private synchronized @Nullable Entry removeOldestOfLargest(
       BiPredicate<ConnectionGate, Verdict> helps) {
-    Set<Entry> largest = Set.of();
+    List<Entry> largest = List.of();
     for (Map.Entry<Group, Set<Entry>> each : groups.entrySet()) {
       Group group = each.getKey();
       if (each.getValue().size() > largest.size() && helps.test(group.gate(), group.slot())) {
-        largest = each.getValue();
+        List<Entry> anonymous =
+            each.getValue().stream()
+                .filter(entry -> loginRequired.test(entry.connection()))
+                .toList();
+        largest = anonymous.size() > largest.size() ? anonymous : largest;
       }
     }
     if (largest.isEmpty()) {
       return null;
     }
-    Entry oldest = largest.iterator().next();
+    Entry oldest = largest.get(0);
     remove(oldest);
     return oldest;
   }

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 
 /**
  * The hosts whose clients have recently done without a protection, such as TLS. A count of open
@@ -34,6 +35,11 @@ public final class RecentHosts {
     if (seen.size() > MAX_HOSTS) {
       seen.remove(seen.keySet().iterator().next());
     }
+  }
+
+  /** Forgets the hosts whose addresses match. */
+  public synchronized void forget(Predicate<String> host) {
+    seen.keySet().removeIf(host);
   }
 
   /** Whether a client was seen within this time. */

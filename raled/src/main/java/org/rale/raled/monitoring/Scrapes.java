@@ -9,7 +9,6 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.rale.NodeMetrics;
-import org.rale.raled.auth.Caller;
 import org.rale.raled.http.Answer;
 import org.rale.raled.io.Workers;
 import org.slf4j.Logger;
@@ -25,14 +24,14 @@ final class Scrapes implements AutoCloseable {
   private static final int MAX_WAITING = 16;
 
   private final MonitoredNode node;
-  private final Predicate<Caller> readsKeys;
+  private final Predicate<Answer> readsKeys;
 
   private final ThreadPoolExecutor writer = Workers.pool("rale-metrics", 1, MAX_WAITING);
 
   /** Used by the writer's thread alone. */
   private @Nullable Exposition exposition;
 
-  Scrapes(MonitoredNode node, Predicate<Caller> readsKeys) {
+  Scrapes(MonitoredNode node, Predicate<Answer> readsKeys) {
     this.readsKeys = readsKeys;
     this.node = node;
   }
@@ -53,7 +52,7 @@ final class Scrapes implements AutoCloseable {
   }
 
   private void write(NodeMetrics metrics, @Nullable String accept, Answer answer) {
-    boolean withKeys = readsKeys.test(answer.caller());
+    boolean withKeys = readsKeys.test(answer);
     try {
       writer.execute(() -> writeNow(metrics, withKeys, accept, answer));
     } catch (RejectedExecutionException e) {

@@ -202,6 +202,10 @@ final class Datagrams implements DatagramPort.Listener {
       return null;
     }
     Peer peer = peers.get(sender.nodeId());
+    if (!Strangers.isKnown(now, sender)) {
+      // Anyone can send a datagram, so an unknown node needs a link first (S-26).
+      return peer != null && peer.isLinkedTo(sender) ? peer : null;
+    }
     return peer == null && peers.all().size() < PeerTable.MAX_KNOWN
         ? peers.getOrAdd(sender.nodeId())
         : peer;

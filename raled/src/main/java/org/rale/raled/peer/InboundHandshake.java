@@ -2,6 +2,7 @@ package org.rale.raled.peer;
 
 import io.netty.channel.Channel;
 import java.util.Optional;
+import org.rale.clusterdb.Founding;
 import org.rale.raled.peer.udp.TransportCounters.Drop;
 import org.rale.wire.Handshake;
 import org.rale.wire.Handshake.Refused;
@@ -31,6 +32,10 @@ final class InboundHandshake extends LinkHandshake {
       return;
     }
     Identity sender = hello.sender();
+    if (peers.strangers.include(channel, sender)) {
+      logRefusal(channel, sender, peers.strangers.refuse(handler, hello));
+      return;
+    }
     Optional<Refused> refused = links.admission.judge(channel, hello);
     boolean hasTwin = links.admission.waitsForTwin(sender, hello.process());
     boolean isProtected = peers.layers.missingLinkProtection(channel).isEmpty();
@@ -86,7 +91,9 @@ final class InboundHandshake extends LinkHandshake {
     peers.loop.execute(
         () -> {
           peers.counters.count(Drop.REFUSED_HANDSHAKE);
-          handler.refuse(links.admission.incompatible(reason));
+          // The caller has not said who it is.
+          Identity self = Founding.disguise(peers.view().self());
+          handler.refuse(new Refused(self, Handshake.Refusal.VERSION, reason));
         });
   }
 

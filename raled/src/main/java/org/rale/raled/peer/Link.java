@@ -58,6 +58,12 @@ final class Link {
   /** Seals datagrams to the peer. Null if the link is in plain text. */
   final @Nullable DatagramSealer sealer;
 
+  /**
+   * Whether the peer may pass on the requests of clients. A node in no cluster links to anyone, and
+   * a removed node gets a link to learn of its removal.
+   */
+  volatile boolean mayForward;
+
   private final LastContact contact;
 
   /** When the peer was last probed. Like {@link #probed}, used only on the peer event loop. */

@@ -164,8 +164,8 @@ final class LinkHandler extends ChannelDuplexHandler {
    * Answers the handshake with a refusal, and waits for a reply until the handshake times out. Any
    * thread may call this.
    *
-   * @param closed gets the reply and the call's purpose or history, if any, on the link's event
-   *     loop
+   * @param closed gets the reply and the call's purpose, history or membership, if any, on the
+   *     link's event loop
    */
   void refuse(
       Handshake.Refused refused, BiConsumer<Optional<Parting>, Optional<PeerMessage>> closed) {
@@ -346,7 +346,9 @@ final class LinkHandler extends ChannelDuplexHandler {
         replyToRefusal = parting;
         close(parting.reason());
       } else if (state == State.REFUSED
-          && (message instanceof PeerMessage.Call || message instanceof PeerMessage.History)) {
+          && (message instanceof PeerMessage.Call
+              || message instanceof PeerMessage.History
+              || message instanceof PeerMessage.Members)) {
         call = peerMessage;
       } else if (state == State.HANDSHAKE && hello != null && Copies.isNotice(peerMessage)) {
         owner.notified(this, peerMessage);

@@ -33,7 +33,7 @@ abstract sealed class LinkHandshake implements LinkOwner
   @Override
   public void received(Link link, PeerMessage message) {
     boolean accepted = link.isReported() || message instanceof PeerMessage.Members;
-    if (accepted) {
+    if (accepted && (link.mayForward || !(message instanceof PeerMessage.Forward))) {
       passOn(link.channel, link.peer, message);
     }
   }

@@ -1,5 +1,6 @@
 package org.rale.raled.peer;
 
+import java.net.InetSocketAddress;
 import org.rale.PeerEvents;
 import org.rale.wire.Identity;
 import org.slf4j.Logger;
@@ -37,6 +38,7 @@ record LinkReports(PeerTable peers) {
       peers.events().linkDown(peer.nodeId);
       before = null;
     }
+    noteAddress(link);
     peer.process(link.process);
     Link replaced = peer.put(link);
     if (replaced != null) {
@@ -60,6 +62,16 @@ record LinkReports(PeerTable peers) {
             peer.nodeId,
             link.dialled ? "dialled" : "accepted",
             link.channel.remoteAddress());
+  }
+
+  /** Trusts the link's address if it is a member's, and its requests if anything vouches for it. */
+  void noteAddress(Link link) {
+    if (link.channel.remoteAddress() instanceof InetSocketAddress remote) {
+      peers.hosts().cluster().linked(link.peer, link.dialled, remote.getAddress());
+    }
+    if (link.dialled || peers.strangers.isVouchedFor(link.channel, link.peer)) {
+      link.mayForward = true;
+    }
   }
 
   /**

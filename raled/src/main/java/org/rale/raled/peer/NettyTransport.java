@@ -88,6 +88,7 @@ public final class NettyTransport implements Transport {
   private void viewChanged(ClusterView view) {
     viewObserver.accept(view);
     peers.callers.viewChanged(view);
+    peers.hosts().cluster().viewChanged(view);
     datagrams.viewChanged(view);
   }
 
@@ -191,6 +192,13 @@ public final class NettyTransport implements Transport {
 
   public CallerIdentifier callers() {
     return peers.callers;
+  }
+
+  /** The leader of this view; -1 if there is none, or if no link leads to it. */
+  public int reachableLeader(ClusterView view) {
+    Peer peer = peers.get(view.leaderId());
+    boolean reachable = view.leaderId() == view.self().nodeId() || (peer != null && peer.linked());
+    return reachable ? view.leaderId() : -1;
   }
 
   /** Whether a member's host name has resolved to this address. */

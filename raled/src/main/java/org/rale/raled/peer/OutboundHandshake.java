@@ -62,6 +62,8 @@ final class OutboundHandshake extends LinkHandshake {
             .view()
             .historyFor(refused.sender(), PeerMessage.History.Path.CALL)
             .ifPresent(handler::tell);
+      } else if (answer instanceof Refused refused && wanted && isRecorded()) {
+        peers.strangers.introduction(refused).ifPresent(handler::tell);
       }
       handler.channel().close();
     }

@@ -249,6 +249,11 @@ final class Peer {
     return accepted != null ? "in" : "none";
   }
 
+  /** Whether a link leads to this disk. */
+  boolean isLinkedTo(Identity node) {
+    return links().stream().anyMatch(link -> link.peer.incarnation() == node.incarnation());
+  }
+
   boolean linked() {
     return dialled != null || accepted != null;
   }

@@ -142,6 +142,9 @@ final class PeerLinks implements Dialer.Environment {
       link.close();
     } else if (joined && !link.peer.inCluster()) {
       link.close();
+    } else {
+      // A link may be older than the membership that names its node.
+      reports.noteAddress(link);
     }
   }
 

@@ -14,6 +14,7 @@ import org.rale.raled.peer.udp.PathQuality;
 import org.rale.raled.peer.udp.TransportCounters;
 import org.rale.raled.peer.udp.UdpPath;
 import org.rale.raled.security.Layers;
+import org.rale.raled.security.TrustedHosts;
 import org.rale.replica.ClusterView;
 
 /**
@@ -34,6 +35,7 @@ final class PeerTable {
   final LinkTiming timing;
   final LinkLogLimiter logLimiter = new LinkLogLimiter();
   final Claims claims = new Claims(this);
+  final Strangers strangers = new Strangers(this);
   final ForeignAuthority foreignAuthority = new ForeignAuthority(this::nanos);
   final int priority;
 
@@ -125,6 +127,11 @@ final class PeerTable {
   @Nullable Peer peerOf(Dialer dialer) {
     Peer peer = peers.get(dialer.member().id());
     return !closed && peer != null && peer.dialer() == dialer ? peer : null;
+  }
+
+  /** Any thread may call this. */
+  TrustedHosts hosts() {
+    return layers.security().hosts();
   }
 
   long nanos() {

@@ -7,6 +7,7 @@
  *   <li>{@code PeerLinks} runs a {@code Dialer} for each member.
  *   <li>{@code LinkHandler} runs one connection. Its {@code LinkHandshake} asks {@code
  *       LinkAdmission}, and hands the resulting {@code Link} to {@code LinkReports}.
+ *   <li>{@code Strangers} keeps out the callers at untrusted addresses that are no members.
  *   <li>{@code Datagrams} carries elections and heartbeats.
  * </ul>
  *

@@ -21,9 +21,15 @@ public final class SecurityContext {
   }
 
   private final CertificateUsage usage = new CertificateUsage();
+  private final TrustedHosts hosts;
   private volatile State state;
 
   public SecurityContext(SecuritySettings settings) {
+    this(settings, new TrustedHosts());
+  }
+
+  public SecurityContext(SecuritySettings settings, TrustedHosts hosts) {
+    this.hosts = hosts;
     this.state = State.of(settings, settings.tls().map(Tls::new));
   }
 
@@ -45,6 +51,10 @@ public final class SecurityContext {
 
   public SecuritySettings settings() {
     return state.settings;
+  }
+
+  public TrustedHosts hosts() {
+    return hosts;
   }
 
   /** The secrets of the cluster, maybe none. */

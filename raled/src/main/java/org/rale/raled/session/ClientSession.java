@@ -165,6 +165,14 @@ public final class ClientSession {
         || request instanceof Request.ListNodes)) {
       noteIfWithoutLogin(caller);
     }
+    if (request instanceof Request.Remove remove
+        && channel.remoteAddress() instanceof InetSocketAddress client) {
+      shared
+          .access
+          .hosts()
+          .cluster()
+          .removes(remove.id(), remove.incarnation(), client.getAddress());
+    }
     new NodeRequest(this, caller, withAddress(request), timeoutMs, reply).submit();
   }
 
@@ -176,11 +184,11 @@ public final class ClientSession {
   }
 
   /**
-   * Remembers the client's host for STATUS if its request is served only because logins are
-   * optional.
+   * Remembers the client's host for STATUS if its request is served only because its address is
+   * trusted.
    */
   public void noteIfWithoutLogin(Caller caller) {
-    if (!notedRecently && caller.equals(Caller.NOBODY) && !shared.access.isRequired()) {
+    if (!notedRecently && caller.equals(Caller.NOBODY) && !authenticator.isLoginRequired()) {
       notedRecently = true;
       ChannelTimers.schedule(channel, NOTE_PAUSE_MS, () -> notedRecently = false);
       SocketAddress client = channel.remoteAddress();
@@ -294,7 +302,7 @@ public final class ClientSession {
       } else if (request instanceof AccessRequest.Join join) {
         authenticator.join(join, answered);
       } else {
-        shared.access.administer(caller, authenticator.address(), request, timeoutMs, answered);
+        shared.access.administer(caller, channel, request, timeoutMs, answered);
       }
     }
 

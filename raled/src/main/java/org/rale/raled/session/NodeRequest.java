@@ -86,7 +86,7 @@ final class NodeRequest implements RequestQueue.Job {
     boolean delayed =
         request instanceof Request.Change change
             && change.command() instanceof StoreCommand.LeaseRevoke
-            && session.shared.access.isRequired();
+            && session.authenticator().isLoginRequired();
     // A read can be repeated only if no later request has begun.
     boolean mayBeRepeated =
         request.isRead() && !request.awaitsNews() && !session.replyMemory.hasRoomForLongMessage();
@@ -152,7 +152,8 @@ final class NodeRequest implements RequestQueue.Job {
   }
 
   private void send(int leftMs) {
-    session.shared.authorizer.submit(caller, session.node, request, leftMs, this::answered);
+    session.shared.authorizer.submit(
+        caller, session.channel, session.node, request, leftMs, this::answered);
   }
 
   /** Runs on the node's thread, so that replies without room never pile up on the way here. */

@@ -250,7 +250,7 @@ public final class TextConnection extends ChannelInboundHandlerAdapter {
   private void logIn(ParsedLine.WithLogin line, ReplyQueue.Entry entry) {
     Authenticator authenticator = session.authenticator();
     if (!authenticator.isLoginRequired()) {
-      // Without require_auth, a wrong password neither refuses nor delays the request.
+      // Where no login is required, a wrong password neither refuses nor delays the request.
       authenticator.logIn(line.login(), ignored -> {});
       submit(line.line(), entry);
       return;

@@ -2,6 +2,7 @@ package org.rale.raled.auth;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.netty.channel.embedded.EmbeddedChannel;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
@@ -229,7 +230,13 @@ final class AccessTest {
     CompletableFuture<Response> watched = new CompletableFuture<>();
     Request watch = new Request.Watch(Bytes.utf8("jobs/"), node.rale.appliedIndex());
     new Authorizer(node.access)
-        .submit(Caller.NOBODY, node.rale::submit, watch, 20_000, watched::complete);
+        .submit(
+            Caller.NOBODY,
+            new EmbeddedChannel(),
+            node.rale::submit,
+            watch,
+            20_000,
+            watched::complete);
     node.access.require(true);
     done("PUT jobs/2 x");
     assertThat(watched.get()).isEqualTo(Access.NOT_LOGGED_IN);
@@ -269,7 +276,7 @@ final class AccessTest {
     try (Access otherNode = new Access(node.rale::submit, node.rale::appliedIndex, true, "")) {
       CompletableFuture<AccessResponse> removed = new CompletableFuture<>();
       AccessRequest removal = new AccessRequest.RemoveUser("eve", false);
-      otherNode.administer(Caller.OWNER, FROM, removal, 20_000, removed::complete);
+      otherNode.administer(Caller.OWNER, new EmbeddedChannel(), removal, 20_000, removed::complete);
       assertThat(removed.get()).isInstanceOf(AccessResponse.Done.class);
     }
     isRefused(eve, "USER ADD mallory m1 admin", "the login as eve has ended");
@@ -349,7 +356,9 @@ final class AccessTest {
     try (Access starting =
         new Access((request, timeoutMs, reply) -> reply.accept(none), () -> 0, true, "")) {
       starting.turned();
-      Failed failure = starting.refusal(Caller.User.ofCertificate("bob"), new Need.Login());
+      Failed failure =
+          starting.refusal(
+              Caller.User.ofCertificate("bob"), new EmbeddedChannel(), new Need.Login());
       assertThat(failure.code()).isEqualTo(ErrorCode.SHUTTING_DOWN);
     }
   }

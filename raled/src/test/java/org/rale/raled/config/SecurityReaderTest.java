@@ -224,10 +224,13 @@ class SecurityReaderTest {
     assertThat(problems(parse("node_ip = 10.0.0.1")))
         .isEqualTo(
             """
-            n.conf:1: warning: anyone who can reach this node's ports can control the cluster
+            n.conf:1: warning: anyone who can use a trusted address, such as a member's, can\
+             control the cluster
               detail: To prevent this, set require_auth = true and shared_secret_file = FILE\
              on all nodes (docs/SECURITY.md).\
             """);
+    assertThat(problems(parse("node_ip = 10.0.0.1\ntrusted_networks = 0.0.0.0/0, ::/0")))
+        .contains("anyone who can reach this node's ports can control the cluster");
     assertThat(problems(parse("node_ip = 10.0.0.1\nshared_secret = " + SECRET)))
         .contains("To prevent this, set require_auth = true on all nodes (");
     assertThat(problems(parse("node_ip = 10.0.0.1\nrequire_auth = yes\nshared_secret = " + SECRET)))

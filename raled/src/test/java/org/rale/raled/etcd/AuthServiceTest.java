@@ -11,7 +11,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
-import io.netty.channel.local.LocalAddress;
+import io.netty.channel.embedded.EmbeddedChannel;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -223,7 +223,7 @@ class AuthServiceTest {
       CompletableFuture<AccessResponse> granted = new CompletableFuture<>();
       AccessRight write = new AccessRight(AccessRight.Kind.WRITE, Bytes.utf8("k"));
       AccessRequest grant = new AccessRequest.GrantRights("app", List.of(write));
-      other.administer(Caller.OWNER, LocalAddress.ANY, grant, 20_000, granted::complete);
+      other.administer(Caller.OWNER, new EmbeddedChannel(), grant, 20_000, granted::complete);
       assertThat(granted.get()).isInstanceOf(AccessResponse.Done.class);
     }
     permit(Permission.Type.READ);

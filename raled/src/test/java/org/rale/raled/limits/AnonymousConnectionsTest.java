@@ -18,7 +18,9 @@ import org.rale.raled.limits.ConnectionGate.Verdict;
 
 class AnonymousConnectionsTest {
   private boolean loginRequired = true;
-  private final AnonymousConnections strangers = new AnonymousConnections(() -> loginRequired);
+  private List<Channel> trusted = List.of();
+  private final AnonymousConnections strangers =
+      new AnonymousConnections(channel -> loginRequired && !trusted.contains(channel));
   private final Semaphore descriptors = new Semaphore(4);
   private final ConnectionGate gate = new ConnectionGate(3, 1, descriptors);
 
@@ -45,6 +47,13 @@ class AnonymousConnectionsTest {
   @Test
   void S_16_evictsOldestConnectionOfTheHostWithTheMost() {
     assertThat(serve(1, 2, 2, 2)).map(Channel::isOpen).containsExactly(true, false, true, true);
+  }
+
+  @Test
+  void S_16_connectionsOfATrustedHostAreNeverEvicted() {
+    trusted = serve(1, 1);
+    assertThat(serve(2, 3)).map(Channel::isOpen).containsExactly(false, true);
+    assertThat(trusted).allMatch(Channel::isOpen).noneMatch(AnonymousConnections::include);
   }
 
   @Test

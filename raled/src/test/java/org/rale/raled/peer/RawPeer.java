@@ -24,7 +24,7 @@ public final class RawPeer implements Closeable {
     this(new Socket(InetAddress.getLoopbackAddress(), port));
   }
 
-  private RawPeer(Socket socket) throws IOException {
+  RawPeer(Socket socket) throws IOException {
     this.socket = socket;
     socket.setSoTimeout((int) TestNode.DEADLINE_S * 1_000);
   }

@@ -74,7 +74,11 @@ public final class JsonRoutes {
     String token = request.headers().get(HttpHeaderNames.AUTHORIZATION);
     if (request.content().readableBytes() > AnonymousConnections.MAX_MESSAGE_BYTES
         && answer.session().isAnonymous()) {
-      refuse(answer, (token == null ? EtcdError.USER_EMPTY : EtcdError.INVALID_TOKEN).status());
+      refuse(
+          answer,
+          token == null
+              ? EtcdError.of(answer.session().authenticator().refusalWithoutLogin())
+              : EtcdError.INVALID_TOKEN.status());
       return;
     }
     if (hasTooManyValues(request.content())) {

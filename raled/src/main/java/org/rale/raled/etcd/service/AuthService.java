@@ -56,17 +56,17 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
   }
 
   /**
-   * Without {@code require_auth}, a wrong password is not an error: clients go on without a token,
-   * as they do at an etcd without users.
+   * Where no login is required, a wrong password is not an error: clients go on without a token, as
+   * they do at an etcd without users.
    */
   @Override
   public void authenticate(AuthenticateRequest request, StreamObserver<AuthenticateResponse> call) {
-    boolean required = access.isRequired();
+    ClientSession session = CurrentClient.get().session();
+    boolean required = session.authenticator().isLoginRequired();
     if (!required && access.users().user(request.getName()) == null) {
       call.onError(EtcdError.AUTH_NOT_ENABLED.exception());
       return;
     }
-    ClientSession session = CurrentClient.get().session();
     session
         .authenticator()
         .checkPassword(
@@ -93,7 +93,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     EtcdNode.answer(
         AuthStatusResponse.newBuilder()
             .setHeader(node.header())
-            .setEnabled(access.isRequired())
+            .setEnabled(CurrentClient.get().session().authenticator().isLoginRequired())
             .setAuthRevision(access.revision())
             .build(),
         call);
@@ -110,7 +110,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
   }
 
   private void set(boolean on, StreamObserver<AuthResponse> call) {
-    if (access.isRequired() == on) {
+    if (access.isRequiredOfAll() == on) {
       EtcdNode.answer(done(), call);
     } else {
       call.onError(

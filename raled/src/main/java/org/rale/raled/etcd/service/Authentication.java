@@ -6,7 +6,6 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
-import org.rale.access.Need;
 import org.rale.raled.auth.Access;
 import org.rale.raled.auth.Caller;
 import org.rale.raled.auth.Permissions;
@@ -25,6 +24,7 @@ public record Authentication(Access access) implements ServerInterceptor {
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
     Client client = CurrentClient.of(call.getAttributes());
     MethodDescriptor<Q, A> method = call.getMethodDescriptor();
+    boolean required = client.session().authenticator().isLoginRequired();
     String token = headers.get(TOKEN);
     if (token != null) {
       // Some clients don't log in again when a renewal is refused, but give up their locks.
@@ -34,7 +34,7 @@ public record Authentication(Access access) implements ServerInterceptor {
       if (ofToken != null) {
         // A token overrides the certificate's user.
         client = new Client(client.session(), ofToken);
-      } else if (access.isRequired()
+      } else if (required
           && !(renews && access.isInGrace())
           && !method.equals(AuthGrpc.getAuthenticateMethod())) {
         // A node that knows no users yet can't check a token. Clients ask another node then.
@@ -42,12 +42,12 @@ public record Authentication(Access access) implements ServerInterceptor {
         return (knowsUsers ? EtcdError.INVALID_TOKEN : EtcdError.STOPPED).refuse(call);
       }
     }
-    if (access.isRequired()
+    if (required
         && client.caller().equals(Caller.NOBODY)
-        && !Permissions.isOpen(method.getFullMethodName())
-        && access.refusal(Caller.NOBODY, new Need.Login()) != null) {
+        && !Permissions.isOpen(method.getFullMethodName())) {
       // Before its request is read.
-      return EtcdError.USER_EMPTY.refuse(call);
+      return EtcdError.refuse(
+          call, EtcdError.of(client.session().authenticator().refusalWithoutLogin()));
     }
     return Contexts.interceptCall(CurrentClient.context(client), call, headers, next);
   }

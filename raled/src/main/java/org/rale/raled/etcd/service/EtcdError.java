@@ -63,7 +63,11 @@ public enum EtcdError {
 
   /** Ends a call that has not reached its service. */
   <Q> ServerCall.Listener<Q> refuse(ServerCall<Q, ?> call) {
-    call.close(status(), new Metadata());
+    return refuse(call, status());
+  }
+
+  static <Q> ServerCall.Listener<Q> refuse(ServerCall<Q, ?> call, Status status) {
+    call.close(status, new Metadata());
     return new ServerCall.Listener<>() {};
   }
 
@@ -88,7 +92,10 @@ public enum EtcdError {
    */
   public static Status of(Failed failed) {
     if (failed.isForFormerLimits()) {
-      return NOT_CAPABLE.status().withDescription(NOT_CAPABLE.text + ": " + failed.text());
+      return NOT_CAPABLE.because(failed);
+    }
+    if (Access.isForAddress(failed)) {
+      return USER_EMPTY.because(failed);
     }
     return switch (failed.code()) {
       case KEY_TOO_LONG, VALUE_TOO_LARGE, LINE_TOO_LONG -> TOO_LARGE.status();
@@ -108,6 +115,11 @@ public enum EtcdError {
           (failed.equals(Access.NOT_LOGGED_IN) ? USER_EMPTY : PERMISSION_DENIED).status();
       case INTERNAL -> described(Code.INTERNAL, failed);
     };
+  }
+
+  /** Adds RALE's reason, where a person needs it more than a client needs etcd's exact text. */
+  Status because(Failed failed) {
+    return status().withDescription(text + ": " + failed.text());
   }
 
   private static Status described(Code code, Failed failed) {

@@ -21,6 +21,7 @@ import org.rale.raled.auth.Caller;
 import org.rale.raled.etcd.proto.ResponseHeader;
 import org.rale.raled.io.RequestHandler;
 import org.rale.raled.limits.MemoryPool;
+import org.rale.raled.session.Client;
 import org.rale.raled.session.ReplySize;
 import org.rale.replica.ClusterView;
 import org.rale.request.Request;
@@ -96,7 +97,10 @@ public final class EtcdNode {
    * Returns the caller for whom the current call may renew leases; see {@link Access#isInGrace}.
    */
   Caller renewingCaller() {
-    return access.isRequired() && access.isInGrace() ? Caller.NODE : CurrentClient.get().caller();
+    Client client = CurrentClient.get();
+    return client.session().authenticator().isLoginRequired() && access.isInGrace()
+        ? Caller.NODE
+        : client.caller();
   }
 
   /**
@@ -119,7 +123,8 @@ public final class EtcdNode {
 
   /** Returns why the current caller may not make the request, or null if it may. */
   @Nullable Failed refusal(Request request) {
-    return access.refusal(CurrentClient.get().caller(), Need.of(request));
+    Client client = CurrentClient.get();
+    return access.refusal(client.caller(), client.session().channel(), Need.of(request));
   }
 
   /** Returns a callback that runs in the context of the current call. */

@@ -7,6 +7,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.rale.raled.auth.Access;
 import org.rale.raled.etcd.proto.LeaseKeepAliveRequest;
 import org.rale.raled.etcd.proto.LeaseKeepAliveResponse;
 import org.rale.request.ErrorCode;
@@ -92,6 +93,9 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
       pending.answer = answer.build();
     } else if (response instanceof Failed failed && failed.code() == ErrorCode.OVERLOADED) {
       EtcdNode.later(TRY_AGAIN_MS, () -> ask(pending));
+      return;
+    } else if (response instanceof Failed failed && Access.isForAddress(failed)) {
+      fail(EtcdError.TIMED_OUT.because(failed));
       return;
     } else {
       boolean stopped =

@@ -3,6 +3,7 @@ package org.rale.raled.startup.rejoin;
 import java.io.IOException;
 import java.util.HexFormat;
 import java.util.List;
+import org.rale.raled.auth.Access;
 import org.rale.raled.members.MemberAddress;
 import org.rale.raled.members.MemberClient;
 import org.rale.raled.members.MemberConnection;
@@ -60,7 +61,7 @@ record VerifiedMember(MemberConnection connection, long clusterId, boolean leads
     if (!(reply instanceof Response.Failed failed)) {
       return "it returned no status";
     }
-    return failed.code() == ErrorCode.FORBIDDEN
+    return failed.code() == ErrorCode.FORBIDDEN && !Access.isForAddress(failed)
         ? failed.text()
             + "; --rejoin needs the shared_secret, or TLS with a certificate for a member's"
             + " address. Otherwise start this node with an empty data directory, and let an"

@@ -290,6 +290,10 @@ final class Chaos {
     }
     for (Daemon node : cluster.nodes) {
       node.heap(Integer.parseInt(args[7])).http();
+      if (withNet) {
+        // The clients have a namespace of their own.
+        node.set("trusted_networks", "10.77.0.0/24");
+      }
     }
     if (!args[6].equals("secure")) {
       capabilities.add(Capability.PLAIN_CLIENTS);
