@@ -26,7 +26,7 @@ record Durability(List<Risk> risks, boolean awaitsReplay) {
   private static final int MAX_REPORTED = 4;
 
   /** The values of synchronous_commit that wait for the standby's disk. */
-  private static final Set<String> SAFE = Set.of("on", "remote_apply", "true", "yes", "1");
+  static final Set<String> SAFE = Set.of("on", "remote_apply", "true", "yes", "1");
 
   /** A value for the agent's own role or database hides that of the server. */
   private static final String OF_SERVER =
@@ -158,9 +158,14 @@ record Durability(List<Risk> risks, boolean awaitsReplay) {
             + " more";
   }
 
-  /** Returns warnings for the first few risks that are not declared as intended. */
-  List<Problem> warnings(Settings settings) {
+  /**
+   * Returns warnings for the first few risks that are not declared as intended.
+   *
+   * @param passing the entries of the risks that the agent is removing
+   */
+  List<Problem> warnings(Settings settings, List<String> passing) {
     return risks.stream()
+        .filter(risk -> !passing.contains(risk.entry()))
         .filter(risk -> !settings.durabilityExceptions().entries().contains(risk.entry()))
         .limit(MAX_REPORTED)
         .map(

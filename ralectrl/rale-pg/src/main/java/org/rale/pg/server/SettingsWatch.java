@@ -58,6 +58,7 @@ final class SettingsWatch {
           .formatted(READ_ONLY);
 
   private final Host host;
+  private final Subscriptions subscriptions;
   private List<Object> circumstances = List.of();
   private String filesLoadedAt = "";
 
@@ -67,15 +68,16 @@ final class SettingsWatch {
   private Optional<Problem> readOnly = Optional.empty();
   private Durability durability = new Durability(List.of(), /* awaitsReplay= */ true);
 
-  SettingsWatch(Host host) {
+  SettingsWatch(Host host, Subscriptions subscriptions) {
     this.host = host;
+    this.subscriptions = subscriptions;
   }
 
   Durability durability() {
     return durability;
   }
 
-  /** Returns the warnings, by topic. */
+  /** Has the {@link Subscriptions} corrected, and returns the warnings, by topic. */
   Map<String, Problem> check(
       SqlSession session, SharedCatalogs catalogs, String loadedAt, boolean primary)
       throws SQLException {
@@ -97,7 +99,8 @@ final class SettingsWatch {
       circumstances = now;
     }
     Map<String, Problem> warnings = new TreeMap<>();
-    durability.warnings(host.settings()).forEach(each -> warnings.put(each.text(), each));
+    List<String> passing = primary ? subscriptions.correct(session) : List.of();
+    durability.warnings(host.settings(), passing).forEach(each -> warnings.put(each.text(), each));
     if (primary || policy.mayLead()) {
       readOnly.ifPresent(each -> warnings.put(each.text(), each));
     }

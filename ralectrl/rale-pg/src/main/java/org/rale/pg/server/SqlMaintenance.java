@@ -87,6 +87,7 @@ final class SqlMaintenance {
   private final SiteRole siteRole;
   private final Executor background;
   private final DamageWatch damage;
+  private final Subscriptions subscriptions;
   private final SettingsWatch settingsWatch;
   private final WraparoundWatch wraparound;
   private final Interval roleInterval = new Interval(5000);
@@ -127,7 +128,8 @@ final class SqlMaintenance {
       Executor background) {
     this.slots = slots;
     this.damage = new DamageWatch(host.data());
-    this.settingsWatch = new SettingsWatch(host);
+    this.subscriptions = new Subscriptions(host, monitor.postmaster()::hasLockedLogin, background);
+    this.settingsWatch = new SettingsWatch(host, subscriptions);
     this.wraparound = new WraparoundWatch(host, monitor.postmaster(), background);
     this.host = host;
     this.monitor = monitor;
@@ -225,6 +227,9 @@ final class SqlMaintenance {
           session -> slots.maintain(session, monitor.postmaster(), report, cluster, configuration));
       replaceWarnings("slot ", slots.warnings());
       listSlots(primary);
+    }
+    if (subscriptions.hasNews()) {
+      checkInterval.reset();
     }
     if (checkInterval.due() || !configuration.loadedAt().equals(reportedLoad)) {
       attempt("check the archive", session -> checkArchive(session, configuration, primary));

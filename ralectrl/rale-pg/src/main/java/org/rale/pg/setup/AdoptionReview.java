@@ -1,19 +1,24 @@
 package org.rale.pg.setup;
 
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.rale.pg.config.DurabilityExceptions;
 import org.rale.pg.config.Settings;
 import org.rale.pg.managers.ServerConfiguration;
 import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Policy;
+import org.rale.pg.server.Subscriptions;
 import org.rale.pg.server.slots.SlotSettings;
 import org.rale.postgres.ClusterState;
+import org.rale.postgres.Text;
 import org.rale.ralectrl.output.Failure;
 
 /**
@@ -31,6 +36,9 @@ record AdoptionReview(
   static final String CONSENT = "--allow-weaker-durability";
 
   private static final String PATRONI_HEADER = "# It will be overwritten by Patroni!";
+
+  /** The size of replorigin_checkpoint with only its magic number and checksum. */
+  private static final int NO_ORIGINS_BYTES = 8;
 
   /** The receivers that count although they are no standbys, and the standbys that don't count. */
   private static final String RECEIVERS =
@@ -146,6 +154,7 @@ record AdoptionReview(
               + " becomes synchronous_mode = strict, which every server should have:"
               + " commits wait until a standby streams under rale-pg");
     }
+    notes.addAll(subscriptions(database, draft.settings()));
     changes.stream()
         .filter(change -> !CommitGuarantee.weakens(change))
         .forEach(change -> notes.add(change.toString()));
@@ -155,6 +164,38 @@ record AdoptionReview(
               + " gets a limit by slot_size, as long as all replication slots are rale-pg's");
     }
     return notes;
+  }
+
+  /** Announces what {@link Subscriptions} will do. */
+  static List<String> subscriptions(Database database, Settings agent) throws Failure {
+    String note =
+        "%s gets synchronous_commit = on, so that a failover loses none of its rows; it then"
+            + " applies them more slowly, unless you add %s to durability_exceptions";
+    if (agent.policy().mode() == Policy.Mode.OFF) {
+      return List.of();
+    } else if (!database.isRunning()) {
+      // A subscription that has applied anything has a replication origin.
+      Path origins = database.data().resolve("pg_logical/replorigin_checkpoint");
+      return Text.number(
+                  database.postgres().run("stat", "-c", "%s", origins.toString()).out().strip())
+              > NO_ORIGINS_BYTES
+          ? List.of(note.formatted("each subscription", "subscription:NAME"))
+          : List.of();
+    }
+    // A name may contain a line break.
+    return database
+        .rows(
+            "select encode(convert_to(name, 'UTF8'), 'hex') from (" + Subscriptions.AT_RISK + ") s")
+        .stream()
+        .map(hex -> new String(HexFormat.of().parseHex(hex), StandardCharsets.UTF_8))
+        .distinct()
+        .filter(name -> !agent.durabilityExceptions().entries().contains(entry(name)))
+        .map(name -> note.formatted("the subscription " + name, entry(name)))
+        .toList();
+  }
+
+  private static String entry(String subscription) {
+    return DurabilityExceptions.entry("subscription", subscription);
   }
 
   /** Gives the {@link #notes}, and says what the database's existing monitoring will miss. */

@@ -157,7 +157,8 @@ final class RefusedWritesJobIT {
   /** Returns what a new agent would find. */
   private static List<ProblemCode> settingsWarnings(TestServer server) throws SQLException {
     try (SqlSession session = server.session()) {
-      return new SettingsWatch(server.host())
+      return new SettingsWatch(
+              server.host(), new Subscriptions(server.host(), database -> false, Runnable::run))
           .check(session, SharedCatalogs.read(session), "1", /* primary= */ true).values().stream()
               .map(Problem::code)
               .toList();

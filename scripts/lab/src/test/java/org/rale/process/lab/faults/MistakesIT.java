@@ -74,6 +74,7 @@ class MistakesIT {
   @WithCluster(mode = "on")
   void weakenedDurabilityIsReportedWithRemediesThatWork(PgCluster cluster) {
     Server primary = cluster.primary();
+    primary.reconfigureAgent("durability_exceptions = subscription:feed");
     primary.sql(
         "create role \"Night Batch\"",
         "alter role \"Night Batch\" in database postgres set synchronous_commit = 'OFF'",
@@ -89,13 +90,17 @@ class MistakesIT {
             "alter system set synchronous_commit = local",
             "alter system set fsync = off",
             "select pg_reload_conf()");
-    Until.holds("five risks are reported", () -> risks(cluster).size() == 5);
+    Until.holds("four risks are reported", () -> risks(cluster).size() == 4);
+    String ofFeed = "select subsynccommit from pg_subscription";
+    Until.holds(
+        "the exception is shown",
+        () -> primary.ralePg("status").output().contains("subscription:feed"));
+    assertThat(primary.sql(ofFeed)).isEqualTo("off");
     List<Problem> risks = risks(cluster);
     assertThat(primary.ralePg("check").output())
         .contains(
             "add role:\"Night Batch\" to",
             "add database:template1 to",
-            "add subscription:feed to",
             "add server to",
             "add fsync to");
 
@@ -105,7 +110,8 @@ class MistakesIT {
         () -> risks(cluster).stream().noneMatch(risk -> risk.text().contains("Night Batch")));
     assertThat(primary.ralePg("status").output()).contains("Night Batch");
     primary.reconfigureAgent("durability_exceptions");
-    Until.holds("it is reported again", () -> risks(cluster).size() == 5);
+    Until.holds("it is reported again", () -> risks(cluster).size() == 4);
+    primary.awaitSql(ofFeed, "on");
 
     for (Problem risk : risks) {
       cluster.server(risk.subject()).sql(risk.hint().replaceFirst("run (ALTER .*;) .*", "$1"));

@@ -1,0 +1,50 @@
+package org.rale.pg.setup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.rale.pg.config.Settings;
+import org.rale.pg.server.JobTests;
+import org.rale.pg.server.Layout;
+import org.rale.pg.server.TestCluster;
+import org.rale.pg.server.TestServer;
+
+@JobTests
+final class AdoptedSubscriptionsJobIT {
+  @Test
+  void planListsTheSubscriptionsThatTheAgentWillChange(TestCluster cluster) throws Exception {
+    TestServer server = cluster.primary(Layout.PLAIN);
+    Settings agent = server.host().settings();
+    Path data = server.data().path();
+    Database database =
+        new Database(
+            Account.SELF,
+            new Installation(
+                Path.of(server.host().program("postgres")).getParent(), server.host().version()),
+            data,
+            data,
+            null,
+            Superuser.of(agent, ""));
+    server.stop();
+    assertThat(AdoptionReview.subscriptions(database, agent)).isEmpty();
+
+    server.resume();
+    String create =
+        "create subscription %s connection 'host=/nonexistent' publication feed"
+            + " with (connect = false, synchronous_commit = %s)";
+    server.sql(create.formatted("\"Night feed\"", "off"));
+    server.sql(create.formatted("safe", "on"));
+    assertThat(AdoptionReview.subscriptions(database, agent))
+        .singleElement()
+        .asString()
+        .contains("synchronous_commit = on", "add subscription:\"Night feed\" to");
+
+    server.sql("select pg_replication_origin_advance(roname, '0/1') from pg_replication_origin");
+    server.stop();
+    assertThat(AdoptionReview.subscriptions(database, agent))
+        .singleElement()
+        .asString()
+        .startsWith("each subscription");
+  }
+}
