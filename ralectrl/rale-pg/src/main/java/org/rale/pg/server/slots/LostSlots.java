@@ -2,6 +2,7 @@ package org.rale.pg.server.slots;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -14,16 +15,21 @@ import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
 
 /**
- * Keeps the warning about a slot from ending at the very promotion that loses it. Only the poll
- * thread uses it.
+ * Remembers the slots that a change of the primary has lost: those that this server lacked at its
+ * promotion, and those that it dropped when it followed another. Only the poll thread uses it.
  */
 final class LostSlots {
+  private final Host host;
   private final Path file;
+
+  /** Dropped here, and not yet in the file. */
+  private final Set<String> dropped = new TreeSet<>();
 
   /** The last report of this standby's primary. */
   private Inventory former = Inventory.NONE;
 
   LostSlots(Host host) {
+    this.host = host;
     this.file = host.state("lost-slots");
   }
 
@@ -43,6 +49,22 @@ final class LostSlots {
     }
   }
 
+  /** Returns the steps that drop these {@link StaleSlots}, and counts them as lost. */
+  List<SlotPlan.Step> giveUp(List<String> slots) {
+    List<SlotPlan.Step> steps = new ArrayList<>();
+    for (String slot : slots) {
+      if (!Inventory.NONE.withSettings(host.settings().ofCluster().values()).acceptsLossOf(slot)) {
+        dropped.add(slot);
+      }
+      steps.add(
+          new SlotPlan.Drop(
+              slot,
+              "this server has followed another primary, so the slot is lost, and could skip rows;"
+                  + " create it on the primary, and resynchronize its client"));
+    }
+    return steps;
+  }
+
   /**
    * Returns the warning. It outlasts this server's time as the primary.
    *
@@ -51,14 +73,10 @@ final class LostSlots {
   Optional<Problem> check(boolean primary, List<SlotRow> rows, List<String> unneeded) {
     List<String> recorded = Disk.read(file).lines().toList();
     Set<String> lost = new TreeSet<>(recorded);
+    lost.addAll(dropped);
     if (primary) {
-      String code = ProblemCode.SLOT_LOST_AT_FAILOVER.word();
       slotsOf(former)
-          .filter(
-              slot ->
-                  !unneeded.contains(slot)
-                      && !former.accepts(code)
-                      && !former.accepts(code + ":" + slot))
+          .filter(slot -> !unneeded.contains(slot) && !former.acceptsLossOf(slot))
           .forEach(lost::add);
       rows.forEach(row -> lost.remove(row.name()));
     } else {
@@ -68,6 +86,7 @@ final class LostSlots {
       if (!List.copyOf(lost).equals(recorded)) {
         Disk.overwrite(file, String.join("\n", lost));
       }
+      dropped.clear();
       former = primary ? Inventory.NONE : former;
     } catch (IOException e) {
       // The next check tries again.
@@ -77,9 +96,7 @@ final class LostSlots {
         : Optional.of(
             Problem.of(
                 ProblemCode.SLOT_LOST,
-                "the slot "
-                    + String.join(", ", lost)
-                    + " was missing when this server was promoted",
+                "the slot " + String.join(", ", lost) + " was lost when the primary changed",
                 "create it on the primary and resynchronize its client or, if it is no longer"
                     + " needed, run rm "
                     + file));

@@ -58,6 +58,7 @@ public final class Slots {
   private final Host host;
   private final SlotSettings settings;
   private final LostSlots lost;
+  private final StaleSlots stale;
   private final Interval interval = new Interval(2000);
   private final Map<String, Long> absentSince = new HashMap<>();
   private final Map<String, Long> firstSeen = new HashMap<>();
@@ -82,6 +83,7 @@ public final class Slots {
     this.host = host;
     this.settings = new SlotSettings(host);
     this.lost = new LostSlots(host);
+    this.stale = new StaleSlots(host);
     forget();
   }
 
@@ -178,6 +180,7 @@ public final class Slots {
   /** Takes note of the primary's slots. It costs little, so call it with each poll. */
   public void observe(Report report, ClusterState cluster) {
     lost.follow(originals(report, cluster));
+    stale.observe(report, cluster);
   }
 
   /** Starts from the data directory, so that a primary's first report names its slots. */
@@ -209,7 +212,7 @@ public final class Slots {
     now.addAll(List.of(configuration.loadedAt(), host.settings().slots(), cluster.quorum()));
     now.addAll(List.of(report.server() instanceof Server.Primary, cluster.servers().size()));
     cluster.members().forEach(each -> now.addAll(List.of(each.state(), each.slots())));
-    now.add(cluster.has(Key.ARCHIVE_BACKLOG));
+    now.addAll(List.of(cluster.has(Key.ARCHIVE_BACKLOG), stale.follows()));
     for (String node : host.remote().mark().other().servers().keySet()) {
       PeerReport remote = PeerReport.ofRemote(host, node, report.data().system());
       now.addAll(List.of(node, remote == null ? Member.State.UNKNOWN : remote.state()));
@@ -234,6 +237,11 @@ public final class Slots {
     synchronizing = facts.synchronizing();
     hasSynchronized |= synchronizing;
     List<SlotRow> rows = SlotRow.list(session, host.version());
+    List<SlotPlan.Step> drops = lost.giveUp(stale.among(rows));
+    Problem undropped = SlotSteps.takeAll(host, session, drops);
+    if (!drops.isEmpty()) {
+      rows = SlotRow.list(session, host.version());
+    }
     Map<String, String> nodes = otherServers(cluster);
     ArchiveBacklog backlog = host.settings().slots().enabled() ? ArchiveBacklog.of(cluster) : null;
     Map<String, String> remoteNodes = remoteServers();
@@ -325,6 +333,9 @@ public final class Slots {
     clientWarnings = new ClientSlots(host, primary, facts, rows, own).warnings(copied);
     lost.check(primary, rows, clients.ofServers(cluster))
         .ifPresent(found -> clientWarnings.put("left behind", found));
+    if (undropped != null) {
+      clientWarnings.put("stale", undropped);
+    }
     if (!own.isEmpty()) {
       timeout.warning().ifPresent(found -> clientWarnings.put("idle timeout", found));
     }

@@ -79,7 +79,12 @@ class AdviceIT {
     Advice.on(former, "cdc would be missing");
     former.ralePg("switchover", "--force").require();
     cluster.awaitNewPrimary(former);
-    Advice.on(former, "cdc was missing").follow("rm ");
+    Advice.on(former, "cdc was lost");
+    for (Server server : cluster.servers()) {
+      if (server.isPrimary() || server.majorVersion() < 16) {
+        Advice.on(former, server + ": the slot cdc was lost").follow("rm ");
+      }
+    }
   }
 
   @ClusterTest

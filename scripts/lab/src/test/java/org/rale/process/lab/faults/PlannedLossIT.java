@@ -35,5 +35,9 @@ class PlannedLossIT {
     primary.reconfigureAgent("accepted_warnings = slot_lost_at_failover:capture");
     assertThat(primary.ralePg("switchover", "--yes").require()).contains("public.staging");
     assertThat(cluster.awaitNewPrimary(primary)).isSameAs(standby);
+    if (primary.majorVersion() < 16) {
+      primary.awaitSql(
+          "select count(*) from pg_replication_slots where slot_type = 'logical'", "0");
+    }
   }
 }

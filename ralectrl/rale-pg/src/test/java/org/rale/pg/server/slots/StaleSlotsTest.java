@@ -1,0 +1,37 @@
+package org.rale.pg.server.slots;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Entry;
+
+final class StaleSlotsTest {
+  @ParameterizedTest
+  @CsvSource({
+    "pg2, pg2, 10, 3, true",
+    "pg2, pg2, 10, 2, false",
+    "pg1, pg1, 10, 3, false",
+    "pg2, pg1, 10, 3, false",
+    "pg2, pg2, 30, 3, false"
+  })
+  void withoutAStreamOnlyATimelineThatAnotherPrimaryHasReportedCounts(
+      String reporter, String holder, long lockedAt, long timeline, boolean follows) {
+    ClusterState cluster =
+        new ClusterState(
+            new TreeMap<>(
+                Map.of(
+                    "last",
+                    new Entry(lockedAt, holder),
+                    "position",
+                    new Entry(20, "3 9000"),
+                    ClusterState.SERVER + reporter,
+                    new Entry(20, "conn=db:5432"))),
+            null);
+
+    assertThat(StaleSlots.isSuccessorsTimeline(timeline, "pg1", cluster)).isEqualTo(follows);
+  }
+}
