@@ -311,6 +311,20 @@ class AgentCommandsIT {
   }
 
   @Test
+  void restartOfAllSkipsAServerWithoutDataAndPutsOffOneThatDoesNotStream() throws Exception {
+    put("node/pg3", "state=empty");
+    put("node/pg4", "state=replica tl=2 lsn=5000 replay=4000");
+    RalePg command = start("", "restart", "--all");
+    for (String name : List.of("pg2", "pg1", "pg4")) {
+      await("request", "restart " + name);
+      put("request", "done " + name + " PostgreSQL~was~restarted,~and~streams");
+    }
+
+    assertThat(command.end().exitCode()).isZero();
+    assertThat(command.end().out()).contains("pg3 is skipped");
+  }
+
+  @Test
   void restartFailsAndClearsItsRequestIfTheTargetAgentDisappears() throws Exception {
     RalePg command = start("", "restart", "--node", "pg2");
     await("request", "restart pg2");

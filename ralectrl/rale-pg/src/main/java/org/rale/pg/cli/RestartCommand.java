@@ -46,8 +46,9 @@ final class RestartCommand extends ChangeCommand {
       SwitchoverReview.of(dialog, admin).beforeRestarts();
     }
     if (context.arguments().all()) {
-      requests.restartAll(
-          servers, context.arguments().has(SWITCHOVER), context.arguments().force());
+      servers =
+          requests.restartAll(
+              servers, context.arguments().has(SWITCHOVER), context.arguments().force());
     } else {
       requests.ask(ServerRequest.Verb.RESTART, servers);
     }

@@ -1,9 +1,11 @@
 package org.rale.pg.cli;
 
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.rale.pg.admin.AgentRequests;
 import org.rale.pg.admin.ClusterAdmin;
@@ -16,6 +18,15 @@ import org.rale.ralectrl.output.Failure;
 
 /** Asks the agents for reloads, restarts and switchovers, and prints their answers. */
 record ServerRequests(ClusterAdmin admin, Consumer<String> print) {
+  /** A server in these states has nothing to restart, and reads its files when it starts. */
+  private static final Set<Member.State> STOPPED =
+      EnumSet.of(
+          Member.State.EMPTY,
+          Member.State.FOREIGN,
+          Member.State.DEAD,
+          Member.State.CLONE,
+          Member.State.REWIND);
+
   void ask(ServerRequest.Verb verb, List<String> servers) throws Failure, InterruptedException {
     if (verb == ServerRequest.Verb.RELOAD) {
       reload(servers);
@@ -104,19 +115,29 @@ record ServerRequests(ClusterAdmin admin, Consumer<String> print) {
     return result.primary();
   }
 
+  private static boolean isCutOff(ClusterState state, String server) {
+    Member member = state.member(server);
+    return member != null && !member.streaming() && !server.equals(state.holder());
+  }
+
   /**
-   * Restarts the standbys and then the primary, and waits until the standbys stream from that.
+   * Restarts the standbys that stream, the primary, and the other servers that run. Then it waits
+   * until the standbys stream again.
    *
    * @param servers as {@link AgentRequests#order} returns them
    * @param switchOver whether the primary returns as a standby; see {@link SwitchoverReview}
    * @param force whether that switchover is forced
+   * @return the servers that were restarted
    */
-  void restartAll(List<String> servers, boolean switchOver, boolean force)
+  List<String> restartAll(List<String> servers, boolean switchOver, boolean force)
       throws Failure, InterruptedException {
     ClusterState state = admin.state();
+    // A standby that does not stream may be waiting for a higher limit on the primary.
+    List<String> last = servers.stream().filter(server -> isCutOff(state, server)).toList();
+    List<String> first = servers.stream().filter(server -> !last.contains(server)).toList();
     if (switchOver) {
       String primary = state.holder();
-      restart(servers.stream().filter(server -> !server.equals(primary)).toList());
+      restart(first.stream().filter(server -> !server.equals(primary)).toList());
       switchOver("", force);
       AgentRequests.awaitStreaming(admin, primary);
       print.accept(primary + ": PostgreSQL was restarted, and streams");
@@ -126,7 +147,20 @@ record ServerRequests(ClusterAdmin admin, Consumer<String> print) {
         restart(List.of(successor.name()));
       }
     } else {
-      restart(servers);
+      restart(first);
+    }
+    List<String> restarted = new ArrayList<>(first);
+    for (String server : last) {
+      Member member = admin.state().member(server);
+      if (member != null && STOPPED.contains(member.state())) {
+        print.accept(server + " is skipped, because PostgreSQL is not running there");
+      } else {
+        restart(List.of(server));
+        restarted.add(server);
+      }
+    }
+    if (restarted.isEmpty() && !last.isEmpty()) {
+      throw Failure.failed("nothing was restarted: no server is running", "See rale-pg list.");
     }
     // A standby keeps such a higher setting until the primary has lowered it.
     restart(AgentRequests.standbysToRestartAgain(admin));
@@ -136,5 +170,6 @@ record ServerRequests(ClusterAdmin admin, Consumer<String> print) {
         AgentRequests.awaitStreaming(admin, member.name());
       }
     }
+    return restarted;
   }
 }
