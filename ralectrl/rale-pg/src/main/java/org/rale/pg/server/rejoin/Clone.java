@@ -25,6 +25,7 @@ import org.rale.pg.server.archive.UnarchivedWal;
 import org.rale.pg.server.backup.KnownSchedule;
 import org.rale.pg.server.backup.Repository;
 import org.rale.pg.server.backup.StandbyBackup;
+import org.rale.pg.server.configuration.SecretCipher;
 import org.rale.pg.server.data.ConfigurationFiles;
 import org.rale.pg.server.data.Locations;
 import org.rale.pg.server.data.Overwrite;
@@ -62,6 +63,11 @@ public final class Clone {
   private Locations locations;
   private String origin = "the primary";
 
+  /**
+   * The primary's, if a restore or an upgrade has given it one. A backup may be older than that.
+   */
+  private Optional<SecretCipher> keptKey = Optional.empty();
+
   public Clone(
       Host host,
       Runner runner,
@@ -98,6 +104,7 @@ public final class Clone {
       divergence.keepCommits(fork);
     }
     own.save(primary.system());
+    keptKey = SecretCipher.of(source.smallFile(SecretCipher.KEPT_KEY));
     return isInPlace() ? cloneInPlace(primary, target) : cloneBeside(primary, target);
   }
 
@@ -322,6 +329,9 @@ public final class Clone {
       replacement.claim(location);
     }
     locations.move(outside);
+    if (keptKey.isPresent()) {
+      Disk.replace(copy.directory().resolve(SecretCipher.KEPT_KEY), keptKey.get().export());
+    }
     Volumes.flush(tools, copy.directory());
   }
 

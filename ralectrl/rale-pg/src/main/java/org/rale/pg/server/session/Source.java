@@ -268,10 +268,18 @@ public final class Source {
    * empty if they never were, or the role may not read it.
    */
   public String originLabel() throws IOException, OperationException {
+    return smallFile("backup_label.old");
+  }
+
+  /**
+   * Returns a text file of the data directory on one line; empty if there is none, or the role may
+   * not read it.
+   */
+  public String smallFile(String name) throws IOException, OperationException {
     return mayReadFiles()
         ? value(
-            "translate(encode(pg_read_binary_file('backup_label.old', 0, 4096, true), 'escape'),"
-                + " chr(10), ' ')")
+            "translate(encode(pg_read_binary_file('%s', 0, 4096, true), 'escape'), chr(10), ' ')"
+                .formatted(name))
         : "";
   }
 

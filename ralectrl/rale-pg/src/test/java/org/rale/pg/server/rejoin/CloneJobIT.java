@@ -18,6 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.ReinitRequest;
+import org.rale.pg.host.Runner;
 import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Job;
@@ -26,6 +27,7 @@ import org.rale.pg.server.JobTests;
 import org.rale.pg.server.Layout;
 import org.rale.pg.server.TestCluster;
 import org.rale.pg.server.TestServer;
+import org.rale.pg.server.configuration.SecretCipher;
 import org.rale.pg.server.data.Replacement;
 import org.rale.postgres.ProblemCode;
 
@@ -135,6 +137,24 @@ final class CloneJobIT {
           .contains("contains no database");
     }
     assertThat(file).hasContent("mine");
+  }
+
+  @Test
+  void cloneFromAnOlderBackupGetsThePrimarysKeyForSharedSecrets(TestCluster cluster)
+      throws Exception {
+    TestServer primary = cluster.primary(Layout.PLAIN);
+    String key = "Mock authentication nonce: " + "a".repeat(64) + "\n";
+    Files.writeString(primary.data().file(SecretCipher.KEPT_KEY), key);
+    Path script = cluster.shared("scripts").resolve("clone");
+    Files.writeString(
+        script,
+        "cd $RALE_PG_TARGET && pg_basebackup -c fast -D . -d \"$RALE_PG_CONNINFO\" && rm "
+            + SecretCipher.KEPT_KEY);
+    TestServer server = cluster.add(Installation.CURRENT, "clone_command = sh " + script);
+
+    server.complete(server.cloneOf(primary, /* keep= */ false));
+
+    assertThat(SecretCipher.read(server.host(), new Runner(server.host())).export()).isEqualTo(key);
   }
 
   @Test
