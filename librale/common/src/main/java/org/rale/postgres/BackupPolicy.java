@@ -6,6 +6,8 @@ import java.time.LocalTime;
 import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,6 +23,9 @@ public record BackupPolicy(
     Location location, String path, String stanza, @Nullable LocalTime dailyAt, long keep) {
   /** The key below {@code pg-config/CLUSTER/}. */
   public static final String PATH = "backup";
+
+  private static final Pattern REPOSITORY =
+      Pattern.compile("--(repo1-path|config)=(\\S+) --stanza=(\\S+) ");
 
   /** What the path names. */
   public enum Location {
@@ -78,6 +83,18 @@ public record BackupPolicy(
 
   public String restoreCommand() {
     return command("archive-get %f \"%p\"");
+  }
+
+  /** Returns whether some policy has exactly this command, which therefore holds no secret. */
+  public static boolean composes(String command) {
+    Matcher found = REPOSITORY.matcher(command);
+    if (!found.find() || !isValidPath(found.group(2)) || !Text.isName(found.group(3))) {
+      return false;
+    }
+    Location location =
+        found.group(1).equals("config") ? Location.CONFIGURATION : Location.DIRECTORY;
+    BackupPolicy policy = new BackupPolicy(location, found.group(2), found.group(3), null, 0);
+    return command.equals(policy.archiveCommand()) || command.equals(policy.restoreCommand());
   }
 
   /** PostgreSQL runs it in the data directory, whose path may differ from server to server. */

@@ -7,7 +7,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.rale.bytes.Bytes;
 import org.rale.bytes.MalformedException;
 import org.rale.protocol.JsonLine;
@@ -94,8 +93,18 @@ public record SharedConfiguration(
 
   /** Returns whether any value or rule contains an encrypted text. */
   public boolean isEncrypted() {
-    return Stream.concat(settings.values().stream(), rules.stream())
-        .anyMatch(ENCRYPTED.asPredicate());
+    return !encryptedSettings().isEmpty() || hasEncryptedRule();
+  }
+
+  /** Returns the names of the settings whose values contain an encrypted text. */
+  public List<String> encryptedSettings() {
+    return settings.keySet().stream()
+        .filter(name -> ENCRYPTED.matcher(settings.get(name)).find())
+        .toList();
+  }
+
+  public boolean hasEncryptedRule() {
+    return rules.stream().anyMatch(ENCRYPTED.asPredicate());
   }
 
   /** Returns a copy with other contents. */

@@ -169,13 +169,19 @@ class PgSetupIT {
       succeeded(setUp(raled, "b"));
       assertThat(home.resolve("b.conf")).content().contains("synchronous_mode = strict");
 
-      String ofRelease04 =
+      String ofOlderRelease =
           """
-          {"version":1,"number":50,"at":1,"author":"root","settings":{"a.key":"hunter1"},"rules":[]}\
+          {"version":1,"number":50,"at":1,"author":"root","settings":{"a.key":"hunter1","archive_command":"push hunter0"},"rules":[]}\
           """;
       Cli.run(
-          "--config", raled.config().toString(), "PUT", "pg-config/main/history/50", ofRelease04);
+          "--config",
+          raled.config().toString(),
+          "PUT",
+          "pg-config/main/history/50",
+          ofOlderRelease);
       assertThat(config(raled, "import", "--yes", "--force")).contains("are now encrypted");
+      config(raled, "set", "archive_cleanup_command=true hunter4", "--yes");
+      assertThat(sql("b", "show archive_cleanup_command")).isEqualTo("true hunter4");
       String shown = config(raled, "show");
       Path edit =
           Files.writeString(

@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -52,9 +51,6 @@ public final class ConfigurationChange {
   /** The servers whose agents are of release 0.4. */
   private final Set<String> outdated = new TreeSet<>();
 
-  /** The servers that are down, and so may be of release 0.4 too. */
-  private List<String> missing = List.of();
-
   /**
    * @param force whether to leave out the servers that don't obey the shared configuration
    * @param cipher null unless this machine has the database
@@ -82,7 +78,6 @@ public final class ConfigurationChange {
       }
       state = admin.next();
     }
-    missing = state.missing();
     outdated.clear();
     admin
         .configurationReports(state)
@@ -112,19 +107,11 @@ public final class ConfigurationChange {
       ConfigurationStore.Stored base,
       SharedConfiguration wanted,
       String replicationUser,
-      boolean dryRun,
-      Consumer<String> warn)
+      boolean dryRun)
       throws Failure, InterruptedException {
     // The user may have spent a long time in the editor.
     findServers();
     SharedConfiguration next = protect(base.version(), wanted);
-    if (next.isEncrypted() && !base.version().isEncrypted() && !missing.isEmpty()) {
-      warn.accept(
-          "release 0.4 can't apply a version with encrypted passwords or keys: check that RALE is"
-              + " upgraded on "
-              + String.join(", ", missing)
-              + " before it returns");
-    }
     if (base.version().rules().isEmpty()
         && SharedBlock.restrictsReplication(wanted, replicationUser)) {
       requireUpgraded("would move a rule for replication above one that restricts it");
@@ -165,20 +152,17 @@ public final class ConfigurationChange {
     }
     if (addsSecrets && cipher == null) {
       throw Failure.failed(
-          "the change contains a password or a key, which only a database server can encrypt",
+          "the change contains a command, a connection string, a password or a key, which only a"
+              + " database server can encrypt",
           "Run this on a database server, as root.");
     }
     SharedConfiguration next =
-        cipher != null && (addsSecrets || allCanDecrypt()) ? cipher.encrypt(wanted) : wanted;
+        cipher != null && (addsSecrets || outdated.isEmpty()) ? cipher.encrypt(wanted) : wanted;
     Optional<String> fault = next.fault();
     if (fault.isPresent()) {
       throw Failure.usage(fault.get(), "Encrypted values take twice the room, so shorten those.");
     }
     return next;
-  }
-
-  private boolean allCanDecrypt() {
-    return outdated.isEmpty() && missing.isEmpty();
   }
 
   private void requireUpgraded(String otherwise) throws Failure {
@@ -190,10 +174,11 @@ public final class ConfigurationChange {
   }
 
   /**
-   * Encrypts what release 0.4 has stored readably, if it can, and returns whether there was any.
+   * Encrypts what an older release has stored readably, if it can, and returns whether there was
+   * any.
    */
   public boolean encryptStored() throws Failure {
-    return cipher != null && allCanDecrypt() && store.rewrite(cipher::encrypt);
+    return cipher != null && outdated.isEmpty() && store.rewrite(cipher::encrypt);
   }
 
   /**

@@ -211,7 +211,7 @@ final class ConfigActions {
       if (!arguments.yes() && !dryRun) {
         terminal.confirm("Apply this to all servers?");
       }
-      change.submit(base, next, replicationUser, dryRun, output::warn);
+      change.submit(base, next, replicationUser, dryRun);
     }
     if (dryRun || (difference.isEmpty() && base.revision() == 0)) {
       output.unchanged(base.version(), difference);
@@ -257,8 +257,9 @@ final class ConfigActions {
     try {
       if (change.encryptStored()) {
         output.warn(
-            "passwords or keys that release 0.4 stored readably are now encrypted: change them,"
-                + " because raled's earlier revisions and backups still have them");
+            "commands, passwords or keys that an older release stored readably are now encrypted:"
+                + " change any secret in them, because raled's earlier revisions and backups still"
+                + " have it");
       }
     } catch (Failure e) {
       output.warn("could not check the earlier versions for passwords: " + e.sentence());
@@ -268,8 +269,9 @@ final class ConfigActions {
   private void warnIfExposed(SharedConfiguration stored) {
     if (Secrets.areIn(stored)) {
       output.warn(
-          "this version has passwords or keys that monitoring can read: upgrade all servers, and"
-              + " then change them with rale-pg config edit on a database server");
+          "this version has commands, passwords or keys that monitoring can read: upgrade all"
+              + " servers, run rale-pg config edit on a database server, which encrypts them, and"
+              + " change any secret in them");
     }
   }
 

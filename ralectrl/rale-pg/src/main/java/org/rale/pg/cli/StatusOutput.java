@@ -346,14 +346,14 @@ record StatusOutput(
     return differences;
   }
 
-  /** Release 0.4 reports a short secret itself, which can't be compared with its hash. */
+  /** Release 0.8 reports a short command or URL itself, which can't be compared with its hash. */
   private static boolean differ(String name, Set<String> values) {
     List<String> readable = values.stream().filter(value -> !value.startsWith("#")).toList();
     boolean secretAndHash =
         values.size() == 2
             && readable.size() == 1
             && !values.contains("default")
-            && Secrets.isSecretByName(name, readable.get(0));
+            && Secrets.isSecret(name, readable.get(0));
     return values.size() > 1 && !secretAndHash;
   }
 }

@@ -78,12 +78,13 @@ public record Configuration(
 
   /**
    * Agents of all releases must produce the same text, because status compares them. It allows for
-   * the secrets that release 0.4 does not hash, and for the {@link ArchiveCommand} of release 0.5.
+   * the secrets that release 0.8 does not hash, and for the {@link ArchiveCommand} of release 0.5.
    */
   private static final String REPORT =
       """
       select string_agg(name || '=' || case when value ~ '^[A-Za-z0-9_.:/+-]{0,40}$'
-            and (lower(name) !~ '%s' or value ~* '^%s?$') then value
+            and (lower(name) !~ '%s' or value ~* '^%s?$')
+            and not (name ~ '[.]' and value ~ '://') then value
           else '#' || (hashtextextended(value, 0) & 1048575) end, ' ' order by name)
         from (select name, case when reset_val !~ '^[1-9][0-9]*$' then replace(reset_val, %s, %s)
               when unit = '8kB' then reset_val::bigint * 8 || 'kB'

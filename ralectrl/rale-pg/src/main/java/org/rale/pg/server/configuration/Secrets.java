@@ -10,13 +10,19 @@ import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.SharedConfiguration;
 
-/** Recognizes the settings and access rules that may contain a password or a key. */
+/**
+ * Recognizes the settings and access rules that may contain a password or a key. No pattern finds
+ * every secret in a command or a connection string, so all of those count, except RALE's own.
+ */
 public final class Secrets {
   /** Finds the names of secret settings. PostgreSQL can evaluate it too. */
   public static final String NAMES =
-      "^ssl_passphrase_command$|[.].*(pass|pwd|secret|token|credential|key|salt|conninfo|dsn)";
+      "_command$|[.].*(pass|pwd|secret|token|credential|key|salt|conninfo|dsn)"
+          + "|[.](.*_)?((.*command|.*cmd|script|program|.*url|uri)s?"
+          + "|conn(ect|ection)?(_?(str|string|options|params))?)$";
 
   /** A switch or a small number, which is no secret. PostgreSQL can evaluate it too. */
   public static final String HARMLESS =
@@ -37,6 +43,10 @@ public final class Secrets {
               + WORD
               + "\\s|://[^\\s/:]*:\\S*@|\\s(?:-u|--user)[\\s=]*+[^\\s:,%]++[:,%]"
               + "|\\bsshpass\\b|\\bopenssl\\b.*\\s-k\\s");
+
+  /** A URL, or a parameter of libpq or ODBC. */
+  private static final Pattern CONNECTION =
+      Pattern.compile("(?i)://|\\b(host|hostaddr|dbname|service|user|server|dsn|uid)\\s*=");
 
   /** The word with which a rule's options or its comment begin. */
   private static final Pattern OPTIONS = Pattern.compile("(?<!\\S)[^\\s=#]*+[=#]");
@@ -83,10 +93,14 @@ public final class Secrets {
     // The options of a rule, which have no name, contain passwords but no such switches.
     String rest = name.isEmpty() ? value : HARMLESS_ASSIGNMENT.matcher(value).replaceAll(";");
     return !SharedConfiguration.ENCRYPTED.matcher(value).matches()
-        && (isSecretByName(name, value) || VALUE.matcher(rest).find());
+        && !BackupPolicy.composes(ArchiveCommand.shared(value))
+        && (isSecretByName(name, value)
+            || VALUE.matcher(rest).find()
+            // PostgreSQL's own log_line_prefix may look like one.
+            || (name.contains(".") && CONNECTION.matcher(value).find()));
   }
 
-  public static boolean isSecretByName(String name, String value) {
+  private static boolean isSecretByName(String name, String value) {
     return name.toLowerCase(Locale.ROOT).matches(".*(" + NAMES + ").*")
         && !value.matches("(?i)" + HARMLESS + "?");
   }

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.rale.postgres.SharedConfiguration;
 
 /**
@@ -57,13 +58,32 @@ public final class SharedBlock {
   }
 
   /**
-   * Returns postgresql.conf with these settings. A new block goes last, so that it takes effect.
+   * Returns postgresql.conf with these settings. A new block goes last, so that it takes effect. A
+   * setting that is still encrypted keeps the line that the block has for it, if any.
    */
   public static String withSettings(String file, SharedConfiguration shared) {
     String header =
         ", version %d of %d: edits here are overwritten. Settings below this block override it."
             .formatted(shared.number(), shared.epochMs());
-    return replace(file, file, block(header, shared.settingLines()));
+    List<String> lines = new ArrayList<>();
+    for (String line : shared.settingLines()) {
+      if (SharedConfiguration.ENCRYPTED.matcher(line).find()) {
+        String assignment = line.substring(0, line.indexOf('\''));
+        linesIn(file).filter(each -> each.startsWith(assignment)).forEach(lines::add);
+      } else {
+        lines.add(line);
+      }
+    }
+    return replace(file, file, block(header, lines));
+  }
+
+  private static Stream<String> linesIn(String file) {
+    return BLOCK
+        .matcher(file)
+        .results()
+        .limit(1)
+        .map(block -> block.group().getBytes(StandardCharsets.ISO_8859_1))
+        .flatMap(bytes -> new String(bytes, StandardCharsets.UTF_8).lines());
   }
 
   /**

@@ -92,7 +92,11 @@ public final class SharedFiles {
   /** Returns why this version would keep the server from starting or committing; empty if not. */
   public String test(SharedConfiguration shared) {
     try {
-      Texts texts = with(read(), shared);
+      SharedConfiguration plain = decrypt(shared);
+      if (plain.isEncrypted()) {
+        return undecrypted(plain);
+      }
+      Texts texts = with(read(), plain);
       return keeper.testChange(bytes(texts.settings()), bytes(texts.rules())).orElse("");
     } catch (IOException e) {
       return OperationException.of(e).text();
@@ -101,11 +105,15 @@ public final class SharedFiles {
     }
   }
 
-  /** Applies this version to the files and to the running server. */
+  /**
+   * Applies this version to the files and to the running server. What can't be decrypted stays as
+   * it is in the files, and makes the outcome a failure.
+   */
   public Outcome apply(SharedConfiguration shared) {
     try {
       Texts present = restrictArchiving();
-      Texts wanted = with(present, shared);
+      SharedConfiguration plain = decrypt(shared);
+      Texts wanted = with(present, plain);
       if (!wanted.equals(present)) {
         if (shared.equals(written) && keeper.hasReverted()) {
           return failure("PostgreSQL did not work with it, so the agent has undone a part of it");
@@ -120,7 +128,10 @@ public final class SharedFiles {
       reloadDue |= !wanted.equals(present) || !shared.equals(written);
       written = shared;
       boolean looks = reloadDue || (!effect.overrides().isEmpty() && effectInterval.due());
-      return looks ? bringIntoEffect(shared) : new Outcome.Applied();
+      Outcome outcome = looks ? bringIntoEffect(shared) : new Outcome.Applied();
+      return plain.isEncrypted() && outcome instanceof Outcome.Applied
+          ? failure(undecrypted(plain))
+          : outcome;
     } catch (IOException e) {
       return failure(OperationException.of(e).text());
     } catch (OperationException e) {
@@ -256,16 +267,16 @@ public final class SharedFiles {
         : ArchiveCommand.restrictToAgents(settings);
   }
 
+  /** The texts that were encrypted with another key stay encrypted. */
   private SharedConfiguration decrypt(SharedConfiguration stored)
       throws IOException, OperationException {
     if (!stored.isEncrypted()) {
       return stored;
-    } else if (!stored.equals(encrypted)) {
+    } else if (!stored.equals(encrypted) || decrypted.isEncrypted()) {
       SharedConfiguration plain = SecretCipher.read(host, new Runner(host)).decrypt(stored);
-      if (plain.isEncrypted() || plain.fault().isPresent()) {
-        throw new OperationException(
-            "its secrets were encrypted for another database, as before pg_upgrade; run rale-pg"
-                + " config import on a server whose files have them");
+      Optional<String> fault = plain.fault();
+      if (fault.isPresent()) {
+        throw new OperationException(fault.get());
       }
       encrypted = stored;
       decrypted = plain;
@@ -273,9 +284,18 @@ public final class SharedFiles {
     return decrypted;
   }
 
-  private Texts with(Texts present, SharedConfiguration stored)
+  private static String undecrypted(SharedConfiguration plain) {
+    List<String> lacking = new ArrayList<>(plain.encryptedSettings());
+    if (plain.hasEncryptedRule()) {
+      lacking.add("the access rules");
+    }
+    return ("could not decrypt %s, because the database has another key, as after pg_upgrade; set"
+            + " that again, or run rale-pg config import on a server whose files have it")
+        .formatted(String.join(", ", lacking));
+  }
+
+  private Texts with(Texts present, SharedConfiguration shared)
       throws IOException, OperationException {
-    SharedConfiguration shared = decrypt(stored);
     Texts texts =
         switch (SharedBlock.succession(present.settings(), shared)) {
           case FOLLOWS -> present;
@@ -288,7 +308,10 @@ public final class SharedFiles {
         };
     return new Texts(
         restricted(SharedBlock.withSettings(texts.settings(), shared)),
-        SharedBlock.withRules(texts.rules(), shared, host.settings().replicationUser()));
+        // Without one of the rules, a later one might admit its clients.
+        shared.hasEncryptedRule()
+            ? present.rules()
+            : SharedBlock.withRules(texts.rules(), shared, host.settings().replicationUser()));
   }
 
   private void requireWorking(Texts texts) throws IOException, OperationException {

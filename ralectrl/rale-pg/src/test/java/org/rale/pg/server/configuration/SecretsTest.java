@@ -6,7 +6,9 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.SharedConfiguration;
 
 class SecretsTest {
@@ -38,7 +40,22 @@ class SecretsTest {
         "archive_command = curl -T %p ftp://a:hunter2@backup/",
         "archive_command = curl -u a:hunter2 -T %p backup",
         "archive_command = gpg --passphrase hunter2 -c %p",
-        "restore_command = sshpass -p hunter2 scp backup:%f %p"
+        "restore_command = sshpass -p hunter2 scp backup:%f %p",
+        "archive_command = push hunter2 %p",
+        "archive_command = /opt/hunter2",
+        "restore_command = fetch hunter2 %f %p",
+        "archive_cleanup_command = clean hunter2 %r",
+        "recovery_end_command = notify hunter2",
+        "basebackup_to_shell.command = upload hunter2 %f",
+        "app.notify_cmd = notify hunter2",
+        "app.connection_string = scott/hunter2@db",
+        "pglogical.extra_connection_options = hunter2",
+        "app.upstream = host=db options=hunter2",
+        "app.hook = https://example.org/hunter2",
+        "archive_command = pgbackrest --config=/a --stanza=main --pg1-path=\"$(pwd -P)\""
+            + " archive-push %p && ping hunter2",
+        "archive_command = pgbackrest --config=/a;hunter2 --stanza=main --pg1-path=\"$(pwd -P)\""
+            + " archive-push %p"
       })
   void secretsAreEncryptedDeterministicallyAndDecryptOnlyWithTheSameKey(String line) {
     SharedConfiguration stored = CIPHER.encrypt(of(line));
@@ -55,14 +72,33 @@ class SecretsTest {
       strings = {
         "credcheck.password_min_length = 12",
         "credcheck.password_ignore_case = ON",
-        "archive_command = rsync -e 'ssh -o StrictHostKeyChecking=no' %p backup:%f",
+        "archive_command = ",
+        "archive_command = true",
+        "log_replication_commands = on",
+        "log_line_prefix = %m user=%u,db=%d,host=%h ",
+        "citus.max_client_connections = 1000",
+        "app.command_timeout = 30000",
+        "app.security = strict",
+        "cron.database_name = postgres",
         "password_encryption = md5",
-        "archive_command = pgbackrest --stanza=main archive-push %p",
         "host all all all password # with a password",
         "hostssl all all all cert map=staff"
       })
   void linesWithoutSecretsAreNotEncrypted(String line) {
     assertThat(CIPHER.encrypt(of(line))).isEqualTo(of(line));
+  }
+
+  @ParameterizedTest
+  @EnumSource(BackupPolicy.Location.class)
+  void commandsThatRaleComposesStayReadable(BackupPolicy.Location location) {
+    BackupPolicy policy = new BackupPolicy(location, "/srv/keys:1", "my-keys", null, 2);
+    SharedConfiguration own =
+        SharedConfiguration.NONE.with(
+            Map.of(
+                "archive_command", policy.archiveCommand(),
+                "restore_command", policy.restoreCommand()),
+            List.of());
+    assertThat(CIPHER.encrypt(own)).isEqualTo(own);
   }
 
   @Test
