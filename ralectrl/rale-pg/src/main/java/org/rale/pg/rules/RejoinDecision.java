@@ -162,7 +162,7 @@ record RejoinDecision(Verdict verdict, Reason reason, Position fork) {
           method == Job.Clone.Method.DISCARDING
               ? diverged
               : diverged + ". It may hold acknowledged commits, so its data are kept";
-      case REQUESTED -> "an administrator has asked for a clone";
+      case REQUESTED -> "a clone was requested";
       case RECOVERY_FAILS -> "recovery keeps failing";
       case WAL_REMOVED -> "the primary has removed WAL that this standby needs";
       case RECOVERY_STALLS -> "recovery makes no progress even after a restart";

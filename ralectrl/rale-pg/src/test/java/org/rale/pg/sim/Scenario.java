@@ -183,6 +183,10 @@ final class Scenario {
       case "deliver" -> words.forEach(name -> machine.deliverTo(conditions.machine(name)));
       case "write" ->
           machine.postgres.write(Long.parseLong(words.get(0)) * Log.SEGMENT / Log.RECORD);
+      case "copy-database" -> {
+        machine.postgres.write(1);
+        machine.disk.log.stint().templateChanged = machine.disk.log.end();
+      }
       case "tolerate" -> world.operator.configureTolerance(machine, millis(words.get(0)));
       case "dirty-buffers" -> {
         machine.checkpointMs = millis(words.get(0));

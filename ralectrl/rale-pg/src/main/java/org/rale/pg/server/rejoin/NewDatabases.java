@@ -81,7 +81,7 @@ final class NewDatabases {
       throws IOException, OperationException {
     ControlFile control = host.data().control();
     WalDirectory wal = new WalDirectory(host.data().file("pg_wal"));
-    Wal history = wal.endingAt(control.timeline(), 0);
+    Wal history = wal.endingAt(wal.timeline(control), 0);
     long lsn = fork.lsn();
     for (int count = 0; count < MAX_RECORDS_BACK && !runner.cancelled(); count++) {
       List<Step> steps = new ArrayList<>();
