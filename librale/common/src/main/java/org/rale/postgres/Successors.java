@@ -63,6 +63,13 @@ public final class Successors {
         + " s";
   }
 
+  /** Returns the sentences that precede the promotion of a standby that sorts differently. */
+  public static String sortingRisk(Member standby) {
+    return standby.name()
+        + " sorts text differently from the primary. Until its indexes are rebuilt, queries can"
+        + " miss rows, and it can accept duplicate keys.";
+  }
+
   private static boolean isEligible(ClusterState cluster, Member member) {
     return member.state() == Member.State.REPLICA
         && !member.disk().isUnusable()

@@ -10,6 +10,7 @@ import org.rale.postgres.Key;
 import org.rale.postgres.KnownServer;
 import org.rale.postgres.Member;
 import org.rale.postgres.Position;
+import org.rale.postgres.Successors;
 import org.rale.postgres.Text;
 import org.rale.postgres.Update;
 import org.rale.ralectrl.output.Failure;
@@ -84,10 +85,7 @@ public record ForcedFailover(ClusterState state, Member target) {
       addReports(lines, state, has);
     }
     if (target.barred()) {
-      lines.add(
-          target.name()
-              + " sorts text differently from the last primary. Until its indexes are rebuilt,"
-              + " queries can miss rows, and it can accept duplicate keys.");
+      lines.add(Successors.sortingRisk(target));
     }
     for (Member other : state.members()) {
       if (other.position().isAfter(has)) {

@@ -107,17 +107,13 @@ record SwitchoverReview(ClusterAdmin admin, boolean force, Consumer<String> warn
   /** Returns a sentence for each harm that needs consent. One question covers them all. */
   private static List<String> concerns(PlannedLosses losses, ClusterState state, String standby) {
     List<String> concerns = new ArrayList<>(losses.tables());
-    List<Member> targets = streaming(state, standby);
     Member primary = state.leader();
-    // To accept the warning is not to choose this moment.
     boolean sound = primary != null && !primary.hasChangedCollation();
-    if (targets.stream().allMatch(each -> each.barred() || (sound && each.hasChangedCollation()))) {
-      targets.forEach(
-          each ->
-              concerns.add(
-                  each.name()
-                      + " sorts text differently from the primary. Until its indexes are rebuilt,"
-                      + " queries can miss rows, and it can accept duplicate keys."));
+    for (Member target : streaming(state, standby)) {
+      // To accept the warning is not to choose this moment.
+      if (target.barred() ? !standby.isEmpty() : sound && target.hasChangedCollation()) {
+        concerns.add(Successors.sortingRisk(target));
+      }
     }
     return concerns;
   }

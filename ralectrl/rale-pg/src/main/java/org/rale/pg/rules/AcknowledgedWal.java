@@ -89,7 +89,7 @@ final class AcknowledgedWal {
   }
 
   /** A server that restarts drops an incomplete record, and must not seem to lack anything then. */
-  private static long ifEndOfRecord(long flushed) {
+  static long ifEndOfRecord(long flushed) {
     return flushed % SMALLEST_PAGE == 0 ? 0 : flushed;
   }
 }

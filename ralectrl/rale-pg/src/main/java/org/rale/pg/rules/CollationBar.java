@@ -20,9 +20,6 @@ import org.rale.postgres.Sorting;
 final class CollationBar {
   private static final ProblemCode FINDING = ProblemCode.COLLATION_CHANGED;
 
-  /** How long a server that has just started waits for the examination of its databases. */
-  private static final long EXAMINATION_MS = 2000;
-
   private final ServerHealth health;
 
   /** Since when the examination has been possible and outstanding. */
@@ -49,7 +46,7 @@ final class CollationBar {
   /** Returns whether the server has just started, perhaps with new libraries that would bar it. */
   boolean awaitsExamination(Observation seen) {
     return outstandingSince != Long.MAX_VALUE
-        && seen.since(outstandingSince) < EXAMINATION_MS
+        && seen.since(outstandingSince) < seen.policy().ttlMs()
         && !accepts(seen)
         && !isChosen(seen)
         && ofPrimary(seen.cluster()) == Sorting.SOUND;

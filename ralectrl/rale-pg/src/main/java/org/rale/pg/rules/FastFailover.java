@@ -242,7 +242,8 @@ final class FastFailover {
     if (donor != null
         && standby.hot()
         && donor.address() != null
-        && fetchedFor != challenge.revision()
+        // A donor that only lags takes over itself in the end, but a barred one never does.
+        && (fetchedFor != challenge.revision() || donor.barred())
         && seen.policy().mayLead()
         && !CollationBar.bars(seen)) {
       fetchedFor = challenge.revision();

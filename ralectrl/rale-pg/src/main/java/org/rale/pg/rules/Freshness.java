@@ -58,12 +58,15 @@ final class Freshness {
     }
     position = seen.position();
     if (standby.streaming()) {
-      long callMs = standby.upstream().callSilentMs();
-      boolean called = fast && callMs >= 0;
-      long silentMs = Math.min(standby.sourceSilentMs(), called ? callMs : Long.MAX_VALUE);
-      primaryAt = seen.reportedAt() - silentMs;
-      // A guard calls all the time. A WAL receiver asks a quiet primary only after half of ttl.
-      quietUntil = primaryAt + (called ? 0 : ttlMs / 2) + promiseMs(seen.policy());
+      primaryAt = seen.reportedAt() - standby.sourceSilentMs();
+    }
+    long callMs = standby.upstream().callSilentMs();
+    if (!fast) {
+      // A WAL receiver asks a quiet primary for a sign of life only after half of ttl.
+      quietUntil = primaryAt + ttlMs / 2 + promiseMs(seen.policy());
+    } else if (callMs >= 0) {
+      // The guard calls all the time, and only the synchronous standbys.
+      quietUntil = seen.reportedAt() - callMs + promiseMs(seen.policy());
     }
   }
 

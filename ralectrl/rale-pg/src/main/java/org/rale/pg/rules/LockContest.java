@@ -133,13 +133,12 @@ final class LockContest {
     return true;
   }
 
-  /**
-   * A barred standby won't take the lock, but its WAL counts while it is synchronous (P-22). Only
-   * replayed WAL is compared, because the rest may end in a record that was never completed.
-   */
+  /** A barred standby won't take the lock, but its WAL counts while it is synchronous (P-22). */
   private static boolean hasCommitsBeyond(Observation seen, Member barred, Position own) {
+    long replayed = Math.min(barred.lsn(), barred.replayed());
+    long whole = Math.max(replayed, AcknowledgedWal.ifEndOfRecord(barred.lsn()));
     return seen.cluster().quorum().contains(barred.name())
-        && new Position(barred.timeline(), Math.min(barred.lsn(), barred.replayed())).isAfter(own);
+        && new Position(barred.timeline(), whole).isAfter(own);
   }
 
   private static boolean winsTie(Observation seen, Member rival) {

@@ -265,7 +265,10 @@ final class Restoring implements Role {
         continue;
       }
       needed = later(needed, replayed(member));
-      if (member.mayTakeOver() && (best == null || precedes(seen, member, best))) {
+      // An agent of release 0.8 would wait for a barred server, which must then say why it can't.
+      boolean counts =
+          Criterion.hasFormerRelease(cluster) ? member.mayLead() : member.mayTakeOver();
+      if (counts && (best == null || precedes(seen, member, best))) {
         best = member;
       }
     }
@@ -281,7 +284,8 @@ final class Restoring implements Role {
               + "so any server may have the latest commits: waiting for "
               + String.join(", ", silent),
           "if their data is lost, run " + command);
-    } else if (CollationBar.bars(seen) && (best == null || needed.isAfter(replayed(best)))) {
+    } else if (CollationBar.bars(seen)
+        && (best == null || best.name().equals(seen.node()) || needed.isAfter(replayed(best)))) {
       CollationBar.obstacle(seen).ifPresent(out::report);
     } else if (best == null || needed.isAfter(replayed(best))) {
       out.report(

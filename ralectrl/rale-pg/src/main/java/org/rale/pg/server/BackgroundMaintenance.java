@@ -35,6 +35,7 @@ import org.rale.postgres.Address;
 import org.rale.postgres.ArchiveBacklog;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
+import org.rale.postgres.Member;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Text;
@@ -61,11 +62,12 @@ final class BackgroundMaintenance {
   private final Interval reviewInterval = new Interval(5000);
   private final Interval startFilesInterval = new Interval(10_000);
   private final Interval rehearsalInterval = new Interval(5000);
-  private final Interval examinationInterval = new Interval(3000);
+  private final Interval examinationInterval = new Interval(2000);
 
   /** The run of the server in which the databases were last examined ahead of a rehearsal. */
   private @Nullable Postmaster examinedEarly;
 
+  private boolean wasBarred;
   private final Interval poolersInterval = new Interval(15_000);
   private final Interval savedWalInterval = new Interval(10_000);
   private final Interval slotInterval = new Interval(3000);
@@ -219,13 +221,18 @@ final class BackgroundMaintenance {
 
   /** A standby's promotion depends on its collations, so these can't wait for a rehearsal. */
   private void examineEarly(Postmaster postmaster, ClusterState cluster) {
-    // A finding may be out of date: the last primary may just have rebuilt the indexes.
-    boolean inDoubt = !rehearsal.hasExamined(postmaster) || rehearsal.hasChangedCollation();
-    if (!running.contains(REHEARSAL)
-        && (!postmaster.equals(examinedEarly)
-            || (inDoubt && !cluster.has(Key.PRIMARY) && examinationInterval.due()))) {
-      examinedEarly = postmaster;
-      start(REHEARSAL, () -> rehearsal.examine(postmaster));
+    if (running.contains(REHEARSAL)) {
+      return;
+    }
+    Member self = cluster.member(host.settings().node());
+    boolean barred = self != null && self.barred();
+    // A finding may be out of date, because the primary may just have rebuilt the indexes.
+    boolean changed = !postmaster.equals(examinedEarly) || (barred && !wasBarred);
+    boolean inDoubt = !rehearsal.hasExamined(postmaster) || (barred && !cluster.has(Key.PRIMARY));
+    examinedEarly = postmaster;
+    wasBarred = barred;
+    if (changed || (inDoubt && examinationInterval.due())) {
+      start(REHEARSAL, () -> rehearsal.examineAll(postmaster));
     }
   }
 

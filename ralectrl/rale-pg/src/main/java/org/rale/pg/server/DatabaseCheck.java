@@ -110,6 +110,10 @@ final class DatabaseCheck {
     return !unfinished && !hasSkipped() && loginFailure == null;
   }
 
+  boolean hasNextBatch() {
+    return unfinished && loginFailure == null;
+  }
+
   boolean isUnfinished() {
     return unfinished || repeat;
   }

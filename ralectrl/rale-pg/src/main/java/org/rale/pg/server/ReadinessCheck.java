@@ -77,13 +77,16 @@ final class ReadinessCheck {
     return server.equals(examined);
   }
 
-  /** Any thread may call it. */
-  boolean hasChangedCollation() {
-    return databaseFindings.stream().anyMatch(each -> each.code() == ProblemCode.COLLATION_CHANGED);
+  /** Examines all databases that are due, and nothing else. */
+  void examineAll(Postmaster server) {
+    boolean ran;
+    do {
+      ran = examine(server);
+    } while (ran && databases.hasNextBatch());
   }
 
-  /** Examines only the databases that are due. Returns false if a passing condition prevents it. */
-  boolean examine(Postmaster server) {
+  /** Examines the next databases. Returns false if a passing condition prevents that. */
+  private boolean examine(Postmaster server) {
     if (!server.equals(examining)) {
       examining = server;
       databases.forgetExamined();
