@@ -120,10 +120,6 @@ record SecurityReader(Settings settings, List<Problem> problems) {
             "The secret must have a single source.",
             "Remove one of the two.");
       }
-      Path source = Path.of(place.source());
-      if (place.line() > 0 && Files.exists(source)) {
-        warnIfOpen(place, source);
-      }
       if (secret.get().canBeGuessed()) {
         warn(place, "shared_secret is short enough to be guessed", SharedSecretValue.HINT);
       }
@@ -189,26 +185,6 @@ record SecurityReader(Settings settings, List<Problem> problems) {
               .formatted(SharedSecret.SAFE_CHARS, SharedSecretValue.HINT));
     }
     return secret;
-  }
-
-  /**
-   * Only a warning: existing installations often keep the secret in a world-readable raled.conf.
-   */
-  private void warnIfOpen(Place place, Path file) {
-    try {
-      PrivateFile.remedy(file)
-          .ifPresent(
-              command ->
-                  warn(
-                      place,
-                      "other users can read or write shared_secret in " + file,
-                      "Run: " + command + ", or move the secret to a shared_secret_file."));
-    } catch (IOException e) {
-      warn(
-          place,
-          "could not check the permissions of " + file + ": " + e.getMessage(),
-          "Make sure that other users cannot read it.");
-    }
   }
 
   /** Returns false if the file is missing or inaccessible. */

@@ -184,7 +184,11 @@ class SecurityReaderTest {
   void configurationThatShowsNoSecretToEveryoneIsAccepted(String mode, String secret)
       throws IOException {
     Path config = file("raled.conf", "shared_secret = " + secret, mode);
-    assertThat(ConfigReader.read(config, Map.of("MINE", SECRET)).config()).isPresent();
+    Loaded loaded = ConfigReader.read(config, Map.of("MINE", SECRET));
+    assertThat(loaded.config()).isPresent();
+    // A group may read root's file, but not another user's.
+    boolean warns = mode.equals("rw-r-----") && !CurrentUser.name().equals("root");
+    assertThat(loaded.problems()).hasSize(warns ? 1 : 0);
   }
 
   @Test
