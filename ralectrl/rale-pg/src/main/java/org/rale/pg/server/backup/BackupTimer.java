@@ -45,11 +45,16 @@ public final class BackupTimer {
   private volatile Look last = new Look(Findings.NONE);
   private volatile Instant gapBackupEnded = Instant.EPOCH;
   private List<Object> circumstances = List.of();
+  private OptionalLong lostAtLook = OptionalLong.empty();
   private boolean uninformed;
 
   private record Look(Findings findings, Deadline next) {
     Look(Findings findings) {
       this(findings, Deadline.in(findings.pause()));
+    }
+
+    boolean has(ProblemCode code) {
+      return findings.found().stream().anyMatch(each -> each.code() == code);
     }
   }
 
@@ -70,12 +75,19 @@ public final class BackupTimer {
     Instant now = Instant.now();
     Instant needed = BackupSchedule.neededSince(policy, lastTablespace(), now);
     long timeline = cluster.position().timeline();
-    List<Object> present =
-        List.of(policy, needed, timeline, host.inheritedWal().lostUntil(timeline).orElse(0));
+    List<Object> present = List.of(policy, needed, timeline);
+    OptionalLong lostUntil = host.inheritedWal().lostUntil(timeline);
     Look found = last;
     uninformed = found.findings().equals(Findings.NONE);
-    if (running == null && (found.next().isOver() || !present.equals(circumstances))) {
+    // A backup may have been waiting for the search, and the next look can be 15 minutes away.
+    boolean searchEnded =
+        lostUntil.isPresent()
+            && !lostUntil.equals(lostAtLook)
+            && (lostUntil.getAsLong() > 0 || found.has(ProblemCode.ARCHIVE_GAP));
+    if (running == null
+        && (found.next().isOver() || !present.equals(circumstances) || searchEnded)) {
       circumstances = present;
+      lostAtLook = lostUntil;
       Runner runner = new Runner(host);
       running = runner;
       background.execute(
@@ -163,8 +175,7 @@ public final class BackupTimer {
 
   /** A failure stands until a backup has succeeded. */
   private void showMeanwhile(Survey survey) {
-    if (last.findings().found().stream()
-        .noneMatch(each -> each.code() == ProblemCode.BACKUP_FAILED)) {
+    if (!last.has(ProblemCode.BACKUP_FAILED)) {
       last = new Look(survey.findings());
     }
   }

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 import org.rale.pg.host.Disk;
 import org.rale.pg.server.JobTests;
@@ -56,7 +57,12 @@ final class GapBackupJobIT {
     assertThat(types()).containsExactly("full");
 
     recordGapBackup(Duration.ofHours(6));
+    // The first look of a new agent may come before its first search.
+    primary.host().inheritedWal().setLostUntil(1, OptionalLong.empty());
     BackupTimer timer = new BackupTimer(primary.host(), Runnable::run);
+    timer.step(repository.policy(), cluster.state());
+    assertThat(types()).containsExactly("full");
+    awaitEndOfSearch();
     timer.step(repository.policy(), cluster.state());
     assertThat(types()).containsExactly("full", "diff");
     assertThat(timer.recentGapBackup()).contains(repository.backups().get(1).ended());
