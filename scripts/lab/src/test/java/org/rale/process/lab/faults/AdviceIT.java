@@ -79,12 +79,11 @@ class AdviceIT {
     Advice.on(former, "cdc would be missing");
     former.ralePg("switchover", "--force").require();
     cluster.awaitNewPrimary(former);
-    Advice.on(former, "cdc was lost");
-    for (Server server : cluster.servers()) {
-      if (server.isPrimary() || server.majorVersion() < 16) {
-        Advice.on(former, server + ": the slot cdc was lost").follow("rm ");
-      }
+    if (former.majorVersion() < 16) {
+      Advice.on(former, "m1, m2: the slot cdc was lost").run("rm ");
+      cluster.server("m1").awaitNoProblem(ProblemCode.SLOT_LOST);
     }
+    Advice.on(former, "cdc was lost").follow("rm ");
   }
 
   @ClusterTest

@@ -74,7 +74,8 @@ class MistakesIT {
   @WithCluster(mode = "on")
   void weakenedDurabilityIsReportedWithRemediesThatWork(PgCluster cluster) {
     Server primary = cluster.primary();
-    primary.reconfigureAgent("durability_exceptions = subscription:feed");
+    primary.configureAgent("durability_exceptions = subscription:feed");
+    primary.ralePg("reload").require();
     primary.sql(
         "create role \"Night Batch\"",
         "alter role \"Night Batch\" in database postgres set synchronous_commit = 'OFF'",
