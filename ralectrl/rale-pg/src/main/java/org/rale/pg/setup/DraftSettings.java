@@ -72,7 +72,7 @@ final class DraftSettings {
   /** The settings in which the file still has an address from before a MOVE. */
   private final List<String> outdated = new ArrayList<>();
 
-  /** Where the raled at this server's host listens; empty if that is the host, or is unknown. */
+  /** Where this machine's raled listens; empty if that is this server's host. */
   private final String bindIp;
 
   private final Map<String, String> values = new LinkedHashMap<>();
@@ -108,10 +108,9 @@ final class DraftSettings {
       values.put("data_directory", parsed.dataDirectory().toString());
       values.put("bin_directory", parsed.programs().toString());
     }
-    bindIp =
-        raled.host().equals(options.getOrDefault("--host", get("host")))
-            ? options.getOrDefault(BIND_IP, "")
-            : "";
+    String bound = options.getOrDefault(BIND_IP, "");
+    boolean sameHost = raled.host().equals(options.getOrDefault("--host", get("host")));
+    bindIp = (sameHost || !bound.isEmpty()) ? bound : raled.host();
     if (!fresh
         && raled.host().equals(options.get("--host"))
         && get("rale").equals(new Address(get("host"), raled.dstorePort()).toString())) {

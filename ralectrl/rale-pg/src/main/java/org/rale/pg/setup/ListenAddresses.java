@@ -29,12 +29,12 @@ record ListenAddresses(List<String> items) {
    * Returns a list with which the other servers reach this one.
    *
    * @param host the address that they dial
-   * @param bindIp where the raled at that address listens; empty if it has no bind_ip
+   * @param bindIp where this machine's raled listens; empty if that is the host
    */
   ListenAddresses reachableAt(String host, String bindIp) {
-    boolean direct =
-        bindIp.isEmpty() || isLiteral(host) ? !own(host).isEmpty() : !external(own(host)).isEmpty();
-    if (direct) {
+    List<InetAddress> direct =
+        (bindIp.isEmpty() || isLiteral(host)) ? own(host) : external(own(host));
+    if (!direct.isEmpty()) {
       return including(host);
     } else if (!bindIp.isEmpty() && !bindIp.matches(WILDCARD)) {
       return including(bindIp);

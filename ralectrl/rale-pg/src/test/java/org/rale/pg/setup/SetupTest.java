@@ -95,6 +95,13 @@ class SetupTest {
   }
 
   @Test
+  void adoptedServerWhoseNameLeadsToLoopbackListensWhereRaledDoes() throws Exception {
+    DraftSettings draft = draft(Map.of("--host", "localhost"));
+    draft.keepListening("localhost");
+    assertThat(draft.settings().listenAddresses()).isEqualTo("localhost,10.0.0.1");
+  }
+
+  @Test
   void setupFailsWithHintIfTemplateWasEdited() throws Exception {
     Files.writeString(home.resolve("pg.conf"), Files.readString(TEMPLATE) + "# mine\n");
 
