@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.rale.postgres.StoreNodes;
 import org.rale.process.Ports;
 import org.rale.ralectrl.setup.Machine;
 import org.rale.ralectrl.setup.NodeFile;
@@ -128,7 +129,8 @@ class SetupTest {
   void tokenFileMayHoldTheCommandThatInitPrints() throws Exception {
     int server = Ports.free();
     Path file =
-        Files.writeString(directory.resolve("token"), "  " + JoinToken.command(token(server), ""));
+        Files.writeString(
+            directory.resolve("token"), "  " + StoreNodes.joinCommand(token(server), ""));
     Program.Run run =
         run("JOIN", "@" + file, "--rale-port=" + Ports.free(), "--dstore-port=" + Ports.free());
     assertThat(run.err()).contains("127.0.0.1:" + server + ": connection refused");

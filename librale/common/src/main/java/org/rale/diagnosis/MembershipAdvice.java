@@ -4,7 +4,6 @@ import java.util.List;
 import org.rale.postgres.Cause;
 import org.rale.postgres.StoreNodes;
 import org.rale.request.Enrollment;
-import org.rale.tls.JoinToken;
 
 /** Says how to add or replace a node, in a way that this cluster accepts. */
 record MembershipAdvice(Cluster cluster) {
@@ -86,7 +85,7 @@ record MembershipAdvice(Cluster cluster) {
               "run ralectrl TOKEN"
                   + where(" here")
                   + ", and on its replacement: "
-                  + JoinToken.command("TOKEN", " --replace " + lost.name());
+                  + StoreNodes.joinCommand("TOKEN", " --replace " + lost.name());
           case KEY_NEEDED -> KEY.formatted("Replace a dead node");
           case BY_HAND ->
               "run ralectrl REMOVE "

@@ -7,7 +7,6 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.rale.postgres.Cause.Step;
 import org.rale.postgres.StoreNodes.Node;
-import org.rale.tls.JoinToken;
 
 /** Says what to do about a {@link Cause}, with the commands and paths of the package. */
 record Remedies(ClusterState state, StoreNodes store) {
@@ -92,7 +91,7 @@ record Remedies(ClusterState state, StoreNodes store) {
                         .map(
                             command ->
                                 command.equals(StoreNodes.JOIN)
-                                    ? JoinToken.command("TOKEN", options)
+                                    ? StoreNodes.joinCommand("TOKEN", options)
                                     : command)
                         .toList()))
         .toList();

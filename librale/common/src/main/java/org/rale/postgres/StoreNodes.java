@@ -7,7 +7,6 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.rale.request.Enrollment;
 import org.rale.request.NodeInfo;
-import org.rale.tls.JoinToken;
 
 /**
  * The members of the store. They tell a machine that is down from an agent that was stopped.
@@ -16,7 +15,7 @@ import org.rale.tls.JoinToken;
  *     one, how to add a member
  */
 public record StoreNodes(List<Node> nodes, Function<String, List<Cause.Step>> replacement) {
-  static final String JOIN = JoinToken.command("TOKEN", "");
+  static final String JOIN = joinCommand("TOKEN", "");
 
   public static final StoreNodes UNKNOWN = seenBy(Map.of(), List.of());
 
@@ -66,8 +65,18 @@ public record StoreNodes(List<Node> nodes, Function<String, List<Cause.Step>> re
         Cause.Step.of("If it is lost for good, get a token on " + issuer + ":", "ralectrl TOKEN"),
         Cause.Step.of(
             "Then run on the new machine:",
-            JoinToken.command("TOKEN", " --replace " + lost),
+            joinCommand("TOKEN", " --replace " + lost),
             "rale-pg setup"));
+  }
+
+  /**
+   * Returns the shell command that joins with a token. It passes the token on standard input,
+   * because every user of the machine can see an argument.
+   *
+   * @param options empty, or beginning with a blank
+   */
+  public static String joinCommand(String token, String options) {
+    return "ralectrl JOIN -" + options + " <<<'" + token + "'";
   }
 
   public List<Node> voters() {

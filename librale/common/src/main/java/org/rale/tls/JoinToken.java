@@ -57,16 +57,6 @@ public record JoinToken(String fingerprint, String secret, List<InetSocketAddres
         servers.stream().limit(MAX_SERVERS).toList());
   }
 
-  /**
-   * Returns the shell command that joins with a token. It passes the token on standard input,
-   * because every user of the machine can see an argument.
-   *
-   * @param options empty, or beginning with a blank
-   */
-  public static String command(String token, String options) {
-    return "ralectrl JOIN -" + options + " <<<'" + token + "'";
-  }
-
   /** Whether this is the certificate of the token's authority. */
   public boolean pins(X509Certificate certificate) {
     return fingerprint(certificate).equals(fingerprint);

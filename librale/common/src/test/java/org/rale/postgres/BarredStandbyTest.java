@@ -15,7 +15,11 @@ class BarredStandbyTest {
     assertThat(server)
         .isEqualTo(
             new KnownServer(
-                "pg1", new Address("db1", 5432), "east", new Position(2, 50331648), Sorting.UNKNOWN));
+                "pg1",
+                new Address("db1", 5432),
+                "east",
+                new Position(2, 50331648),
+                Sorting.UNKNOWN));
     assertThat(server.encode()).isEqualTo(RECORD_OF_08);
     assertThat(KnownServer.parse("pg1", RECORD_OF_08 + " sorting=different").sorting())
         .isEqualTo(Sorting.DIFFERENT);

@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.rale.postgres.StoreNodes;
 import org.rale.protocol.JsonLine;
 import org.rale.ralectrl.client.ConnectionSecurity;
 import org.rale.ralectrl.output.Failure;
@@ -16,7 +17,6 @@ import org.rale.ralectrl.syntax.Option;
 import org.rale.ralectrl.syntax.ParsedArguments;
 import org.rale.ralectrl.syntax.Syntax;
 import org.rale.request.AccessResponse;
-import org.rale.tls.JoinToken;
 
 final class InitCommand implements Subcommand {
   @Override
@@ -118,8 +118,8 @@ final class InitCommand implements Subcommand {
         """
             .formatted(
                 NodeSetup.describe(node),
-                JoinToken.command(first.token().text(), ""),
-                JoinToken.command(second.token().text(), ""),
+                StoreNodes.joinCommand(first.token().text(), ""),
+                StoreNodes.joinCommand(second.token().text(), ""),
                 first.expires(),
                 setup.configOption(),
                 setup.advice(node, 1)));

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.rale.postgres.StoreNodes;
 import org.rale.protocol.JsonLine;
 import org.rale.ralectrl.client.ConnectionSecurity;
 import org.rale.ralectrl.config.Passwords;
@@ -107,7 +108,7 @@ final class JoinCommand implements Subcommand {
                   + replace
                   + " may have been removed already, leaving the cluster one voter short");
       output.hint(
-          "To finish, run on this machine: " + JoinToken.command("TOKEN", options.toString()));
+          "To finish, run on this machine: " + StoreNodes.joinCommand("TOKEN", options.toString()));
       output.hint("TOKEN is the same token, or a new one from ralectrl TOKEN on any member.");
     } catch (IOException e) {
       // After SIGHUP, there is no terminal to write to.

@@ -3,6 +3,7 @@ package org.rale.ralectrl.commands;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import org.rale.postgres.StoreNodes;
 import org.rale.protocol.JsonLine;
 import org.rale.ralectrl.client.AccessClient;
 import org.rale.ralectrl.client.ConnectionSecurity;
@@ -17,7 +18,6 @@ import org.rale.ralectrl.syntax.ValueParser;
 import org.rale.request.AccessRequest;
 import org.rale.request.AccessResponse;
 import org.rale.request.ErrorCode;
-import org.rale.tls.JoinToken;
 
 final class TokenCommand implements Subcommand {
   static final Option TTL =
@@ -58,7 +58,7 @@ final class TokenCommand implements Subcommand {
       output.line(token.token().text());
       output.note(
           "this token works once, until %s. On the new machine, run: %s"
-              .formatted(token.expires(), JoinToken.command("TOKEN", "")));
+              .formatted(token.expires(), StoreNodes.joinCommand("TOKEN", "")));
     }
   }
 
