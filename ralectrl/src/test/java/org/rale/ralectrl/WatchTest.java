@@ -97,6 +97,39 @@ class WatchTest {
     }
   }
 
+  /** The first server stays silent for the whole of its time, as one with a quiet key may. */
+  @Test
+  void timeoutBeginsWhenTheServerIsLost() throws IOException {
+    try (FakeServer server =
+        FakeServer.tcp(FakeServer.silent(), saying(events(8, put("a", "1", 8))))) {
+      new Program()
+          .run("-s", server.address(), "-t", "2", "WATCH", "--from", "3", "--count", "1")
+          .printed("put 8 \"a\" \"1\"\n");
+    }
+  }
+
+  @Test
+  void serverThatIsBackMustReplySoonSoThatTheNextOutageHasItsOwnTimeout() throws IOException {
+    try (FakeServer server =
+        FakeServer.tcp(saying(), saying(events(3), events(8, put("a", "1", 8))))) {
+      new Program()
+          .run("-s", server.address(), "-t", "300", "WATCH", "--from", "3", "--count", "1")
+          .printed("put 8 \"a\" \"1\"\n");
+      assertThat(server.requests().get(0)).contains("\"timeout_ms\":900}");
+      assertThat(server.requests().get(1)).containsPattern("\"timeout_ms\":9\\d{3}}");
+    }
+  }
+
+  @Test
+  void patientWatchDoesNotWaitLongForALostServerWhenTheOtherSaysTooOld() throws IOException {
+    try (FakeServer restored = FakeServer.tcp(failing("REVISION_TOO_OLD", "too old"))) {
+      String both = FakeServer.closedAddress() + "," + restored.address();
+      new Program()
+          .run("-s", both, "-t", "300", "WATCH", "--from", "3")
+          .failed(5, "ralectrl: error: too old\n");
+    }
+  }
+
   @Test
   void waitRetriesUntilItGetsTheValueKeyNotFoundOrItsTimeout() throws IOException {
     String value =

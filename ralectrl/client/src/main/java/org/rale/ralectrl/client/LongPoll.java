@@ -18,6 +18,21 @@ final class LongPoll implements Closeable {
   /** The pause after each round in which no server gave a usable reply. */
   private static final long PAUSE_MS = 100;
 
+  /** A server that hangs is noticed after this time, however long the timeout is. */
+  private static final Duration LONGEST_POLL = Duration.ofSeconds(10);
+
+  /**
+   * How long a server waits for a change after a failure. Only its reply ends the outage, and a
+   * second outage must not be counted as part of the first.
+   */
+  private static final Duration FIRST_POLL = Duration.ofSeconds(1);
+
+  /**
+   * How long to look for a server with more history. Meanwhile the user misses changes, and the
+   * servers that are down may never return.
+   */
+  private static final Duration TOO_OLD_PATIENCE = Duration.ofSeconds(5);
+
   private final ServerRing<ServerAddress> servers;
   private final ConnectionSecurity access;
   private final Duration timeout;
@@ -35,39 +50,80 @@ final class LongPoll implements Closeable {
   }
 
   /**
-   * Returns the first reply of any server that is not an error.
+   * Returns the first reply of any server that is not an error. The timeout begins when the current
+   * server has failed, however long the request had waited there.
    *
    * @param request is called before each attempt
    * @throws Failure after the timeout, or if a server reports an error that all would report
    */
   ServerReply ask(Supplier<Request> request) throws Failure {
-    Deadline deadline = Deadline.in(timeout);
+    Request first = request.get();
+    Duration poll = shorter(timeout.dividedBy(servers.all().size()), LONGEST_POLL);
+    ServerReply reply =
+        attempt(servers.current(), first, poll, Deadline.in(poll), log(first), new ArrayList<>());
+    if (reply == null) {
+      servers.advance();
+      reply = search(request);
+    }
+    lastReply = reply;
+    return reply;
+  }
+
+  /** Goes round the servers until one gives a usable reply. */
+  private ServerReply search(Supplier<Request> request) throws Failure {
+    Deadline end = Deadline.in(timeout);
+    ServerReply lastTooOld = null;
     while (true) {
-      AttemptLog log = new AttemptLog(request.get(), ClusterClient.seconds(timeout));
+      Deadline deadline = end;
+      AttemptLog log = log(request.get());
       List<ServerReply> tooOld = new ArrayList<>();
       ServerReply reply =
           servers.tryEach(
-              (server, remaining) ->
-                  attempt(server, request.get(), deadline.part(remaining), log, tooOld));
+              (server, remaining) -> {
+                Request next = request.get();
+                // A watch without a revision waits for no change, but for a majority.
+                boolean starts = next instanceof Request.Watch watch && watch.from() < 0;
+                Duration wait = starts ? timeout : FIRST_POLL;
+                Deadline part = deadline.part(remaining);
+                return attempt(
+                    server, next, wait, tooOld.isEmpty() ? part : soon(part), log, tooOld);
+              });
       if (reply != null) {
-        lastReply = reply;
         return reply;
+      }
+      if (!tooOld.isEmpty()) {
+        lastTooOld = tooOld.get(tooOld.size() - 1);
+        end = soon(end);
       }
       boolean allTooOld = tooOld.size() == servers.all().size();
       if (!allTooOld) {
-        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(Math.min(PAUSE_MS, deadline.leftMs())));
+        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(Math.min(PAUSE_MS, end.leftMs())));
       }
-      if (allTooOld || deadline.isOver()) {
-        throw tooOld.isEmpty()
-            ? log.failure()
-            : AttemptLog.asFailure(tooOld.get(tooOld.size() - 1), List.of());
+      if (allTooOld || end.isOver()) {
+        throw lastTooOld == null ? log.failure() : AttemptLog.asFailure(lastTooOld, List.of());
       }
     }
   }
 
+  private static Deadline soon(Deadline latest) {
+    return latest.leftMs() > TOO_OLD_PATIENCE.toMillis() ? Deadline.in(TOO_OLD_PATIENCE) : latest;
+  }
+
+  private static Duration shorter(Duration one, Duration other) {
+    return one.compareTo(other) < 0 ? one : other;
+  }
+
+  private AttemptLog log(Request request) {
+    return new AttemptLog(request, ClusterClient.seconds(timeout));
+  }
+
+  /**
+   * @param wait how long the server may wait for a change
+   */
   private @Nullable ServerReply attempt(
       ServerAddress server,
       Request request,
+      Duration wait,
       Deadline deadline,
       AttemptLog log,
       List<ServerReply> tooOld)
@@ -75,7 +131,7 @@ final class LongPoll implements Closeable {
     if (client == null) {
       client = new SingleServerClient(server, access, timeout);
     }
-    ServerReply reply = client.attempt(request, deadline, log);
+    ServerReply reply = client.attempt(request, wait, deadline, log);
     if (reply != null) {
       if (!(reply.response() instanceof Response.Failed failed)) {
         return reply;

@@ -44,7 +44,7 @@ public final class SingleServerClient implements Closeable {
     Deadline deadline = Deadline.in(timeout);
     AttemptLog log = new AttemptLog(request, ClusterClient.seconds(timeout));
     for (int attempt = 0; attempt < MAX_ATTEMPTS && !deadline.isOver(); attempt++) {
-      ServerReply reply = attempt(request, deadline, log);
+      ServerReply reply = attempt(request, timeout, deadline, log);
       if (reply == null) {
         close();
       } else if (reply.response() instanceof Response.Failed) {
@@ -59,10 +59,12 @@ public final class SingleServerClient implements Closeable {
   /**
    * Sends the request once.
    *
+   * @param wait the server's time for the request, unless the deadline comes earlier
    * @return the reply, which may be an error; null if none came. Then the log has the reason, and
    *     the connection must be closed
    */
-  @Nullable ServerReply attempt(Request request, Deadline deadline, AttemptLog log) throws Failure {
+  @Nullable ServerReply attempt(Request request, Duration wait, Deadline deadline, AttemptLog log)
+      throws Failure {
     try {
       // A closed connection counts as a failed attempt, so that a watch moves to the next server.
       if (connection == null) {
@@ -73,7 +75,7 @@ public final class SingleServerClient implements Closeable {
       return null;
     }
     try {
-      return send(request, deadline);
+      return send(request, Math.min(wait.toMillis(), deadline.leftMs()), deadline);
     } catch (IOException e) {
       log.noReply(server, e);
       return null;
@@ -100,9 +102,12 @@ public final class SingleServerClient implements Closeable {
    *     connection must be closed
    */
   public ServerReply send(Request request, Deadline deadline) throws IOException {
+    return send(request, deadline.leftMs(), deadline);
+  }
+
+  private ServerReply send(Request request, long waitMs, Deadline deadline) throws IOException {
     ServerConnection.Exchange exchange =
-        Objects.requireNonNull(connection)
-            .exchange(Protocol.write(request, deadline.leftMs()), 1, deadline);
+        Objects.requireNonNull(connection).exchange(Protocol.write(request, waitMs), 1, deadline);
     if (exchange.lines().isEmpty()) {
       throw Objects.requireNonNull(exchange.error());
     }
