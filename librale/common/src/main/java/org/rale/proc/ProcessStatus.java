@@ -9,17 +9,25 @@ import java.nio.charset.StandardCharsets;
 /**
  * A part of /proc/PID/stat.
  *
- * @param state such as S for sleeping; X if the process does not exist
+ * @param state that of its first thread, such as S for sleeping; X if the process does not exist
  * @param group the ID of its process group
  * @param session the ID of its session
  * @param cpuTicks user and system time, in hundredths of a second
  * @param niceness from -20 to 19
+ * @param threads includes a first thread that has ended
  * @param started tells the process from a later one with the same ID
  */
 public record ProcessStatus(
-    char state, long parent, long group, long session, long cpuTicks, int niceness, long started) {
+    char state,
+    long parent,
+    long group,
+    long session,
+    long cpuTicks,
+    int niceness,
+    int threads,
+    long started) {
   /** The status of a process that does not exist, or is hidden from this user. */
-  public static final ProcessStatus ABSENT = new ProcessStatus('X', 0, 0, 0, 0, 0, 0);
+  public static final ProcessStatus ABSENT = new ProcessStatus('X', 0, 0, 0, 0, 0, 0, 0);
 
   /** The fields up to the start time end well before this. */
   private static final int MAX_BYTES = 512;
@@ -53,6 +61,7 @@ public record ProcessStatus(
         Long.parseLong(fields[3]),
         Long.parseLong(fields[11]) + Long.parseLong(fields[12]),
         Integer.parseInt(fields[16]),
+        Integer.parseInt(fields[17]),
         Long.parseLong(fields[19]));
   }
 
@@ -61,8 +70,11 @@ public record ProcessStatus(
     return state != 'X' && !zombie();
   }
 
-  /** Returns whether it has ended, and waits for its parent to reap it, which may never happen. */
+  /**
+   * Returns whether it has ended, and waits for its parent to reap it, which may never happen. The
+   * state alone does not tell: it is Z as soon as the first thread has ended, while others run on.
+   */
   public boolean zombie() {
-    return state == 'Z';
+    return state == 'Z' && threads <= 1;
   }
 }

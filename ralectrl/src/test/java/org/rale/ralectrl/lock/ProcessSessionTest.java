@@ -2,6 +2,7 @@ package org.rale.ralectrl.lock;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -12,6 +13,7 @@ import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.rale.proc.ProcessStatus;
 
 /** Detecting and killing the remaining processes of a command. */
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -60,6 +62,35 @@ class ProcessSessionTest {
     long child = Long.parseLong(Files.readString(home.resolve("pid")).strip());
     Path stat = Path.of("/proc/" + child + "/stat");
     assertThat(!Files.exists(stat) || Files.readString(stat).contains(") Z ")).isTrue();
+  }
+
+  /** Linux shows such a process with the state Z. */
+  @Test
+  void workerWhoseFirstThreadHasEndedIsNotGone() throws Exception {
+    assumeTrue(Files.isExecutable(Path.of("/usr/bin/gcc")), "needs gcc");
+    Files.writeString(
+        home.resolve("worker.c"),
+        """
+        #include <pthread.h>
+        #include <unistd.h>
+        static void *work(void *unused) { sleep(1000); return unused; }
+        int main(void) { pthread_t other; pthread_create(&other, 0, work, 0); pthread_exit(0); }
+        """);
+    ProcessSession group =
+        begun(
+            """
+            cd "$HOME_OF_TEST" && gcc -pthread -o worker worker.c || exit 1
+            ./worker & echo $! >pid
+            until grep -q ') Z ' /proc/$!/stat; do sleep 0.05; done
+            """);
+    ended.await();
+    assertThat(group.exitCode()).isZero();
+    boolean goneEarly = group.isGone();
+    assertThat(group.kill()).isTrue();
+    assertThat(group.end()).isTrue();
+    assertThat(goneEarly).isFalse();
+    long worker = Long.parseLong(Files.readString(home.resolve("pid")).strip());
+    assertThat(ProcessStatus.read(worker).threads()).isLessThan(2);
   }
 
   @Test

@@ -1,6 +1,5 @@
 package org.rale.pg.server.fencing;
 
-import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -79,13 +78,7 @@ public final class CaretakerProcess {
     long pid = find(settings);
     if (pid != 0) {
       Processes.kill(pid);
-      Processes.await(EXIT_MS, 2, () -> hasReleasedFiles(pid));
+      Processes.await(EXIT_MS, 2, () -> !Processes.status(pid).alive());
     }
-  }
-
-  /** A process shows as a zombie as soon as its first thread has ended. */
-  private static boolean hasReleasedFiles(long pid) {
-    String[] threads = new File("/proc/" + pid + "/task").list();
-    return threads == null || (threads.length <= 1 && !Processes.status(pid).alive());
   }
 }
