@@ -17,7 +17,12 @@ public record SiteState(Role role, long number) {
     /** The cluster has no other site. */
     UNPAIRED,
     WRITING,
-    FOLLOWING;
+    FOLLOWING,
+    /**
+     * A following site that has a primary for a rehearsal (P-24). It neither {@link #writes} nor
+     * {@link #follows}, keeps its number, and tells the other site that it follows.
+     */
+    DRILL;
 
     public String word() {
       return Text.word(this);
@@ -44,6 +49,15 @@ public record SiteState(Role role, long number) {
 
   public boolean follows() {
     return role == Role.FOLLOWING;
+  }
+
+  public boolean isDrill() {
+    return role == Role.DRILL;
+  }
+
+  /** Returns the state that the other site is to see, which a drill does not change. */
+  public SiteState shown() {
+    return isDrill() ? new SiteState(Role.FOLLOWING, number) : this;
   }
 
   /** Returns whether this site was promoted after the other one, and has not been demoted since. */

@@ -39,6 +39,8 @@ public record SiteStatus(long marked, List<Remote> remote, long lossSeconds, Pos
     STREAMING,
     /** It is a standby that receives no WAL. */
     WAITING,
+    /** It takes part in a drill, or still has the data of one. */
+    DRILL,
     /** Its agent is connected to this server, but its PostgreSQL does not answer, as in a clone. */
     PREPARING,
     /** It has refused the sites' login. */

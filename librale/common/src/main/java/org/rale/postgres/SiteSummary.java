@@ -32,6 +32,7 @@ public record SiteSummary(SiteState own, SiteState other, List<Server> servers, 
         case PRIMARY -> "primary";
         case STREAMING -> "streaming";
         case WAITING -> "not streaming";
+        case DRILL -> "drill";
         case PREPARING -> "being prepared";
         case REJECTING -> "rejects the login";
         case UNREACHABLE -> "unreachable";
@@ -76,7 +77,7 @@ public record SiteSummary(SiteState own, SiteState other, List<Server> servers, 
 
   private static long lossSeconds(ClusterState state) {
     boolean writes = state.site().state().writes();
-    if (writes == state.otherSite().state().writes()) {
+    if (writes == state.otherSite().state().writes() || state.site().state().isDrill()) {
       return Text.UNKNOWN;
     }
     Stream<Member> witnesses =
@@ -124,20 +125,31 @@ public record SiteSummary(SiteState own, SiteState other, List<Server> servers, 
 
   /** Returns whether the role of the other site rests on a recent answer. */
   public boolean answers() {
-    return !in(Condition.PRIMARY, Condition.STREAMING, Condition.WAITING).isEmpty();
+    return !in(Condition.PRIMARY, Condition.STREAMING, Condition.WAITING, Condition.DRILL)
+        .isEmpty();
+  }
+
+  /** Returns whether the other site answers only from a drill, or with the data of one. */
+  public boolean otherHoldsDrill() {
+    return !in(Condition.DRILL).isEmpty()
+        && in(Condition.PRIMARY, Condition.STREAMING).isEmpty()
+        && !other.writes();
   }
 
   /** Returns a phrase with the roles of both sites. */
   public String roles() {
-    String here = own.writes() ? "this site writes" : "this site follows";
+    String here =
+        "this site " + (own.isDrill() ? "holds a drill" : own.writes() ? "writes" : "follows");
     if (servers.isEmpty()) {
       return here + ", and the other has yet to be set up";
     } else if (other.supersedes(own)) {
       // This site may be staying out, and then writes nothing.
       return "the other site was promoted, and this one has not been demoted";
+    } else if (otherHoldsDrill()) {
+      return here + ", and the other has the data of a drill";
     }
     boolean writes = other.writes() || primary().isPresent();
-    String too = writes == own.writes() ? " too" : "";
+    String too = writes == own.writes() && !own.isDrill() ? " too" : "";
     return answers()
         ? here + ", and the other " + (writes ? "writes" : "follows") + too
         : here + ", and the other was last known to " + (writes ? "write" : "follow") + too;
@@ -145,7 +157,9 @@ public record SiteSummary(SiteState own, SiteState other, List<Server> servers, 
 
   /** Returns a phrase with {@link #lossSeconds}. */
   public String loss() {
-    if (lossSeconds < 0) {
+    if (own.isDrill()) {
+      return "a disaster would lose all commits since the drill began";
+    } else if (lossSeconds < 0) {
       return "what a disaster would lose is unknown";
     }
     // A following site that hears nothing cannot tell whether there have been further commits.

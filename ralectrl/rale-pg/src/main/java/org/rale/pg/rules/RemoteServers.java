@@ -175,8 +175,9 @@ final class RemoteServers {
     }
     if (reply instanceof SiteReply.Answer answer) {
       Condition standby = answer.report().streaming() ? Condition.STREAMING : Condition.WAITING;
+      Condition real = answer.writable() ? Condition.PRIMARY : standby;
       return new SiteStatus.Remote(
-          name, answer.writable() ? Condition.PRIMARY : standby, answer.wal().end(), "");
+          name, answer.report().drill() ? Condition.DRILL : real, answer.wal().end(), "");
     }
     SiteReply.Silence silence = (SiteReply.Silence) reply;
     Condition absent = callers.containsKey(name) ? Condition.PREPARING : Condition.UNREACHABLE;

@@ -133,7 +133,7 @@ final class SiteFiles {
     return new SiteReport(
         site.pairing().id(),
         site.pairing().first(),
-        site.state(),
+        site.state().shown(),
         // Before its first read of the store, an agent would hide the other servers.
         cluster.servers().isEmpty() ? Map.of() : servers,
         seen.node(),
@@ -146,7 +146,8 @@ final class SiteFiles {
         primary ? seen.token() : 0,
         primary ? abandoned(seen) : 0,
         wal.endOn(site.restoredOn()) > 0 ? site.restoredOn() : 0,
-        seen.report().notes().slots().names());
+        seen.report().notes().slots().names(),
+        site.state().isDrill());
   }
 
   /**

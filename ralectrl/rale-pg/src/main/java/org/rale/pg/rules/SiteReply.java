@@ -55,9 +55,9 @@ public sealed interface SiteReply {
           && report.state() != Member.State.REPLICA;
     }
 
-    /** Returns whether this server accepts writes, or may be elected. */
+    /** Returns whether this server accepts writes, or may be elected. A drill does not count. */
     public boolean mayWrite() {
-      return writable || report.site().writes();
+      return (writable && !report.drill()) || report.site().writes();
     }
 
     /** Returns whether the agent of this server is known to run. */

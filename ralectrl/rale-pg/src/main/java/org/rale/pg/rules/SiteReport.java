@@ -20,7 +20,7 @@ import org.rale.postgres.Text;
  *
  * @param pairing see {@link Pairing#id}
  * @param first see {@link Pairing#first}
- * @param site the state in the server's {@link SiteMark}
+ * @param site the state in the server's {@link SiteMark}, as it is {@link SiteState#shown}
  * @param servers all servers of this site
  * @param wal on a primary and on a streaming standby, its end may be some seconds old
  * @param settled whether this is a standby whose {@code wal} includes every commit of its own site
@@ -32,6 +32,8 @@ import org.rale.postgres.Text;
  * @param restoredOn the timeline in this server's history that began with the last restore; 0 if
  *     there is none
  * @param slots the physical slots that it keeps for other servers
+ * @param drill whether it runs for a drill, or still has the data of one (P-24). It is then neither
+ *     {@code settled} nor {@code streaming}, and has no {@code token}
  */
 public record SiteReport(
     String pairing,
@@ -48,7 +50,8 @@ public record SiteReport(
     long token,
     long abandoned,
     long restoredOn,
-    List<String> slots) {
+    List<String> slots,
+    boolean drill) {
 
   /** A history of 10,000 promotions fits. */
   public static final int MAX_CHARS = 256 << 10;
@@ -97,7 +100,8 @@ public record SiteReport(
             number(fields, "restored-on"),
             Stream.of(fields.getOrDefault("slots", "").split(","))
                 .filter(slot -> Text.consistsOf(slot, "_"))
-                .toList()));
+                .toList(),
+            "1".equals(fields.get("drill"))));
   }
 
   private static long number(Map<String, String> fields, String name) {
@@ -122,7 +126,7 @@ public record SiteReport(
             "token=" + token,
             "abandoned=" + abandoned,
             "restored-on=" + restoredOn,
-            "slots=" + String.join(",", slots),
+            "slots=" + String.join(",", slots) + (drill ? " drill=1" : ""),
             Stream.concat(wal.forks().stream(), Stream.of(wal.end()))
                 .map(each -> each.timeline() + ":" + each.lsn())
                 .collect(Collectors.joining(",", "wal=", "")))
@@ -154,6 +158,7 @@ public record SiteReport(
         token,
         abandoned,
         restoredOn,
-        slots);
+        slots,
+        drill);
   }
 }

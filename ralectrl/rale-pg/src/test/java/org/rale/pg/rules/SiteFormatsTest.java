@@ -80,10 +80,24 @@ final class SiteFormatsTest {
             42,
             2,
             3,
-            List.of("one", "two"));
+            List.of("one", "two"),
+            false);
     assertThat(report.encode()).isEqualTo(REPORT);
     assertThat(SiteReport.parse(REPORT)).contains(report);
     assertThat(SiteReport.parse("later=1 " + REPORT)).contains(report);
+  }
+
+  @Test
+  void drillIsARoleOfTheMarkAndAFurtherFieldOfTheReport() {
+    Site following = SiteMark.parse(MARK.replace("role=writing", "role=following")).site();
+    Site drill = following.beginningDrill(7);
+    assertThat(drill.encode()).contains("role=drill number=4 ", " drills-from=8 ");
+    assertThat(Site.parse(drill.encode())).isEqualTo(drill);
+    assertThat(drill.state().shown()).isEqualTo(following.state());
+
+    String text = REPORT.replace(" wal=", " drill=1 wal=");
+    assertThat(SiteReport.parse(text).orElseThrow().drill()).isTrue();
+    assertThat(SiteReport.parse(text).orElseThrow().encode()).isEqualTo(text);
   }
 
   @Test

@@ -75,7 +75,8 @@ final class SiteSwitchTest {
               0,
               0,
               0,
-              List.of());
+              List.of(),
+              false);
       return silent
           ? new SiteReply.Silence(address, false, "timeout")
           : new SiteReply.Answer(address, report, writable, 0, replayed, 0, ageMs);

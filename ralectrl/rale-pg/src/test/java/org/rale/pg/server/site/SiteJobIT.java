@@ -307,7 +307,8 @@ final class SiteJobIT {
                 1,
                 0,
                 0,
-                seen.notes().slots().names()));
+                seen.notes().slots().names(),
+                false));
   }
 
   private static SiteDirectory directoryOf(TestServer server) {
