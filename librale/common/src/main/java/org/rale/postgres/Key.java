@@ -76,6 +76,9 @@ public enum Key {
   /** The {@link Site}, once the cluster has been paired with another. */
   SITE("site"),
 
+  /** The {@link SiteUnion}, if the two sites have one configuration. */
+  UNITED("united"),
+
   /** The {@link OtherSite}. */
   OTHER_SITE("other-site");
 

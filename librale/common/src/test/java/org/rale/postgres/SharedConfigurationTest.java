@@ -34,7 +34,7 @@ class SharedConfigurationTest {
     assertThat(SharedConfiguration.parse(stored)).isEqualTo(expected);
     assertThat(expected.encode()).isEqualTo(stored);
     assertThatThrownBy(
-            () -> SharedConfiguration.parse(stored.replace("\"version\":1", "\"version\":3")))
+            () -> SharedConfiguration.parse(stored.replace("\"version\":1", "\"version\":4")))
         .hasMessageContaining("later release");
   }
 
@@ -84,6 +84,50 @@ class SharedConfigurationTest {
     SharedConfiguration encrypted = with("app.secret", "rale-encrypted:00ff");
     assertThat(encrypted.encode()).startsWith("{\"version\":2,");
     assertThat(SharedConfiguration.parse(encrypted.encode())).isEqualTo(encrypted);
+  }
+
+  @Test
+  void overridesHaveFormat3AndPrecedeWhatIsShared() throws MalformedException {
+    String stored =
+        """
+        {"version":3,"number":4,"at":1,"author":"root",\
+        "settings":{"jit":"off","work_mem":"16MB"},"rules":["local all all peer"],\
+        "site":{"settings":{"work_mem":"1MB"},"rules":["local all x reject"],"inherited":["jit"]}}\
+        """;
+    SharedConfiguration version = SharedConfiguration.parse(stored);
+
+    assertThat(version.encode()).isEqualTo(stored);
+    assertThat(version.effective().settings()).isEqualTo(Map.of("jit", "off", "work_mem", "1MB"));
+    assertThat(version.effective().rules())
+        .containsExactly("local all x reject", "local all all peer");
+    assertThat(version.common().encode()).contains("16MB").doesNotContain("1MB", "reject");
+    assertThat(version.with(Map.of(), List.of()).effective().rules()).isEmpty();
+    assertThatThrownBy(() -> SharedConfiguration.parse(stored.replace("1MB", "1\\nport = 1")))
+        .hasMessageContaining("control character");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "archive_mode",
+        "archive_command",
+        "archive_library",
+        "archive_timeout",
+        "restore_command",
+        "recovery_end_command",
+        "ssl_passphrase_command",
+        "ssl_key_file",
+        "synchronized_standby_slots",
+        "basebackup_to_shell.command"
+      })
+  void whatBelongsToASiteNeitherLeavesNorIsReplaced(String name) {
+    SharedConfiguration here =
+        with(name, "here").with(Map.of(name, "here", "jit", "on"), List.of());
+    SharedConfiguration there = here.with(Map.of(name, "there", "work_mem", "1MB"), List.of());
+
+    assertThat(there.common()).isEqualTo(with("work_mem", "1MB"));
+    assertThat(here.withCommonOf(there).settings())
+        .isEqualTo(Map.of(name, "here", "work_mem", "1MB"));
   }
 
   @Test

@@ -83,7 +83,7 @@ public final class ConfigurationChange {
         .configurationReports(state)
         .forEach(
             (server, report) -> {
-              if (report.format() < SharedConfiguration.VERSION) {
+              if (report.format() < SharedConfiguration.WITH_SECRETS) {
                 outdated.add(server);
               }
             });

@@ -148,7 +148,7 @@ public final class Orders implements AutoCloseable {
     Deadline deadline = Deadline.in(FIRST_REPORT);
     for (ClusterState state = admin.state(); ; state = next()) {
       Map<String, ConfigurationReport> reports = admin.configurationReports(state);
-      reports.values().removeIf(report -> report.format() < SharedConfiguration.VERSION);
+      reports.values().removeIf(report -> report.format() < SharedConfiguration.WITH_SECRETS);
       List<String> others =
           servers.stream().filter(server -> !reports.containsKey(server)).toList();
       if (others.isEmpty()) {

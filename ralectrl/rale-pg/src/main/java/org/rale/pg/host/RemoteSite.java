@@ -4,11 +4,13 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.rules.SiteMark;
 import org.rale.pg.rules.SiteReply;
 import org.rale.postgres.Address;
 import org.rale.postgres.Pairing;
+import org.rale.postgres.SharedConfiguration;
 import org.rale.postgres.Site;
 
 /** What the work on the local server needs to know of the other site. It is thread-safe. */
@@ -21,6 +23,14 @@ public final class RemoteSite {
   private final Map<Address, SiteReply.Answer> answers = new ConcurrentHashMap<>();
   private volatile SiteMark mark;
   private volatile Map<String, Address> callers = Map.of();
+  private volatile Shared shared = new Shared(SharedConfiguration.NONE, null);
+
+  /**
+   * This site's current version, as the store has it.
+   *
+   * @param seal null if an administrator has stored it. Otherwise it counts only if this is right
+   */
+  public record Shared(SharedConfiguration version, @Nullable String seal) {}
 
   RemoteSite(Path dataDirectory) {
     passfile = Sibling.sitePassfile(dataDirectory);
@@ -57,6 +67,15 @@ public final class RemoteSite {
     } else {
       answers.remove(reply.address());
     }
+  }
+
+  /** Returns what a copy of the other site's primary must have instead of that site's settings. */
+  public Shared shared() {
+    return shared;
+  }
+
+  public void setShared(Shared current) {
+    shared = current;
   }
 
   /** Returns the servers whose agents have a session with the local server, by name. */

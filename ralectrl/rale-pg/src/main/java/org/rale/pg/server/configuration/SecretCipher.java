@@ -103,6 +103,10 @@ public final class SecretCipher {
 
   /** What is damaged, or was encrypted for another database, stays as it is. */
   public SharedConfiguration decrypt(SharedConfiguration shared) {
+    return shared.map(this::decryptPart);
+  }
+
+  private SharedConfiguration decryptPart(SharedConfiguration shared) {
     UnaryOperator<String> all =
         text ->
             SharedConfiguration.ENCRYPTED

@@ -76,6 +76,11 @@ public final class Secrets {
    */
   static SharedConfiguration replace(
       SharedConfiguration shared, UnaryOperator<String> replacement) {
+    return shared.map(part -> replaceIn(part, replacement));
+  }
+
+  private static SharedConfiguration replaceIn(
+      SharedConfiguration shared, UnaryOperator<String> replacement) {
     Map<String, String> settings = new TreeMap<>(shared.settings());
     settings.replaceAll((name, value) -> isSecret(name, value) ? replacement.apply(value) : value);
     List<String> rules = new ArrayList<>();

@@ -1,12 +1,18 @@
 package org.rale.pg.server.site;
 
 import java.net.UnknownHostException;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.Base64;
+import java.util.HexFormat;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -69,6 +75,19 @@ public final class SiteLink implements AutoCloseable {
         from live
       """
           .formatted(DataDirectory.SITE_REPORT, SiteReport.MAX_CHARS + 1);
+
+  /** In Base64, such a file fits into the driver's maxResultBuffer. */
+  static final int MAX_FILE_BYTES = 1 << 20;
+
+  private static final long FILE_WAIT_MS = 5000;
+
+  /** Like each question, it begins with the caller; see {@link #callerOf}. */
+  private static final String FILE =
+      """
+      /* %1$s */ select case when encode(sha256(content), 'hex') <> '%2$s'
+          then encode(content, 'base64') end
+        from pg_read_binary_file('%3$s', 0, %4$d + 1, true) content where length(content) <= %4$d
+      """;
 
   private final Address address;
   private final String password;
@@ -147,6 +166,48 @@ public final class SiteLink implements AutoCloseable {
       return silence(false, "no thread is available to ask it");
     } catch (ExecutionException e) {
       throw new IllegalStateException(e);
+    }
+  }
+
+  /**
+   * Returns a file of the server's data directory, if a question has just opened the session. It
+   * may be called while another thread asks.
+   *
+   * @param known an earlier result, which then need not cross the line again
+   * @return empty if there is no answer in time, or no such file of at most {@link #MAX_FILE_BYTES}
+   */
+  public Optional<String> read(String path, String known) throws InterruptedException {
+    try {
+      return worker.submit(() -> fetch(path, known)).get(FILE_WAIT_MS, TimeUnit.MILLISECONDS);
+    } catch (TimeoutException | RejectedExecutionException | OutOfMemoryError e) {
+      return Optional.empty();
+    } catch (ExecutionException e) {
+      // The next question finds out what has become of the session.
+      return Optional.empty();
+    }
+  }
+
+  private Optional<String> fetch(String path, String known)
+      throws SQLException, NoSuchAlgorithmException {
+    Connection open = connection;
+    if (open == null) {
+      return Optional.empty();
+    }
+    byte[] hash =
+        MessageDigest.getInstance("SHA-256").digest(known.getBytes(StandardCharsets.UTF_8));
+    String query = FILE.formatted(caller, HexFormat.of().formatHex(hash), path, MAX_FILE_BYTES);
+    try (Statement statement = open.createStatement()) {
+      statement.setEscapeProcessing(false);
+      try (ResultSet row = statement.executeQuery(query)) {
+        if (!row.next()) {
+          return Optional.empty();
+        }
+        String text = row.getString(1);
+        return Optional.of(
+            text == null
+                ? known
+                : new String(Base64.getMimeDecoder().decode(text), StandardCharsets.UTF_8));
+      }
     }
   }
 

@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -80,6 +81,16 @@ public final class SiteWork {
           host.remote().replied(reply);
           inputs.accept(new Input.SiteReplied(reply));
         });
+  }
+
+  /** Does {@link SiteLink#read} in the session in which the rules have that server asked. */
+  public Optional<String> read(Address server, String path, String known)
+      throws InterruptedException {
+    Link link;
+    synchronized (this) {
+      link = links.get(server);
+    }
+    return link == null ? Optional.empty() : link.session().read(path, known);
   }
 
   private SiteReply replyOf(Address server) {
