@@ -54,7 +54,7 @@ class UpgradeIT {
       olderMachines = "all",
       servers = 2,
       mode = "off",
-      agentSettings = {"synchronous_mode", "ttl = " + TTL_SECONDS},
+      agentSettings = {"synchronous_mode", "http_port = 8008", "ttl = " + TTL_SECONDS},
       limitSeconds = 600)
   void clusterWithoutAModeBecomesSynchronousAndLosesNoCommit(PgCluster cluster) {
     Server primary = cluster.primary();
