@@ -201,9 +201,11 @@ bring_first_site_back() {
   for machine in pg1 pg2; do
     kept=$(at $machine sh -c "ls -d $data_directory.kept-*") || fail "$machine has not kept its data"
     place['the server with the kept data']=$machine value[kept]=$kept value[table]=load value[database]=app
-    site_page 'Recover the lost commits' 1
-    ! grep -vxFf "$work/machines/$machine/var/lib/postgresql/kept-rows" "$work/given-up" || fail "$kept lacks rows on $machine"
-    site_page 'Recover the lost commits' 2
+    value[scratch]=/var/lib/postgresql/scratch
+    follow docs/CLONING.md 'Reading a kept data directory'
+    at $machine sh -c 'cat ~/kept-rows' >"$work/kept-rows"
+    ! grep -vxFf "$work/kept-rows" "$work/given-up" || fail "$kept lacks rows on $machine"
+    site_page 'Recover the lost commits'
   done
   say "both servers of the returned site have kept all $(wc -l <"$work/given-up") rows"
   sed "s/.*/insert into load values ('&');/" "$work/given-up" | client
