@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.rale.owner.Owner;
 import org.rale.owner.Root;
 import org.rale.pg.config.Settings;
@@ -14,6 +15,7 @@ import org.rale.pg.host.Runner;
 import org.rale.pg.server.backup.ArchivedWal;
 import org.rale.pg.server.backup.Branches;
 import org.rale.pg.server.backup.Catalog;
+import org.rale.pg.server.backup.GivenUp;
 import org.rale.pg.server.backup.Lineage;
 import org.rale.pg.server.backup.Period;
 import org.rale.pg.server.backup.Stanza;
@@ -51,7 +53,7 @@ record BackupList(Dialog dialog, Settings settings) {
       if (catalog.databases().isEmpty()
           && state.site().state().follows()
           && !dialog.namesRepository()) {
-        printBackups(List.of());
+        printBackups(List.of(), Set.of());
         dialog.json.strings("ranges", List.of()).strings("gaps", List.of());
         dialog.say("The repository has no stanza yet. Backups begin when this site is promoted.");
         return;
@@ -67,7 +69,7 @@ record BackupList(Dialog dialog, Settings settings) {
                               + " --stanza."));
       ArchivedWal archive = new ArchivedWal(stanza, catalog, database);
 
-      printBackups(catalog.backups());
+      printBackups(catalog.backups(), GivenUp.in(policy, host, state).backups(catalog));
       try (WalDump events = new WalDump(new Tools(host, new Runner(host)), stanza, database)) {
         printBranches(Branches.of(archive, events, policy, host, state));
       }
@@ -78,7 +80,7 @@ record BackupList(Dialog dialog, Settings settings) {
     }
   }
 
-  private void printBackups(List<Catalog.Backup> backups) {
+  private void printBackups(List<Catalog.Backup> backups, Set<String> givenUp) {
     dialog.say(COLUMNS.row("backup", "type", "ended", "size", "timeline", "version"));
     JsonLine json = dialog.json.name("backups").open('[');
     for (Catalog.Backup backup : backups) {
@@ -90,6 +92,7 @@ record BackupList(Dialog dialog, Settings settings) {
               Text.size(backup.bytes()),
               Long.toString(backup.end().timeline()),
               backup.database().version()
+                  + (givenUp.contains(backup.label()) ? "  history given up" : "")
                   + (backup.damaged() ? "  damaged: corrupt pages" : "")
                   + (backup.isMisdated(Instant.now()) ? "  dated in the future" : "")));
       json.open('{')
@@ -100,6 +103,7 @@ record BackupList(Dialog dialog, Settings settings) {
           .field("timeline", backup.end().timeline())
           .field("version", backup.database().version())
           .field("damaged", backup.damaged())
+          .field("given_up", givenUp.contains(backup.label()))
           .close('}');
     }
     json.close(']');

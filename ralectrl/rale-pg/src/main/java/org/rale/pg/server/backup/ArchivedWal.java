@@ -39,6 +39,7 @@ public final class ArchivedWal {
   private static final long SMALLEST_SEGMENT = 1 << 20;
 
   private final Reader repository;
+  private final Catalog catalog;
   private final Catalog.Database database;
   private final List<Catalog.Backup> backups;
   private final long segmentSize;
@@ -74,6 +75,7 @@ public final class ArchivedWal {
   ArchivedWal(Reader repository, Catalog catalog, Catalog.Database database, Instant time)
       throws IOException, OperationException {
     this.repository = repository;
+    this.catalog = catalog;
     this.database = database;
 
     repository.listArchive(
@@ -190,6 +192,10 @@ public final class ArchivedWal {
         .flatMap(
             each ->
                 each.getValue().stream().mapToObj(last -> each.getKey() + hex.toHexDigits(last)));
+  }
+
+  Catalog catalog() {
+    return catalog;
   }
 
   String system() {

@@ -160,7 +160,6 @@ public final class BackupOrders {
   }
 
   private BackupRun backupRun(BackupPolicy policy) {
-    return new BackupRun(
-        host, Repository.of(tools, policy), policy, cluster.position().timeline(), run::warn);
+    return new BackupRun(host, Repository.of(tools, policy), policy, cluster, run::warn);
   }
 }

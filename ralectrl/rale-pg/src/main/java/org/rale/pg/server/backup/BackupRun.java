@@ -6,23 +6,33 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Processes;
 import org.rale.postgres.BackupPolicy;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.SiteSummary;
 import org.rale.postgres.TypedOrder.PlanExpiry.After;
 
 /**
  * Takes a backup, and deletes those that have expired. The orders and the timer both use it.
  *
- * @param timeline that of the primary
  * @param warn gets the warnings of pgBackRest, and those about damage
  */
 record BackupRun(
-    Host host, Repository repository, BackupPolicy policy, long timeline, Consumer<String> warn) {
+    Host host,
+    Repository repository,
+    BackupPolicy policy,
+    ClusterState cluster,
+    Consumer<String> warn) {
   private static final int MAX_LABELS = 500;
+
+  private static final String ON_PROBATION =
+      "the other site has not been demoted, so this site's writes may yet be given up";
 
   private static final ReentrantLock TAKING = new ReentrantLock();
 
@@ -56,6 +66,8 @@ record BackupRun(
       return List.of(retention.describe(), "Delete " + names(expired) + ".");
     } else if (!retention.automatic()) {
       return List.of("Delete no backup, because pgBackRest's option expire-auto is off.");
+    } else if (isOnProbation(catalog)) {
+      return List.of("Delete no backup, because " + ON_PROBATION + ".");
     }
     return List.of(
         retention.describe()
@@ -103,11 +115,7 @@ record BackupRun(
       throws IOException, OperationException {
     Retention retention = repository.retention(policy.keep());
     Catalog before = repository.catalog();
-    repository.backUp(
-        isFull(occasion, before),
-        occasion == Occasion.ARCHIVE_GAP ? BackupSeries.AFTER_GAP : Map.of(),
-        progress,
-        warn);
+    repository.backUp(isFull(occasion, before), annotations(occasion), progress, warn);
     Catalog catalog = repository.catalog();
     Catalog.Backup backup =
         catalog.backups().stream()
@@ -129,6 +137,9 @@ record BackupRun(
     }
     if (occasion == Occasion.ARCHIVE_GAP) {
       return backup;
+    } else if (isOnProbation(catalog)) {
+      warn.accept("no backup expires, because " + ON_PROBATION + ": see BACKUP.md");
+      return backup;
     }
     boolean unattended = occasion == Occasion.SCHEDULE || occasion == Occasion.SITE_PROMOTED;
     if (unattended && BackupSchedule.hasLeapt(catalog, Instant.now())) {
@@ -149,6 +160,36 @@ record BackupRun(
               + " that to expire too, or run rale-pg backup expire");
     }
     return backup;
+  }
+
+  private Map<String, String> annotations(Occasion occasion) {
+    Map<String, String> annotations = new TreeMap<>();
+    if (occasion == Occasion.ARCHIVE_GAP) {
+      annotations.putAll(BackupSeries.AFTER_GAP);
+    }
+    if (bothWrite()) {
+      annotations.putAll(GivenUp.BOTH_WRITE);
+    }
+    return annotations;
+  }
+
+  /** Returns whether this site was promoted last, beside a site that has not stopped writing. */
+  private boolean bothWrite() {
+    return isContested() && SiteSummary.of(cluster).primary().isPresent();
+  }
+
+  private boolean isContested() {
+    return cluster.site().state().supersedes(cluster.otherSite().state());
+  }
+
+  private boolean isOnProbation(Catalog catalog) {
+    return !onProbation(catalog).isEmpty();
+  }
+
+  private Set<String> onProbation(Catalog catalog) {
+    return isContested()
+        ? GivenUp.of(host, cluster).onProbation(catalog, bothWrite(), Instant.now())
+        : Set.of();
   }
 
   private boolean isFull(Occasion occasion, Catalog catalog) throws IOException {
@@ -187,7 +228,10 @@ record BackupRun(
   }
 
   private BackupSeries series(Catalog catalog) throws IOException {
-    return BackupSeries.of(catalog, repository.canAnnotate(), timeline);
+    return BackupSeries.of(catalog, repository.canAnnotate(), cluster.position().timeline())
+        .notCounting(GivenUp.of(host, cluster).uncounted(catalog))
+        // After a disaster, the administrator must be able to make room with backup expire.
+        .notCounting(bothWrite() ? onProbation(catalog) : Set.of());
   }
 
   private void expire(Retention retention, BackupSeries series, Optional<String> spared)

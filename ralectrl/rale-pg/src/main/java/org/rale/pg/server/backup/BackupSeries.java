@@ -20,8 +20,8 @@ import org.rale.postgres.TypedOrder.PlanExpiry.After;
  * has taken for that, or the last one of an earlier major version.
  *
  * @param ends see {@link Catalog#ends}
- * @param uncounted the backups that were taken in addition to the regular ones, and see {@link
- *     #asOf}
+ * @param uncounted the backups that were taken in addition to the regular ones, those that are
+ *     {@link GivenUp}, and see {@link #asOf}
  * @param waysBack all ways back
  */
 record BackupSeries(
@@ -94,16 +94,20 @@ record BackupSeries(
     };
   }
 
+  /** Returns the series in which these backups do not count either. */
+  BackupSeries notCounting(Set<String> labels) {
+    Set<String> more = new TreeSet<>(uncounted);
+    more.addAll(labels);
+    return new BackupSeries(ends, more, waysBack);
+  }
+
   /** Returns the series in which no backup counts that is dated in the future. */
   BackupSeries asOf(Instant now) {
-    Set<String> more = new TreeSet<>(uncounted);
-    ends.forEach(
-        (label, end) -> {
-          if (Age.of(end, now).isInFuture()) {
-            more.add(label);
-          }
-        });
-    return new BackupSeries(ends, more, waysBack);
+    return notCounting(
+        ends.entrySet().stream()
+            .filter(each -> Age.of(each.getValue(), now).isInFuture())
+            .map(Map.Entry::getKey)
+            .collect(Collectors.toSet()));
   }
 
   /** Returns the series for {@code rale-pg backup expire}, which makes no exceptions. */

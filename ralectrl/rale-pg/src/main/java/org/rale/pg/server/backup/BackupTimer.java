@@ -155,9 +155,7 @@ public final class BackupTimer {
       if (due.isPresent()) {
         backingUp = true;
         showMeanwhile(survey);
-        BackupRun run =
-            new BackupRun(
-                host, repository, policy, cluster.position().timeline(), host.log()::warn);
+        BackupRun run = new BackupRun(host, repository, policy, cluster, host.log()::warn);
         Catalog.Backup taken = run.take(due.get(), progress -> {});
         if (due.get() == BackupRun.Occasion.ARCHIVE_GAP) {
           gapBackupEnded = taken.ended();

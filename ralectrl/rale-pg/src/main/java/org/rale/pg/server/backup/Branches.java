@@ -21,7 +21,7 @@ import org.rale.postgres.Position;
 /**
  * Finds the timelines of an archive that may be the database's present one. A number proves
  * nothing, because any copy that was opened can have archived. A timeline is ruled out only if a
- * failover or a restore by rale-pg has followed its last commit.
+ * failover or a restore by rale-pg has followed its last commit, or if it was a drill's.
  */
 public final class Branches {
   /** The record of a promotion is among the first few of its timeline. */
@@ -29,6 +29,7 @@ public final class Branches {
 
   final ArchivedWal archive;
   final WalEvents events;
+  private final GivenUp givenUp;
   private final List<Lineage> candidates = new ArrayList<>();
   private final List<Lineage> overtaken = new ArrayList<>();
 
@@ -37,6 +38,12 @@ public final class Branches {
 
   Branches(ArchivedWal archive, WalEvents events, Optional<Own> own)
       throws IOException, OperationException {
+    this(archive, events, own, GivenUp.UNKNOWN);
+  }
+
+  Branches(ArchivedWal archive, WalEvents events, Optional<Own> own, GivenUp givenUp)
+      throws IOException, OperationException {
+    this.givenUp = givenUp;
     this.archive = archive;
     this.events = events;
     if (own.isPresent() && isOwn(own.get())) {
@@ -51,15 +58,32 @@ public final class Branches {
       ArchivedWal archive, WalDump events, BackupPolicy policy, Host host, ClusterState cluster)
       throws IOException, OperationException {
     long timeline = cluster.position().timeline();
-    String command = ServerConfiguration.ofData(host.data().path()).unescaped("archive_command");
     String history =
         Disk.read(host.data().file("pg_wal").resolve(TimelineHistory.fileName(timeline)));
-    boolean own =
-        archive.system().equals(cluster.system())
-            && timeline > 0
-            && List.of(command.split(" ")).containsAll(policy.options());
+    boolean own = archive.system().equals(cluster.system()) && archivesTo(policy, host);
     return new Branches(
-        archive, events, own ? Optional.of(new Own(timeline, history)) : Optional.empty());
+        archive,
+        events,
+        own && timeline > 0 ? Optional.of(new Own(timeline, history)) : Optional.empty(),
+        own ? GivenUp.of(host, cluster) : GivenUp.UNKNOWN);
+  }
+
+  /** Returns whether this is the repository in the server's archive_command. */
+  static boolean archivesTo(BackupPolicy policy, Host host) {
+    String command = ServerConfiguration.ofData(host.data().path()).unescaped("archive_command");
+    return List.of(command.split(" ")).containsAll(policy.options());
+  }
+
+  /**
+   * Returns whether a backup that leads to this timeline was a drill's, or may have been. A later
+   * one without the annotation shows that the other site has been demoted in its favor.
+   */
+  boolean mayBeOfDrill(Catalog.Backup backup, Lineage lineage)
+      throws IOException, OperationException {
+    List<Catalog.Backup> all = lineage.backups();
+    return givenUp.isDrill(archive.lineage(backup.end().timeline()).wal())
+        || all.subList(all.indexOf(backup), all.size()).stream()
+            .allMatch(each -> givenUp.isDoubtful(archive.catalog(), each));
   }
 
   /** A copy may have taken the same number. */
@@ -78,6 +102,9 @@ public final class Branches {
     List<Lineage> later = new ArrayList<>();
     for (long number : archive.timelines().descendingSet()) {
       Lineage lineage = archive.lineage(number);
+      if (givenUp.isDrill(lineage.wal())) {
+        continue;
+      }
       // A history file alone is from a promotion that came to nothing, or keeps a number free.
       if (lineage.end() > lineage.fork().lsn()
           || restore(lineage).isPresent()
@@ -157,6 +184,7 @@ public final class Branches {
       Lineage other = archive.lineage(number);
       Optional<Instant> began = began(other);
       if (began.isPresent()
+          && !givenUp.isDrill(other.wal(), next.wal())
           && !beyond(former, other).time().isAfter(began.get())
           && began.get().isBefore(began(next).orElse(Instant.MAX))
           // The parent's last segment may be archived only as the beginning of the next timeline.
@@ -171,7 +199,9 @@ public final class Branches {
     if (left.equals(WalEvents.Found.NOTHING)) {
       return Optional.empty();
     }
-    Optional<Instant> at = began(next);
+    // The other site has written for an unknown time before this one was promoted.
+    Optional<Instant> at =
+        givenUp.isForeign(next.fork().timeline()) ? Optional.empty() : began(next);
     if (at.isEmpty() && left.last().isPresent()) {
       at =
           Optional.of(

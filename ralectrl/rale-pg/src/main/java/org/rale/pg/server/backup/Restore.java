@@ -21,6 +21,7 @@ import org.rale.pg.server.slots.ClientSlots;
 import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.Cutover;
 import org.rale.postgres.Position;
+import org.rale.postgres.Site;
 import org.rale.postgres.TypedOrder;
 
 /** Plans the {@link BackupRecovery} of a backup, for a restore or to prove it. */
@@ -53,11 +54,16 @@ public final class Restore implements AutoCloseable {
     stanza = new Stanza(run.tools(), policy, run::warn);
     catalog = stanza.catalog();
     if (catalog.backups().isEmpty()) {
-      throw new OperationException(
-          "%s has no backup in the stanza %s: check that the repository is reachable from this server"
-              .formatted(policy.path(), policy.stanza()));
+      throw refusal(
+          new OperationException(
+              "%s has no backup in the stanza %s: check that the repository is reachable from this server"
+                  .formatted(policy.path(), policy.stanza())));
     }
-    admitted = RestorePlan.admitted(target, catalog, host.version());
+    try {
+      admitted = RestorePlan.admitted(target, catalog, host.version());
+    } catch (OperationException e) {
+      throw refusal(e);
+    }
     ownDatabase = database().system().equals(run.cluster().system());
     events = new WalDump(new Tools(server, run.tools().runner()), stanza, database());
   }
@@ -130,11 +136,23 @@ public final class Restore implements AutoCloseable {
   }
 
   RestorePlan choose(Branches branches) throws IOException, OperationException {
-    RestorePlan plan = RestorePlan.choose(target, branches);
+    RestorePlan plan;
+    try {
+      plan = RestorePlan.choose(target, branches);
+    } catch (OperationException e) {
+      throw refusal(e);
+    }
     if (target.timeline() == 0) {
       plan.otherHistories(branches).forEach(run::warn);
     }
     return report(plan);
+  }
+
+  private OperationException refusal(OperationException cause) {
+    Site site = run.cluster().site();
+    return site.isPaired() && Branches.archivesTo(policy, server)
+        ? SiteBackups.pointingToOtherSite(cause, site, catalog, target)
+        : cause;
   }
 
   private void stage(TypedOrder.PrepareRestore order) throws IOException, OperationException {

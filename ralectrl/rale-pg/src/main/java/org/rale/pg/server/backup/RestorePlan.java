@@ -174,7 +174,8 @@ record RestorePlan(
     if (backups.isEmpty()) {
       throw new OperationException(
           (target.label().isEmpty()
-                  ? "the earliest time that can be restored is " + catalog.backups().get(0).ended()
+                  ? "the earliest time that this repository can restore is "
+                      + catalog.backups().get(0).ended()
                   : "there is no backup "
                       + target.label()
                       + (target.isLatest() ? "" : " that ended before the target"))
@@ -314,6 +315,13 @@ record RestorePlan(
                         "no such backup leads to timeline "
                             + lineage.timeline()
                             + ": see rale-pg backup list, and choose another with --timeline"));
+    if (target.timeline() == 0
+        && target.label().isEmpty()
+        && branches.mayBeOfDrill(latest, lineage)) {
+      throw new OperationException(
+          "at the target this repository has only timeline %d, which was written while both sites wrote, as in a drill: if its writes were real, add --timeline %1$d"
+              .formatted(lineage.timeline()));
+    }
     long reach = period.reach(latest);
     WalEvents.Found last = branches.events.lastCommit(lineage, latest.begin(), reach);
     Instant covered = reach < latest.end().lsn() ? Instant.MIN : period.covered(latest, last);

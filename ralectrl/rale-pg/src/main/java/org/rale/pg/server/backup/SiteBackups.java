@@ -52,6 +52,26 @@ public final class SiteBackups {
             .noneMatch(each -> site.pairing().ownsTimeline(each.end().timeline()));
   }
 
+  /**
+   * Returns the refusal of a restore from this site's repository. It points to the other site's if
+   * this one may have followed at the target.
+   */
+  static OperationException pointingToOtherSite(
+      OperationException refusal, Site site, Catalog catalog, RestorePlan.Target target) {
+    boolean hasFollowed = site.isPaired() && (!site.pairing().first() || site.demotedOn() > 0);
+    boolean sincePromotion =
+        site.keepsBackups()
+            && catalog.backups().stream()
+                .filter(target::admits)
+                .anyMatch(each -> each.end().timeline() > site.demotedOn());
+    return hasFollowed && !sincePromotion && target.label().isEmpty()
+        ? new OperationException(
+            refusal.text()
+                + "; nothing is archived here while this site follows, so for such a time name the"
+                + " other site's repository with --repository")
+        : refusal;
+  }
+
   static OperationException refusal() {
     return new OperationException(
         "the stanza is in use for this database at the other site, and each site needs its own: run"

@@ -4,8 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.rale.pg.host.Disk;
+import org.rale.pg.rules.Command;
+import org.rale.pg.rules.Server;
 import org.rale.pg.server.JobTests;
 import org.rale.pg.server.Layout;
 import org.rale.pg.server.TestCluster;
@@ -14,6 +17,7 @@ import org.rale.pg.server.TestServer;
 import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.Key;
 import org.rale.postgres.Order;
+import org.rale.postgres.OtherSite;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Site;
@@ -56,6 +60,66 @@ class SiteBackupJobIT {
     Disk.delete(Path.of(first.policy().path()));
     assertThat(look(cluster, again)).containsExactly(ProblemCode.BACKUP_FAILED);
     assertThat(Path.of(first.policy().path())).doesNotExist();
+  }
+
+  @Test
+  void backupsOfADrillDisplaceNoRealOneAndExpireWithIt(TestCluster cluster) throws Exception {
+    TestRepository first = TestRepository.create(cluster, Layout.PLAIN);
+    String real = first.backUp();
+    first.archiveWal();
+    TestServer production = cluster.standbyOf(first.primary());
+    production.configure("archive_command = 'true'");
+    production.sql("select pg_reload_conf()");
+    production.await(
+        "it archives nothing", () -> production.value("show archive_command").equals("true"));
+    production.catchUp(first.primary());
+    first.primary().stop();
+    production.promote(2);
+    TestRepository drill =
+        new TestRepository(first.policy(), standby(cluster, production, first.policy()));
+    TestRepository again =
+        new TestRepository(first.policy(), standby(cluster, production, first.policy()));
+    drill.primary().catchUp(production);
+    drill.primary().stop();
+    production.insert("real");
+    again.primary().catchUp(production);
+    production.stop();
+
+    SiteState other = new SiteState(SiteState.Role.WRITING, 2);
+    cluster.put(Key.OTHER_SITE.path(), new OtherSite(other, Map.of()).encode());
+    cluster.put(Key.SITE.path(), FIRST.become(SiteState.Role.WRITING, other).encode());
+    drill.primary().poll(new Command.Start(null, ""));
+    drill
+        .primary()
+        .await(
+            "it is a standby",
+            () ->
+                drill.primary().poll().server() instanceof Server.Standby standby && standby.hot());
+    drill.primary().promote(3);
+    List<String> givenUp = List.of(backUpInFull(drill), backUpInFull(drill));
+    assertThat(labels(drill)).containsExactly(real, givenUp.get(0), givenUp.get(1));
+    drill.primary().stop();
+
+    other = new SiteState(SiteState.Role.FOLLOWING, 4);
+    cluster.put(Key.OTHER_SITE.path(), new OtherSite(other, Map.of()).encode());
+    cluster.put(Key.SITE.path(), FIRST.become(SiteState.Role.WRITING, other).encode());
+    again.primary().promote(5);
+    String next = backUpInFull(again);
+    assertThat(labels(again)).containsExactly(real, givenUp.get(0), givenUp.get(1), next);
+
+    String last = backUpInFull(again);
+    assertThat(labels(again)).containsExactly(next, last);
+  }
+
+  private static String backUpInFull(TestRepository repository) {
+    return repository
+        .primary()
+        .complete(Order.Task.TAKE_BACKUP, repository.argument(), "full=true")
+        .text("backup");
+  }
+
+  private static List<String> labels(TestRepository repository) throws Exception {
+    return repository.backups().stream().map(Catalog.Backup::label).toList();
   }
 
   private static TestServer standby(TestCluster cluster, TestServer primary, BackupPolicy policy)
