@@ -56,6 +56,28 @@ public final class Rale implements AutoCloseable {
   }
 
   /**
+   * Opens or creates the cluster.db of a node that is a cluster by itself. It opens no port.
+   *
+   * @throws IllegalArgumentException if the founders or the file name other members, which only a
+   *     {@link Transport} could reach
+   * @throws ClusterDbException if the file is damaged, belongs to another node or is in use
+   * @throws IOException if the data directory or the file can't be used
+   */
+  public static Rale init(RaleConfig config) throws IOException, ClusterDbException {
+    String needsTransport = "node " + config.nodeId() + " has peers: call init with a Transport";
+    if (config.founders().stream().anyMatch(founder -> founder.id() != config.nodeId())) {
+      throw new IllegalArgumentException(needsTransport);
+    }
+    NoPeers transport = new NoPeers();
+    Rale rale = init(config, transport);
+    if (transport.wasGivenPeers()) {
+      rale.close();
+      throw new IllegalArgumentException(needsTransport);
+    }
+    return rale;
+  }
+
+  /**
    * Opens the node's cluster.db, or creates it, and starts to communicate with the other nodes.
    *
    * @throws ClusterDbException if the file is damaged, belongs to another node or is in use

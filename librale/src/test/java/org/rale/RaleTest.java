@@ -1,6 +1,7 @@
 package org.rale;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -139,6 +140,34 @@ final class RaleTest {
 
     assertThat(again.processCommand("GET k2")).isEqualTo("OK: v2");
     assertThat(again.processCommand("GET k")).isEqualTo("ERROR: key not found: k");
+  }
+
+  @Test
+  void nodeWithoutATransportKeepsItsData() throws Exception {
+    RaleConfig config = RaleConfig.builder(1, "node1", directory).build();
+    try (Rale node = Rale.init(config)) {
+      node.processCommand("ADD 1 node1 127.0.0.1 5001 6001");
+      node.processCommand("PUT color blue");
+    }
+    try (Rale node = Rale.init(config)) {
+      assertThat(node.processCommand("ADD 1 node1 127.0.0.1 5001 6001")).startsWith("OK");
+      assertThat(node.processCommand("GET color")).isEqualTo("OK: blue");
+    }
+  }
+
+  @Test
+  void memberOfThreeIsRefusedWithoutATransport() throws Exception {
+    startThree();
+    crash(1);
+    RaleConfig config =
+        RaleConfig.builder(1, "node1", directory.resolve("node1"))
+            .ralePort(7401)
+            .dstorePort(7501)
+            .build();
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> Rale.init(config))
+        .withMessageContaining("Transport");
+    start(1);
   }
 
   @Test
