@@ -346,6 +346,56 @@ class BackupTest {
   }
 
   @Test
+  void pipeGetsTheBackupAndStaysAPipe() throws Exception {
+    assertThat(new ProcessBuilder("mkfifo", file.toString()).start().waitFor()).isZero();
+    Path copy = directory.resolve("copy");
+    Process reader =
+        new ProcessBuilder("cat", file.toString()).redirectOutput(copy.toFile()).start();
+    try (FakeServer server = FakeServer.tcp(servingBackup())) {
+      Program.Run run = backup(new Program(), FakeServer.closedAddress() + "," + server.address());
+      assertThat(run.exit()).as(run.err()).isZero();
+      assertThat(reader.waitFor()).isZero();
+    } finally {
+      reader.destroy();
+    }
+    assertThat(new Program().run("DB", "check", copy.toString()).exit()).isZero();
+    assertThat(Files.isRegularFile(file)).isFalse();
+  }
+
+  @Test
+  void deviceIsWrittenToAndNeverReplaced() throws Exception {
+    Files.createSymbolicLink(file, Path.of("/dev/full"));
+    try (FakeServer server = FakeServer.tcp(servingBackup())) {
+      Program.Run run = backup(new Program(), server.address(), "--force");
+      assertThat(run.exit()).isEqualTo(1);
+      assertThat(run.err()).contains("could not write to", "The backup is incomplete");
+    }
+    assertThat(file).isSymbolicLink();
+  }
+
+  @Test
+  void socketIsRefusedEvenWithForce() throws Exception {
+    FakeServer.leaveBehind(file);
+    Program.Run run = backup(new Program(), FakeServer.closedAddress(), "--force");
+    assertThat(run.exit()).isEqualTo(2);
+    assertThat(run.err()).contains("is a socket", "- for standard output");
+  }
+
+  @Test
+  void descriptorIsWrittenToOnlyIfItsFileIsEmpty() throws Exception {
+    Path target = Files.createFile(directory.resolve("target"));
+    Process holder = new ProcessBuilder("cat").redirectOutput(target.toFile()).start();
+    Files.createSymbolicLink(file, Path.of("/proc/" + holder.pid() + "/fd/1"));
+    try (FakeServer server = FakeServer.tcp(servingBackup())) {
+      assertThat(backup(new Program(), server.address()).exit()).isZero();
+      assertThat(backup(new Program(), server.address(), "--force").err()).contains("not empty");
+    } finally {
+      holder.destroy();
+    }
+    assertThat(new Program().run("DB", "check", target.toString()).exit()).isZero();
+  }
+
+  @Test
   void streamThatBreaksOffIsNotContinuedByAnotherServerAndIsNoValidBackup() throws Exception {
     try (FakeServer dying = FakeServer.tcp(disconnectingAt(4), disconnectingAt(1));
         FakeServer next = FakeServer.tcp(servingBackup())) {

@@ -4,7 +4,7 @@ import java.io.IOException;
 import org.rale.ralectrl.output.Failure;
 
 /** Where a backup is written. */
-public sealed interface Destination permits FileDestination, StreamDestination {
+public sealed interface Destination permits FileDestination, SpecialFile, StreamDestination {
   /**
    * Writes the whole backup, and returns its size in bytes.
    *

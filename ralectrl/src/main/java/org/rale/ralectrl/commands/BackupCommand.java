@@ -10,6 +10,7 @@ import org.rale.protocol.JsonLine;
 import org.rale.ralectrl.backup.Destination;
 import org.rale.ralectrl.backup.Download;
 import org.rale.ralectrl.backup.FileDestination;
+import org.rale.ralectrl.backup.SpecialFile;
 import org.rale.ralectrl.backup.StreamDestination;
 import org.rale.ralectrl.client.ServerAddress;
 import org.rale.ralectrl.client.SingleServerClient;
@@ -42,7 +43,8 @@ final class BackupCommand implements Subcommand {
         List.of(
             "Writes a consistent copy of all keys and their revisions to a file, while the"
                 + " node keeps running. Any node can serve a backup. The file is named FILE.partial"
-                + " until it is complete, verified and synced to disk.",
+                + " until it is complete, verified and synced to disk. A pipe or a character device"
+                + " is written to directly, as standard output is.",
             "\"raled --restore FILE\" starts a new cluster from the backup; DB check inspects it."),
         new Syntax.Positions("FILE", "The backup file to write; - for standard output."),
         List.of(LOCAL, FORCE));
@@ -65,11 +67,10 @@ final class BackupCommand implements Subcommand {
             server.ask(new Request.Backup(arguments.has(LOCAL))).as(BackupBegun.class);
         Output output = context.output();
         long size = destination.write(new Download(server, backup, output, context.terminal()));
-        report(
-            destination instanceof StreamDestination ? output.toStandardError() : output,
-            file,
-            backup,
-            size);
+        boolean tookOutput =
+            destination instanceof StreamDestination
+                || (destination instanceof SpecialFile special && special.isStandardOutput());
+        report(tookOutput ? output.toStandardError() : output, file, backup, size);
         return;
       } catch (Failure e) {
         if (index == servers.size() - 1 || !shouldTryNextServer(e) || !destination.canStartOver()) {
@@ -82,7 +83,8 @@ final class BackupCommand implements Subcommand {
 
   private static Destination destination(Path file, boolean replace, Output output) throws Failure {
     if (!STANDARD_OUTPUT.contains(file.toString())) {
-      return new FileDestination(file, replace);
+      SpecialFile special = SpecialFile.at(file);
+      return special != null ? special : new FileDestination(file, replace);
     }
     if (Boolean.getBoolean(CommandContext.TERMINAL_OUTPUT)) {
       throw Failure.usage(
