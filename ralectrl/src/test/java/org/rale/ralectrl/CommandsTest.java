@@ -317,9 +317,10 @@ class CommandsTest {
           .isInstanceOf(ParsedLine.Parsed.class);
     }
     // REMOVE ends with a LIST, to count the voters.
-    boolean removes = requests.get(0).contains("\"REMOVE\"");
-    return requests
-        .get(removes ? 0 : requests.size() - 1)
+    return requests.stream()
+        .filter(request -> request.contains("\"REMOVE\""))
+        .findFirst()
+        .orElse(requests.get(requests.size() - 1))
         .replaceFirst(",\"timeout_ms\":[0-9]+", "")
         .replaceFirst("\"client_id\":\"[0-9a-f]{32}\"", "\"client_id\":\"*\"");
   }

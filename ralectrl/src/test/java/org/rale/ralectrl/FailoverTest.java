@@ -190,7 +190,7 @@ class FailoverTest {
 
   @Test
   void unansweredRemoveIsNotRetriedAndIsReportedAsUnknownOutcome() throws IOException {
-    try (FakeServer first = FakeServer.tcp(closingAfter(1));
+    try (FakeServer first = FakeServer.tcp(closingAfter(2));
         FakeServer second = FakeServer.tcp(replying(REMOVED))) {
       ask(first.address() + "," + second.address(), "REMOVE", "2")
           .failed(
@@ -202,6 +202,36 @@ class FailoverTest {
               """
                   .formatted(first.address()));
       assertThat(second.requests()).isEmpty();
+    }
+  }
+
+  @Test
+  void commandThatIsNeverRetriedIsNotSentToAServerThatHangs() throws IOException {
+    try (FakeServer hung = FakeServer.tcp(silent());
+        FakeServer second = FakeServer.tcp(replying(REMOVED))) {
+      String both = hung.address() + "," + second.address();
+      ask(both, "REMOVE", "2", "-t", "3").printed("node 2 removed\n");
+      ask(both, "USER", "remove", "app", "-t", "3");
+      assertThat(hung.requests()).allMatch(line -> line.matches(".*\"(STATUS|LIST|PING)\".*"));
+      assertThat(second.requests()).anyMatch(line -> line.contains("\"app\""));
+    }
+  }
+
+  @Test
+  void serverWithoutALeaderGetsARemovalOnlyIfThereIsNoBetterOne() throws IOException {
+    FakeServer.Conduct leaderless =
+        peer -> {
+          for (String line = peer.read(); line != null; line = peer.read()) {
+            String status = FakeServer.STATUS.replace("}", ",\"state\":\"no_leader\"}");
+            peer.write((line.contains("STATUS") ? status : REMOVED) + "\n");
+          }
+        };
+    try (FakeServer first = FakeServer.tcp(leaderless);
+        FakeServer second = FakeServer.tcp(replying(REMOVED))) {
+      ask(first.address() + "," + second.address(), "REMOVE", "2").printed("node 2 removed\n");
+      assertThat(first.requests()).noneMatch(line -> line.contains("REMOVE"));
+      ask(first.address() + "," + FakeServer.closedAddress(), "REMOVE", "2")
+          .printed("node 2 removed\n");
     }
   }
 

@@ -136,12 +136,17 @@ class UsersTest {
   @ValueSource(booleans = {false, true})
   void aChangeWithoutAValidReplyIsNotSentAgain(boolean garbled) throws IOException {
     try (FakeServer server =
-        FakeServer.tcp(garbled ? FakeServer.replying("{") : FakeServer.closingAfter(1))) {
+        FakeServer.tcp(
+            peer -> {
+              peer.read();
+              peer.write("{\"status\":\"ok\"}\n");
+              (garbled ? FakeServer.replying("{") : FakeServer.closingAfter(1)).serve(peer);
+            })) {
       String twice = server.address() + "," + server.address();
       Program.Run run = new Program().run("ROLE", "add", "r", "--server", twice);
       assertThat(run.exit()).isEqualTo(6);
       assertThat(run.err()).contains("Check the result with USER list and ROLE list.");
-      assertThat(server.requests()).hasSize(1);
+      assertThat(server.requests()).hasSize(2).first().asString().contains("PING");
     }
   }
 

@@ -8,10 +8,13 @@ import org.jspecify.annotations.Nullable;
 import org.rale.ralectrl.output.Failure;
 import org.rale.request.AccessRequest;
 import org.rale.request.AccessResponse;
+import org.rale.request.Request;
+import org.rale.request.Response;
 
 /**
  * Sends a request about users and roles to one server after another until one gives a usable reply.
- * A change is not sent again once a server may have received it.
+ * A change is not sent again once a server may have received it, so where there is a choice, the
+ * server must first answer a PING.
  *
  * @param servers at least one, in the order to try them
  * @param timeout the time limit for all servers together
@@ -52,6 +55,13 @@ public record AccessClient(
       throws Failure {
     boolean sent = false;
     try (ServerConnection connection = ServerConnection.open(server, access, deadline)) {
+      if (request.changes() && servers.size() > 1) {
+        ServerReply pong = ClusterClient.probe(connection, new Request.Ping(), deadline);
+        if (pong.response() instanceof Response.Failed) {
+          refused(server, pong, log);
+          return null;
+        }
+      }
       ServerConnection.Exchange exchange =
           connection.exchange(Protocol.write(request, deadline.leftMs()), 1, deadline);
       sent = exchange.sent();
@@ -65,11 +75,7 @@ public record AccessClient(
       if (!(response instanceof AccessResponse.Refused refused)) {
         return new Reply(response, json);
       }
-      ServerReply refusal = new ServerReply(refused.failure(), json);
-      if (!ClusterClient.shouldTryNextServer(refusal, RetryRule.NEVER)) {
-        throw AttemptLog.asFailure(refusal, List.of());
-      }
-      log.refused(server, refusal);
+      refused(server, new ServerReply(refused.failure(), json), log);
     } catch (IOException e) {
       if (!sent) {
         log.unreached(server, e);
@@ -81,5 +87,14 @@ public record AccessClient(
       }
     }
     return null;
+  }
+
+  /** Throws unless another server may give a better reply. */
+  private static void refused(ServerAddress server, ServerReply refusal, AttemptLog log)
+      throws Failure {
+    if (!ClusterClient.shouldTryNextServer(refusal, RetryRule.NEVER)) {
+      throw AttemptLog.asFailure(refusal, List.of());
+    }
+    log.refused(server, refusal);
   }
 }

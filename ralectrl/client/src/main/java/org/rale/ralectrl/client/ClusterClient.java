@@ -22,6 +22,9 @@ import org.rale.request.Response;
  * retried change keeps its client id and sequence number and says that it is a retry, so the
  * cluster applies it only once (S-15).
  *
+ * <p>A request that can't be retried is sent only to a server that has just answered, and
+ * preferably to one that has a leader.
+ *
  * <p>A server that is cut off from the leader recommends others that are not. They are tried after
  * those that the user named. The next request starts with the server that replied to the last one.
  *
@@ -30,7 +33,7 @@ import org.rale.request.Response;
 public final class ClusterClient {
   /**
    * How often to go through the servers. The second pass takes place only if a server may have
-   * received the request, but the outcome is unknown.
+   * received the request, but the outcome is unknown, or if a server was passed over.
    */
   private static final int MAX_PASSES = 2;
 
@@ -72,6 +75,7 @@ public final class ClusterClient {
     private final AttemptLog log;
     private Request next;
     private boolean anotherPass = true;
+    private int pass;
 
     Call(Request request, Duration limit) {
       deadline = Deadline.in(limit);
@@ -81,7 +85,7 @@ public final class ClusterClient {
     }
 
     ServerReply run() throws Failure {
-      for (int pass = 0; pass < MAX_PASSES && anotherPass; pass++) {
+      for (; pass < MAX_PASSES && anotherPass; pass++) {
         anotherPass = false;
         ServerReply reply = servers.tryEach(this);
         if (reply != null) {
@@ -98,9 +102,7 @@ public final class ClusterClient {
         return null;
       }
       Deadline part = deadline.part(remaining);
-      // If a request must not be retried, no other server can help when this one is silent. So it
-      // may use all the remaining time to reply.
-      Attempt attempt = attempt(server, next, part, rule == RetryRule.NEVER ? deadline : part);
+      Attempt attempt = attempt(server, part, /* hasChoice= */ pass == 0 && remaining > 1);
       ServerReply reply = attempt.reply();
       if (reply != null) {
         if (!shouldTryNextServer(reply, rule)) {
@@ -121,6 +123,32 @@ public final class ClusterClient {
       }
       anotherPass |= attempt.sent() && (reply == null || isUnknown(reply));
       return null;
+    }
+
+    private Attempt attempt(ServerAddress server, Deadline part, boolean hasChoice) throws Failure {
+      try (ServerConnection connection = ServerConnection.open(server, access, part)) {
+        if (next instanceof Request.Change change) {
+          return attemptChange(connection, change, part);
+        }
+        if (rule != RetryRule.NEVER) {
+          return attemptOther(connection, next, part);
+        }
+        // STOP is meant for this very node, however unwell it is.
+        if (!(next instanceof Request.Stop)) {
+          ServerReply status = probe(connection, new Request.Status(), part);
+          if (!(status.response() instanceof Response.StatusReport report)) {
+            return new Attempt(status, false, null, 0);
+          }
+          if (hasChoice && "no_leader".equals(report.text("state"))) {
+            anotherPass = true;
+            return new Attempt(null, false, new IOException("it knows of no leader"), 0);
+          }
+        }
+        // From now on no other server can help, so this one may use all the remaining time.
+        return attemptOther(connection, next, deadline);
+      } catch (IOException e) {
+        return new Attempt(null, false, e, 0);
+      }
     }
   }
 
@@ -165,15 +193,18 @@ public final class ClusterClient {
   private record Attempt(
       @Nullable ServerReply reply, boolean sent, @Nullable IOException error, long appliedBefore) {}
 
-  private Attempt attempt(
-      ServerAddress server, Request request, Deadline toConnect, Deadline toReply) throws Failure {
-    try (ServerConnection connection = ServerConnection.open(server, access, toConnect)) {
-      return request instanceof Request.Change change
-          ? attemptChange(connection, change, toReply)
-          : attemptOther(connection, request, toReply);
-    } catch (IOException e) {
-      return new Attempt(null, false, e, 0);
+  /**
+   * Sends a harmless request, to find out whether the server answers. An open connection does not
+   * show that, because the kernel also accepts connections for a process that hangs.
+   */
+  static ServerReply probe(ServerConnection connection, Request request, Deadline deadline)
+      throws IOException {
+    Attempt attempt = attemptOther(connection, request, deadline);
+    ServerReply reply = attempt.reply();
+    if (reply == null) {
+      throw Objects.requireNonNull(attempt.error());
     }
+    return reply;
   }
 
   private static Attempt attemptOther(
