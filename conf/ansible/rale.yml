@@ -46,7 +46,7 @@
         if test -s /etc/rale/raled.conf.pending; then exit 20; fi
         if test -e /var/lib/rale/tls/ca.crt || test -e /var/lib/rale/data/cluster.db ||
           test -e /var/lib/postgresql/rale || grep -qs '^ *node_id *= *[^ ]' /etc/rale/raled.conf
-        then {{ ralectrl }} STATUS --check
+        then {{ ralectrl }} STATUS --wait
         else exit 21
         fi
       delegate_to: "{{ item }}"

@@ -31,9 +31,10 @@ WORKDIR /var/lib/rale
 ENV HOME=/var/lib/rale
 EXPOSE 7400/udp 7401/tcp 2379/tcp
 
-# The control socket needs neither TLS nor a login.
+# The control socket needs neither TLS nor a login. Unlike --check, --wait passes on a full store, which a restart
+# would not help.
 HEALTHCHECK --interval=10s --timeout=10s --start-period=60s \
     CMD config=$HOME/.config/rale/raled.conf; [ -e "$config" ] || config=/etc/rale/raled.conf; \
-    ralectrl --config "$config" STATUS --check || exit 1
+    ralectrl --config "$config" STATUS --wait --timeout 5 || exit 1
 
 CMD ["raled", "--pid-file", "/dev/shm/raled.pid"]

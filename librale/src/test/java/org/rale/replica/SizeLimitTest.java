@@ -67,6 +67,20 @@ final class SizeLimitTest {
   }
 
   @Test
+  void fullStoreGrantsTheLockOfARollingRestartAndNoOther() {
+    put("k1", 890);
+    commit(1);
+    assertFull(put("lock/job", 40), "lock/job needs");
+    assertFull(put("lock/rale-restart", 2_000), "lock/rale-restart needs");
+    long lock = put("lock/rale-restart", 40);
+    long lease = node.submit(new Request.Change(new StoreCommand.LeaseGrant(Origin.NONE, 60_000)));
+    node.sync();
+    node.hear(2, node.accepted(node.replica().raftStatus().lastIndex()));
+    assertThat(node.answer(lease)).as("no refusal; it waits for a majority's note").isNull();
+    assertThat(node.answer(lock)).isInstanceOf(Response.Stored.class);
+  }
+
+  @Test
   void fullStoreAcceptsDeletesAndWritesThatDoNotGrowIt() {
     put("k1", 400);
     put("k2", 400);

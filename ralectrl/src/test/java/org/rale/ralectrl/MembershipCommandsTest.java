@@ -147,6 +147,46 @@ class MembershipCommandsTest {
     }
   }
 
+  private static FakeServer reporting(String fields) throws IOException {
+    String status = FakeServer.STATUS.replace("}", ",\"state\":\"ok\"," + fields + "}");
+    return server(command -> command.equals("STATUS") ? status : NO_KEYS);
+  }
+
+  @Test
+  void statusCheckFailsOnAFullStoreWhileWaitPasses() throws IOException {
+    try (FakeServer size = reporting("\"live_bytes\":999990,\"max_size_bytes\":1000000");
+        FakeServer heap =
+            reporting("\"memory_bytes\":9000,\"memory_limit_bytes\":9000,\"memory_limit_node\":2");
+        FakeServer nearly = reporting("\"live_bytes\":990000,\"max_size_bytes\":1000000")) {
+      Program.Run run = run(size, "STATUS", "--check");
+      assertThat(run.exit()).isEqualTo(3);
+      assertThat(run.err())
+          .startsWith("ralectrl: error: the store is full: the data has reached max_size\n");
+      assertThat(run(heap, "STATUS", "--check").err()).contains("the memory limit of node 2");
+      assertThat(run(size, "STATUS", "--wait").exit()).isZero();
+      assertThat(run(nearly, "STATUS", "--check").exit()).isZero();
+    }
+  }
+
+  @Test
+  void statusCheckBlamesWhatAServerHasSaidAndNotThoseThatAreDown() throws IOException {
+    String before = FakeServer.closedAddress();
+    String after = FakeServer.closedAddress();
+    try (FakeServer server = server(command -> NO_LEADER)) {
+      new Program()
+          .run("-s", before + "," + server.address() + "," + after, "STATUS", "--check")
+          .failed(
+              3,
+              """
+              ralectrl: error: no leader
+              ralectrl: detail: %s: connection refused
+              ralectrl: detail: %s: no leader
+              ralectrl: detail: %s: connection refused
+              """
+                  .formatted(before, server.address(), after));
+    }
+  }
+
   @Test
   void statusWithWaitRetriesUntilAReadSucceeds() throws IOException {
     AtomicInteger reads = new AtomicInteger();

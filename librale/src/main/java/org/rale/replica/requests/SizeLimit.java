@@ -38,6 +38,11 @@ public final class SizeLimit {
   /** A transaction of the shortest keys takes about this many times its length in the table. */
   private static final long MAX_EXPANSION = 16;
 
+  /** The lock of {@code rale-restart}, and the longest value of it that needs no room. */
+  private static final Bytes RESTART_LOCK = Bytes.utf8("lock/rale-restart");
+
+  private static final int RESTART_LOCK_BYTES = 1_024;
+
   /** A value is in its request, its log entry, its row, and later in the history. */
   private static final long WRITE_COPIES = 4;
 
@@ -82,8 +87,14 @@ public final class SizeLimit {
   /**
    * Returns STORE_FULL if there is no room for the change, and null if there is. Only changes that
    * add data are refused, so deletes always work.
+   *
+   * <p>More room takes a restart of each node, and so the lock of {@code rale-restart}. Its key is
+   * therefore never refused. Nor is a lease, since the number of leases has its own limit.
    */
   public @Nullable Response refusal(StoreCommand command) {
+    if (command instanceof StoreCommand.LeaseGrant) {
+      return null;
+    }
     // Looking up the old rows is slow, and is needed only near a limit.
     long fullCost = growth(command, false).heap();
     if (!isNearLimit(fullCost)) {
@@ -237,6 +248,9 @@ public final class SizeLimit {
    * @param lease 0 for none, or {@link Step#KEEP_LEASE}
    */
   private Growth growth(Bytes key, @Nullable Bytes value, long lease, boolean lookUp) {
+    if (value != null && value.length() <= RESTART_LOCK_BYTES && key.equals(RESTART_LOCK)) {
+      return Growth.NONE;
+    }
     Item old = lookUp ? context.store().get(key) : null;
     int oldLength = old == null ? 0 : old.value().length();
     boolean wasLeased = old != null && old.lease() != 0;
@@ -262,6 +276,6 @@ public final class SizeLimit {
     if (command instanceof StoreCommand.OfKey ofKey) {
       return ofKey.key().toText();
     }
-    return command instanceof StoreCommand.LeaseGrant ? "a lease" : "the transaction";
+    return "the transaction";
   }
 }

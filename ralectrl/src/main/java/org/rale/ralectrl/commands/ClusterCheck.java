@@ -3,7 +3,10 @@ package org.rale.ralectrl.commands;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 import org.rale.bytes.Bytes;
 import org.rale.ralectrl.client.Deadline;
@@ -15,6 +18,7 @@ import org.rale.ralectrl.output.Failure;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response;
+import org.rale.request.Room;
 
 /**
  * Finds out whether the cluster works through one of the given servers. A node's own view may be
@@ -25,12 +29,38 @@ final class ClusterCheck {
 
   private ClusterCheck() {}
 
-  /** Returns the status of the first server that works. */
+  /** Returns the status of the first server that works, unless the store is full. */
   static ServerReply once(CommandContext context) throws Failure {
-    return firstWorking(context, context.timeout(CommandContext.REQUEST_TIMEOUT));
+    ServerReply reply = firstWorking(context, context.timeout(CommandContext.REQUEST_TIMEOUT));
+    Response.StatusReport status = reply.as(Response.StatusReport.class);
+    requireRoom(
+        status.number("live_bytes"),
+        status.number("max_size_bytes"),
+        "max_size",
+        "Delete keys, or raise max_size on every node.");
+    requireRoom(
+        status.number("memory_bytes"),
+        status.number("memory_limit_bytes"),
+        "the memory limit of node " + status.number("memory_limit_node"),
+        "Delete keys, or give raled a larger heap. DOCTOR says how.");
+    return reply;
   }
 
-  /** Like {@link #once}, but keeps trying until the timeout. */
+  private static void requireRoom(long used, long limit, String name, String hint) throws Failure {
+    if (Room.of(used, limit) == Room.NONE) {
+      throw Failure.of(
+          ExitCode.UNAVAILABLE,
+          ErrorCode.STORE_FULL,
+          "the store is full: the data has reached " + name,
+          List.of("%d of %d bytes are used.".formatted(used, limit)),
+          hint);
+    }
+  }
+
+  /**
+   * Keeps trying until a server works, or until the timeout. A full store passes, because its nodes
+   * must be restarted to get more room.
+   */
   static ServerReply await(CommandContext context) throws Failure {
     Deadline end = Deadline.in(context.timeout(CommandContext.LONG_TIMEOUT));
     while (true) {
@@ -51,21 +81,45 @@ final class ClusterCheck {
   private static ServerReply firstWorking(CommandContext context, Duration timeout) throws Failure {
     // The local node may start meanwhile, so the servers are chosen again.
     List<ServerAddress> servers = context.servers();
-    List<String> earlier = new ArrayList<>();
-    for (int index = 0; ; index++) {
+    Map<ServerAddress, Failure> failures = new LinkedHashMap<>();
+    for (ServerAddress server : servers) {
       try {
-        return status(servers.get(index), context, timeout.dividedBy(servers.size()));
+        return status(server, context, timeout.dividedBy(servers.size()));
       } catch (Failure e) {
         if (e.code() == ErrorCode.FORBIDDEN || e.exitCode() == ExitCode.USAGE) {
           throw e;
         }
-        if (index == servers.size() - 1) {
-          earlier.addAll(e.details());
-          throw Failure.of(ExitCode.UNAVAILABLE, e.code(), e.text(), earlier, e.hint());
-        }
-        earlier.add(servers.get(index) + ": " + e.text());
+        failures.put(server, e);
       }
     }
+    Failure cause = Collections.max(failures.values(), Comparator.comparingInt(ClusterCheck::rank));
+    List<String> details = new ArrayList<>(isSilence(cause) ? List.of() : cause.details());
+    failures.forEach(
+        (server, failure) -> {
+          if (isSilence(failure)) {
+            details.addAll(failure.details());
+          } else if (failures.size() > 1) {
+            details.add(server + ": " + failure.text());
+          }
+        });
+    throw Failure.of(ExitCode.UNAVAILABLE, cause.code(), cause.text(), details, cause.hint());
+  }
+
+  /** Whether the server has not replied. The details of such a failure name the server. */
+  private static boolean isSilence(Failure failure) {
+    return failure.json() == null && failure.code() != ErrorCode.INTERNAL;
+  }
+
+  /** The further a server got, the more its failure says about the cluster. */
+  private static int rank(Failure failure) {
+    if (isSilence(failure)) {
+      return failure.code() == ErrorCode.TIMEOUT ? 1 : 0;
+    }
+    return switch (failure.code()) {
+      case INTERNAL -> 4;
+      case NO_LEADER -> 3;
+      default -> 2;
+    };
   }
 
   /** Asks only this server, even if it recommends others. */

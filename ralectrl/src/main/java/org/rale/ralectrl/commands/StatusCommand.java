@@ -29,7 +29,8 @@ final class StatusCommand implements Subcommand {
                 + " without a quorum.",
             "To test for a working cluster, use \"ralectrl STATUS --check\"; to wait for one,"
                 + " \"ralectrl STATUS --wait\". Both exit with 0 if a server is healthy and can"
-                + " read through a majority, and otherwise with 3."),
+                + " read through a majority, and otherwise with 3. --check also fails if the store"
+                + " is full."),
         null,
         List.of(CHECK, WAIT, PRETTY));
   }
