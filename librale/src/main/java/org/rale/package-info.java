@@ -50,6 +50,7 @@
  *   <li>S-21: {@code GuardedFile}, {@code Salvage}, {@code LostFile}
  *   <li>S-22: {@code FoundingWait}, {@code RivalCluster}, {@code Founding}; judge {@code
  *       RebuiltNode}
+ *   <li>S-28: {@code RevisionGap}; judge {@code ReplacementCluster}
  * </ul>
  */
 @NullMarked

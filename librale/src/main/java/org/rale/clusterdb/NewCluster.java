@@ -23,7 +23,8 @@ import org.rale.wire.Identity;
  *       as committed, because any of them may have been acknowledged.
  *   <li>Cluster id and incarnation are new, so the members of the old cluster refuse this node
  *       (S-06).
- *   <li>The log continues at the next index, in a higher term, so revisions keep rising.
+ *   <li>The log continues after the source's index, in a higher term. The caller moves that index
+ *       beyond a {@link RevisionGap} first, so that no revision repeats.
  *   <li>The file is written by a {@link Rewrite}: a crash leaves the old file or the new one.
  * </ul>
  */

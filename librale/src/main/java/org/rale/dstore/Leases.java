@@ -14,7 +14,7 @@ import org.rale.bytes.Bytes;
  * because the state machine has no clock: a command ends a lease.
  */
 final class Leases {
-  /** Ids below this one are log indexes, which no cluster takes that far. */
+  /** Ids below this one were log indexes, in clusters that began before format 4. */
   private static final long FIRST_RANDOM_ID = 1L << 44;
 
   /**

@@ -99,7 +99,8 @@ public final class PastRevisions {
     return new Outcome.Compacted(index);
   }
 
-  long compactedRevision() {
+  /** Returns the revision of the last {@link StoreCommand.Compact} or restore; 0 if none. */
+  public long compactedRevision() {
     return compactedRevision;
   }
 

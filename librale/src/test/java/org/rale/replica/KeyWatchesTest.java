@@ -175,6 +175,18 @@ final class KeyWatchesTest {
   }
 
   @Test
+  void S_28_waitFromACompactedRevisionIsTooOldUnlessTheKeyStillHasIt() {
+    apply(put("a", "1"), put("b", "1"), put("b", "2"), new StoreCommand.Compact(Origin.NONE, 13));
+    long undone = await("a", 12);
+    readIndex(14);
+    long current = await("a", 11);
+    readIndex(14);
+    assertThat(failure(undone)).isEqualTo(ErrorCode.REVISION_TOO_OLD);
+    assertThat(((Failed) node.answer(undone)).hint()).startsWith("GET the key");
+    assertThat(node.answer(current)).isNull();
+  }
+
+  @Test
   void waitFromRevisionNotYetAppliedHereBlocksUntilNewerChange() {
     long token = await("a", 12);
     readIndex(12);

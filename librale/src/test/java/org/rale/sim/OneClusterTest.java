@@ -8,11 +8,13 @@ import org.junit.jupiter.api.Test;
 import org.rale.bytes.Bytes;
 import org.rale.clusterdb.MovesFile;
 import org.rale.clusterdb.VirtualStorage;
+import org.rale.dstore.KeyRange;
 import org.rale.dstore.Origin;
 import org.rale.dstore.StoreCommand;
 import org.rale.raft.Member;
 import org.rale.raft.Message;
 import org.rale.replica.ReplicaInput;
+import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response;
 import org.rale.request.Response.Failed;
@@ -231,6 +233,39 @@ final class OneClusterTest {
     assertThat(cluster.write(first)).isEmpty();
     assertThat(first.state()).isEqualTo("diverged");
     assertThat(second.state()).isEqualTo("ok");
+  }
+
+  @Test
+  void S_28_forcedClusterAndItsNewMemberContinueAboveTheLostWrites() {
+    cluster.found(3, false);
+    Host survivor = cluster.member(1);
+    survivor.stop();
+    settle();
+    Bytes key = Bytes.utf8("k0");
+    Request put = new Request.Change(new StoreCommand.Put(Origin.NONE, key, key));
+    long lost = ((Response.Stored) site.ask(cluster.member(2), put)).revision();
+    cluster.member(2).stop();
+    cluster.member(3).stop();
+    survivor.start();
+    survivor.node().forceNewCluster();
+    settle();
+    Host added = cluster.boot(4, false);
+    assertThat(site.ask(survivor, OneCluster.add(added))).isInstanceOf(Response.Added.class);
+    settle();
+
+    for (Host host : List.of(survivor, added)) {
+      for (Request watch :
+          List.of(
+              new Request.Watch(Bytes.EMPTY, lost),
+              new Request.Watch(key, lost, false, KeyRange.of(key)),
+              new Request.Wait(key, lost))) {
+        assertThat(site.ask(host, watch))
+            .isInstanceOfSatisfying(
+                Failed.class,
+                failed -> assertThat(failed.code()).isEqualTo(ErrorCode.REVISION_TOO_OLD));
+      }
+    }
+    assertThat(((Response.Stored) site.ask(added, put)).revision()).isGreaterThan(lost + 1_000_000);
   }
 
   @Test

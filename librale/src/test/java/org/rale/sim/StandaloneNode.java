@@ -13,6 +13,7 @@ import org.rale.clusterdb.ClusterDbException;
 import org.rale.clusterdb.DiskTask;
 import org.rale.clusterdb.NewCluster;
 import org.rale.clusterdb.Opening;
+import org.rale.clusterdb.RevisionGap;
 import org.rale.clusterdb.VirtualStorage;
 import org.rale.raft.Event;
 import org.rale.raft.Member;
@@ -116,7 +117,8 @@ final class StandaloneNode implements Outbox {
     storage.processDeath();
     try {
       NewCluster.Source source = NewCluster.ofLostMajority(storage, config.nodeId(), Opening.WHOLE);
-      NewCluster.write(storage, source, config.self(), dice.generator());
+      NewCluster.Source skipped = RevisionGap.skip(source, storage, world.timeOfDayMs()).source();
+      NewCluster.write(storage, skipped, config.self(), dice.generator());
     } catch (IOException | ClusterDbException e) {
       throw new SimFailure("no new cluster can be forced", e);
     }

@@ -8,6 +8,9 @@ import org.rale.raft.Role;
 
 /** The state that all parts of a run share. */
 final class World {
+  /** The start of the year 2027. */
+  private static final long START_MS = 1_798_761_600_000L;
+
   final Schedule schedule = new Schedule();
   final Coverage coverage = new Coverage(CoveragePoint.values());
   final Trace trace;
@@ -31,6 +34,11 @@ final class World {
     this.trace = new Trace(schedule, thorough);
     this.network = new Network(this);
     this.judges = new Judges(this);
+  }
+
+  /** Only a restore reads the time of day (S-13). */
+  long timeOfDayMs() {
+    return START_MS + schedule.now() / 1_000;
   }
 
   void saw(CoveragePoint what) {

@@ -136,6 +136,19 @@ class WatchLeaderTest {
   }
 
   @Test
+  void followsAServerWhoseTermHasFallenInARestore() throws IOException {
+    try (FakeServer server =
+        FakeServer.tcp(saying(leader(1, 9)), saying(none(0), leader(2, 3), leader(1, 4)))) {
+      watch(server.address(), "--count", "3")
+          .printed(
+              lines(
+                  "leader 1 n1 10.0.0.1 7401 term 9",
+                  "leader 2 n2 10.0.0.2 7401 term 3",
+                  "leader 1 n1 10.0.0.1 7401 term 4"));
+    }
+  }
+
+  @Test
   void switchesServerIfOneKeepsLagging() throws IOException {
     try (FakeServer first =
             FakeServer.tcp(saying(leader(2, 3)), saying(leader(2, 3), leader(3, 4)));

@@ -166,13 +166,19 @@ public final class Failures {
   /**
    * @param floor changes up to this revision are not remembered any more
    */
-  public static Failed revisionTooOld(long from, long floor) {
+  public static Failed revisionTooOld(Request request, long from, long floor) {
     return new Failed(
         ErrorCode.REVISION_TOO_OLD,
         "revision " + from + " is too old: the changes since then are no longer known",
         "this node knows the changes after revision " + floor,
-        READ_ANEW,
+        readAnew(request),
         floor);
+  }
+
+  private static String readAnew(Request request) {
+    return request instanceof Request.Wait
+        ? "GET the key, and WAIT from its current revision"
+        : READ_ANEW;
   }
 
   /**
@@ -186,9 +192,7 @@ public final class Failures {
         "the cluster is at revision "
             + applied
             + ": it was restored to an earlier state, or is a different cluster",
-        request instanceof Request.Wait
-            ? "GET the key, and WAIT from its current revision"
-            : READ_ANEW,
+        readAnew(request),
         applied);
   }
 

@@ -113,10 +113,24 @@ public final class KeyWatches {
     Response now = ofTable(wait);
     if (now != null) {
       answer(operation, now);
+    } else if (mayHaveBeenUndone(wait)) {
+      long floor = context.store().past().historyFloor();
+      answer(operation, Failures.revisionTooOld(wait, wait.revision(), floor));
     } else {
       operation.watching(applied);
       await(operation);
     }
+  }
+
+  /**
+   * Whether the client may know a newer value than the key has, because a restore has taken that
+   * value back (S-28). A key that still has the client's revision has not changed.
+   */
+  private boolean mayHaveBeenUndone(Request.Wait wait) {
+    Item item = context.store().get(wait.key());
+    return item != null
+        && item.revision() < wait.revision()
+        && wait.revision() < context.store().past().compactedRevision();
   }
 
   /** Lets a request wait that has seen all that is applied. */
@@ -199,7 +213,7 @@ public final class KeyWatches {
     long bytes = from < floor ? context.config.readBytesATurn() : LOOK_BYTES;
     Changes changes = changes(operation);
     if (changes == null) {
-      answer(operation, Failures.revisionTooOld(from, floor));
+      answer(operation, Failures.revisionTooOld(operation.request(), from, floor));
       return bytes;
     }
     operation.watching(changes.revision());

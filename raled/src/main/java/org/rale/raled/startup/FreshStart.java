@@ -18,6 +18,7 @@ import org.rale.clusterdb.ClusterDbFile;
 import org.rale.clusterdb.FileStorage;
 import org.rale.clusterdb.LostFile;
 import org.rale.clusterdb.NewCluster;
+import org.rale.clusterdb.RevisionGap;
 import org.rale.clusterdb.StandardInput;
 import org.rale.raft.Member;
 import org.rale.raled.config.NodeConfig;
@@ -187,7 +188,8 @@ public record FreshStart(
             /* voter= */ true);
     int keys = source.table().size();
     SecureRandom random = new SecureRandom();
-    NewCluster.Source marked = StaleKeys.mark(source, NewCluster.hex(random.nextLong()));
+    RevisionGap.Skipped skipped = RevisionGap.skip(source, storage, System.currentTimeMillis());
+    NewCluster.Source marked = StaleKeys.mark(skipped.source(), NewCluster.hex(random.nextLong()));
     Path file = config.dataDirectory().resolve("cluster.db");
     Path kept = storage.exists("cluster.db") ? OldFile.keep(config.dataDirectory()) : null;
     Identity identity;
@@ -218,11 +220,18 @@ public record FreshStart(
                 keys,
                 source.index(),
                 origin));
+    print("revisions continue above " + marked.index() + ", and all earlier watches end");
+    if (!skipped.byClock()) {
+      print(
+          "warning: this machine's clock is wrong, or the clock of an earlier restore was. If the"
+              + " old cluster has passed that revision, fencing tokens will repeat. Check the"
+              + " clock; if it is wrong, set it and restore again.");
+    }
     print(
         "when it runs, each other node returns with: raled --rejoin --replace --exit-when-done"
             + " --server "
             + MemberAddress.of(self));
-    if (marked.index() != source.index()) {
+    if (marked.index() != skipped.source().index()) {
       print("rale-pg promotes no server until all have reported their WAL: see rale-pg list");
     }
   }

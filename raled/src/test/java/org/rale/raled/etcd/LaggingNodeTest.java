@@ -119,7 +119,7 @@ class LaggingNodeTest extends LiveNodeFixture {
     long floor = KVGrpc.newBlockingStub(node.channel).range(read).getHeader().getRevision();
     node.divert(
         Request.Watch.class::isInstance,
-        (request, ms, reply) -> reply.accept(Failures.revisionTooOld(floor - 1, floor)));
+        (request, ms, reply) -> reply.accept(Failures.revisionTooOld(request, floor - 1, floor)));
 
     assertThat(
             node.server.post(

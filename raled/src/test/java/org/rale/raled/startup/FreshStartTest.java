@@ -51,6 +51,9 @@ import org.rale.wire.Identity;
 
 /** --restore and --force-new-cluster, up to the start of the node. */
 class FreshStartTest {
+  /** The least by which revisions jump, whatever the clock says. */
+  private static final long GAP = 1_000_000_000;
+
   private static final long OLD = 0x0c1c2c3c4c5c6c7cL;
   private static final String OLD_ID = "0c1c2c3c4c5c6c7c";
 
@@ -230,7 +233,7 @@ class FreshStartTest {
     assertThat(bytes()).isEqualTo(before);
     assertThat(run(null, "--force-new-cluster", "--confirm", OLD_ID)).isZero();
     assertThat(started()).isTrue();
-    assertThat(newCluster().lastIndex()).isEqualTo(2);
+    assertThat(newCluster().lastIndex()).isGreaterThan(GAP);
   }
 
   @Test
@@ -303,7 +306,7 @@ class FreshStartTest {
     assertThat(run(null, "--restore", backup)).isZero();
     assertThat(started()).isTrue();
     Survey.Held held = newCluster();
-    assertThat(held.lastIndex()).isEqualTo(9);
+    assertThat(held.lastIndex()).isGreaterThan(GAP);
     assertThat(held.hardState()).isEqualTo(new HardState(5, 0));
     assertThat(held.table().get(Bytes.utf8("k")).revision()).isEqualTo(9);
     byte[] once = bytes();
@@ -338,9 +341,11 @@ class FreshStartTest {
     byte[] before = bytes();
     assertThat(run(null, "--restore", backup, "--replace", "--exit-when-done")).isZero();
     assertThat(started()).isFalse();
-    assertThat(newCluster().lastIndex()).isEqualTo(9);
+    long first = newCluster().lastIndex();
+    assertThat(err()).contains("revisions continue above " + first).doesNotContain("rale-pg");
     assertThat(err()).contains("is kept as " + keptFiles().get(0), "--rejoin --replace");
     assertThat(run(null, "--restore", backup, "--replace", "--exit-when-done")).isZero();
+    assertThat(newCluster().lastIndex()).isGreaterThan(first);
     assertThat(keptFiles()).hasSize(2);
     assertThat(keptFiles().get(0)).hasBinaryContent(before);
   }
@@ -372,8 +377,8 @@ class FreshStartTest {
     assertThat(run(null, "--restore", backup.toString())).isZero();
     DStore table = newCluster().table();
     assertThat(table.size()).isEqualTo(7);
-    assertThat(table.get(Bytes.utf8("pg/a/restored")).revision()).isEqualTo(10);
-    assertThat(table.get(Bytes.utf8("pg/b/restored")).revision()).isEqualTo(11);
+    assertThat(table.get(Bytes.utf8("pg/a/restored")).revision()).isGreaterThan(GAP);
+    assertThat(table.get(Bytes.utf8("pg/b/restored")).revision()).isEqualTo(table.appliedIndex());
     assertThat(err()).contains("with 5 keys as of index 9", "see rale-pg list");
   }
 
@@ -405,7 +410,7 @@ class FreshStartTest {
     assertThat(run(null, "--restore", backup, "--replace")).isZero();
 
     FileStorage.open(data).close();
-    assertThat(newCluster().lastIndex()).isEqualTo(9);
+    assertThat(newCluster().lastIndex()).isGreaterThan(GAP);
     assertThat(data).isDirectoryContaining("glob:**/cluster.db.saved.old-*");
   }
 
@@ -475,7 +480,7 @@ class FreshStartTest {
     assertThat(replaces(backupOf(OLD, 6))).isTrue();
     Files.delete(data.resolve("cluster.db"));
     assertThat(run(null, "--restore", backup.toString(), "--replace")).isZero();
-    assertThat(newCluster().lastIndex()).isEqualTo(9);
+    assertThat(newCluster().lastIndex()).isGreaterThan(GAP);
   }
 
   @Test

@@ -2,7 +2,9 @@ package org.rale.ralectrl.client;
 
 import java.io.Closeable;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.rale.ralectrl.output.Failure;
 import org.rale.request.Request;
@@ -13,10 +15,14 @@ import org.rale.request.Response;
  * knows a leader, then moves to the next.
  *
  * <p>The reported terms never decrease: a lower term than the last reported one comes from a server
- * that lags behind, and is ignored.
+ * that lags behind, and is ignored. The exception is a server whose own term has fallen, which
+ * happens only if its cluster was replaced, as by a restore.
  */
 public final class LeaderWatcher implements Closeable {
   private final LongPoll poll;
+
+  /** The term in which each server last named a leader. */
+  private final Map<ServerAddress, Long> terms = new HashMap<>();
 
   /** What the server had replied before the latest request; null if that was its first. */
   private Response.@Nullable Leader previous;
@@ -43,7 +49,7 @@ public final class LeaderWatcher implements Closeable {
       ServerReply reply = poll.ask(this::request);
       Response.Leader leader = (Response.Leader) reply.response();
       boolean unchanged = leader.equals(previous);
-      if (isChange(leader)) {
+      if (isInNewCluster(leader) || isChange(leader)) {
         lastReported = leader;
         return reply;
       }
@@ -62,6 +68,19 @@ public final class LeaderWatcher implements Closeable {
     return known == null
         ? new Request.WatchLeader()
         : new Request.WatchLeader(known.leaderId(), known.term());
+  }
+
+  /** Notes the server's term, and returns whether it has fallen. */
+  private boolean isInNewCluster(Response.Leader leader) {
+    if (leader.leaderId() < 0) {
+      return false;
+    }
+    boolean fallen = leader.term() < terms.getOrDefault(poll.server(), 0L);
+    if (fallen) {
+      terms.clear();
+    }
+    terms.put(poll.server(), leader.term());
+    return fallen;
   }
 
   private boolean lagsBehind(Response.Leader leader) {

@@ -157,6 +157,11 @@ final class LongPoll implements Closeable {
     return lastReply;
   }
 
+  /** Returns the server that gave the last reply. */
+  ServerAddress server() {
+    return servers.current();
+  }
+
   /** Moves to the next server, if there is another. */
   void useNextServer() {
     if (servers.all().size() > 1) {

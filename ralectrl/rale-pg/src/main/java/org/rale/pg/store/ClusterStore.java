@@ -60,7 +60,7 @@ public final class ClusterStore {
   }
 
   /**
-   * Identifies a state of the whole store. A restore can repeat a revision, but ends all
+   * Identifies a state of the whole store. An emptied store repeats revisions, but that ends all
    * connections.
    */
   private record Version(Object connection, long revision) {}

@@ -28,6 +28,9 @@ import org.rale.request.Response;
 final class Store implements ClusterStore.Channel {
   private static final List<Key> KEYS = List.of(Key.values());
   private static final String PREFIX = ClusterStore.prefix("sim");
+  private static final long REVISION_GAP = 30_000_000_000_000L;
+
+  private record Logged(long index, Bytes command) {}
 
   /** Until when a write that has timed out may still be applied. */
   long lateWritesUntil;
@@ -36,7 +39,7 @@ final class Store implements ClusterStore.Channel {
 
   private final World world;
   private DStore table = new DStore();
-  private final List<Bytes> log = new ArrayList<>();
+  private final List<Logged> log = new ArrayList<>();
   private final Map<String, Entry> entries = new HashMap<>();
   private final Map<Long, Long> expiries = new LinkedHashMap<>();
   private long nextExpiry = Long.MAX_VALUE;
@@ -88,12 +91,17 @@ final class Store implements ClusterStore.Channel {
 
   /** Goes back to the state after so many changes, and applies an update before any agent reads. */
   void restore(int changes, Update update, long downMs) {
-    List<Bytes> backup = List.copyOf(log.subList(0, changes));
+    List<Logged> backup = List.copyOf(log.subList(0, changes));
     log.clear();
     table = new DStore();
     try {
-      for (Bytes command : backup) {
-        append(command);
+      for (Logged entry : backup) {
+        log.add(entry);
+        table.apply(entry.index(), entry.command());
+      }
+      // Revisions repeat only in an emptied store, and after a restore by release 0.8.
+      if (changes % 2 == 1) {
+        table.skip(REVISION_GAP * (restores + 1));
       }
       append(StoreCodec.encode(client.prepare(update)));
       // A new cluster never repeats the ids of leases.
@@ -201,7 +209,7 @@ final class Store implements ClusterStore.Channel {
   }
 
   private Outcome append(Bytes command) throws MalformedException {
-    log.add(command);
+    log.add(new Logged(table.appliedIndex() + 1, command));
     return table.apply(table.appliedIndex() + 1, command);
   }
 

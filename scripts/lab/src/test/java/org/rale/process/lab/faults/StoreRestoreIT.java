@@ -39,6 +39,28 @@ class StoreRestoreIT {
     assertThat(latest.ralePg("history").require()).contains("restored or emptied");
   }
 
+  @ClusterTest
+  void runningAgentsGetAHigherTokenEachTimeOneBackupIsRestored(PgCluster cluster) {
+    cluster.witness().ralectrl("BACKUP", BACKUP).require();
+    cluster.switchOver();
+    for (int round = 0; round < 2; round++) {
+      long token = token(cluster);
+      Processes postgres = cluster.primary().postgres();
+      cluster.expectDisruption("the store is restored");
+      cluster.machines().forEach(Machine::stopRaled);
+      restore(cluster, BACKUP);
+      postgres.awaitExit();
+      cluster.awaitHealthy();
+      assertThat(token(cluster)).isGreaterThan(token + 100_000);
+    }
+    cluster.switchOver();
+  }
+
+  private static long token(PgCluster cluster) {
+    String lock = cluster.witness().ralectrl("GET", "pg/main/primary", "-o", "json").require();
+    return Long.parseLong(lock.replaceFirst("(?s).*\"revision\":(\\d+).*", "$1"));
+  }
+
   /** Only the agents' keys go, since without their logins they could not reach the store. */
   @ClusterTest
   void runningServersChooseAPrimaryOnANewTimelineAfterTheStoreIsEmptied(PgCluster cluster) {
