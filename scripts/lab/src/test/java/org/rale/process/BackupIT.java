@@ -96,6 +96,35 @@ class BackupIT {
     }
   }
 
+  @Test
+  void S_28_eachRestoreOfOneBackupEndsTheWatchesAndRaisesTheFencingToken() throws Exception {
+    String backup = home.resolve("backup").toString();
+    try (Daemon node = new Daemon(home, 1).start()) {
+      assertThat(node.ask("ADD " + node.words())).isEqualTo("OK: node 1 added");
+      node.ask("PUT db/primary pg1");
+      assertThat(Cli.to(node, "BACKUP", backup).exitCode()).isZero();
+      for (int round = 0; round < 2; round++) {
+        node.ask("PUT db/primary pg2");
+        long token = fencingToken(node);
+        node.kill9();
+        Files.delete(node.clusterDb());
+        node.launch("--restore", backup).awaitReady();
+        Until.holds("the old value", () -> node.ask("GET db/primary").equals("OK: pg1"));
+
+        assertThat(fencingToken(node)).isGreaterThan(token);
+        assertThat(node.ask("WATCH db/ FROM " + token)).contains("too old");
+        assertThat(node.ask("WAIT db/primary " + token)).contains("too old");
+        assertThat(Cli.to(node, "WATCH", "db/primary", "--from", "" + token).exitCode())
+            .isEqualTo(5);
+      }
+    }
+  }
+
+  private static long fencingToken(Daemon node) throws Exception {
+    return Long.parseLong(
+        Cli.to(node, "LOCK", "job", "--", "printenv", "RALE_LOCK_TOKEN").out().strip());
+  }
+
   /** Keeps writing the same number first to a, then to b. */
   private static Void write(Daemon node, AtomicBoolean enough, AtomicInteger acknowledged)
       throws IOException {
@@ -136,7 +165,7 @@ class BackupIT {
 
   @Test
   @Tag("release")
-  void restoredBackupHasTheSameStateHashAndAcceptsNewMembers() throws Exception {
+  void backupHasTheSameStateHashAndItsRestoreAcceptsNewMembers() throws Exception {
     Path backup = home.resolve("backup");
     try (Daemon node = new Daemon(home, 1);
         Daemon other = new Daemon(Files.createDirectories(home.resolve("r")), 1);
@@ -149,7 +178,8 @@ class BackupIT {
       Until.holds("it leads", () -> other.says("role", "leader"));
       String hash = node.status().get("state_hash");
       assertThat(hash(backup)).isEqualTo(hash);
-      assertThat(hash(other.clusterDb())).isEqualTo(hash);
+      String get = "{\"command\":\"GET\",\"key\":\"k\"}";
+      assertThat(other.ask(get)).isEqualTo(node.ask(get));
 
       second.start();
       assertThat(other.ask(second.addRequest(Until.PATIENCE))).startsWith("{\"status\":\"ok\"");

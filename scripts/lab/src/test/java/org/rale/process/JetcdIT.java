@@ -10,6 +10,7 @@ import io.etcd.jetcd.KV;
 import io.etcd.jetcd.KeyValue;
 import io.etcd.jetcd.Lock;
 import io.etcd.jetcd.Watch;
+import io.etcd.jetcd.common.exception.CompactedException;
 import io.etcd.jetcd.election.CampaignResponse;
 import io.etcd.jetcd.lease.LeaseKeepAliveResponse;
 import io.etcd.jetcd.lock.LockResponse;
@@ -118,6 +119,33 @@ class JetcdIT {
         get(client.getLeaseClient().revoke(lease));
         assertThat(next(seen, "DELETE")).isEqualTo("DELETE color/fire , was red");
         assertThat(get(kv.get(bytes("color/fire"))).getKvs()).isEmpty();
+      }
+    }
+  }
+
+  @Test
+  void S_28_watchFromBeforeARestoreEndsAsCompacted() throws Exception {
+    String backup = home.resolve("backup").toString();
+    try (Cluster cluster = oneNode()) {
+      Daemon node = cluster.node(1);
+      node.ask("PUT primary pg1");
+      assertThat(Cli.to(node, "BACKUP", backup).exitCode()).isZero();
+      long lost = Long.parseLong(node.ask("CAS lost 0 v").substring("OK: ".length()));
+      node.kill9();
+      node.launch("--restore", backup, "--replace").awaitReady();
+      Until.holds("the restore", () -> node.ask("GET primary").equals("OK: pg1"));
+
+      CompletableFuture<Throwable> end = new CompletableFuture<>();
+      WatchOption resumed = WatchOption.builder().withRevision(lost + 1).build();
+      try (Client client = client(node);
+          Watch.Watcher watcher =
+              client
+                  .getWatchClient()
+                  .watch(bytes("primary"), resumed, unused -> {}, end::complete)) {
+        assertThat(watcher).isNotNull();
+        assertThat(get(end)).isInstanceOf(CompactedException.class);
+        assertThat(get(client.getKVClient().get(bytes("primary"))).getHeader().getRevision())
+            .isGreaterThan(lost + 1_000_000);
       }
     }
   }
