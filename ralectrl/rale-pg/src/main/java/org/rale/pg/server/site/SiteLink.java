@@ -24,10 +24,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.Driver;
-import org.postgresql.ssl.NonValidatingFactory;
 import org.rale.pg.host.DataDirectory;
 import org.rale.pg.rules.SiteReply;
 import org.rale.pg.rules.SiteReport;
+import org.rale.pg.server.session.FixedTimeZoneFactory;
 import org.rale.pg.server.session.ServerError;
 import org.rale.pg.server.session.SessionSettings;
 import org.rale.pg.server.session.SqlSession;
@@ -240,7 +240,7 @@ public final class SiteLink implements AutoCloseable {
     properties.setProperty("password", password);
     properties.setProperty("sslmode", "require");
     // The default factory would offer the certificate in ~/.postgresql.
-    properties.setProperty("sslfactory", NonValidatingFactory.class.getName());
+    properties.setProperty("sslfactory", FixedTimeZoneFactory.class.getName());
     properties.setProperty("channelBinding", "require");
     properties.setProperty("gssEncMode", "disable");
     properties.setProperty("preferQueryMode", "simple");
