@@ -145,6 +145,9 @@ final class Details {
     if (site.lossSeconds() >= 0) {
       json.field("loss_seconds", site.lossSeconds());
     }
+    if (site.primaryLost()) {
+      json.field("primary_lost", true);
+    }
     write(json, site.received()).name("remote").open('[');
     for (SiteStatus.Remote server : site.remote()) {
       write(json.open('{'), server.position())
@@ -239,7 +242,8 @@ final class Details {
         json.number("marked"),
         remote,
         json.has("loss_seconds") ? json.number("loss_seconds") : Text.UNKNOWN,
-        readPosition(json));
+        readPosition(json),
+        json.has("primary_lost") && json.flag("primary_lost"));
   }
 
   private static Position readPosition(JsonObject json) throws MalformedException {

@@ -55,7 +55,8 @@ public record Diagnosis(
     SiteSummary site = SiteSummary.of(state);
     SiteProblems sites = new SiteProblems(state, site);
     sites.find().ifPresent(problems::add);
-    if (!site.own().follows() && !sites.staysOut()) {
+    sites.olderAgents().ifPresent(problems::add);
+    if (!site.own().follows() && !sites.staysOut() && !sites.isUnconfirmed()) {
       ofPrimary(state).ifPresent(problems::add);
     }
     boolean hasSource = SiteSummary.source(state).isPresent();

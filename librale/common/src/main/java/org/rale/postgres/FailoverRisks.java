@@ -12,6 +12,7 @@ final class FailoverRisks {
           "synchronous_mode",
           "failover",
           "stand_in",
+          "wait_for_other_site",
           "ttl",
           "pause_tolerance",
           "maximum_lag",

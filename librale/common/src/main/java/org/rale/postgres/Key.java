@@ -79,6 +79,15 @@ public enum Key {
   /** The {@link SiteUnion}, if the two sites have one configuration. */
   UNITED("united"),
 
+  /**
+   * The servers that may be elected without an answer of the other site: {@code version=1
+   * servers=NODE/INSTANCE,...}, with at most one entry for each known server.
+   */
+  SITE_WARM("site-warm"),
+
+  /** The {@link SiteSplit}, from a forced promotion until one site follows the other again. */
+  SITE_SPLIT("site-split"),
+
   /** The {@link OtherSite}. */
   OTHER_SITE("other-site");
 

@@ -41,6 +41,8 @@ public enum ProblemCode {
   // Two sites.
   /** The other site was promoted after this one, which therefore elects no primary. */
   SITE_SUPERSEDED(Severity.CRITICAL),
+  /** All servers have booted, and do not know whether the other site has taken over. */
+  SITE_UNCONFIRMED(Severity.CRITICAL),
   /** The other site has restored or upgraded its database, and this one keeps the former. */
   SITE_DATABASE_REPLACED,
   /** The other site does not receive this one's commits, or receives them late. */

@@ -27,6 +27,8 @@ record SiteProblems(ClusterState state, SiteSummary site) {
           : Optional.of(site.other().follows() ? bothFollow() : withoutPrimary());
     } else if (staysOut()) {
       return Optional.of(superseded());
+    } else if (isUnconfirmed()) {
+      return Optional.of(unconfirmed());
     } else if (!site.isPaired() || !state.hasPrimary()) {
       return Optional.empty();
     } else if (site.primary().isPresent() || site.other().supersedes(site.own())) {
@@ -41,12 +43,17 @@ record SiteProblems(ClusterState state, SiteSummary site) {
     return site.other().supersedes(site.own()) && !state.has(Key.PRIMARY);
   }
 
+  /** Returns whether a server would be elected, if the site had not booted cold. */
+  boolean isUnconfirmed() {
+    return SiteSummary.awaitsConfirmation(state);
+  }
+
   /** Returns what an agent reports, unless the site's role makes that misleading. */
   Optional<Problem> restate(Problem reported, Member member) {
     return switch (reported.code()) {
       // The hints of the last two advise a forced failover.
-      case SITE_SUPERSEDED, NOT_SYNCHRONOUS, MISSING_WAL ->
-          staysOut() ? Optional.empty() : Optional.of(reported);
+      case SITE_SUPERSEDED, SITE_UNCONFIRMED, NOT_SYNCHRONOUS, MISSING_WAL ->
+          staysOut() || isUnconfirmed() ? Optional.empty() : Optional.of(reported);
       case PRIMARY_UNREACHABLE ->
           site.own().follows()
               ? site.primary().map(primary -> silenceOf(primary, member).orElse(reported))
@@ -90,11 +97,32 @@ record SiteProblems(ClusterState state, SiteSummary site) {
   }
 
   private Problem withoutPrimary() {
+    List<SiteStatus> views =
+        state.members().stream().map(member -> SiteSummary.reportOf(member, state)).toList();
+    // One server may have been cut off for long, while the others have only just lost the primary.
+    boolean lost =
+        views.stream().anyMatch(SiteStatus::primaryLost)
+            && (site.lossSeconds() < 0 || site.lossSeconds() >= LAGGING_SECONDS);
+    Problem problem = whyNoPrimary();
+    return lost
+        ? problem
+            .causing("this site has had no primary to follow for over a minute")
+            .withSeverity(Severity.CRITICAL)
+        : problem;
+  }
+
+  private Problem whyNoPrimary() {
     ProblemCode code = ProblemCode.PRIMARY_UNREACHABLE;
     List<Server> rejecting = site.in(Condition.REJECTING);
     List<Server> silent = site.in(Condition.UNREACHABLE, Condition.PREPARING);
     if (!rejecting.isEmpty()) {
       return rejection(code, rejecting, "there", "here");
+    } else if (!site.in(Condition.FAILING).isEmpty()) {
+      return Problem.of(
+          code,
+          "a server of the other site, which may be its primary, replies with an error"
+              + reasons(site.in(Condition.FAILING)),
+          "that server is running: see its log, and run rale-pg list there");
     } else if (site.answers()) {
       return Problem.of(
           code,
@@ -114,9 +142,38 @@ record SiteProblems(ClusterState state, SiteSummary site) {
     return Problem.of(
         ProblemCode.SITE_SUPERSEDED,
         "this site has no primary, because the other site was promoted after it",
-        "to follow the other site, run rale-pg site demote here; if its promotion was a drill, run"
-            + " rale-pg site demote there"
-            + (site.answers() ? "" : IF_LOST));
+        SiteHints.SUPERSEDED + (site.answers() ? "" : IF_LOST));
+  }
+
+  private Problem unconfirmed() {
+    List<Server> unanswered =
+        site.in(Condition.FAILING, Condition.REJECTING, Condition.PREPARING, Condition.UNREACHABLE);
+    return Problem.of(
+        ProblemCode.SITE_UNCONFIRMED,
+        SiteHints.WAITING + reasons(unanswered),
+        SiteHints.UNCONFIRMED);
+  }
+
+  /**
+   * BESIDE-0.8: returns a warning while the site has agents of both releases. The older ones elect
+   * a primary after a cold boot, whatever the others do.
+   */
+  Optional<Problem> olderAgents() {
+    List<String> older =
+        state.members().stream()
+            .filter(member -> member.traits().release().isEmpty())
+            .map(Member::name)
+            .toList();
+    if (!site.own().writes() || older.isEmpty() || older.size() == state.members().size()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        Problem.of(
+                ProblemCode.SITE_UNCONFIRMED,
+                "after a power failure, %s could become the primary without an answer of the other site"
+                    .formatted(String.join(" or ", older)),
+                "finish the upgrade of RALE at this site")
+            .withSeverity(Severity.WARNING));
   }
 
   private Problem bothWrite() {
@@ -126,8 +183,8 @@ record SiteProblems(ClusterState state, SiteSummary site) {
         (site.primary().isPresent() ? "both sites accept writes" : "both sites may accept writes")
             + (site.other().writes() ? " (" + later + " was promoted last)" : "")
             + ", and neither stops by itself",
-        "run rale-pg site demote at the site whose writes are to be given up; it sets aside the"
-            + " commits that the other lacks");
+        SiteHints.ofSplit(state, site.other())
+            + "; the demoted site sets aside the commits that the other lacks");
   }
 
   private Optional<Problem> notFollowing() {
@@ -137,7 +194,7 @@ record SiteProblems(ClusterState state, SiteSummary site) {
     if (site.other().writes()) {
       return warning(
           "the other site has not been demoted since this one was promoted, so it does not follow",
-          "when its servers run, run rale-pg site demote there");
+          SiteHints.ofSplit(state, site.other()));
     } else if (site.servers().isEmpty()) {
       return warning(
           "the other site has yet to be set up",
@@ -151,6 +208,10 @@ record SiteProblems(ClusterState state, SiteSummary site) {
     } else if (!site.in(Condition.WAITING).isEmpty()) {
       return warning(
           "the other site answers, but receives no WAL at the moment, as just after a failover",
+          "if that lasts, run rale-pg list there");
+    } else if (!site.in(Condition.FAILING).isEmpty()) {
+      return warning(
+          "the other site replies with an error" + reasons(site.in(Condition.FAILING)),
           "if that lasts, run rale-pg list there");
     } else if (!site.in(Condition.PREPARING).isEmpty()) {
       return warning(

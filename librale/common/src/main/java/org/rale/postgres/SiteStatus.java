@@ -13,11 +13,14 @@ import java.util.List;
  * @param received while the site chooses its first primary, how much of the other site's WAL the
  *     server has, or of its own site's if that has not followed since its demotion; otherwise
  *     {@link Position#ZERO}
+ * @param primaryLost whether the site follows, and this agent has found no primary for a minute
  */
-public record SiteStatus(long marked, List<Remote> remote, long lossSeconds, Position received) {
+public record SiteStatus(
+    long marked, List<Remote> remote, long lossSeconds, Position received, boolean primaryLost) {
 
   /** The status of an agent whose cluster has no other site. */
-  public static final SiteStatus NONE = new SiteStatus(0, List.of(), Text.UNKNOWN, Position.ZERO);
+  public static final SiteStatus NONE =
+      new SiteStatus(0, List.of(), Text.UNKNOWN, Position.ZERO, false);
 
   public SiteStatus {
     remote = List.copyOf(remote);
@@ -41,6 +44,8 @@ public record SiteStatus(long marked, List<Remote> remote, long lossSeconds, Pos
     WAITING,
     /** It takes part in a drill, or still has the data of one. */
     DRILL,
+    /** It runs, but replies with an error, such as that it has too many clients. */
+    FAILING,
     /** Its agent is connected to this server, but its PostgreSQL does not answer, as in a clone. */
     PREPARING,
     /** It has refused the sites' login. */

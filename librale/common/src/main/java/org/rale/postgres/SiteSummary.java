@@ -33,6 +33,7 @@ public record SiteSummary(SiteState own, SiteState other, List<Server> servers, 
         case STREAMING -> "streaming";
         case WAITING -> "not streaming";
         case DRILL -> "drill";
+        case FAILING -> "replies with an error";
         case PREPARING -> "being prepared";
         case REJECTING -> "rejects the login";
         case UNREACHABLE -> "unreachable";
@@ -107,6 +108,14 @@ public record SiteSummary(SiteState own, SiteState other, List<Server> servers, 
         : Optional.ofNullable(state.leader()).filter(Member::acceptsWrites).map(Member::position);
   }
 
+  /** Returns whether a server would be elected, if the site had not booted cold (P-20). */
+  public static boolean awaitsConfirmation(ClusterState state) {
+    return state.site().state().writes()
+        && state.members().stream()
+            .map(member -> member.agent().problem())
+            .anyMatch(each -> each != null && each.code() == ProblemCode.SITE_UNCONFIRMED);
+  }
+
   public boolean isPaired() {
     return own.role() != SiteState.Role.UNPAIRED;
   }
@@ -115,6 +124,11 @@ public record SiteSummary(SiteState own, SiteState other, List<Server> servers, 
   public Optional<Server> primary() {
     return in(Condition.PRIMARY).stream()
         .max(Comparator.comparing(server -> server.answer().position()));
+  }
+
+  /** Returns the servers of the other site that run, but reply with errors. */
+  public List<Server> errors() {
+    return in(Condition.FAILING, Condition.REJECTING);
   }
 
   List<Server> in(Condition... conditions) {

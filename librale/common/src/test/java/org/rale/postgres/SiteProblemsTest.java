@@ -109,6 +109,7 @@ class SiteProblemsTest {
     "STREAMING, REJECTING, 0, rejects the login of rale_site (dr2: a reason)",
     "STREAMING, STREAMING, 60, would lose about 1 min 0 s of commits",
     "WAITING, UNREACHABLE, 1, as just after a failover",
+    "FAILING, UNREACHABLE, -1, replies with an error (dr1: a reason)",
     "PREPARING, UNREACHABLE, -1, does not follow yet"
   })
   void theWritingSiteSaysWhyTheOtherDoesNotFollow(
@@ -147,6 +148,7 @@ class SiteProblemsTest {
   @CsvSource({
     "UNREACHABLE, UNREACHABLE, no server of the other site answers",
     "UNREACHABLE, WAITING, as during a failover (dr1: a reason)",
+    "FAILING, STREAMING, replies with an error (dr1: a reason)",
     "REJECTING, REJECTING, rejects the login",
     "UNKNOWN, UNKNOWN, has had an answer"
   })
@@ -161,6 +163,42 @@ class SiteProblemsTest {
     assertThat(only(state, ProblemCode.PRIMARY_UNREACHABLE, Severity.WARNING).message())
         .contains(words);
     assertThat(remedies(state)).doesNotContain("--force", "rale-pg failover");
+  }
+
+  @Test
+  void primaryThatIsLostForAMinuteIsCriticalUnlessAnotherServerHasHadIt() {
+    SiteStatus silent = view(2, 70, UNREACHABLE, UNREACHABLE);
+    SiteStatus lost = new SiteStatus(2, silent.remote(), 70, Position.ZERO, true);
+    String recent = report("pg2", view(2, 3, UNREACHABLE, WAITING), null);
+
+    only(following(lost), ProblemCode.PRIMARY_UNREACHABLE, Severity.CRITICAL);
+    only(following(silent), ProblemCode.PRIMARY_UNREACHABLE, Severity.WARNING);
+    only(following(lost, recent), ProblemCode.PRIMARY_UNREACHABLE, Severity.WARNING);
+  }
+
+  @Test
+  void siteThatHasBootedSaysOnceHowToDecide() {
+    SiteStatus view = view(1, -1, UNREACHABLE, Condition.FAILING);
+    ClusterState state =
+        writing(
+            view,
+            "primary",
+            States.STANDBY.replace("pg2", "pg1").replace("db2", "db1"),
+            report("pg1", view, Problem.of(ProblemCode.SITE_UNCONFIRMED, "waits")),
+            report("pg2", view, Problem.of(ProblemCode.NOT_SYNCHRONOUS, "no", "rale-pg failover")));
+
+    assertThat(only(state, ProblemCode.SITE_UNCONFIRMED, Severity.CRITICAL).message())
+        .contains("dr1: a reason; dr2: a reason");
+    assertThat(remedies(state)).contains("rale-pg site confirm").doesNotContain("failover");
+  }
+
+  @Test
+  void agentThatWouldNotWaitAfterABootIsNamed() {
+    ClusterState state =
+        writing(view(1, 0, STREAMING, STREAMING), States.STANDBY + " release=0.9.0");
+
+    assertThat(only(state, ProblemCode.SITE_UNCONFIRMED, Severity.WARNING).message())
+        .contains("pg1 could");
   }
 
   @Test

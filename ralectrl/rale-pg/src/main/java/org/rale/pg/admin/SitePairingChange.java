@@ -188,7 +188,7 @@ public record SitePairingChange(ClusterAdmin admin, Consumer<String> warn) {
             state.site().pairing(),
             password,
             /* paired= */ false,
-            reply -> reply instanceof SiteReply.Silence silence && silence.rejected(),
+            reply -> reply instanceof SiteReply.ErrorReply error && error.rejected(),
             "the sites' login is not known to be gone yet");
   }
 
@@ -217,7 +217,7 @@ public record SitePairingChange(ClusterAdmin admin, Consumer<String> warn) {
             late.add(
                 reply.address().display()
                     + ": "
-                    + (reply instanceof SiteReply.Silence why ? why.reason() : "it admits it"));
+                    + (reply instanceof SiteReply.NoAnswer why ? why.reason() : "it admits it"));
           }
         }
       }

@@ -1,6 +1,9 @@
 package org.rale.pg.admin;
 
 import org.rale.postgres.ClusterState;
+import org.rale.postgres.Phrases;
+import org.rale.postgres.SiteHints;
+import org.rale.postgres.SiteSummary;
 import org.rale.ralectrl.output.Failure;
 
 /** Refuses a command that needs a primary of this site, where the other site is to have it. */
@@ -21,8 +24,9 @@ public final class SiteRefusal {
     } else if (staysOut(state)) {
       throw Failure.failed(
           "the other site was promoted after this one, so no primary is elected here",
-          "To follow it, run rale-pg site demote here. If its promotion was a drill, run rale-pg"
-              + " site demote there.");
+          Phrases.sentence(SiteHints.SUPERSEDED));
+    } else if (SiteSummary.awaitsConfirmation(state)) {
+      throw Failure.failed(SiteHints.WAITING, Phrases.sentence(SiteHints.UNCONFIRMED));
     }
   }
 

@@ -17,6 +17,7 @@ import org.rale.postgres.Pairing;
 import org.rale.postgres.Site;
 import org.rale.postgres.SiteState;
 import org.rale.postgres.SiteStatus;
+import org.rale.postgres.SiteSummary;
 import org.rale.ralectrl.client.Deadline;
 import org.rale.ralectrl.output.Failure;
 
@@ -31,6 +32,7 @@ public final class SiteRoleChange implements AutoCloseable {
 
   private static final Duration QUIET = Duration.ofSeconds(2);
   private static final long RETRY_MS = 50;
+  private static final long ERROR_RETRY_MS = 500;
 
   /** The time beyond this site's own answers for a server that no agent reaches either. */
   private static final Duration FOR_LOST_SERVER = Duration.ofMillis(300);
@@ -49,10 +51,16 @@ public final class SiteRoleChange implements AutoCloseable {
     DEMOTE,
     DEMOTE_BY_FORCE,
     PROMOTE,
-    PROMOTE_BY_FORCE;
+    PROMOTE_BY_FORCE,
+    CONFIRM;
 
+    /** Returns whether the site is to have a primary afterwards. */
     public boolean promotes() {
-      return this == PROMOTE || this == PROMOTE_BY_FORCE;
+      return this != DEMOTE && this != DEMOTE_BY_FORCE;
+    }
+
+    String noun() {
+      return this == CONFIRM ? "confirmation" : promotes() ? "promotion" : "demotion";
     }
   }
 
@@ -71,6 +79,9 @@ public final class SiteRoleChange implements AutoCloseable {
      * @return whether a person or the primary was asked, so that the answers are too old now
      */
     boolean obtain(Proposal proposal) throws Failure, InterruptedException;
+
+    /** Returns whether the administrator has accepted that both sites write. */
+    boolean acceptsBothWrite();
   }
 
   /**
@@ -103,12 +114,21 @@ public final class SiteRoleChange implements AutoCloseable {
     Deadline deadline = Deadline.in(OBSTACLE);
     Deadline quiet = Deadline.in(QUIET);
     Deadline slowLogins = Deadline.in(PATIENCE);
+    Deadline errorsPass = Deadline.in(OBSTACLE);
     long leastBacklog = Long.MAX_VALUE;
     while (true) {
-      Reading reading = read();
+      Reading reading = read(consent.acceptsBothWrite());
       ClusterState cluster = reading.basis().cluster();
       if (reading.verdict() instanceof SiteSwitch.Change change) {
-        if (consent.obtain(new Proposal(reading.basis(), reading.local(), change.risk()))) {
+        if (mayBeRestarting(reading, change)
+            && !consent.acceptsBothWrite()
+            && !errorsPass.isOver()) {
+          if (quiet.isOver()) {
+            admin.progress("waiting: a server of the other site replies with an error");
+            quiet = Deadline.in(OBSTACLE);
+          }
+          Thread.sleep(ERROR_RETRY_MS);
+        } else if (consent.obtain(new Proposal(reading.basis(), reading.local(), change.risk()))) {
           deadline = Deadline.in(OBSTACLE);
           quiet = Deadline.in(QUIET);
         } else if (admin.tryWrite(change.update())) {
@@ -140,6 +160,12 @@ public final class SiteRoleChange implements AutoCloseable {
     }
   }
 
+  /** A server that is being stopped, or starts as a standby, replies with errors for a moment. */
+  private static boolean mayBeRestarting(Reading reading, SiteSwitch.Change change) {
+    return change.risk() == SiteSwitch.Risk.MAY_BOTH_WRITE
+        && reading.basis().possiblePrimaries().stream().anyMatch(each -> !each.rejected());
+  }
+
   public static Failure refused(SiteSwitch.Refusal refusal) {
     return Failure.failed("nothing was changed: " + refusal.message(), refusal.hint());
   }
@@ -154,11 +180,12 @@ public final class SiteRoleChange implements AutoCloseable {
     Set<Address> lost = lostServers(cluster);
     return kind == Kind.PROMOTE
         && cluster.site().state().mayPromoteBeside(basis.other().state())
-        && SiteSurvey.silences(basis.replies()).stream()
-            .anyMatch(each -> !each.rejected() && !lost.contains(each.address()));
+        && basis.heard().missing().stream()
+            .filter(each -> !(each instanceof SiteReply.ErrorReply error && error.rejected()))
+            .anyMatch(each -> !lost.contains(each.address()));
   }
 
-  private Reading read() throws Failure, InterruptedException {
+  private Reading read(boolean bothWrite) throws Failure, InterruptedException {
     ClusterState cluster = admin.state();
     if (!cluster.site().pairing().equals(pairing)) {
       throw Failure.failed(
@@ -185,16 +212,17 @@ public final class SiteRoleChange implements AutoCloseable {
     SiteSwitch basis = new SiteSwitch(cluster, remote.await(lost, FOR_LOST_SERVER));
     if (kind == Kind.DEMOTE_BY_FORCE) {
       return new Reading(basis, List.of(), basis.demote(true));
+    } else if (kind == Kind.CONFIRM) {
+      return new Reading(basis, local, basis.confirm());
     }
     // This machine's own delay must not pass for the silence of a site that writes.
     boolean doubtful =
-        SiteSurvey.silences(basis.replies()).stream()
-            .anyMatch(each -> !lost.contains(each.address()));
+        basis.heard().missing().stream().anyMatch(each -> !lost.contains(each.address()));
     if (yardstick.wasSlow() && doubtful && rounds < MAX_SLOW_ROUNDS) {
-      return read();
+      return read(bothWrite);
     }
-    return new Reading(
-        basis, local, withAgentsView(basis.promoteByForce(), cluster, admin::next, agentsNotice));
+    SiteSwitch.Verdict verdict = basis.promoteByForce(bothWrite);
+    return new Reading(basis, local, withAgentsView(verdict, basis, admin::next, agentsNotice));
   }
 
   /** Waits for the next state of the cluster. */
@@ -204,23 +232,30 @@ public final class SiteRoleChange implements AutoCloseable {
 
   /**
    * Counts a primary that only an agent reaches. This machine alone may be cut off, and an agent's
-   * session outlasts a change of the password or a shortage of connections.
+   * session outlasts a change of the password or a shortage of connections. Likewise, an error
+   * counts that only an agent gets.
    *
    * @param noticed the time by which the agents have reported a primary that is really lost
    */
   static SiteSwitch.Verdict withAgentsView(
-      SiteSwitch.Verdict verdict, ClusterState cluster, Changes changes, Deadline noticed)
+      SiteSwitch.Verdict verdict, SiteSwitch basis, Changes changes, Deadline noticed)
       throws Failure, InterruptedException {
     if (!(verdict instanceof SiteSwitch.Change change)
         || change.risk() == SiteSwitch.Risk.BOTH_WRITE) {
       return verdict;
     }
-    for (ClusterState state = cluster; reachesPrimary(state); state = changes.next()) {
-      if (noticed.isOver()) {
-        return new SiteSwitch.Change(change.update(), SiteSwitch.Risk.BOTH_WRITE);
+    // The command's own replies are newer than what the agents have reported.
+    boolean cutOff = basis.heard().answers().isEmpty() && basis.heard().errors().isEmpty();
+    for (ClusterState state = basis.cluster(); ; state = changes.next()) {
+      SiteSummary view = SiteSummary.of(state);
+      boolean primary = reachesPrimary(state);
+      if (!primary && !(cutOff && !view.errors().isEmpty())) {
+        return verdict;
+      } else if (noticed.isOver()) {
+        return new SiteSwitch.Change(
+            change.update(), primary ? SiteSwitch.Risk.BOTH_WRITE : SiteSwitch.Risk.MAY_BOTH_WRITE);
       }
     }
-    return verdict;
   }
 
   private static boolean reachesPrimary(ClusterState cluster) {
@@ -301,8 +336,7 @@ public final class SiteRoleChange implements AutoCloseable {
       String waiting = "waiting for " + awaited + problems(state);
       if (deadline.isOver()) {
         throw Failure.failed(
-            "the %s is recorded, but it is still %s"
-                .formatted(kind.promotes() ? "promotion" : "demotion", waiting),
+            "the %s is recorded, but it is still %s".formatted(kind.noun(), waiting),
             "The agents go on by themselves. See rale-pg list, or repeat the command to wait"
                 + " again.");
       } else if (quiet.isOver()) {
@@ -326,7 +360,7 @@ public final class SiteRoleChange implements AutoCloseable {
   /** Returns null once a primary accepts writes, and is not the one that a demotion is stopping. */
   static @Nullable String awaitedByPromotion(ClusterState state) {
     Member leader = state.leader();
-    if (leader == null || state.site().isChoosing()) {
+    if (leader == null || state.site().isChoosing() || SiteSummary.awaitsConfirmation(state)) {
       return "the servers to choose a primary";
     }
     return leader.acceptsWrites() && isMarked(leader, state.site())

@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import org.rale.pg.rules.SiteReplies;
 import org.rale.pg.rules.SiteReply;
 import org.rale.pg.server.site.SiteLink;
 import org.rale.postgres.Address;
@@ -84,7 +85,7 @@ public final class SiteSurvey implements AutoCloseable {
       if (replies.containsKey(address) || replies.size() >= 2 * OtherSite.MAX_SERVERS) {
         return;
       }
-      replies.put(address, new SiteReply.Silence(address, false, "no answer"));
+      replies.put(address, new SiteReply.Silence(address, "no answer"));
       open.add(address);
       SiteLink link = take(address);
       Thread thread =
@@ -138,24 +139,7 @@ public final class SiteSurvey implements AutoCloseable {
   }
 
   public static List<SiteReply.Answer> answers(Collection<SiteReply> replies) {
-    return only(SiteReply.Answer.class, replies);
-  }
-
-  public static List<SiteReply.Silence> silences(Collection<SiteReply> replies) {
-    return only(SiteReply.Silence.class, replies);
-  }
-
-  private static <T> List<T> only(Class<T> kind, Collection<SiteReply> replies) {
-    return replies.stream().filter(kind::isInstance).map(kind::cast).toList();
-  }
-
-  /** Returns a phrase with the reason of each server that has not answered. */
-  public static String reasons(Collection<SiteReply> replies) {
-    return String.join(
-        "; ",
-        silences(replies).stream()
-            .map(each -> each.address().display() + ": " + each.reason())
-            .toList());
+    return new SiteReplies(List.copyOf(replies)).answers();
   }
 
   private synchronized SiteLink take(Address address) {

@@ -25,13 +25,13 @@ final class SiteCommand extends ChangeCommand {
       Option.flag("For add: change the password with which the sites log in.", "--new-password");
   private static final Option FORCE =
       Option.flag(
-          "For demote and promote: go on without the other site, which can lose commits.",
-          "--force");
+          "For demote and promote: go on without the other site, or give up commits.", "--force");
   static final Option BOTH_WRITE =
       Option.flag(
-          "For promote --force: go on even if the other site still writes.", "--both-write");
+          "For promote --force: go on even if the other site may still write.", "--both-write");
 
-  private static final List<String> ACTIONS = List.of("add", "demote", "promote", "remove");
+  private static final List<String> ACTIONS =
+      List.of("add", "confirm", "demote", "promote", "remove");
 
   /** The options that only some actions have. */
   private static final Map<String, List<String>> RESTRICTED =
@@ -47,13 +47,14 @@ final class SiteCommand extends ChangeCommand {
         "add a second site, or switch between the sites",
         List.of("rale-pg site ACTION [OPTIONS]"),
         List.of(
-            "Manage a second site, which has its own raled and follows this one asynchronously."
-                + " add prints the command for its servers. To switch without losing a commit, run"
+            "Manage a second site, which has its own raled and follows this one asynchronously. add"
+                + " prints the command for its servers. To switch without losing a commit, run"
                 + " demote at the writing site, and then promote at the other. After a disaster,"
-                + " run promote --force, and demote at the lost site when it returns. remove ends"
-                + " the pairing. Run it on a database server, as root or as the owner of the data."
-                + " Each action can be repeated. See SECOND_SITE.md."),
-        new Syntax.Positions("ACTION", "add, demote, promote, or remove."),
+                + " run promote --force, and demote at the lost site when it returns. confirm lets"
+                + " a site that has booted elect a primary without an answer of the other. remove"
+                + " ends the pairing. Run it on a database server, as root or as the owner of the"
+                + " data. Each action can be repeated. See SECOND_SITE.md."),
+        new Syntax.Positions("ACTION", "add, confirm, demote, promote, or remove."),
         List.of(NEW_PASSWORD, FORCE, BOTH_WRITE, CommonOptions.YES, CommonOptions.OUTPUT));
   }
 
@@ -93,6 +94,7 @@ final class SiteCommand extends ChangeCommand {
     switch (action(dialog.arguments)) {
       case "add" -> add(dialog, admin, server);
       case "remove" -> remove(dialog, admin, server);
+      case "confirm" -> become(Kind.CONFIRM, dialog, admin, server);
       case "demote" -> become(force ? Kind.DEMOTE_BY_FORCE : Kind.DEMOTE, dialog, admin, server);
       default -> become(force ? Kind.PROMOTE_BY_FORCE : Kind.PROMOTE, dialog, admin, server);
     }

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import org.rale.pg.admin.PlannedLosses;
@@ -14,11 +15,19 @@ import org.rale.pg.admin.SiteRoleChange;
 import org.rale.pg.admin.SiteRoleChange.Kind;
 import org.rale.pg.admin.SiteRoleChange.Proposal;
 import org.rale.pg.admin.SiteSurvey;
+import org.rale.pg.rules.SiteAdvice;
+import org.rale.pg.rules.SiteReplies;
 import org.rale.pg.rules.SiteReply;
+import org.rale.pg.rules.SiteSwitch;
 import org.rale.pg.rules.SiteSwitch.Risk;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Inventory;
+import org.rale.postgres.Phrases;
+import org.rale.postgres.SiteHints;
+import org.rale.postgres.SiteSplit;
 import org.rale.postgres.SiteState;
+import org.rale.postgres.SiteStatus;
+import org.rale.postgres.Text;
 import org.rale.ralectrl.output.Failure;
 
 /** The plans, questions and results of a change of the site's role. */
@@ -29,11 +38,15 @@ final class SiteDialog implements SiteRoleChange.Consent {
 
   private static final String BOTH_WRITE = "both write";
 
+  private static final String GIVE_UP = "give up";
+
   private final Dialog dialog;
   private final Kind kind;
   private final boolean interactive;
   private final Survey survey;
   private final Set<Risk> agreed = EnumSet.noneOf(Risk.class);
+
+  private boolean typedBothWrite;
 
   /** Finds what a demotion would destroy. */
   interface Survey {
@@ -59,32 +72,58 @@ final class SiteDialog implements SiteRoleChange.Consent {
     if (!agreed.isEmpty()) {
       dialog.progress("The other site has changed meanwhile.");
     }
-    boolean lacksConsent = risk == Risk.BOTH_WRITE && !dialog.arguments.has(SiteCommand.BOTH_WRITE);
-    var unused =
-        dialog.show(kind.promotes() ? promotion(proposal) : demotion(proposal, survey.run()));
+    boolean bothWrite = risk.needsBothWrite();
+    boolean lacksConsent =
+        bothWrite
+            ? !acceptsBothWrite()
+            : risk == Risk.PRIMARY_GIVEN_UP && !dialog.arguments.force();
+    var unused = dialog.show(plan(proposal));
     if (lacksConsent && !interactive) {
-      throw otherSiteWrites();
+      throw SiteRoleChange.refused(SiteAdvice.withoutConsent(proposal.basis(), risk));
     }
-    dialog.confirm(kind.promotes() ? "Promote this site?" : "Demote this site?", List.of());
+    dialog.confirm(question(), List.of());
     if (lacksConsent) {
+      String words = bothWrite ? BOTH_WRITE : GIVE_UP;
+      String consequence =
+          bothWrite
+              ? "Both sites will accept writes, and their data can never be merged."
+              : "This site's commits will leave the database.";
       String answer =
-          dialog.terminal.ask(
-              "Both sites will accept writes, and their data can never be merged. Type \"%s\" to continue: "
-                  .formatted(BOTH_WRITE));
-      if (!BOTH_WRITE.equalsIgnoreCase(answer)) {
-        throw otherSiteWrites();
+          dialog.terminal.ask("%s Type \"%s\" to continue: ".formatted(consequence, words));
+      if (!words.equalsIgnoreCase(answer)) {
+        throw SiteRoleChange.refused(SiteAdvice.withoutConsent(proposal.basis(), risk));
       }
+      typedBothWrite = bothWrite;
     }
     agreed.addAll(EnumSet.range(Risk.NONE, risk));
     return lacksConsent || !dialog.arguments.yes() || !kind.promotes();
   }
 
-  private static Failure otherSiteWrites() {
-    return Failure.failed(
-        "nothing was changed: the other site still writes",
-        "To switch without losing a commit, run rale-pg site demote there, and then rale-pg site"
-            + " promote here. Only a drill, in which both sites are meant to write, needs"
-            + " --both-write.");
+  @Override
+  public boolean acceptsBothWrite() {
+    return typedBothWrite || dialog.arguments.has(SiteCommand.BOTH_WRITE);
+  }
+
+  private List<String> plan(Proposal proposal) throws Failure, InterruptedException {
+    return kind == Kind.CONFIRM
+        ? confirmation(proposal)
+        : kind.promotes() ? promotion(proposal) : demotion(proposal, survey.run());
+  }
+
+  private String question() {
+    return kind == Kind.CONFIRM
+        ? "Are you sure that the other site has not taken over?"
+        : kind.promotes() ? "Promote this site?" : "Demote this site?";
+  }
+
+  private static List<String> confirmation(Proposal proposal) {
+    List<String> steps = new ArrayList<>();
+    steps.add("Let this site elect a primary once, without an answer of the other site.");
+    steps.addAll(unanswered(proposal.basis()));
+    steps.add(
+        "IF THE OTHER SITE HAS TAKEN OVER, BOTH SITES WILL ACCEPT WRITES, and their data can never"
+            + " be merged.");
+    return steps;
   }
 
   private static List<String> demotion(Proposal proposal, PlannedLosses losses) {
@@ -97,19 +136,39 @@ final class SiteDialog implements SiteRoleChange.Consent {
                 .formatted(state.holder()));
     if (proposal.basis().other().state().writes()) {
       steps.add(
-          "The other site writes. COMMITS OF THIS SITE THAT IT LACKS LEAVE THE DATABASE. A server"
-              + " that has any keeps a copy of its data, which rale-pg list then names.");
-    } else {
+          "The other site was promoted, and has not been demoted. COMMITS OF THIS SITE THAT IT"
+              + " LACKS LEAVE THE DATABASE. A server that has any keeps a copy of its data, which"
+              + " rale-pg list then names.");
+    } else if (proposal.risk() == Risk.NONE) {
       steps.add("No site accepts writes until you run rale-pg site promote at the other site.");
+      steps.add("Each server of the other site streams from this one, so no commit is lost.");
+    } else {
       steps.add(
-          proposal.risk() == Risk.NONE
-              ? "Each server of the other site streams from this one, so no commit is lost."
-              : "The other site is not checked. If it is promoted by force, COMMITS THAT IT LACKS"
-                  + " LEAVE THE DATABASE, and are kept only in a copy of the data here.");
+          "The other site is not checked, and may write already. Once it has been promoted by"
+              + " force, COMMITS THAT IT LACKS LEAVE THE DATABASE, and are kept only in a copy of"
+              + " the data here.");
+    }
+    if (proposal.risk() != Risk.NONE && state.hasPrimary()) {
+      steps.add(givenUp(state, Instant.now()));
     }
     steps.add(whatEnds(losses.inventory()));
     steps.addAll(losses.tables());
     return steps;
+  }
+
+  /** Returns how many seconds of the running primary's commits the other site lacks. */
+  static String givenUp(ClusterState state, Instant now) {
+    long since = SiteSplit.of(state).sinceMs();
+    SiteStatus primary = Objects.requireNonNull(state.leader()).agent().site();
+    long seconds = primary == null ? Text.UNKNOWN : primary.lossSeconds();
+    if (since != 0) {
+      seconds = Math.max(seconds, Math.max(0, now.toEpochMilli() - since) / 1000);
+    }
+    return seconds < 0
+        ? "How many seconds of commits the other site lacks is unknown. It may be all since the"
+            + " sites were last connected."
+        : "The other site lacks THE LAST %d s OF COMMITS or more: those since %s."
+            .formatted(seconds, TIME.format(now.minusSeconds(seconds)));
   }
 
   private static String whatEnds(Inventory inventory) {
@@ -118,19 +177,30 @@ final class SiteDialog implements SiteRoleChange.Consent {
     slots.addAll(inventory.physicalSlots());
     return "The contents of unlogged tables, logical slots and other clients' slots do not move"
         + " between the sites"
-        + (slots.isEmpty() ? "." : ". These slots are lost: " + String.join(", ", slots) + ".");
+        + (slots.isEmpty()
+            ? "."
+            : ". Their clients cannot continue at the other site: "
+                + String.join(", ", slots)
+                + ".");
   }
 
   private static List<String> promotion(Proposal proposal) {
     ClusterState state = proposal.basis().cluster();
-    List<SiteReply> remote = proposal.basis().replies();
     List<String> steps = new ArrayList<>();
-    steps.add(
-        state.site().hasNoLeader()
-            ? "Promote the server of this site that has the most WAL. COMMITS THAT HAVE NOT ARRIVED"
-                + " HERE ARE LOST."
-            : "Let this site write, WITHOUT THE COMMITS THAT THE OTHER SITE HAS MADE since its"
-                + " promotion.");
+    if (!state.site().hasNoLeader()) {
+      steps.add(
+          "Let this site write, WITHOUT THE COMMITS THAT THE OTHER SITE HAS MADE since its"
+              + " promotion.");
+    } else if (proposal.risk() == Risk.COMMITS_LOST) {
+      steps.add(
+          "Promote the server of this site that has the most WAL. If this site takes over, COMMITS"
+              + " THAT HAVE NOT ARRIVED HERE ARE LOST.");
+    } else {
+      steps.add(
+          "Promote the server of this site that has the most WAL. It lacks the commits that have"
+              + " not arrived here. THE SITE THAT YOU DEMOTE LATER LOSES THE COMMITS THAT ONLY IT"
+              + " HAS; after a drill, that is this site.");
+    }
     long lastCommit =
         SiteSurvey.answers(proposal.local()).stream()
             .mapToLong(SiteReply.Answer::lastCommitMs)
@@ -144,22 +214,35 @@ final class SiteDialog implements SiteRoleChange.Consent {
     for (String missing : state.missing()) {
       steps.add(missing + " is missing, and may have later commits. It is left out.");
     }
-    if (!SiteSurvey.silences(proposal.local()).isEmpty()) {
-      steps.add("No answer at this site from " + SiteSurvey.reasons(proposal.local()) + ".");
+    List<SiteReply.NoAnswer> own = new SiteReplies(proposal.local()).missing();
+    if (!own.isEmpty()) {
+      steps.add("No answer at this site from " + SiteReplies.reasons(own) + ".");
     }
     if (proposal.risk() == Risk.BOTH_WRITE) {
       steps.add("THE OTHER SITE ANSWERS, AND HAS NOT BEEN DEMOTED. Both sites will accept writes.");
     }
-    if (!SiteSurvey.silences(remote).isEmpty()) {
-      steps.add("No answer at the other site from " + SiteSurvey.reasons(remote) + ".");
-    }
-    if (SiteSurvey.silences(remote).stream().anyMatch(SiteReply.Silence::rejected)) {
-      steps.add("A SERVER THAT REJECTS THE LOGIN IS RUNNING, and may accept writes.");
-    }
+    steps.addAll(unanswered(proposal.basis()));
     steps.add(
         "Nothing fences the other site. If it still runs, stop it or keep all clients away from"
             + " it.");
     steps.add(whatEnds(Inventory.NONE));
+    return steps;
+  }
+
+  private static List<String> unanswered(SiteSwitch basis) {
+    List<String> steps = new ArrayList<>();
+    List<SiteReply.NoAnswer> missing = new ArrayList<>(basis.heard().missing());
+    missing.removeAll(basis.possiblePrimaries());
+    if (!missing.isEmpty()) {
+      steps.add("No answer at the other site from " + SiteReplies.reasons(missing) + ".");
+    }
+    String errors = SiteAdvice.errors(basis);
+    if (!errors.isEmpty()) {
+      steps.add(
+          "A SERVER THAT REPLIES WITH AN ERROR IS RUNNING, and may be the primary: "
+              + errors
+              + ".");
+    }
     return steps;
   }
 
@@ -187,9 +270,9 @@ final class SiteDialog implements SiteRoleChange.Consent {
       dialog.say("This site writes, and its primary is " + state.holder() + ".");
       if (other.writes()) {
         dialog.say(
-            "The other site has not been demoted. As soon as you can, run rale-pg site demote at"
-                + " the site that is to follow. If the pairing has ended there, run rale-pg site"
-                + " remove here instead.");
+            "The other site has not been demoted. "
+                + Phrases.sentence(SiteHints.ofSplit(state, other))
+                + " If the pairing has ended there, run rale-pg site remove here instead.");
       }
       return;
     }
@@ -198,12 +281,6 @@ final class SiteDialog implements SiteRoleChange.Consent {
           "the agent of " + missing + " is not running, and has yet to record the demotion");
     }
     dialog.say("This site is demoted, and accepts no writes.");
-    if (other.writes()) {
-      dialog.say("Its servers now join the other site's primary: rale-pg list shows the progress.");
-    } else {
-      dialog.say(
-          "Next, run rale-pg site promote "
-              + (own.mayPromoteBeside(other) ? "here." : "at the other site."));
-    }
+    dialog.say(SiteAdvice.afterDemotion(state));
   }
 }

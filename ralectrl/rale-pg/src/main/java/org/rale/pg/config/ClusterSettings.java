@@ -53,7 +53,8 @@ public record ClusterSettings(Map<String, String> values, List<String> warnings)
     values.put(
         Setting.PGBOUNCER_DATABASES.name(), list(file.get(Setting.PGBOUNCER_DATABASES).stream()));
     values.put(Setting.SUPERUSER.name(), file.get(Setting.SUPERUSER));
-    for (Setting<Boolean> setting : List.of(Setting.SHARED_CONFIGURATION, Setting.STAND_IN)) {
+    for (Setting<Boolean> setting :
+        List.of(Setting.SHARED_CONFIGURATION, Setting.STAND_IN, Setting.WAIT_FOR_OTHER_SITE)) {
       values.put(setting.name(), file.get(setting) ? "on" : "off");
     }
     values.put(

@@ -63,6 +63,8 @@ public record Setting<T>(String name, Kind<T> kind) {
   static final Setting<Policy.Mode> SYNCHRONOUS_MODE = define("synchronous_mode", MODE, "on");
   static final Setting<String> FAILOVER = define("failover", Kinds.word("lease", "fast"), "lease");
   static final Setting<Boolean> STAND_IN = define("stand_in", Kinds.BOOL, "on");
+  static final Setting<Boolean> WAIT_FOR_OTHER_SITE =
+      define("wait_for_other_site", Kinds.BOOL, "on");
   static final Setting<Boolean> MAY_LEAD = define("may_lead", Kinds.BOOL, "on");
   static final Setting<Integer> PRIORITY = define("priority", Kinds.number(1, 1_000_000, ""), "1");
   static final Setting<String> ZONE = define("zone", NAME, "");

@@ -210,7 +210,8 @@ public record Settings(
             HttpPortSetting.of(file, fast).number(),
             toleranceMs,
             Build.CURRENT.version()),
-        fingerprint(poolers, file.get(Setting.PGBOUNCER_DATABASES), file.get(Setting.NODE)));
+        fingerprint(poolers, file.get(Setting.PGBOUNCER_DATABASES), file.get(Setting.NODE)),
+        file.get(Setting.WAIT_FOR_OTHER_SITE));
   }
 
   /**

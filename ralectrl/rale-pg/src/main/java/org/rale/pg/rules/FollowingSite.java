@@ -275,7 +275,14 @@ final class FollowingSite implements Role {
   }
 
   private Problem noPrimary(Observation seen) {
-    return sites.remote.answers(seen).isEmpty()
+    SiteReplies replies = sites.remote.replies(seen);
+    if (!replies.errors().isEmpty()) {
+      return Problem.of(
+          ProblemCode.PRIMARY_UNREACHABLE,
+          "a server of the other site replies with an error, and no primary answers",
+          "see rale-pg list for the reasons");
+    }
+    return replies.answers().isEmpty()
         ? Problem.of(
             ProblemCode.PRIMARY_UNREACHABLE,
             "no server of the other site answers",

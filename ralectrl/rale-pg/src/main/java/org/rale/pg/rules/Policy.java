@@ -11,6 +11,7 @@ import org.rale.postgres.Traits;
  * @param fast whether failover is fast; never in mode off
  * @param standIn whether a primary that is alone may use the {@link StandIn}
  * @param poolers a hash of the setting pgbouncers; empty if that lists none
+ * @param waitsForOtherSite whether a {@link ColdBoot} waits for the other site
  */
 public record Policy(
     String node,
@@ -26,7 +27,8 @@ public record Policy(
     boolean fast,
     boolean standIn,
     Traits traits,
-    String poolers) {
+    String poolers,
+    boolean waitsForOtherSite) {
 
   /** The default of pause_tolerance, which agents of release 0.4 have built in. */
   public static final long SHORTEST_TOLERANCE_MS = 300;

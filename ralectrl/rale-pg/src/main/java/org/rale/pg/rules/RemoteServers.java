@@ -111,15 +111,20 @@ final class RemoteServers {
         : question.reply;
   }
 
-  /** Returns the recent answers, in the order of the servers' names. */
-  List<SiteReply.Answer> answers(Observation seen) {
-    List<SiteReply.Answer> answers = new ArrayList<>();
+  /** Returns the recent replies, in the order of the servers' names. */
+  SiteReplies replies(Observation seen) {
+    List<SiteReply> replies = new ArrayList<>();
     for (Address address : addresses) {
-      if (replyOf(seen, address) instanceof SiteReply.Answer answer) {
-        answers.add(answer);
+      SiteReply reply = replyOf(seen, address);
+      if (reply != null) {
+        replies.add(reply);
       }
     }
-    return answers;
+    return new SiteReplies(replies);
+  }
+
+  List<SiteReply.Answer> answers(Observation seen) {
+    return replies(seen).answers();
   }
 
   /**
@@ -179,9 +184,11 @@ final class RemoteServers {
       return new SiteStatus.Remote(
           name, answer.report().drill() ? Condition.DRILL : real, answer.wal().end(), "");
     }
-    SiteReply.Silence silence = (SiteReply.Silence) reply;
-    Condition absent = callers.containsKey(name) ? Condition.PREPARING : Condition.UNREACHABLE;
+    Condition condition = callers.containsKey(name) ? Condition.PREPARING : Condition.UNREACHABLE;
+    if (reply instanceof SiteReply.ErrorReply error) {
+      condition = error.rejected() ? Condition.REJECTING : Condition.FAILING;
+    }
     return new SiteStatus.Remote(
-        name, silence.rejected() ? Condition.REJECTING : absent, Position.ZERO, silence.reason());
+        name, condition, Position.ZERO, ((SiteReply.NoAnswer) reply).reason());
   }
 }

@@ -9,7 +9,7 @@ import org.rale.postgres.Text;
 
 /**
  * Measures how many seconds of commits a disaster would lose. It compares positions, and uses only
- * this machine's clock. No decision depends on it.
+ * this machine's clock. No decision of an agent depends on it.
  */
 final class SiteLag {
 
@@ -52,6 +52,12 @@ final class SiteLag {
   /** Returns {@link Text#UNKNOWN} until the following site has reached a sample. */
   long seconds(long now) {
     return safeAt == LONG_AGO ? Text.UNKNOWN : (now - safeAt) / 1000;
+  }
+
+  /** Returns for how long there has been WAL that the other site lacks, or a lower bound. */
+  long unreachedMs(long now) {
+    long first = samples.isEmpty() ? now : samples.get(0).at();
+    return now - (safeAt == LONG_AGO ? first : safeAt);
   }
 
   void forget() {

@@ -66,9 +66,19 @@ public sealed interface SiteReply {
     }
   }
 
+  /** A reply without a report. */
+  sealed interface NoAnswer extends SiteReply {
+    /** Returns a phrase for people, such as the message of PostgreSQL. */
+    String reason();
+  }
+
   /**
-   * @param rejected whether the server has refused the login
-   * @param reason a phrase for people, such as the message of PostgreSQL
+   * PostgreSQL has replied with an error. The server is running, and may accept writes.
+   *
+   * @param rejected whether it has refused the login
    */
-  record Silence(Address address, boolean rejected, String reason) implements SiteReply {}
+  record ErrorReply(Address address, boolean rejected, String reason) implements NoAnswer {}
+
+  /** The connection was refused or has timed out, or the server is not under the site's agent. */
+  record Silence(Address address, String reason) implements NoAnswer {}
 }

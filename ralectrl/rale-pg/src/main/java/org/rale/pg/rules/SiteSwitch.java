@@ -1,6 +1,5 @@
 package org.rale.pg.rules;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -13,9 +12,13 @@ import org.rale.postgres.Key;
 import org.rale.postgres.KnownServer;
 import org.rale.postgres.Member;
 import org.rale.postgres.OtherSite;
+import org.rale.postgres.Phrases;
 import org.rale.postgres.Position;
 import org.rale.postgres.Site;
+import org.rale.postgres.SiteHints;
+import org.rale.postgres.SiteSplit;
 import org.rale.postgres.SiteState;
+import org.rale.postgres.SiteSummary;
 import org.rale.postgres.Update;
 
 /**
@@ -57,10 +60,18 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
      * The other site writes, or may write. This site sets aside the commits that the other lacks.
      */
     COMMITS_SET_ASIDE,
+    /** Like {@link #COMMITS_SET_ASIDE}, and a primary runs here that production may be using. */
+    PRIMARY_GIVEN_UP,
     /** This site may lack commits, and nothing keeps the other site from writing. */
     COMMITS_LOST,
+    /** Like {@link #COMMITS_LOST}, and a server that may be its primary replies with an error. */
+    MAY_BOTH_WRITE,
     /** Like {@link #COMMITS_LOST}, and a server of the other site has said that it writes. */
-    BOTH_WRITE
+    BOTH_WRITE;
+
+    public boolean needsBothWrite() {
+      return this == MAY_BOTH_WRITE || this == BOTH_WRITE;
+    }
   }
 
   public Verdict demote(boolean force) {
@@ -74,11 +85,15 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
     }
     OtherSite other = other();
     Risk risk = force || other.state().writes() ? Risk.COMMITS_SET_ASIDE : Risk.NONE;
+    if (other.state().writes() && cluster.hasPrimary() && !SiteSplit.of(cluster).bothWrite()) {
+      risk = Risk.PRIMARY_GIVEN_UP;
+    }
     if (!force && answers().isEmpty()) {
       return new Refusal(
           false,
-          "no server of the other site answers" + silences(),
-          "Repair the connection. To stop the writes here in any case, add --force.");
+          heard().absence(),
+          "Repair the connection. If this site is to be given up, with the commits that the other"
+              + " lacks, add --force.");
     }
     refusal = risk == Risk.NONE ? obstacleToHandover() : null;
     if (refusal != null) {
@@ -102,7 +117,8 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
       return new Refusal(
           true,
           "this site has no primary, so its WAL cannot be compared with the other site's",
-          "See rale-pg list. To demote this site in any case, add --force.");
+          "See rale-pg list. If this site is to be given up, with the commits that the other lacks,"
+              + " add --force.");
     }
     for (KnownServer server : cluster.servers()) {
       Member member = cluster.member(server.name());
@@ -153,8 +169,7 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
           ? new Refusal(
               false,
               "the other site was promoted after this one",
-              "To follow it, run rale-pg site demote here. If its promotion was a drill, run"
-                  + " rale-pg site demote there.")
+              Phrases.sentence(SiteHints.SUPERSEDED))
           : new Unchanged();
     }
     Refusal refusal = obstacleHere();
@@ -166,8 +181,8 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
       return new Refusal(
           false,
           "this site was demoted last, so it is the other site's turn",
-          "Run rale-pg site promote there. If that site has failed, take the demotion back with"
-              + " rale-pg site promote --force here.");
+          "Run rale-pg site promote there. If the other site has failed, take the demotion back"
+              + " with rale-pg site promote --force here.");
     }
     Position required = Position.ZERO;
     for (SiteReply.Answer answer : answers()) {
@@ -192,7 +207,7 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
     return candidateless()
         .orElse(
             new Change(
-                write(site.become(SiteState.Role.WRITING, other.state()).requiring(required)),
+                open(site.become(SiteState.Role.WRITING, other.state()).requiring(required)),
                 Risk.NONE));
   }
 
@@ -223,7 +238,10 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
     return null;
   }
 
-  public Verdict promoteByForce() {
+  /**
+   * @param bothWrite whether the administrator has accepted that both sites write
+   */
+  public Verdict promoteByForce(boolean bothWrite) {
     Site site = cluster.site();
     OtherSite other = other();
     boolean superseded = other.state().supersedes(site.state());
@@ -239,9 +257,39 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
     // A site that has only stayed out still knows which servers have its commits.
     promoted = site.hasNoLeader() ? promoted.requiring(Position.ZERO) : promoted;
     // A site between two primaries will write again in a moment, so its role counts.
-    boolean bothWrite = answers().stream().anyMatch(SiteReply.Answer::mayWrite);
-    return candidateless()
-        .orElse(new Change(write(promoted), bothWrite ? Risk.BOTH_WRITE : Risk.COMMITS_LOST));
+    boolean writes = answers().stream().anyMatch(SiteReply.Answer::mayWrite);
+    Risk otherwise = possiblePrimaries().isEmpty() ? Risk.COMMITS_LOST : Risk.MAY_BOTH_WRITE;
+    SiteSplit split = new SiteSplit(bothWrite, SiteSplit.of(cluster).sinceMs());
+    Update update = open(promoted).put(Key.SITE_SPLIT, split.encode(promoted.state()));
+    return candidateless().orElse(new Change(update, writes ? Risk.BOTH_WRITE : otherwise));
+  }
+
+  /** Returns the errors of those servers of the other site that may be its primary. */
+  public List<SiteReply.ErrorReply> possiblePrimaries() {
+    return heard().errorsOfPossiblePrimaries(other().state());
+  }
+
+  /**
+   * Ends the wait of a {@link ColdBoot}. The site keeps its number, so that a real promotion of the
+   * other site still outranks it.
+   */
+  public Verdict confirm() {
+    Site site = cluster.site();
+    Refusal refusal = obstacleHere();
+    if (refusal != null) {
+      return refusal;
+    } else if (!site.state().writes()) {
+      return new Refusal(
+          false, "this site does not write, so there is nothing to confirm", "See rale-pg list.");
+    } else if (cluster.hasPrimary() && !SiteSummary.awaitsConfirmation(cluster)) {
+      return new Unchanged();
+    } else if (other().state().supersedes(site.state())) {
+      return new Refusal(
+          false,
+          "the other site was promoted after this one",
+          Phrases.sentence(SiteHints.SUPERSEDED));
+    }
+    return new Change(open(site), Risk.COMMITS_LOST);
   }
 
   private Optional<Verdict> candidateless() {
@@ -290,16 +338,19 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
     answers().forEach(answer -> servers.putAll(answer.report().servers()));
     if (servers.isEmpty()) {
       return new Refusal(
-          true,
-          "no server of the other site answers" + silences(),
-          "Repair the connection, and see rale-pg list there.");
+          true, heard().absence(), "Repair the connection, and see rale-pg list there.");
     }
     for (String name : servers.keySet()) {
       if (answerOf(name, replies) == null) {
+        Address address = servers.get(name);
+        boolean error = heard().errors().stream().anyMatch(each -> each.address().equals(address));
         return new Refusal(
             true,
-            "at the other site, " + name + " does not answer" + silences(),
-            "Start that server. If it is gone, run rale-pg forget --node %s there."
+            "at the other site, "
+                + name
+                + (error ? " replies with an error" : " does not answer")
+                + reasons(),
+            "Start or repair that server. If it is gone, run rale-pg forget --node %s there."
                 .formatted(name));
       }
     }
@@ -325,6 +376,11 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
         passing, "at the other site, " + subject + " " + predicate, "See rale-pg list there.");
   }
 
+  /** Whoever promotes a site knows that it may write, even if its servers have just booted. */
+  private Update open(Site next) {
+    return WarmServers.admit(write(next), cluster);
+  }
+
   private Update write(Site next) {
     return new SiteMark(next, other())
         .replacing(cluster)
@@ -340,14 +396,12 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
     return other;
   }
 
+  public SiteReplies heard() {
+    return new SiteReplies(replies);
+  }
+
   private List<SiteReply.Answer> answers() {
-    List<SiteReply.Answer> answers = new ArrayList<>();
-    for (SiteReply reply : replies) {
-      if (reply instanceof SiteReply.Answer answer) {
-        answers.add(answer);
-      }
-    }
-    return answers;
+    return heard().answers();
   }
 
   private static SiteReply.@Nullable Answer answerOf(String node, List<SiteReply> among) {
@@ -359,13 +413,8 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
     return null;
   }
 
-  private String silences() {
-    List<String> reasons = new ArrayList<>();
-    for (SiteReply reply : replies) {
-      if (reply instanceof SiteReply.Silence silence) {
-        reasons.add(silence.address().display() + ": " + silence.reason());
-      }
-    }
-    return reasons.isEmpty() ? "" : " (" + String.join("; ", reasons) + ")";
+  private String reasons() {
+    List<SiteReply.NoAnswer> missing = heard().missing();
+    return missing.isEmpty() ? "" : " (" + SiteReplies.reasons(missing) + ")";
   }
 }

@@ -13,6 +13,8 @@ import org.rale.postgres.Position;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Site;
+import org.rale.postgres.SiteHints;
+import org.rale.postgres.SiteSplit;
 import org.rale.postgres.SiteState;
 import org.rale.postgres.SiteStatus;
 import org.rale.postgres.Text;
@@ -32,6 +34,9 @@ final class Sites {
   /** A primary's position counts for this long, which outlasts a switch and a fast failover. */
   private static final long LAG_KNOWN_MS = 10_000;
 
+  /** Any failover at the other site has ended within this time. */
+  private static final long PRIMARY_LOST_MS = 60_000;
+
   /** Bounds the writes to the store if the answers keep changing. */
   private static final long RECORD_AGAIN_MS = 200;
 
@@ -41,6 +46,7 @@ final class Sites {
   private final PrimaryLock lock;
   private final ServerHealth health;
   private final SiteFiles files;
+  private final ColdBoot coldBoot;
   private final SiteLag lag = new SiteLag();
 
   /** The newest of all that this agent has read in the store, on its disk and in answers. */
@@ -54,6 +60,9 @@ final class Sites {
   private long primaryAt = LONG_AGO;
   private long recordedAt = LONG_AGO;
 
+  /** Since when this site has followed without a primary; {@link Long#MAX_VALUE} if it has one. */
+  private long orphanedAt = Long.MAX_VALUE;
+
   /** Since when an election has waited for the other site; {@link Long#MAX_VALUE} if none does. */
   private long askingSince = Long.MAX_VALUE;
 
@@ -63,6 +72,7 @@ final class Sites {
     this.health = health;
     remote = new RemoteServers(out);
     files = new SiteFiles(out, health, mark);
+    coldBoot = new ColdBoot(out);
     known = mark;
   }
 
@@ -72,6 +82,7 @@ final class Sites {
     if (seen.fresh()) {
       SiteMark stored = SiteMark.of(seen.cluster());
       known = mayOverrule(seen.cluster()) ? stored.merge(known) : stored;
+      coldBoot.noteRead(seen.cluster());
     }
     if (!known.site().state().equals(before.site().state())) {
       lag.forget();
@@ -81,6 +92,7 @@ final class Sites {
     if (known.site().isPaired()) {
       boolean waits = known.site().state().follows() && !isStreamingFromPrimary(seen);
       remote.ask(seen, known, waits);
+      orphanedAt = waits && lacksPrimary(seen) ? Math.min(orphanedAt, seen.now()) : Long.MAX_VALUE;
       known = new SiteMark(known.site(), remote.learn(seen, known.other(), isEditor(seen)));
       if (!lock.held() && staysOut(seen) && !known.other().state().equals(before.other().state())) {
         // A request for the lock may still be waiting behind a slow read of the store.
@@ -107,6 +119,15 @@ final class Sites {
         && primary(seen)
             .filter(each -> each.address().equals(standby.vitals().source()))
             .isPresent();
+  }
+
+  /** A stream outlasts a shortage of connections, and a change of the password. */
+  private boolean lacksPrimary(Observation seen) {
+    return primary(seen).isEmpty()
+        && !(seen.server() instanceof Server.Standby standby
+            && standby.streaming()
+            && remote.replies(seen).errors().stream()
+                .anyMatch(each -> each.address().equals(standby.vitals().source())));
   }
 
   private static boolean isEditor(Observation seen) {
@@ -141,6 +162,7 @@ final class Sites {
             && !known.site().hasNoLeader();
     if (streamsLocally || isServing(seen)) {
       primaryAt = seen.reportedAt();
+      coldBoot.notePrimary();
       askingSince = Long.MAX_VALUE;
     }
     if (known.site().isPaired() && isServing(seen)) {
@@ -172,6 +194,27 @@ final class Sites {
         update = update.put(Key.RESTORED, cluster.get(Key.RESTORED).value());
       }
       out.write(seen, update);
+    } else if (known.site().isPaired() && lock.held() && isServing(seen)) {
+      recordSplit(seen);
+    }
+    if (!out.hasActed()) {
+      coldBoot.record(seen);
+    }
+  }
+
+  /** Keeps the time from which a demotion would give up commits, for the next primary too. */
+  private void recordSplit(Observation seen) {
+    ClusterState cluster = seen.cluster();
+    SiteSplit split = SiteSplit.of(cluster);
+    Update update = Update.NONE.ifUnchanged(cluster, Key.SITE, Key.OTHER_SITE, Key.SITE_SPLIT);
+    if (!cluster.otherSite().state().writes()) {
+      if (cluster.has(Key.SITE_SPLIT)) {
+        out.write(seen, update.delete(Key.SITE_SPLIT));
+      }
+    } else if (split.sinceMs() == 0 && cluster.site().state().writes()) {
+      long since = Math.max(1, seen.epochMs() - lag.unreachedMs(seen.now()));
+      String value = new SiteSplit(split.bothWrite(), since).encode(cluster.site().state());
+      out.write(seen, update.put(Key.SITE_SPLIT, value));
     }
   }
 
@@ -251,12 +294,13 @@ final class Sites {
       out.report(superseded());
       return false;
     }
-    if (remote.haveReplied(seen)) {
-      askingSince = Long.MAX_VALUE;
-      return true;
+    askingSince = remote.haveReplied(seen) ? Long.MAX_VALUE : Math.min(askingSince, seen.now());
+    if (askingSince != Long.MAX_VALUE && seen.since(askingSince) < SiteReply.TIMEOUT_MS) {
+      return false;
     }
-    askingSince = Math.min(askingSince, seen.now());
-    return seen.since(askingSince) >= SiteReply.TIMEOUT_MS;
+    Optional<Problem> obstacle = coldBoot.obstacle(seen, known, remote.replies(seen));
+    obstacle.ifPresent(out::report);
+    return obstacle.isEmpty();
   }
 
   /** Returns whether the other site was promoted while this one had no primary (P-20). */
@@ -269,8 +313,7 @@ final class Sites {
     return Problem.of(
         ProblemCode.SITE_SUPERSEDED,
         "the other site was promoted after this one, so no primary is elected here",
-        "to follow the other site, run rale-pg site demote here; if its promotion was a drill, run"
-            + " rale-pg site demote there");
+        SiteHints.SUPERSEDED);
   }
 
   List<Problem> warnings() {
@@ -289,7 +332,8 @@ final class Sites {
         files.mark().site().state().number(),
         remote.describe(seen, known.other()),
         lossSeconds(seen),
-        received);
+        received,
+        orphanedAt <= seen.now() - PRIMARY_LOST_MS);
   }
 
   private long lossSeconds(Observation seen) {

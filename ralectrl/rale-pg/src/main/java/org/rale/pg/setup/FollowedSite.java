@@ -8,6 +8,7 @@ import org.rale.pg.admin.SiteRoleChange;
 import org.rale.pg.admin.SiteSurvey;
 import org.rale.pg.admin.SiteToken;
 import org.rale.pg.rules.SitePairing;
+import org.rale.pg.rules.SiteReplies;
 import org.rale.pg.rules.SiteReply;
 import org.rale.pg.rules.SiteSwitch;
 import org.rale.pg.store.ClusterStore;
@@ -51,9 +52,7 @@ record FollowedSite(SiteToken token, OtherSite live) {
             return of(token, answer);
           }
         }
-        boolean rejected =
-            SiteSurvey.silences(replies).stream().filter(SiteReply.Silence::rejected).count()
-                == replies.size();
+        boolean rejected = new SiteReplies(replies).rejections().size() == replies.size();
         if (rejected || deadline.isOver()) {
           throw noPrimary(replies);
         }
@@ -74,19 +73,19 @@ record FollowedSite(SiteToken token, OtherSite live) {
   }
 
   static Failure noPrimary(List<SiteReply> replies) {
-    String reasons = " (" + SiteSurvey.reasons(replies) + ")";
-    if (SiteSurvey.silences(replies).stream().anyMatch(SiteReply.Silence::rejected)) {
+    SiteReplies heard = new SiteReplies(replies);
+    String reasons = " (" + SiteReplies.reasons(heard.missing()) + ")";
+    if (!heard.rejections().isEmpty()) {
       return Failure.failed(
           "the other site rejects the token's login" + reasons,
           "Its password may have been changed, or the pairing removed. " + NEW_TOKEN);
     }
-    return SiteSurvey.answers(replies).isEmpty()
+    return heard.answers().isEmpty() && heard.errors().isEmpty()
         ? Failure.failed(
             "no server of the other site answers" + reasons,
             "Let this machine reach PostgreSQL's port on those servers, and repeat the command.")
         : Failure.failed(
-            "no primary of the other site answers"
-                + (SiteSurvey.silences(replies).isEmpty() ? "" : reasons),
+            "no primary of the other site answers" + (heard.missing().isEmpty() ? "" : reasons),
             "See rale-pg list there, and repeat the command when it has a primary.");
   }
 

@@ -117,9 +117,26 @@ final class SiteRefusalTest {
     ClusterState lost = following(agent("pg2", 2, "unreachable"));
     Deadline over = Deadline.in(Duration.ZERO);
 
-    assertThat(SiteRoleChange.withAgentsView(change, following(), () -> following(), over))
+    assertThat(SiteRoleChange.withAgentsView(change, cutOff(following()), () -> following(), over))
         .isEqualTo(new SiteSwitch.Change(Update.NONE, SiteSwitch.Risk.BOTH_WRITE));
-    assertThat(SiteRoleChange.withAgentsView(change, lost, () -> lost, over)).isEqualTo(change);
+    assertThat(SiteRoleChange.withAgentsView(change, cutOff(lost), () -> lost, over))
+        .isEqualTo(change);
+  }
+
+  @Test
+  void errorThatOnlyAnAgentGetsNeedsThatConsentToo() throws Exception {
+    var change = new SiteSwitch.Change(Update.NONE, SiteSwitch.Risk.COMMITS_LOST);
+    ClusterState full = following(agent("pg2", 2, "failing"));
+    Deadline over = Deadline.in(Duration.ZERO);
+    SiteSwitch answered = new SiteSwitch(full, List.of(SiteStates.answer("following", 3, 0)));
+
+    assertThat(SiteRoleChange.withAgentsView(change, cutOff(full), () -> full, over))
+        .isEqualTo(new SiteSwitch.Change(Update.NONE, SiteSwitch.Risk.MAY_BOTH_WRITE));
+    assertThat(SiteRoleChange.withAgentsView(change, answered, () -> full, over)).isEqualTo(change);
+  }
+
+  private static SiteSwitch cutOff(ClusterState state) {
+    return new SiteSwitch(state, SiteStates.silence(false));
   }
 
   @Test
@@ -129,7 +146,7 @@ final class SiteRefusalTest {
 
     assertThat(
             SiteRoleChange.withAgentsView(
-                change, following(), states::next, Deadline.in(Duration.ofHours(1))))
+                change, cutOff(following()), states::next, Deadline.in(Duration.ofHours(1))))
         .isEqualTo(change);
   }
 

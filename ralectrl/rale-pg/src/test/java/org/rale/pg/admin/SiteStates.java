@@ -75,6 +75,9 @@ public final class SiteStates {
   }
 
   public static List<SiteReply> silence(boolean rejected) {
-    return List.of(new SiteReply.Silence(REMOTE, rejected, "why"));
+    return List.of(
+        rejected
+            ? new SiteReply.ErrorReply(REMOTE, true, "why")
+            : new SiteReply.Silence(REMOTE, "why"));
   }
 }

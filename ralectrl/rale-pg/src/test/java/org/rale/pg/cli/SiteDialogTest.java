@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.rale.pg.admin.SiteStates.TOKEN;
+import static org.rale.pg.admin.SiteStates.agent;
 import static org.rale.pg.admin.SiteStates.answer;
 import static org.rale.pg.admin.SiteStates.following;
 import static org.rale.pg.admin.SiteStates.other;
@@ -100,6 +101,43 @@ final class SiteDialogTest {
   }
 
   @Test
+  void errorOfAPossiblePrimaryIsQuotedAndNeedsTheSameConsent() throws Exception {
+    Proposal error =
+        new Proposal(new SiteSwitch(following(), silence(true)), List.of(), Risk.MAY_BOTH_WRITE);
+
+    assertThatThrownBy(() -> forced("--yes", false, "").obtain(error))
+        .hasMessageContaining("may be its primary (far1:5432: why)");
+    assertThat(forced("--yes --both-write", false, "").obtain(error)).isFalse();
+    SiteDialog typed = forced("--yes", true, "both write/");
+    assertThat(typed.obtain(error)).isTrue();
+    assertThat(typed.acceptsBothWrite()).isTrue();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "--yes, false, give up/, false",
+    "--yes, true, yes/, false",
+    "--yes, true, give up/, true",
+    "--yes --force, false, '', true"
+  })
+  void runningPrimaryIsGivenUpOnlyWithItsOwnConsent(
+      String options, boolean terminal, String typed, boolean agreed) throws Exception {
+    long since = System.currentTimeMillis() - 3_000_000;
+    String split = "site-split=version=1 number=1 both-write=0 since=" + since;
+    SiteSwitch basis =
+        new SiteSwitch(States.healthy(site("writing", 1), other("writing", 4), split), List.of());
+    SiteDialog dialog = dialog(Kind.DEMOTE, "demote " + options, terminal, typed);
+    Proposal proposal = new Proposal(basis, List.of(), Risk.PRIMARY_GIVEN_UP);
+
+    if (agreed) {
+      assertThat(dialog.obtain(proposal)).isTrue();
+    } else {
+      assertThatThrownBy(() -> dialog.obtain(proposal)).hasMessageContaining("nothing was changed");
+    }
+    assertThat(output.toString(UTF_8)).containsPattern("THE LAST 3\\d{3} s OF COMMITS");
+  }
+
+  @Test
   void riskThatHasGrownNeedsANewConsent() throws Exception {
     SiteDialog dialog = forced("", true, "yes/");
 
@@ -136,7 +174,7 @@ final class SiteDialogTest {
   @CsvSource({
     "following, NONE, no commit is lost",
     "following, COMMITS_SET_ASIDE, is not checked",
-    "writing, COMMITS_SET_ASIDE, The other site writes"
+    "writing, COMMITS_SET_ASIDE, has not been demoted"
   })
   void demotionShowsItsRiskAndAsks(String role, Risk risk, String words) {
     SiteSwitch basis =
@@ -148,20 +186,25 @@ final class SiteDialogTest {
                     .obtain(new Proposal(basis, List.of(), risk)))
         .hasMessageContaining("not confirmed");
     assertThat(output.toString(UTF_8))
-        .contains(words, "Stop the primary, pg1", "lost: barman, capture.", "public.staging");
+        .contains(words, "Stop the primary, pg1", "site: barman, capture.", "public.staging");
   }
 
   @ParameterizedTest
   @CsvSource({
-    "following, 1, site promote at the other site",
-    "following, 3, site promote here",
-    "writing, 3, rale-pg list"
+    "following, 1, waiting, site promote at the other site",
+    "following, 1, unreachable, 'given up, with the commits that the other lacks, run rale-pg site"
+        + " promote --force there'",
+    "following, 3, waiting, site promote here",
+    "writing, 3, primary, now join",
+    "writing, 3, unreachable, None does at the moment"
   })
-  void demotionNamesTheSiteWhoseTurnItIs(String role, int number, String next) throws Failure {
+  void demotionSaysWhatComesNext(String role, int number, String view, String next) throws Failure {
     dialog(Kind.DEMOTE, "demote", false, "")
-        .report(new SiteRoleChange.Result(following(other(role, number)), true));
+        .report(
+            new SiteRoleChange.Result(following(other(role, number), agent("pg2", 2, view)), true));
 
-    assertThat(output.toString(UTF_8)).contains(next).doesNotContain("--force");
+    assertThat(output.toString(UTF_8)).contains(next);
+    assertThat(output.toString(UTF_8).contains("--force")).isEqualTo(next.contains("--force"));
   }
 
   @Test

@@ -219,7 +219,8 @@ final class GrantorsTest {
         fast,
         false,
         traits,
-        "");
+        "",
+        true);
   }
 
   private static Address address(String name) {

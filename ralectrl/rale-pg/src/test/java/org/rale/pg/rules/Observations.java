@@ -42,7 +42,8 @@ final class Observations {
         false,
         true,
         Traits.DEFAULT,
-        "");
+        "",
+        true);
   }
 
   static Server server(String description) {

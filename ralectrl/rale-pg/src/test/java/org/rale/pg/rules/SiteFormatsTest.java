@@ -6,12 +6,17 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.rale.postgres.Address;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Key;
 import org.rale.postgres.Member;
 import org.rale.postgres.OtherSite;
 import org.rale.postgres.Pairing;
 import org.rale.postgres.Position;
 import org.rale.postgres.Site;
+import org.rale.postgres.SiteSplit;
 import org.rale.postgres.SiteState;
+import org.rale.postgres.States;
+import org.rale.postgres.Update;
 
 /** The texts are those of version 1, which every later release must read. */
 final class SiteFormatsTest {
@@ -98,6 +103,24 @@ final class SiteFormatsTest {
     String text = REPORT.replace(" wal=", " drill=1 wal=");
     assertThat(SiteReport.parse(text).orElseThrow().drill()).isTrue();
     assertThat(SiteReport.parse(text).orElseThrow().encode()).isEqualTo(text);
+  }
+
+  @Test
+  void keysOfBootsAndSplitsHaveTheTextOfVersion1() {
+    String split = "version=1 number=4 both-write=1 since=1700000000000";
+    ClusterState state =
+        States.of(
+            "site=" + MARK.lines().findFirst().orElseThrow(),
+            "site-split=" + split,
+            "site-warm=version=1 servers=gone/00,pg1/0a,pg2/0b,junk",
+            "server/pg1=conn=db1:5432",
+            "server/pg2=conn=db2:5432",
+            "node/pg2=id=0c conn=db2:5432");
+
+    assertThat(SiteSplit.of(state)).isEqualTo(new SiteSplit(true, 1_700_000_000_000L));
+    assertThat(SiteSplit.of(state).encode(state.site().state())).isEqualTo(split);
+    assertThat(WarmServers.admit(Update.NONE, state))
+        .isEqualTo(Update.NONE.put(Key.SITE_WARM, "version=1 servers=pg1/0a,pg2/0c"));
   }
 
   @Test

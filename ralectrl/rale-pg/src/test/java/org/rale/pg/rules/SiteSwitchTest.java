@@ -44,6 +44,7 @@ final class SiteSwitchTest {
     long replayed = END;
     long ageMs;
     boolean silent;
+    boolean full;
     boolean writable;
     boolean settled = true;
     boolean streaming = true;
@@ -77,8 +78,11 @@ final class SiteSwitchTest {
               0,
               List.of(),
               false);
+      if (full) {
+        return new SiteReply.ErrorReply(address, false, "too many clients");
+      }
       return silent
-          ? new SiteReply.Silence(address, false, "timeout")
+          ? new SiteReply.Silence(address, "timeout")
           : new SiteReply.Answer(address, report, writable, 0, replayed, 0, ageMs);
     }
   }
@@ -148,10 +152,11 @@ final class SiteSwitchTest {
     DEMOTE,
     DEMOTE_FORCED,
     PROMOTE,
-    PROMOTE_FORCED;
+    PROMOTE_FORCED,
+    CONFIRM;
 
     State initial() {
-      return this == DEMOTE || this == DEMOTE_FORCED
+      return this != PROMOTE && this != PROMOTE_FORCED
           ? new State(state(WRITING, 1), state(FOLLOWING, 2))
           : new State(state(FOLLOWING, 3), state(FOLLOWING, 6));
     }
@@ -160,7 +165,8 @@ final class SiteSwitchTest {
       return switch (this) {
         case DEMOTE, DEMOTE_FORCED -> state.decision().demote(this == DEMOTE_FORCED);
         case PROMOTE -> state.decision().promote(State.replies(List.of(state.a, state.b)));
-        case PROMOTE_FORCED -> state.decision().promoteByForce();
+        case PROMOTE_FORCED -> state.decision().promoteByForce(false);
+        case CONFIRM -> state.decision().confirm();
       };
     }
   }
@@ -188,7 +194,8 @@ final class SiteSwitchTest {
             Stream.of(Verb.values()).flatMap(SiteSwitchTest::common),
             demotions(),
             promotions(),
-            forcedPromotions())
+            forcedPromotions(),
+            confirmations())
         .flatMap(each -> each);
   }
 
@@ -233,9 +240,35 @@ final class SiteSwitchTest {
     return Stream.of(
         new Case(verb, NONE, s -> {}),
         new Case(verb, UNCHANGED, s -> s.site(state(FOLLOWING, 3), null)),
+        new Case(verb, "If this site is to be given up", s -> s.remote(each -> each.silent = true)),
         new Case(
-            verb, "To stop the writes here in any case", s -> s.remote(each -> each.silent = true)),
-        new Case(verb, "COMMITS_SET_ASIDE", s -> s.remote(each -> each.site = state(WRITING, 4))),
+            verb,
+            "replies with an error (x:5432: too many",
+            s -> s.remote(each -> each.full = true)),
+        new Case(verb, "y replies with an error", s -> s.y.full = true),
+        new Case(verb, "PRIMARY_GIVEN_UP", SiteSwitchTest::supersede),
+        new Case(
+            verb,
+            "COMMITS_SET_ASIDE",
+            s -> {
+              supersede(s);
+              s.keys.remove(Key.PRIMARY.path());
+            }),
+        new Case(
+            verb,
+            "COMMITS_SET_ASIDE",
+            s -> {
+              supersede(s);
+              s.put(Key.SITE_SPLIT, "version=1 number=1 both-write=1");
+            }),
+        new Case(
+            verb,
+            "PRIMARY_GIVEN_UP",
+            s -> {
+              supersede(s);
+              s.put(Key.SITE_SPLIT, "version=1 number=3 both-write=1");
+            }),
+        new Case(Verb.DEMOTE_FORCED, "COMMITS_SET_ASIDE", s -> {}),
         new Case(verb, "has no primary", s -> s.keys.remove(Key.PRIMARY.path())),
         new Case(verb, "has no primary", s -> s.member("a", "state=starting")),
         new Case(verb, "b does not stream", s -> s.member("b", "state=replica")),
@@ -305,6 +338,28 @@ final class SiteSwitchTest {
     return Stream.of(
         new Case(verb, "COMMITS_LOST", s -> s.remote(each -> each.silent = true)),
         new Case(verb, "COMMITS_LOST", s -> {}),
+        new Case(
+            verb,
+            "MAY_BOTH_WRITE",
+            s -> {
+              s.x.silent = true;
+              s.y.full = true;
+            }),
+        new Case(verb, "COMMITS_LOST", s -> s.y.full = true),
+        new Case(
+            verb,
+            "MAY_BOTH_WRITE",
+            s -> {
+              s.x.ready = false;
+              s.y.full = true;
+            }),
+        new Case(
+            verb,
+            "MAY_BOTH_WRITE",
+            s -> {
+              s.x.ageMs = 15_000;
+              s.y.full = true;
+            }),
         new Case(verb, "BOTH_WRITE", s -> s.y.writable = true),
         new Case(verb, "BOTH_WRITE", s -> s.y.site = state(WRITING, 8)),
         new Case(verb, "BOTH_WRITE", SiteSwitchTest::supersede),
@@ -312,6 +367,33 @@ final class SiteSwitchTest {
         new Case(verb, UNCHANGED, s -> s.site(state(WRITING, 7), Position.ZERO)),
         new Case(verb, "COMMITS_LOST", s -> s.site(state(WRITING, 7), new Position(3, END))),
         new Case(verb, "no server of this site", SiteSwitchTest::disqualify));
+  }
+
+  private static Stream<Case> confirmations() {
+    Verb verb = Verb.CONFIRM;
+    return Stream.of(
+        new Case(verb, UNCHANGED, s -> {}),
+        new Case(verb, "COMMITS_LOST", s -> s.keys.remove(Key.PRIMARY.path())),
+        new Case(verb, "nothing to confirm", s -> s.site(state(FOLLOWING, 3), null)),
+        new Case(
+            verb,
+            "promoted after this one",
+            s -> {
+              supersede(s);
+              s.keys.remove(Key.PRIMARY.path());
+            }));
+  }
+
+  @Test
+  void siteWithoutItsStoreCountsOnlyIfAllItsServersAgree() {
+    State state = Verb.CONFIRM.initial();
+    state.remote(each -> each.ready = false);
+    assertThat(state.decision().heard().confirm(state.x.site)).isTrue();
+    assertThat(state.decision().heard().confirm(state(FOLLOWING, 4))).isFalse();
+    assertThat(new SiteReplies(state.decision().replies().subList(0, 1)).confirm(state.x.site))
+        .isFalse();
+    state.y.silent = true;
+    assertThat(state.decision().heard().confirm(state.x.site)).isFalse();
   }
 
   private static void supersede(State state) {

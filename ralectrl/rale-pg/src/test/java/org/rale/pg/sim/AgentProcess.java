@@ -111,7 +111,7 @@ final class AgentProcess {
 
   void deliver(Input input) {
     contracts.received(input);
-    for (Action action : rules.step(input, machine.clock(), 1_700_000_000_000L + world.now())) {
+    for (Action action : rules.step(input, machine.clock(), world.epochMs())) {
       contracts.began(action);
       perform(action);
     }

@@ -197,6 +197,26 @@ record Plan(
         false);
   }
 
+  /** Returns the same settings with wait_for_other_site = off. */
+  static Policy withoutWait(Policy policy) {
+    return new Policy(
+        policy.node(),
+        policy.address(),
+        policy.ttlMs(),
+        policy.fenceMarginMs(),
+        policy.mode(),
+        policy.healthTimeoutMs(),
+        policy.stallTimeoutMs(),
+        policy.startTimeoutMs(),
+        policy.maximumLag(),
+        policy.mayLead(),
+        policy.fast(),
+        policy.standIn(),
+        policy.traits(),
+        policy.poolers(),
+        false);
+  }
+
   /** Returns the same plan for a second site with so many servers. */
   Plan forSecondSite(int count) {
     return new Plan(
@@ -265,7 +285,8 @@ record Plan(
         ownFast && ownMode != Policy.Mode.OFF,
         standIn,
         traits(node, toleranceMs),
-        poolers ? "list" : "");
+        poolers ? "list" : "",
+        true);
   }
 
   /**

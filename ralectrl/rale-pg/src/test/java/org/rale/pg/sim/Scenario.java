@@ -173,6 +173,8 @@ final class Scenario {
 
   private void execute(String verb, Machine machine, List<String> words) {
     switch (verb) {
+      case "full" -> world.sites.network.fill(machine, FOREVER_MS);
+      case "no-wait" -> machine.configured = Plan.withoutWait(machine.configured);
       case "start", "heal" -> machine.heal();
       case "fault" ->
           world.faults.strike(

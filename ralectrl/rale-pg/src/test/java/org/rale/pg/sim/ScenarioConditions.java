@@ -12,11 +12,14 @@ import org.rale.pg.rules.RoleStatus;
 import org.rale.pg.rules.Server;
 import org.rale.postgres.Answer;
 import org.rale.postgres.ClusterState;
+import org.rale.postgres.Diagnosis;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
 import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Progress;
 import org.rale.postgres.ServerRequest;
+import org.rale.postgres.Severity;
+import org.rale.postgres.SiteSplit;
 
 /** What a {@link Scenario} can say after "expect" and "hold". */
 final class ScenarioConditions {
@@ -43,6 +46,14 @@ final class ScenarioConditions {
       case "second" -> new ScenarioConditions(world.sites.second).parse(rest);
       case "sites-whole" -> new SiteTrials(world.sites)::isWhole;
       case "site" -> () -> state().site().state().role().word().equals(rest.get(0));
+      case "has-primary" -> () -> state().hasPrimary();
+      case "unconfirmed" -> () -> hasCritical(ProblemCode.SITE_UNCONFIRMED);
+      case "primary-lost" -> () -> hasCritical(ProblemCode.PRIMARY_UNREACHABLE);
+      case "lacked-for" ->
+          () -> {
+            long since = SiteSplit.of(state()).sinceMs();
+            return since != 0 && world.epochMs() - since >= 1000 * Long.parseLong(rest.get(0));
+          };
       case "set-aside" -> () -> world.sites.coverage.of(SiteSeen.COMMITS_SET_ASIDE) > 0;
       case "pooler-paused" -> () -> world.pooler.paused;
       case "clients-failed" -> () -> world.pooler.clientsFailed;
@@ -181,6 +192,11 @@ final class ScenarioConditions {
     return IntStream.range(1, states.size())
         .mapToObj(index -> states.subList(index - 1, index + 1))
         .toList();
+  }
+
+  private boolean hasCritical(ProblemCode code) {
+    return Diagnosis.of(state()).problems().stream()
+        .anyMatch(each -> each.code() == code && each.severity() == Severity.CRITICAL);
   }
 
   private ClusterState state() {

@@ -28,6 +28,9 @@ final class SiteChannel {
   /** The other site's state with the highest number among the answers to this agent. */
   SiteState heard = SiteState.NONE;
 
+  /** When this agent last had an answer from a server whose own agent was running. */
+  long answeredAt = Long.MIN_VALUE;
+
   private final AgentProcess agent;
   private final Machine machine;
   private final World world;
@@ -66,6 +69,9 @@ final class SiteChannel {
     if (reply instanceof SiteReply.Answer answer
         && answer.report().site().number() > heard.number()) {
       heard = answer.report().site();
+    }
+    if (reply instanceof SiteReply.Answer answer && answer.hasAgent()) {
+      answeredAt = world.now();
     }
     agent.deliver(new Input.SiteReplied(reply));
   }

@@ -11,13 +11,32 @@ import org.rale.postgres.KnownServer;
 import org.rale.postgres.Pairing;
 import org.rale.postgres.Update;
 
-/** One run of {@code rale-pg site demote} or {@code promote}: it reads, asks, and writes once. */
+/**
+ * One run of {@code rale-pg site demote}, {@code promote} or {@code confirm}: it reads, asks, and
+ * writes once.
+ */
 final class SiteCommand {
   enum Kind {
     DEMOTE,
     DEMOTE_FORCED,
     PROMOTE,
-    PROMOTE_FORCED
+    PROMOTE_FORCED,
+    CONFIRM;
+
+    /** Returns the verdict for an administrator who confirms whatever is asked. */
+    SiteSwitch.Verdict decide(SiteSwitch decision, List<SiteReply> local) {
+      return switch (this) {
+        case DEMOTE, DEMOTE_FORCED -> decision.demote(this == DEMOTE_FORCED);
+        case PROMOTE -> decision.promote(local);
+        case PROMOTE_FORCED ->
+            decision.promoteByForce(needsBothWrite(decision.promoteByForce(false)));
+        case CONFIRM -> decision.confirm();
+      };
+    }
+  }
+
+  static boolean needsBothWrite(SiteSwitch.@Nullable Verdict verdict) {
+    return verdict instanceof SiteSwitch.Change change && change.risk().needsBothWrite();
   }
 
   final World site;
@@ -99,12 +118,7 @@ final class SiteCommand {
 
   private void decide(List<SiteReply> local) {
     SiteSwitch decision = new SiteSwitch(cluster, List.copyOf(replies));
-    verdict =
-        switch (kind) {
-          case DEMOTE, DEMOTE_FORCED -> decision.demote(kind == Kind.DEMOTE_FORCED);
-          case PROMOTE -> decision.promote(local);
-          case PROMOTE_FORCED -> decision.promoteByForce();
-        };
+    verdict = kind.decide(decision, local);
     if (verdict instanceof SiteSwitch.Change change) {
       site.trace("command", kind + " writes, with the risk", change.risk());
       site.schedule.after(writeDelayMs + site.dice.latency(4), () -> write(change.update()));

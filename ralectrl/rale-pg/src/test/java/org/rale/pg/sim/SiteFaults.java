@@ -13,6 +13,9 @@ final class SiteFaults {
     LINK_ONE_WAY,
     LINK_SLOW,
     SITE_LOST,
+    /** One server, or all of a site, reply to the other site only with errors. */
+    SERVERS_FULL,
+    CONFIRM,
     /** A demotion at a writing site, and then a promotion at the other until one succeeds. */
     SWITCH,
     /** Any command without force, at any site. */
@@ -165,6 +168,10 @@ final class SiteFaults {
       case LINK_ONE_WAY -> sites.network.dropFrom(any, forMs);
       case LINK_SLOW -> sites.network.slowDown(forMs);
       case SITE_LOST -> lose(any, forMs);
+      case SERVERS_FULL ->
+          (dice.chance(0.5) ? any.machines : List.of(dice.pick(any.machines)))
+              .forEach(machine -> sites.network.fill(machine, forMs));
+      case CONFIRM -> run(any, SiteCommand.Kind.CONFIRM);
       case SWITCH -> {
         run(writing, SiteCommand.Kind.DEMOTE);
         promoteRepeatedly(following, 12);

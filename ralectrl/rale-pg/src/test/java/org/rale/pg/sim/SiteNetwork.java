@@ -1,5 +1,7 @@
 package org.rale.pg.sim;
 
+import java.util.HashMap;
+import java.util.Map;
 import java.util.function.Consumer;
 import org.rale.pg.rules.SiteReply;
 import org.rale.postgres.Address;
@@ -12,6 +14,7 @@ final class SiteNetwork {
 
   private final World world;
   private final long[] dropsUntil = new long[2];
+  private final Map<Machine, Long> fullUntil = new HashMap<>();
   private long slowUntil;
 
   SiteNetwork(World first) {
@@ -44,7 +47,17 @@ final class SiteNetwork {
     slowUntil = Math.max(slowUntil, world.now() + forMs);
   }
 
+  /** Makes a server reply to every question with an error. Its streams go on. */
+  void fill(Machine machine, long forMs) {
+    fullUntil.merge(machine, world.now() + forMs, Math::max);
+  }
+
+  boolean isFull(Machine machine) {
+    return world.now() < fullUntil.getOrDefault(machine, 0L);
+  }
+
   void heal() {
+    fullUntil.clear();
     dropsUntil[0] = 0;
     dropsUntil[1] = 0;
     slowUntil = 0;
@@ -65,7 +78,7 @@ final class SiteNetwork {
     Machine to = world.machineAt(address);
     long there = latency(from, to);
     long back = latency(from, to);
-    Runnable timeout = () -> done.accept(new SiteReply.Silence(address, false, "timeout"));
+    Runnable timeout = () -> done.accept(new SiteReply.Silence(address, "timeout"));
     if (there + back >= TIMEOUT_MS) {
       world.schedule.after(TIMEOUT_MS, timeout);
       return;
@@ -73,21 +86,41 @@ final class SiteNetwork {
     world.schedule.after(
         there,
         () -> {
-          Postgres postgres = to.postgres;
-          if ((from != to && !from.reaches(to)) || (postgres != null && postgres.isStalled())) {
+          if (!getsThrough(from, to)) {
             world.schedule.after(TIMEOUT_MS - there, timeout);
             return;
           }
-          boolean accepts = postgres != null && postgres.acceptsConnections() && !postgres.isWarm();
-          if (accepts) {
+          if (admits(to)) {
             admitted.run();
           }
-          SiteReply reply =
-              accepts && to.report != null && to.report.isOf(expected)
-                  ? answer(postgres)
-                  : new SiteReply.Silence(address, false, accepts ? "no report" : "refused");
+          SiteReply reply = reply(from, address, expected);
           world.schedule.after(back, () -> done.accept(reply));
         });
+  }
+
+  private static boolean getsThrough(Machine from, Machine to) {
+    return (from == to || from.reaches(to)) && (to.postgres == null || !to.postgres.isStalled());
+  }
+
+  private boolean admits(Machine to) {
+    return to.postgres != null
+        && to.postgres.acceptsConnections()
+        && !to.postgres.isWarm()
+        && !isFull(to);
+  }
+
+  /** Returns the reply to a question that takes no time, and leaves no trace. */
+  SiteReply reply(Machine from, Address address, Pairing expected) {
+    Machine to = world.machineAt(address);
+    if (!getsThrough(from, to) || to.postgres == null) {
+      return new SiteReply.Silence(address, "no connection");
+    } else if (!admits(to)) {
+      return new SiteReply.ErrorReply(
+          address, false, isFull(to) ? "too many clients" : "not accepting connections");
+    }
+    return to.report != null && to.report.isOf(expected)
+        ? answer(to.postgres)
+        : new SiteReply.Silence(address, "no report");
   }
 
   private long latency(Machine from, Machine to) {

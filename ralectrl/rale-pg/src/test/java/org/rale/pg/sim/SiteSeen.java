@@ -13,6 +13,10 @@ enum SiteSeen implements Coverage.Situation {
   LATE_COMMAND_VOID("writes of killed commands that were void"),
   BOTH_WRITE("primaries that opened while the other site had one"),
   STAYED_OUT("seconds in which a server stayed out for a later promotion"),
+  UNCONFIRMED("seconds in which a server waited for the other site after a cold boot"),
+  CONFIRMED("confirmations after a cold boot"),
+  FORCED_PAST_ERROR("forced promotions that needed consent because of an error"),
+  HINT_FOLLOWED("printed commands that would have changed a site"),
   STORE_RESTORED("restores of the store at a following site"),
   DATABASE_RESTORED("databases restored"),
   FORMER_DATABASE_REPLACED("former databases replaced on request"),
@@ -22,6 +26,7 @@ enum SiteSeen implements Coverage.Situation {
   TRIAL_TAKE_BACK("demotions that had to be taken back without loss"),
   TRIAL_DRILL("drills that had to stop no primary"),
   TRIAL_DISASTER("lost sites that had to stay out"),
+  TRIAL_COLD_BOOT("sites that had to wait after a power failure, and then write again"),
   TRIAL_ABSENCE("faults of the other site that had to delay no commit"),
   TRIAL_FAILOVER("failovers that had to end in time");
 

@@ -5,6 +5,7 @@ import java.util.stream.Stream;
 import org.rale.pg.rules.SiteSwitch;
 import org.rale.postgres.Member;
 import org.rale.postgres.ProblemCode;
+import org.rale.postgres.SiteState;
 import org.rale.sim.Dice;
 import org.rale.sim.SimFailure;
 
@@ -97,6 +98,9 @@ final class SiteTrials {
           .noneMatch(each -> TwoSites.reports(each, ProblemCode.SITE_SUPERSEDED))) {
         site.operator.forceIfStuck(dice.pick(site.machines));
       }
+      if (impatient && ColdBoots.waits(site)) {
+        run(site, SiteCommand.Kind.CONFIRM);
+      }
       if (impatient
           && site.store.state().site().isChoosing()
           && site.machines.stream()
@@ -156,6 +160,9 @@ final class SiteTrials {
       case 2 -> drill(primary);
       case 3 -> disaster(primary.world);
       default -> absence(primary);
+    }
+    if (world.plan.seed() % 3 == 0) {
+      coldBoot(calmDown().world);
     }
     World writing = calmDown().world;
     switch (dice.below(3)) {
@@ -241,6 +248,31 @@ final class SiteTrials {
     succeed(lost, SiteCommand.Kind.DEMOTE);
     require(settle().world == other, "the lost site takes over again");
     sites.saw(SiteSeen.TRIAL_DISASTER);
+  }
+
+  private void coldBoot(World site) {
+    World other = sites.other(site);
+    if (dice.chance(0.5)) {
+      sites.network.cut(FOREVER_MS);
+    } else {
+      other.machines.forEach(machine -> sites.network.fill(machine, FOREVER_MS));
+    }
+    SiteFaults.lose(site, 3000);
+    world.await(4000, () -> false);
+    require(
+        world.await(60_000, () -> ColdBoots.waits(site)),
+        "a site that has booted does not say why it waits");
+    require(!world.await(5000, () -> site.primary() != null), "the site does not wait");
+    SiteState before = TwoSites.state(site);
+    if (dice.chance(0.5)) {
+      succeed(site, SiteCommand.Kind.CONFIRM);
+    } else {
+      sites.network.heal();
+    }
+    awaitCommit(site, PATIENCE_MS);
+    require(TwoSites.state(site).equals(before), "the end of the wait counts as a promotion");
+    sites.network.heal();
+    sites.saw(SiteSeen.TRIAL_COLD_BOOT);
   }
 
   private void absence(Machine primary) {

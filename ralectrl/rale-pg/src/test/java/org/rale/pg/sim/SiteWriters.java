@@ -72,6 +72,9 @@ final class SiteWriters {
     if (!forced && command.kind != SiteCommand.Kind.PROMOTE) {
       return;
     }
+    if (forced) {
+      judgeErrors(command);
+    }
     World other = sites.other(command.site);
     History here = of(command.site);
     History there = of(other);
@@ -88,6 +91,16 @@ final class SiteWriters {
     here.promoted = TwoSites.state(command.site);
     here.firstStint = command.site.stints.size();
     here.forcedAt = forced ? other.now() : -1;
+  }
+
+  private void judgeErrors(SiteCommand command) {
+    if (command.replies.stream().anyMatch(SiteReply.ErrorReply.class::isInstance)
+        && command.replies.stream().noneMatch(SiteReply.Answer.class::isInstance)) {
+      if (!SiteCommand.needsBothWrite(command.verdict)) {
+        throw new SimFailure("a site that replies with errors passes for lost");
+      }
+      sites.saw(SiteSeen.FORCED_PAST_ERROR);
+    }
   }
 
   private boolean knowsLastPromotion(SiteCommand command, World other) {
@@ -127,6 +140,7 @@ final class SiteWriters {
         .noneMatch(each -> each.path().equals(Key.PRIMARY.path()) && each.value() != null)) {
       return;
     }
+    sites.coldBoots.requestsLock(agent);
     // A standby takes a lost primary for alive until its connection has timed out.
     long primaryAt = of(site).primaryAt + site.plan.ttlMs();
     if (primaryAt >= agent.site.startedAt && site.now() - primaryAt < BOOT_MS) {
@@ -185,6 +199,7 @@ final class SiteWriters {
           && remote.isConnected()
           && remote.postgres != null
           && remote.postgres.acceptsConnections()
+          && !sites.network.isFull(remote)
           && machine.mark.other().has(remote.configured.address())) {
         return true;
       }

@@ -29,6 +29,8 @@ final class TwoSites {
   final SiteNetwork network;
   final SiteWriters writers;
   final SiteData data;
+  final ColdBoots coldBoots;
+  private final HintJudge hints;
 
   /** Runs whenever a site's key has changed. */
   Consumer<World> onChange = site -> {};
@@ -48,6 +50,8 @@ final class TwoSites {
     network = new SiteNetwork(first);
     writers = new SiteWriters(this);
     data = new SiteData(this);
+    coldBoots = new ColdBoots(this);
+    hints = new HintJudge(this);
   }
 
   World other(World site) {
@@ -89,6 +93,8 @@ final class TwoSites {
     first.tickCluster();
     second.tickCluster();
     writers.tick();
+    coldBoots.tick();
+    hints.tick();
     if (first.now() % 500 < World.TICK_MS) {
       for (Machine machine : machines) {
         if (machine.agent != null) {
@@ -101,11 +107,13 @@ final class TwoSites {
   void applied(SiteCommand command) {
     writers.applied(command);
     data.applied(command);
+    coldBoots.applied(command);
     saw(
         switch (command.kind) {
           case DEMOTE, DEMOTE_FORCED -> SiteSeen.DEMOTED;
           case PROMOTE -> SiteSeen.PROMOTED;
           case PROMOTE_FORCED -> SiteSeen.FORCED;
+          case CONFIRM -> SiteSeen.CONFIRMED;
         });
   }
 

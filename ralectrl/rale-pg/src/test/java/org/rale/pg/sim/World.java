@@ -89,6 +89,11 @@ final class World {
     }
   }
 
+  /** Returns the time of day. */
+  long epochMs() {
+    return 1_700_000_000_000L + now();
+  }
+
   long now() {
     return schedule.now();
   }

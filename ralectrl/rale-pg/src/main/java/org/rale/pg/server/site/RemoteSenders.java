@@ -18,10 +18,12 @@ final class RemoteSenders {
   /** The other site tries again every few seconds, and the warning must not come and go. */
   private static final long WARNING_MS = 30_000;
 
+  /** It omits the short sessions in which a {@link SiteLink} asks a server that is full. */
   private static final String SENDERS =
       """
       select a.pid, usesysid, application_name, current_setting('max_wal_senders') as allowed
-        from pg_stat_get_wal_senders() s, pg_stat_get_activity(s.pid) a order by backend_start desc
+        from pg_stat_get_wal_senders() s, pg_stat_get_activity(s.pid) a
+        where datid is null or usesysid <> %d order by backend_start desc
       """;
 
   private long warnsUntil;
@@ -34,7 +36,7 @@ final class RemoteSenders {
    * @param standbys the servers of this site that should stream from this one
    */
   void makeRoom(SqlSession session, long role, List<String> standbys) throws SQLException {
-    List<Row> senders = session.query(SENDERS);
+    List<Row> senders = session.query(SENDERS.formatted(role));
     List<String> names = senders.stream().map(row -> row.text("application_name")).toList();
     long wanted = senders.size() + 1 + standbys.stream().filter(s -> !names.contains(s)).count();
     for (Row sender : senders) {

@@ -24,7 +24,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.Driver;
+import org.postgresql.util.PSQLException;
 import org.rale.pg.host.DataDirectory;
+import org.rale.pg.host.Uptime;
 import org.rale.pg.rules.SiteReply;
 import org.rale.pg.rules.SiteReport;
 import org.rale.pg.server.session.FixedTimeZoneFactory;
@@ -56,6 +58,10 @@ public final class SiteLink implements AutoCloseable {
 
   private static final int OLDEST_VERSION = 14;
   private static final String UNKNOWN_SETTING = "42704";
+  private static final String TOO_MANY_CONNECTIONS = "53300";
+
+  /** A WAL sender that is in use for a question is not free for a standby. */
+  private static final long SENDER_INTERVAL_MS = 1000;
 
   /** The live values are read after the file, so they are never older than the report. */
   private static final String QUESTION =
@@ -105,6 +111,12 @@ public final class SiteLink implements AutoCloseable {
 
   private Future<?> last = CompletableFuture.completedFuture(null);
   private volatile boolean started;
+
+  /** The error of the latest login, which counts even if the exchange ends too late. */
+  private volatile SiteReply.@Nullable ErrorReply lastError;
+
+  /** When the next question may use a WAL sender. Only the worker uses it. */
+  private long nextSenderAt;
 
   /** Only the worker uses it. */
   private @Nullable Connection connection;
@@ -157,13 +169,16 @@ public final class SiteLink implements AutoCloseable {
       started = true;
       return reply.get(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
     } catch (TimeoutException e) {
-      return silence(false, "no answer within " + SiteReply.TIMEOUT_MS / 1000 + " s");
+      SiteReply error = lastError;
+      return error != null
+          ? error
+          : silence("no answer within " + SiteReply.TIMEOUT_MS / 1000 + " s");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return silence(false, "the question was interrupted");
+      return silence("the question was interrupted");
     } catch (RejectedExecutionException | OutOfMemoryError e) {
       // The link is closed, or sessions have used up the limit of tasks.
-      return silence(false, "no thread is available to ask it");
+      return silence("no thread is available to ask it");
     } catch (ExecutionException e) {
       throw new IllegalStateException(e);
     }
@@ -215,27 +230,63 @@ public final class SiteLink implements AutoCloseable {
     boolean reused = connection != null;
     int assumed = version;
     try {
-      return query(session());
+      Connection open = session();
+      lastError = null;
+      return query(open);
     } catch (SQLException e) {
       disconnect();
       if (UNKNOWN_SETTING.equals(e.getSQLState()) && !reused) {
         version = OLDEST_VERSION;
       }
       // The server may have restarted since the last question, or need other settings.
-      return reused || version > assumed ? exchange() : failure(e);
+      if (reused || version > assumed) {
+        return exchange();
+      }
+      SiteReply failure = failure(e);
+      lastError = failure instanceof SiteReply.ErrorReply error ? error : null;
+      return TOO_MANY_CONNECTIONS.equals(e.getSQLState()) ? askWalSender(failure) : failure;
     } catch (RuntimeException e) {
       // The driver does not expect every answer that something other than PostgreSQL may give.
       disconnect();
-      return silence(false, "its answer is not that of PostgreSQL: " + e);
+      lastError = null;
+      return silence("its answer is not that of PostgreSQL: " + e);
+    }
+  }
+
+  /**
+   * WAL senders have connections of their own, and one that is bound to a database runs SQL. The
+   * session ends with the question, because standbys need those connections.
+   */
+  private SiteReply askWalSender(SiteReply otherwise) {
+    try {
+      Thread.sleep(Math.max(0, nextSenderAt - Uptime.now()));
+      nextSenderAt = Uptime.now() + SENDER_INTERVAL_MS;
+      try (Connection sender = connect(/* replication= */ true)) {
+        return query(sender);
+      }
+    } catch (SQLException | RuntimeException e) {
+      return otherwise;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return otherwise;
     }
   }
 
   private Connection session() throws SQLException {
     Connection open = connection;
-    if (open != null) {
-      return open;
+    if (open == null) {
+      open = connect(/* replication= */ false);
+      connection = open;
+      version = open.getMetaData().getDatabaseMajorVersion();
     }
+    return open;
+  }
+
+  private Connection connect(boolean replication) throws SQLException {
     Properties properties = new Properties();
+    if (replication) {
+      properties.setProperty("replication", "database");
+    }
     properties.setProperty("user", Pairing.LOGIN);
     properties.setProperty("password", password);
     properties.setProperty("sslmode", "require");
@@ -258,17 +309,14 @@ public final class SiteLink implements AutoCloseable {
             + " -ctcp_keepalives_idle=5 -ctcp_keepalives_interval=2 -ctcp_keepalives_count=3"
             + " -ctcp_user_timeout=10000");
     String url = "jdbc:postgresql://" + address.display() + "/" + SqlSession.DATABASE;
-    open = Objects.requireNonNull(new Driver().connect(url, properties));
-    connection = open;
-    version = open.getMetaData().getDatabaseMajorVersion();
-    return open;
+    return Objects.requireNonNull(new Driver().connect(url, properties));
   }
 
   private SiteReply query(Connection session) throws SQLException {
     try (Statement statement = session.createStatement()) {
       statement.setEscapeProcessing(false);
       try (ResultSet row = statement.executeQuery("/* " + caller + " */ " + QUESTION)) {
-        return row.next() ? judge(row) : silence(false, "its answer is empty");
+        return row.next() ? judge(row) : silence("its answer is empty");
       }
     }
   }
@@ -276,19 +324,18 @@ public final class SiteLink implements AutoCloseable {
   private SiteReply judge(ResultSet row) throws SQLException {
     String text = row.getString("report");
     if (text == null) {
-      return silence(false, "PostgreSQL runs, but its agent has written no report");
+      return silence("PostgreSQL runs, but its agent has written no report");
     }
     SiteReport report = SiteReport.parse(text).orElse(null);
     if (report == null) {
-      return silence(false, "its report is damaged, or from a later release of RALE");
+      return silence("its report is damaged, or from a later release of RALE");
     } else if (!report.pairing().equals(answering.id())) {
-      return silence(false, "it belongs to another pairing of sites");
+      return silence("it belongs to another pairing of sites");
     } else if (!report.isOf(answering)) {
-      return silence(false, "it belongs to the " + (report.first() ? "first" : "second") + " site");
+      return silence("it belongs to the " + (report.first() ? "first" : "second") + " site");
     } else if (!report.node().equals(row.getString("node"))
         || !report.system().equals(Long.toUnsignedString(row.getLong("system")))) {
-      return silence(
-          false, "its report is a copy from another server, so rale-pg did not start it");
+      return silence("its report is a copy from another server, so rale-pg did not start it");
     }
     return new SiteReply.Answer(
         address,
@@ -305,12 +352,21 @@ public final class SiteLink implements AutoCloseable {
         e.getCause() instanceof UnknownHostException
             ? "could not resolve the host name " + address.host()
             : SqlSession.describe(e);
-    return silence(ServerError.of(e).rejectsRole(), reason);
+    boolean rejected = ServerError.of(e).rejectsRole();
+    // The driver has SQLSTATEs of its own, even for a connection that is refused.
+    return rejected || (e instanceof PSQLException sent && sent.getServerErrorMessage() != null)
+        ? new SiteReply.ErrorReply(address, rejected, printable(reason))
+        : silence(reason);
   }
 
-  private SiteReply silence(boolean rejected, String reason) {
-    String cut = reason.substring(0, Math.min(reason.length(), MAX_REASON_CHARS));
-    return new SiteReply.Silence(address, rejected, cut.replaceAll("\\p{C}", " "));
+  private SiteReply silence(String reason) {
+    return new SiteReply.Silence(address, printable(reason));
+  }
+
+  private static String printable(String reason) {
+    return reason
+        .substring(0, Math.min(reason.length(), MAX_REASON_CHARS))
+        .replaceAll("\\p{C}", " ");
   }
 
   private void disconnect() {

@@ -102,7 +102,7 @@ public final class SiteWork {
     return password
         .get()
         .map(known -> link(server, known, site.pairing().opposite()).ask())
-        .orElse(new SiteReply.Silence(server, false, "this server has no password for it yet"));
+        .orElse(new SiteReply.Silence(server, "this server has no password for it yet"));
   }
 
   /** The first question about a new pairing comes before the mark has it. */

@@ -63,6 +63,20 @@ class SettingsReviewTest {
   private static Policy policy(String node, Policy.Mode mode, String zone, boolean mayLead) {
     Traits traits = new Traits(zone, 1, 0);
     return new Policy(
-        node, new Address(node, 5432), 0, 0, mode, 0, 0, 0, 0, mayLead, true, true, traits, "");
+        node,
+        new Address(node, 5432),
+        0,
+        0,
+        mode,
+        0,
+        0,
+        0,
+        0,
+        mayLead,
+        true,
+        true,
+        traits,
+        "",
+        true);
   }
 }

@@ -11,8 +11,11 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.SimpleTimeZone;
+import java.util.TimeZone;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
@@ -67,7 +70,7 @@ final class SiteJobIT {
           "it knows its caller",
           () -> server.host().remote().callers().equals(Map.of("pg1", distant)));
 
-      assertThat(silenceOf(server, "wrong", FIRST).rejected()).isTrue();
+      assertThat(((SiteReply.ErrorReply) silenceOf(server, "wrong", FIRST)).rejected()).isTrue();
       assertThat(silenceOf(server, password, FIRST.opposite()).reason()).contains("first site");
       assertThat(silenceOf(server, password, new Pairing("p2", true, 1, "salt1")).reason())
           .contains("another pairing");
@@ -114,11 +117,54 @@ final class SiteJobIT {
   }
 
   @Test
+  void loginDoesNotDependOnJavasTimeZone(TestCluster cluster) throws Exception {
+    TestServer server = pairedPrimary(cluster);
+    TimeZone usual = TimeZone.getDefault();
+    // The offset stays, since other tests run in this process.
+    TimeZone.setDefault(new SimpleTimeZone(usual.getRawOffset(), "IST"));
+    try (SiteLink link = new SiteLink(server.address(), passwordOf(server).text(), FIRST)) {
+      assertThat(awaitAnswer(server, link).isPrimary()).isTrue();
+    } finally {
+      TimeZone.setDefault(usual);
+    }
+  }
+
+  @Test
+  void fullServerAnswersThroughAWalSenderAndAnErrorIsNoSilence(TestCluster cluster)
+      throws Exception {
+    TestServer server =
+        pairedPrimary(cluster, "max_connections = 12", "superuser_reserved_connections = 8");
+    String password = passwordOf(server).text();
+    List<SiteLink> links = new ArrayList<>();
+    try {
+      // These sessions stay, and take the connections that the role may have.
+      for (int count = 0; count < 6; count++) {
+        links.add(new SiteLink(server.address(), password, FIRST));
+        assertThat(awaitAnswer(server, links.get(count)).isPrimary()).isTrue();
+      }
+      assertThat(Disk.read(server.host().state("postgresql.log"))).contains("slots are reserved");
+      server.await(
+          "the WAL senders are free",
+          () ->
+              server
+                  .sql("select count(*) from pg_stat_replication where usename = 'rale_site'")
+                  .equals("0"));
+
+      server.sql("alter role rale_site set session_preload_libraries = missing");
+      SiteReply.NoAnswer reply = silenceOf(server, password, FIRST);
+      assertThat(reply)
+          .isEqualTo(new SiteReply.ErrorReply(server.address(), false, reply.reason()));
+    } finally {
+      links.forEach(SiteLink::close);
+    }
+  }
+
+  @Test
   void silentServerIsGivenUpInTime() throws IOException {
     try (ServerSocket mute = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         SiteLink link = new SiteLink(new Address("127.0.0.1", mute.getLocalPort()), "x", FIRST)) {
       long began = System.nanoTime();
-      assertThat(((SiteReply.Silence) link.ask()).rejected()).isFalse();
+      assertThat(link.ask()).isInstanceOf(SiteReply.Silence.class);
       assertThat(Duration.ofNanos(System.nanoTime() - began))
           .isLessThan(Duration.ofMillis(2 * SiteReply.TIMEOUT_MS));
     }
@@ -336,12 +382,12 @@ final class SiteJobIT {
 
   private static boolean isRejected(TestServer server) {
     try (SiteLink link = new SiteLink(server.address(), passwordOf(server).text(), FIRST)) {
-      return link.ask() instanceof SiteReply.Silence silence && silence.rejected();
+      return link.ask() instanceof SiteReply.ErrorReply error && error.rejected();
     }
   }
 
   /** Asks until the reason is another than a busy machine. */
-  private static SiteReply.Silence silenceOf(TestServer server, String password, Pairing pairing) {
+  private static SiteReply.NoAnswer silenceOf(TestServer server, String password, Pairing pairing) {
     try (SiteLink link = new SiteLink(server.address(), password, pairing)) {
       SiteReply reply =
           askUntil(
@@ -350,8 +396,8 @@ final class SiteJobIT {
               each ->
                   !(each instanceof SiteReply.Silence silence
                       && silence.reason().startsWith("no answer")));
-      assertThat(reply).isInstanceOf(SiteReply.Silence.class);
-      return (SiteReply.Silence) reply;
+      assertThat(reply).isInstanceOf(SiteReply.NoAnswer.class);
+      return (SiteReply.NoAnswer) reply;
     }
   }
 }

@@ -38,7 +38,9 @@ record SiteProcedures(TwoSites sites) {
         .toArray(String[]::new);
   }
 
-  /** The site is lost with commits that the other lacks. It boots later, and stays out. */
+  /**
+   * The site is lost with commits that the other lacks. It boots without the line, and stays out.
+   */
   void survive(PgCluster lost) {
     PgCluster survivor = sites.other(lost);
     Fault cut = sites.trunk().cut();
@@ -53,8 +55,12 @@ record SiteProcedures(TwoSites sites) {
     rest.heal();
     survivor.awaitHealthy();
 
+    cut = sites.trunk().cut();
     outage.heal();
     lost.healAll();
+    lost.store().awaitProblem(ProblemCode.SITE_UNCONFIRMED);
+    assertThat(lost.runningServer().ralePg("check").requireExit(2)).contains("site confirm");
+    cut.heal();
     lost.store().awaitProblem(ProblemCode.SITE_SUPERSEDED);
     demote(lost).require();
     sites.awaitFollowing(lost);
@@ -82,7 +88,8 @@ record SiteProcedures(TwoSites sites) {
     before.assertSamePrimary();
     rehearsal.assertSamePrimary();
 
-    demote(demoted).require();
+    assertThat(demote(demoted).requireExit(1)).contains("s OF COMMITS", "--force");
+    demote(demoted, "--force").require();
     both.heal();
     sites.awaitFollowing(demoted);
     assertThat(sites.requireLostCommitsKept(demoted)).isPositive();

@@ -48,6 +48,23 @@ class TwoSitesIT {
   }
 
   @ClusterTest
+  void siteThatBootsWithoutTheLineWritesOnceItIsConfirmed(TwoSites sites) {
+    PgCluster first = sites.first();
+    SiteState before = stateOf(first);
+    Fault cut = sites.trunk().cut();
+    sites.powerOff(first).heal();
+    first.healAll();
+    first.store().awaitProblem(ProblemCode.SITE_UNCONFIRMED);
+    Until.remains("the first site waits", WATCH, () -> hasNoPrimary(first));
+
+    first.runningServer().ralePg(SiteProcedures.command("confirm")).require();
+    first.awaitWritesAfter(WATCH);
+    assertThat(stateOf(first)).isEqualTo(before);
+    cut.heal();
+    sites.awaitFollowing(sites.second());
+  }
+
+  @ClusterTest
   void serversThatAreAheadRewindAfterAFailoverAtEitherSite(TwoSites sites) {
     Baseline before = sites.first().baseline();
     Fault outage = sites.powerOff(sites.second());
