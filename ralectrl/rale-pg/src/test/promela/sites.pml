@@ -38,6 +38,8 @@
  *                       site's. Every server of this site must have all the WAL in those answers. It writes "writing".
  *     promote --force   asks, but needs no answer. If one says "writing", the administrator must confirm that both
  *                       sites will write. It writes "writing", with a new number also at a site that stays out.
+ *                       An error needs that confirmation too, unless a server that has its store answers "following".
+ *     confirm           makes a cold site warm, and leaves "site" as it is. A promotion makes it warm too.
  *
  * The agents
  *
@@ -49,6 +51,10 @@
  *      the best one ends the phase. promote --force during that phase drops the requirement, with a new number.
  *   3. Before an election, it asks, unless the site has had a primary in the last minute. With or without an answer,
  *      the site then stays out while "other" says "writing" with a number above its own. The agent keeps asking.
+ *      A site is cold from a power failure until its next primary (ColdBoot). It then needs the answer of a server that
+ *      has its store, or the same answer from every server. An error is no answer, and so a step that is not taken.
+ *      It needs none while "other" says "writing" with a lower number, unless both sites were meant to write.
+ *      Only the search with BOOTS has cold sites. It allows three promotions and demotions, and no commits.
  *   4. A server that is marked "following" receives WAL from any remote server, once its copy of "other" has at least
  *      that server's number. It rewinds only to follow a running primary whose state is that copy, and first keeps its
  *      own commits.
@@ -80,6 +86,8 @@ mtype = {
   CONFIRMED,     /* promote --force needs the confirmation if a server that may be elected answers */
   EARLIER_OUT,   /* a site that boots elects nobody if the newest report is of a later promotion */
   LATER_IN,      /* a site never stays out for a promotion whose WAL or answer it had at its own */
+  COLD_OUT,      /* after a power failure, a site elects nobody while a remote mark has a later promotion, unless an
+                    administrator has confirmed since, or has given the other site up for lost */
   NO_HARM        /* nor does it stay out in an ordinary failover, or for a site that has reported its demotion */
 };
 
@@ -103,12 +111,19 @@ mtype = {
   DEMOTE_ASKS,        /* RIGHT_PASSES: demote learns the other site's number */
   DEMOTE_RAISES,      /* RIGHT_PASSES: and takes a higher one */
   CONFIRM_BY_ROLE,    /* CONFIRMED: the role counts, even if no primary runs just then */
+  ERROR_IS_RUNNING,   /* CONFIRMED: and a server that replies with an error may be the primary */
+  EXCUSE_WITH_STORE,  /* CONFIRMED: whatever a server without its store answers */
+  WAIT_WHEN_COLD,     /* COLD_OUT: silence does not let a cold site elect */
+  ANSWER_WITH_STORE,  /* COLD_OUT: nor does the answer of one server that is cut off from its store */
+  WAIT_BESIDE_WRITER, /* COLD_OUT: a promotion with --both-write leaves no site behind */
+  CONFIRM_ONCE,       /* COLD_OUT: a confirmation ends with the next power failure */
   ODD_AND_EVEN,       /* EARLIER_OUT: the sites never have the same number */
   ASK_AT_BOOT,        /* EARLIER_OUT: an agent asks before a first election */
   REMEMBER_ANSWER,    /* EARLIER_OUT: silence does not cancel an answer */
   COMPARE_NUMBERS,    /* LATER_IN: only a higher number keeps a site out */
   EXCEED_OTHER,       /* LATER_IN: a new number is above "other" */
   MARK_BEFORE_WAL,    /* LATER_IN: a server marks its source's number before it receives WAL */
+  CONFIRM_IN_PLACE,   /* LATER_IN: confirm takes no new number */
   HIGHEST_ANSWER,     /* NO_HARM: an answer with a lower number does not replace "other" */
   ONLY_FOR_WRITER,    /* NO_HARM: a demoted site keeps nobody out */
   ONLY_AT_BOOT        /* NO_HARM: an ordinary failover ignores "other" */
@@ -134,6 +149,9 @@ mtype = {
 #ifndef CHANGES
 #define CHANGES (ONLY == NOTHING_LOST || ONLY == COMMITS_KEPT || (OUTCOME && OUTCOME != UNKNOWN_ORDER) -> 4 : 5)
 #endif
+#ifndef BOOTS
+#define BOOTS (ONLY == COLD_OUT || WITHOUT == CONFIRM_IN_PLACE)
+#endif
 #define WAL (CHANGES < 5)
 #define RULE(name) (WITHOUT != name)
 #define CHECK(property, holds) assert(OUTCOME || (ONLY && ONLY != property) || (holds))
@@ -158,6 +176,8 @@ mtype = {
 
 /* The stores. */
 byte site[2], other[2];
+bool cold[2];
+bool bothWrite[2];             /* the site's last promotion was forced beside a writing site */
 
 /* The servers. Sets of commits are bit masks, with one bit for each site. */
 byte siteMark[4], wal[4];
@@ -170,6 +190,8 @@ byte answered[2], answerState[2], answerWal[2];
 
 /* History, which the protocol does not read. */
 byte changes, commits;
+bool booted[2];                /* the site has had no primary, promotion or confirmation since a power failure */
+bool trusted[2];               /* without CONFIRM_ONCE: the site has ever been confirmed */
 byte owed[2];                  /* the commits that the site's next primary must have */
 byte reported[2];              /* the other site's newest report */
 bool elected[2];               /* they are those of its own last primary, so P-06 is assumed */
@@ -206,6 +228,7 @@ inline dropAnswers() {
 inline write(role) {
   site[HERE] = STATE(role, (role == WRITING || RULE(DEMOTE_RAISES) -> NEXT : NUMBER(site[HERE])));
   changes++;
+  cold[HERE] = false; booted[HERE] = false; bothWrite[HERE] = false;
   if
   :: RULE(SAME_REVISION) -> dropAnswers()
   :: else
@@ -240,6 +263,8 @@ inline collect(state) {
 #define ALL_ANSWERED (answered[HERE] == 3 || (answered[HERE] && !RULE(ASK_EVERY_SERVER)))
 #define CAUGHT_UP(server) (HAS(wal[server], answerWal[HERE]) || !RULE(NEED_WAL))
 #define CURRENT (siteMark[REMOTE] == site[THERE])
+#define EXCUSES(server) (!WRITES(siteMark[server]) && (siteMark[server] == site[THERE] || !RULE(EXCUSE_WITH_STORE)))
+#define ERROR_NEEDS_CONFIRMATION (RULE(ERROR_IS_RUNNING) && !EXCUSES(REMOTE ^ 1))
 #define NEEDS_CONFIRMATION (RULE(CONFIRM_BY_ROLE) -> WRITES(siteMark[REMOTE]) : primary[REMOTE])
 
 /* A late answer to demote or to promote --force is an agent's question, followed by the step without an answer. */
@@ -251,6 +276,10 @@ end:
        hear(ANSWER_BY(DEMOTE_ASKS)); write(FOLLOWING);
        CHECK(RIGHT_PASSES, !CURRENT || NUMBER(site[THERE]) < NUMBER(site[HERE])) }
   :: d_step { MAY_DEMOTE -> write(FOLLOWING) }
+  /* confirm */
+  :: d_step { cold[HERE] && !KEPT_OUT ->
+       cold[HERE] = false; booted[HERE] = false; trusted[HERE] = !RULE(CONFIRM_ONCE);
+       site[HERE] = (RULE(CONFIRM_IN_PLACE) -> site[HERE] : STATE(WRITING, NEXT)) }
   /* promote: the servers answer one by one, and at any later time the command is killed, or its write arrives. */
   :: d_step { MAY_PROMOTE && GRANTS(siteMark[REMOTE]) -> collect(siteMark[REMOTE]) }
   :: d_step { MAY_PROMOTE && receipt[REMOTE] && GRANTS(receipt[REMOTE]) -> collect(receipt[REMOTE]) }
@@ -266,7 +295,9 @@ end:
   /* promote --force, with an answer and without. The administrator confirms whatever is asked. */
   :: d_step { MAY_FORCE ->
        CHECK(CONFIRMED, NEEDS_CONFIRMATION || !(CURRENT && WRITES(site[THERE])));
-       hear(siteMark[REMOTE]); force(CURRENT) }
+       hear(siteMark[REMOTE]); force(CURRENT); bothWrite[HERE] = BOOTS && NEEDS_CONFIRMATION }
+  /* One server replies with an error, and the other answers or is silent. The write is that of the steps beside this. */
+  :: d_step { MAY_FORCE -> CHECK(CONFIRMED, ERROR_NEEDS_CONFIRMATION || !(primary[REMOTE] && WRITES(site[THERE]))) }
   :: d_step { MAY_FORCE -> force(false) }
   od
 }
@@ -291,6 +322,12 @@ inline lead() {
   owed[HERE] = wal[me]; elected[HERE] = wal[me] != 0
 }
 
+#define OUTRANKS (WRITES(other[HERE]) && other[HERE] < site[HERE])
+#define LEFT_BEHIND (OUTRANKS && (!bothWrite[HERE] || !RULE(WAIT_BESIDE_WRITER)))
+#define NEEDS_NO_ANSWER (!cold[HERE] || LEFT_BEHIND || !RULE(WAIT_WHEN_COLD))
+#define RELIABLE (CURRENT || siteMark[REMOTE] == siteMark[REMOTE ^ 1] || !RULE(ANSWER_WITH_STORE))
+#define NEWEST_MARK MAX(siteMark[REMOTE], siteMark[REMOTE ^ 1])
+#define REPLACED (WRITES(NEWEST_MARK) && NEWEST_MARK > site[HERE])
 inline elect(booting, staysOut) {
   if
   :: staysOut ->
@@ -299,6 +336,8 @@ inline elect(booting, staysOut) {
        REACH(UNKNOWN_ORDER, forced[HERE] && lastForced == HERE && !switched[THERE]);
        NOTE(stayedOut[HERE] = true)
   :: else ->
+       CHECK(COLD_OUT, !booted[HERE] || !REPLACED || (OUTRANKS && !bothWrite[HERE]));
+       cold[HERE] = false; booted[HERE] = false;
        CHECK(EARLIER_OUT, !booting || !WRITES(reported[HERE]) || reported[HERE] < site[HERE]);
        CHECK(NOTHING_LOST, HAS(wal[me], owed[HERE]));
        CHECK(ONE_WRITER, !yielded[HERE]);
@@ -325,15 +364,18 @@ end:
        :: else
        fi }
   /* An ordinary failover, and a first election with an answer and without. */
-  :: d_step { CANDIDATE && !(OUTCOME && KEPT_OUT) -> elect(false, KEPT_OUT && !RULE(ONLY_AT_BOOT)) }
-  :: d_step { CANDIDATE ->
+  :: d_step { CANDIDATE && !booted[HERE] && !(OUTCOME && KEPT_OUT) -> elect(false, KEPT_OUT && !RULE(ONLY_AT_BOOT)) }
+  :: d_step { CANDIDATE && (!cold[HERE] || (RELIABLE && siteMark[REMOTE] >= other[HERE])) ->
        reported[HERE] = MAX(reported[HERE], siteMark[REMOTE]);
        hear(ANSWER_BY(ASK_AT_BOOT)); elect(true, KEPT_OUT) }
-  :: d_step { CANDIDATE -> elect(true, KEPT_OUT && RULE(REMEMBER_ANSWER)) }
+  :: d_step { CANDIDATE && NEEDS_NO_ANSWER -> elect(true, KEPT_OUT && RULE(REMEMBER_ANSWER)) }
+  /* All machines of the site boot. */
+  :: d_step { BOOTS && WRITES(site[HERE]) && !HAS_PRIMARY(HERE) -> cold[HERE] = !trusted[HERE]; booted[HERE] = true }
   /* The store is restored or emptied. Nothing uses it until the keys are rebuilt, so that is one step. */
   :: d_step { !HAS_PRIMARY(HERE) && !OUTCOME ->
        later[HERE] = later[HERE] && site[HERE] == MARKED;
        site[HERE] = (RULE(DISTRUST_RESTORED) -> MARKED : PAIRED(HERE));
+       cold[HERE] = cold[HERE] && WRITES(site[HERE]); booted[HERE] = booted[HERE] && WRITES(site[HERE]);
        other[HERE] = otherMark[HERE]; reported[HERE] = other[HERE];
        forcing[HERE] = false; dropAnswers() }
   od
@@ -370,6 +412,7 @@ init {
   byte me;
   atomic {
     primary[0] = true;
+    changes = (BOOTS -> CHANGES - 3 : 0);
     for (me : 0 .. 3) {
       site[HERE] = PAIRED(HERE); siteMark[me] = site[HERE];
       other[HERE] = PAIRED(THERE); otherMark[HERE] = other[HERE]; reported[HERE] = other[HERE];
