@@ -79,6 +79,13 @@ final class CompareBench {
     }
     List<LoadShape> selected =
         cases.stream().filter(each -> wanted.stream().anyMatch(each::matches)).toList();
+    if (selected.stream().anyMatch(LoadShape::isListing)) {
+      if (List.of(System.getProperty("beside").split(",")).contains("zookeeper")) {
+        System.err.println("compare: the case list is not available for zookeeper");
+        System.exit(2);
+      }
+      Listing.prepare();
+    }
     CompareBench bench = new CompareBench(new Workspace());
     try {
       CompareTable table = bench.run(selected, wanted.contains(IDLE) || wanted.contains("all"));
@@ -112,9 +119,16 @@ final class CompareBench {
         say("filling " + keys + " keys of " + each.label());
         load(each, new LoadShape("fill", 256), 0, 0);
       }
-      warmUp();
+      if (!cases.stream().allMatch(LoadShape::isListing)) {
+        warmUp();
+      }
     }
     for (LoadShape each : cases) {
+      if (each.isListing()) {
+        for (Contender contender : contenders) {
+          new Listing(contender, each.operation()).verify(keys, home.resolve("listing"));
+        }
+      }
       rows.add(new CompareTable.Row(each, turns(each, rows.size() % contenders.size())));
     }
     say("measuring the machine once more");
@@ -212,6 +226,11 @@ final class CompareBench {
   private Measurement load(
       Contender contender, LoadShape shape, double warmUpSeconds, double measuredSeconds)
       throws Exception {
+    if (shape.isListing()) {
+      Listing listing = new Listing(contender, shape.operation());
+      listing.measure(warmUpSeconds);
+      return listing.measure(measuredSeconds);
+    }
     String driver =
         switch (contender.protocol()) {
           case "rale" -> "text";

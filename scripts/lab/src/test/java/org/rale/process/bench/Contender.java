@@ -33,6 +33,11 @@ interface Contender {
     return "";
   }
 
+  /** The command line that belongs to it, if its protocol is "rale". */
+  default Path ralectrl() {
+    throw new UnsupportedOperationException(key() + " has no ralectrl");
+  }
+
   List<ProcessHandle> nodes();
 
   /** Starts a node that logs to a file in its directory. */

@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import org.rale.process.Certificates;
+import org.rale.process.Checkout;
 import org.rale.process.Cluster;
 import org.rale.process.Daemon;
 import org.rale.process.Host;
@@ -36,9 +37,7 @@ final class RaleCluster implements Contender {
    * command.
    */
   static RaleCluster other(Path root, Path home, boolean etcdProtocol) throws IOException {
-    Path installed = root.resolve("bin/raled");
-    String launcher =
-        (Files.exists(installed) ? installed : root.resolve("scripts/raled")).toString();
+    String launcher = program(root, "raled").toString();
     Host host =
         new Host(Host.LOOPBACK.ip(), List.of("sh", "-c", "shift; exec \"$0\" \"$@\"", launcher));
     return new RaleCluster(root.toString(), root.toString(), home, host, etcdProtocol, false);
@@ -98,6 +97,17 @@ final class RaleCluster implements Contender {
   @Override
   public String authority() {
     return secured ? home.resolve("ca/ca.crt").toString() : "";
+  }
+
+  @Override
+  public Path ralectrl() {
+    Path root = key.startsWith("/") ? Path.of(key) : Checkout.ROOT;
+    return program(root, "ralectrl");
+  }
+
+  private static Path program(Path root, String name) {
+    Path installed = root.resolve("bin").resolve(name);
+    return Files.exists(installed) ? installed : root.resolve("scripts").resolve(name);
   }
 
   @Override
