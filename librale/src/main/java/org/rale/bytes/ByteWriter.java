@@ -56,6 +56,25 @@ public final class ByteWriter {
     return this;
   }
 
+  /** Writes the number in decimal digits. */
+  public ByteWriter decimal(long value) {
+    if (value < 0) {
+      return raw(Bytes.utf8(Long.toString(value)));
+    }
+    int digits = 1;
+    for (long rest = value; rest > 9; rest /= 10) {
+      digits++;
+    }
+    reserve(digits);
+    size += digits;
+    long rest = value;
+    for (int at = size - 1; at >= size - digits; at--) {
+      array[at] = (byte) ('0' + rest % 10);
+      rest /= 10;
+    }
+    return this;
+  }
+
   /** Writes the bytes without their length. */
   public ByteWriter raw(Bytes bytes) {
     reserve(bytes.length());

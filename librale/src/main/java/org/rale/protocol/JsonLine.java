@@ -67,7 +67,10 @@ public final class JsonLine {
   }
 
   public JsonLine field(String name, long value) {
-    return name(name).raw(Long.toString(value));
+    name(name);
+    out.decimal(value);
+    comma = true;
+    return this;
   }
 
   public JsonLine field(String name, boolean value) {
@@ -81,6 +84,9 @@ public final class JsonLine {
   /** Writes the bytes as {@code name} if they are UTF-8, and otherwise as {@code name_base64}. */
   public JsonLine field(String name, Bytes value) {
     byte[] bytes = value.shared();
+    if (isShortAndPlain(bytes)) {
+      return name(name).plain(bytes);
+    }
     return Utf8.firstMalformed(bytes, 0, bytes.length) < 0
         ? name(name).utf8(bytes)
         : base64(name, bytes);
@@ -104,6 +110,9 @@ public final class JsonLine {
    */
   public JsonLine element(String name, Bytes value) {
     byte[] bytes = value.shared();
+    if (isShortAndPlain(bytes)) {
+      return plain(bytes);
+    }
     return Utf8.firstMalformed(bytes, 0, bytes.length) < 0
         ? utf8(bytes)
         : open('{').base64(name, bytes).close('}');
@@ -129,7 +138,27 @@ public final class JsonLine {
   }
 
   public JsonLine string(String text) {
-    return utf8(text.getBytes(StandardCharsets.UTF_8));
+    byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
+    return isShortAndPlain(bytes) ? plain(bytes) : utf8(bytes);
+  }
+
+  /**
+   * Returns the position of the first byte that is a quote, a backslash or not printable ASCII;
+   * {@code to} if there is none. The bytes before it stand for themselves in a string.
+   */
+  public static int plainEnd(byte[] array, int from, int to) {
+    return Utf8.skipPlain(array, from, to);
+  }
+
+  private static boolean isShortAndPlain(byte[] bytes) {
+    return bytes.length <= Pieces.DATA_BYTES && plainEnd(bytes, 0, bytes.length) == bytes.length;
+  }
+
+  private JsonLine plain(byte[] bytes) {
+    separate();
+    out.u8('"').raw(bytes, 0, bytes.length).u8('"');
+    comma = true;
+    return this;
   }
 
   /** Writes a value that is already JSON. */
@@ -159,7 +188,8 @@ public final class JsonLine {
               if (piece != null || !left.hasNext()) {
                 return piece;
               }
-              JsonLine more = new JsonLine(Pieces.DATA_BYTES);
+              // With room for the element that fills the piece.
+              JsonLine more = new JsonLine(Pieces.DATA_BYTES + 1024);
               more.comma = true;
               more.fill(left, element);
               batch = more.pieces();
@@ -257,6 +287,10 @@ public final class JsonLine {
     int plain = from;
     int i = from;
     while (i < to) {
+      if (Utf8.isPlain(bytes[i])) {
+        i = plainEnd(bytes, i, to);
+        continue;
+      }
       int codePoint = Utf8.codePoint(bytes, i, bytes.length);
       int length = Utf8.length(codePoint);
       if (codePoint == '"' || codePoint == '\\' || Utf8.isUnprintable(codePoint)) {

@@ -53,6 +53,8 @@ enum JsonMember {
   START_BASE64(Type.TEXT),
   END(Type.TEXT),
   END_BASE64(Type.TEXT),
+  WHOLE(Type.FLAG),
+  KEYS_ONLY(Type.FLAG),
   USER(Type.TEXT),
   PASSWORD(Type.TEXT),
   ROLE(Type.TEXT),

@@ -9,6 +9,7 @@ import org.rale.bytes.Bytes;
 import org.rale.dstore.Item;
 import org.rale.dstore.KeyChange;
 import org.rale.dstore.LeaseItem;
+import org.rale.dstore.Step;
 import org.rale.dstore.StepResult;
 import org.rale.dstore.StoreCommand;
 import org.rale.dstore.TxnOp;
@@ -56,8 +57,8 @@ final class JsonReplies {
           .field("left_ms", time.leftMs())
           .name("keys")
           .array(time.keys(), JsonReplies::keyElement);
-    } else if (response instanceof Response.NestedTxn read) {
-      range(line, read);
+    } else if (response instanceof Response.NestedTxn txn) {
+      nested(line, request, txn);
     } else if (response instanceof Response.Compacted compacted) {
       line.field("revision", compacted.revision());
     } else if (response instanceof Response.LeaseRevoked revoked) {
@@ -160,6 +161,29 @@ final class JsonReplies {
     line.field("count", keys.keys().size()).field("truncated", keys.truncated());
     if (keys.revision() != 0) {
       line.field("revision", keys.revision());
+    }
+  }
+
+  private static void nested(JsonLine line, @Nullable Request request, Response.NestedTxn txn) {
+    StepResult result = txn.result().results().get(0);
+    if (result instanceof StepResult.Deleted deleted
+        && request instanceof Request.Change change
+        && change.command() instanceof StoreCommand.NestedTxn asked) {
+      line.field("prefix", RequestWriter.deletedPrefix(asked.txn()));
+      line.field("deleted", deleted.count()).field("revision", txn.revision());
+    } else if (result instanceof StepResult.Found found
+        && request instanceof Request.Read read
+        && read.txn().then().get(0) instanceof Step.Read step
+        && step.extent() != Step.Extent.PAGE) {
+      // The list comes last, so that a client can continue from wherever its connection breaks.
+      line.field("count", found.count()).field("revision", txn.revision());
+      if (step.extent() == Step.Extent.KEYS) {
+        line.name("keys").array(found.items(), (list, each) -> keyElement(list, each.key()));
+      } else {
+        line.name("items").array(found.items(), JsonReplies::item);
+      }
+    } else {
+      range(line, txn);
     }
   }
 

@@ -23,6 +23,7 @@ import org.rale.dstore.KeyRange;
 import org.rale.dstore.Origin;
 import org.rale.dstore.Step;
 import org.rale.dstore.StoreCommand;
+import org.rale.dstore.StoreLimits;
 import org.rale.protocol.ParsedLine.Answered;
 import org.rale.protocol.ParsedLine.Parsed;
 import org.rale.protocol.ParsedLine.Rejected;
@@ -146,7 +147,7 @@ final class JsonRequests {
                   fields.requiredNumber(JsonMember.REVISION),
                   value(fields),
                   lease(fields)));
-      case DELETE -> new Request.Change(new StoreCommand.Delete(origin(fields), key(fields)));
+      case DELETE -> new Request.Change(delete(fields));
       case KEYS -> keys(fields);
       case RANGE -> range(fields);
       case WATCH ->
@@ -229,6 +230,21 @@ final class JsonRequests {
     }
   }
 
+  private static StoreCommand delete(JsonFields fields) throws RefusedException {
+    if (!fields.has(JsonMember.PREFIX) && !fields.has(JsonMember.PREFIX_BASE64)) {
+      return new StoreCommand.Delete(origin(fields), key(fields));
+    }
+    if (fields.has(JsonMember.KEY) || fields.has(JsonMember.KEY_BASE64)) {
+      throw badRequest("both a key and a prefix are given", "specify only one of them");
+    }
+    Bytes prefix = prefix(fields);
+    if (prefix.isEmpty()) {
+      throw badRequest("the prefix is empty", "DELETE does not delete all keys at once");
+    }
+    Step delete = new Step.Delete(KeyRange.startingWith(prefix), /* previous= */ false);
+    return new StoreCommand.NestedTxn(origin(fields), new Step.Branch(List.of(delete)));
+  }
+
   private static Request keys(JsonFields fields) throws RefusedException {
     return new Request.Keys(prefix(fields), (int) fields.number(JsonMember.LIMIT, Limits.MAX_KEYS));
   }
@@ -240,8 +256,13 @@ final class JsonRequests {
         new KeyRange(
             start == null ? Bytes.EMPTY : Arguments.rangeEnd("start", start),
             end == null ? null : Arguments.rangeEnd("end", end));
-    int limit = (int) fields.number(JsonMember.LIMIT, Limits.MAX_KEYS);
-    Step.Read read = new Step.Read(range, limit, fields.number(JsonMember.AT, 0));
+    Step.Extent extent =
+        fields.flag(JsonMember.KEYS_ONLY)
+            ? Step.Extent.KEYS
+            : fields.flag(JsonMember.WHOLE) ? Step.Extent.WHOLE : Step.Extent.PAGE;
+    int most = extent == Step.Extent.PAGE ? Limits.MAX_KEYS : StoreLimits.MAX_READ_ROWS;
+    int limit = (int) fields.number(JsonMember.LIMIT, most);
+    Step.Read read = new Step.Read(range, limit, fields.number(JsonMember.AT, 0), extent);
     return new Request.Read(new Step.Branch(List.of(read)), fields.flag(JsonMember.LOCAL));
   }
 

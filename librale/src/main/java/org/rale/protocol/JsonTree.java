@@ -26,15 +26,26 @@ final class JsonTree {
 
   /** Parses a line that must be one object. */
   Map<String, Object> object(byte[] line) throws MalformedException {
-    try (JsonParser parser = factory.createParser(line)) {
-      if (parser.nextToken() != JsonToken.START_OBJECT) {
+    return JsonObject.of(parse(line, 0, line.length, /* onlyObject= */ true)).members();
+  }
+
+  /** Parses a part of an array that must be one value. */
+  Object value(byte[] array, int from, int to) throws MalformedException {
+    return parse(array, from, to, /* onlyObject= */ false);
+  }
+
+  private Object parse(byte[] array, int from, int to, boolean onlyObject)
+      throws MalformedException {
+    try (JsonParser parser = factory.createParser(array, from, to - from)) {
+      JsonToken first = parser.nextToken();
+      if (first == null || (onlyObject && first != JsonToken.START_OBJECT)) {
         throw new MalformedException("a reply that is not a JSON object");
       }
-      Map<String, Object> object = members(parser);
+      Object value = value(parser);
       if (parser.nextToken() != null) {
         throw new MalformedException("text after the JSON object");
       }
-      return object;
+      return value;
     } catch (JsonProcessingException e) {
       throw new MalformedException("malformed JSON: " + e.getOriginalMessage());
     } catch (IOException e) {

@@ -145,6 +145,9 @@ public final class ReplyParser {
       }
       return new Response.Txn(fields.flag("succeeded"), fields.number("revision"), results);
     }
+    if (command instanceof StoreCommand.NestedTxn) {
+      return onlyStep(fields, new StepResult.Deleted((int) fields.number("deleted"), List.of()));
+    }
     if (command instanceof StoreCommand.Compact) {
       return new Response.Compacted(fields.number("revision"));
     }
@@ -183,21 +186,42 @@ public final class ReplyParser {
 
   private static Response range(JsonObject fields) throws MalformedException {
     List<StepResult.KeyItem> items = new ArrayList<>();
-    for (Object element : fields.list("items")) {
-      JsonObject item = JsonObject.of(element);
-      items.add(
-          new StepResult.KeyItem(
-              item.bytes("key"),
-              new Item(
-                  item.bytes("value"),
-                  item.number("revision"),
-                  item.number("created_revision"),
-                  item.number("version"),
-                  item.has("lease") ? item.number("lease") : 0)));
+    for (Object element : fields.list(fields.has("keys") ? "keys" : "items")) {
+      items.add(item(element));
     }
-    StepResult found = new StepResult.Found(items, (int) fields.number("count"));
+    return onlyStep(fields, new StepResult.Found(items, (int) fields.number("count")));
+  }
+
+  private static Response onlyStep(JsonObject fields, StepResult result) throws MalformedException {
     return new Response.NestedTxn(
-        fields.number("revision"), new StepResult.Branch(true, List.of(found)));
+        fields.number("revision"), new StepResult.Branch(true, List.of(result)));
+  }
+
+  /**
+   * Parses one element of the list in a reply to RANGE or KEYS. A bare key has an empty value, and
+   * 0 for all numbers.
+   */
+  public StepResult.KeyItem parseElement(byte[] array, int from, int to) throws MalformedException {
+    return item(tree.value(array, from, to));
+  }
+
+  private static StepResult.KeyItem item(Object element) throws MalformedException {
+    if (element instanceof String || !JsonObject.of(element).hasBytes("value")) {
+      return new StepResult.KeyItem(key(element), new Item(Bytes.EMPTY, 0, 0, 0));
+    }
+    JsonObject item = JsonObject.of(element);
+    return new StepResult.KeyItem(
+        item.bytes("key"),
+        new Item(
+            item.bytes("value"),
+            item.number("revision"),
+            item.number("created_revision"),
+            item.number("version"),
+            item.has("lease") ? item.number("lease") : 0));
+  }
+
+  private static Bytes key(Object element) throws MalformedException {
+    return element instanceof String text ? Bytes.utf8(text) : JsonObject.of(element).bytes("key");
   }
 
   private static Response leases(JsonObject fields) throws MalformedException {
@@ -278,8 +302,7 @@ public final class ReplyParser {
   private static List<Bytes> keyList(JsonObject fields) throws MalformedException {
     List<Bytes> keys = new ArrayList<>();
     for (Object element : fields.list("keys")) {
-      keys.add(
-          element instanceof String text ? Bytes.utf8(text) : JsonObject.of(element).bytes("key"));
+      keys.add(key(element));
     }
     return keys;
   }

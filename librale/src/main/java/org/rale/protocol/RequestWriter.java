@@ -7,9 +7,11 @@ import java.util.Locale;
 import java.util.OptionalInt;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.Compare;
+import org.rale.dstore.KeyRange;
 import org.rale.dstore.Origin;
 import org.rale.dstore.Step;
 import org.rale.dstore.StoreCommand;
+import org.rale.dstore.StoreLimits;
 import org.rale.dstore.TxnOp;
 import org.rale.request.AccessRequest;
 import org.rale.request.AccessRight;
@@ -182,7 +184,12 @@ public final class RequestWriter {
     if (end != null) {
       line.shortField("end", end);
     }
-    line.field("limit", read.limit());
+    if (read.extent() == Step.Extent.PAGE || read.limit() != StoreLimits.MAX_READ_ROWS) {
+      line.field("limit", read.limit());
+    }
+    if (read.extent() != Step.Extent.PAGE) {
+      line.field(read.extent() == Step.Extent.KEYS ? "keys_only" : "whole", true);
+    }
     if (request.local()) {
       line.field("local", true);
     }
@@ -229,7 +236,8 @@ public final class RequestWriter {
       return Verb.PUT;
     } else if (command instanceof StoreCommand.CompareAndSet) {
       return Verb.CAS;
-    } else if (command instanceof StoreCommand.Delete) {
+    } else if (command instanceof StoreCommand.Delete
+        || command instanceof StoreCommand.NestedTxn) {
       return Verb.DELETE;
     } else if (command instanceof StoreCommand.Txn) {
       return Verb.TXN;
@@ -265,6 +273,8 @@ public final class RequestWriter {
       lease(line, put.lease());
     } else if (command instanceof StoreCommand.Delete delete) {
       line.shortField("key", delete.key());
+    } else if (command instanceof StoreCommand.NestedTxn nested) {
+      line.shortField("prefix", deletedPrefix(nested.txn()));
     } else if (command instanceof StoreCommand.Txn txn) {
       txn(line, txn);
     } else if (command instanceof StoreCommand.LeaseGrant grant) {
@@ -287,6 +297,17 @@ public final class RequestWriter {
       line.field("retry", true);
     }
     line.field("since", origin.since());
+  }
+
+  /** The deletion of a prefix is the only nested transaction that this protocol has. */
+  static Bytes deletedPrefix(Step.Branch txn) {
+    if (txn.compares().isEmpty()
+        && txn.then().size() == 1
+        && txn.then().get(0) instanceof Step.Delete delete
+        && delete.range().equals(KeyRange.startingWith(delete.range().from()))) {
+      return delete.range().from();
+    }
+    throw new IllegalArgumentException("not a client request: " + txn);
   }
 
   private static void lease(JsonLine line, long lease) {

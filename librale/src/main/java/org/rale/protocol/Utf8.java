@@ -28,6 +28,30 @@ final class Utf8 {
     return i;
   }
 
+  /** See {@link JsonLine#plainEnd}. */
+  static int skipPlain(byte[] array, int from, int to) {
+    int i = from;
+    for (; i <= to - Long.BYTES; i += Long.BYTES) {
+      long bytes = (long) LONGS.get(array, i);
+      long others =
+          (bytes - 0x20 * EACH_BYTE)
+              | (bytes + EACH_BYTE)
+              | ((bytes ^ ('"' * EACH_BYTE)) - EACH_BYTE)
+              | ((bytes ^ ('\\' * EACH_BYTE)) - EACH_BYTE);
+      if ((others & (EACH_BYTE << 7)) != 0) {
+        break;
+      }
+    }
+    while (i < to && isPlain(array[i])) {
+      i++;
+    }
+    return i;
+  }
+
+  static boolean isPlain(int c) {
+    return c >= 0x20 && c < 0x7f && c != '"' && c != '\\';
+  }
+
   /**
    * Returns the code point that starts at the index, or {@link #MALFORMED} if the bytes are not
    * well-formed by table 3-7 of the Unicode standard.

@@ -18,6 +18,7 @@ import static org.rale.protocol.JsonMember.INCARNATION;
 import static org.rale.protocol.JsonMember.IP;
 import static org.rale.protocol.JsonMember.KEEP;
 import static org.rale.protocol.JsonMember.KEY;
+import static org.rale.protocol.JsonMember.KEYS_ONLY;
 import static org.rale.protocol.JsonMember.KEY_BASE64;
 import static org.rale.protocol.JsonMember.LEADER_ID;
 import static org.rale.protocol.JsonMember.LEASE;
@@ -49,6 +50,7 @@ import static org.rale.protocol.JsonMember.TTL_MS;
 import static org.rale.protocol.JsonMember.USER;
 import static org.rale.protocol.JsonMember.VALUE;
 import static org.rale.protocol.JsonMember.VALUE_BASE64;
+import static org.rale.protocol.JsonMember.WHOLE;
 
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -83,9 +85,20 @@ enum Verb {
       ACKNOWLEDGED,
       RETRY,
       SINCE),
-  DELETE("DELETE key", KEY, KEY_BASE64, CLIENT_ID, SEQUENCE, ACKNOWLEDGED, RETRY, SINCE),
+  DELETE(
+      "DELETE key",
+      KEY,
+      KEY_BASE64,
+      PREFIX,
+      PREFIX_BASE64,
+      CLIENT_ID,
+      SEQUENCE,
+      ACKNOWLEDGED,
+      RETRY,
+      SINCE),
   KEYS("KEYS [prefix]", PREFIX, PREFIX_BASE64, LIMIT),
-  RANGE("RANGE (in JSON)", START, START_BASE64, END, END_BASE64, LIMIT, LOCAL, AT),
+  RANGE(
+      "RANGE (in JSON)", START, START_BASE64, END, END_BASE64, LIMIT, LOCAL, AT, WHOLE, KEYS_ONLY),
   WATCH("WATCH [prefix] [FROM revision [timeout_ms]]", PREFIX, PREFIX_BASE64, FROM),
   WAIT("WAIT key [revision [timeout_ms]]", KEY, KEY_BASE64, REVISION),
   TXN("TXN (in JSON)", COMPARE, THEN, ELSE, CLIENT_ID, SEQUENCE, ACKNOWLEDGED, RETRY, SINCE),

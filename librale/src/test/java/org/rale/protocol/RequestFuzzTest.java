@@ -162,6 +162,10 @@ final class RequestFuzzTest {
     if (command instanceof StoreCommand.LeaseRevoke revoke) {
       return new Response.LeaseRevoked(revoke.lease(), 3, 9);
     }
+    if (command instanceof StoreCommand.NestedTxn) {
+      StepResult deleted = new StepResult.Deleted(2, List.of());
+      return new Response.NestedTxn(9, new StepResult.Branch(true, List.of(deleted)));
+    }
     if (command instanceof StoreCommand.Compact) {
       return new Response.Compacted(9);
     }
@@ -184,8 +188,10 @@ final class RequestFuzzTest {
     } else if (request instanceof Request.LeaseTime time) {
       responses.add(new Response.LeaseTime(time.lease(), 2_500, 7, List.of(Bytes.utf8("\t"))));
     } else if (request instanceof Request.Read read) {
-      Bytes key = ((Step.Read) read.txn().then().get(0)).range().from();
-      StepResult.KeyItem item = new StepResult.KeyItem(key, new Item(key, 3, 2, 2, 1));
+      Step.Read step = (Step.Read) read.txn().then().get(0);
+      Bytes key = step.range().from();
+      Item value = step.extent() == Step.Extent.KEYS ? new Item(Bytes.EMPTY, 0, 0, 0) : new Item(key, 3, 2, 2, 1);
+      StepResult.KeyItem item = new StepResult.KeyItem(key, value);
       StepResult found = new StepResult.Found(List.of(item), 2);
       responses.add(new Response.NestedTxn(9, new StepResult.Branch(true, List.of(found))));
     } else if (request instanceof Request.Leases) {

@@ -34,6 +34,7 @@ import org.rale.dstore.StoreCommand.LeaseGrant;
 import org.rale.dstore.StoreCommand.LeaseRevoke;
 import org.rale.dstore.StoreCommand.Put;
 import org.rale.dstore.StoreCommand.Txn;
+import org.rale.dstore.StoreLimits;
 import org.rale.dstore.TxnOp;
 import org.rale.dstore.TxnResult;
 import org.rale.protocol.ParsedLine.Parsed;
@@ -75,6 +76,12 @@ class RoundTripTest {
 
   private final ReplyParser replies = new ReplyParser();
 
+  private static final Request DELETE_PREFIX =
+      new Request.Change(
+          new StoreCommand.NestedTxn(
+              ORIGIN,
+              new Step.Branch(List.of(new Step.Delete(KeyRange.startingWith(BINARY), false)))));
+
   static List<Request> requests() {
     return List.of(
         new Request.Ping(),
@@ -99,6 +106,9 @@ class RoundTripTest {
         new Request.Get(bytes("k"), false, 17),
         range(KeyRange.ALL, 0, false),
         range(new KeyRange(BINARY, bytes("k")), 17, true),
+        range(Step.Extent.WHOLE, StoreLimits.MAX_READ_ROWS),
+        range(Step.Extent.KEYS, 7),
+        DELETE_PREFIX,
         new Request.Get(bytes("k"), true),
         new Request.Get(BINARY, false),
         new Request.Keys(Bytes.EMPTY, 1),
@@ -123,6 +133,15 @@ class RoundTripTest {
         new Request.BackupPiece(1, Integer.MAX_VALUE),
         new Request.Probe("main"),
         new Request.Stop());
+  }
+
+  private static Request range(Step.Extent extent, int limit) {
+    return new Request.Read(
+        new Step.Branch(List.of(new Step.Read(KeyRange.ALL, limit, 0, extent))), false);
+  }
+
+  private static Response onlyStep(StepResult result) {
+    return new Response.NestedTxn(20, new StepResult.Branch(true, List.of(result)));
   }
 
   private static Request range(KeyRange range, long at, boolean local) {
@@ -263,6 +282,19 @@ class RoundTripTest {
                                 new StepResult.KeyItem(BINARY, new Item(bytes("b"), 5, 5, 1))),
                             9)))),
             range(KeyRange.ALL, 0, false)),
+        Map.entry(
+            onlyStep(
+                new StepResult.Found(
+                    List.of(new StepResult.KeyItem(BINARY, new Item(Bytes.EMPTY, 0, 0, 0))), 9)),
+            range(Step.Extent.KEYS, 1)),
+        Map.entry(
+            onlyStep(
+                new StepResult.Found(
+                    List.of(
+                        new StepResult.KeyItem(BINARY, new Item(BINARY, Long.MAX_VALUE, 10, 9))),
+                    1)),
+            range(Step.Extent.WHOLE, 1)),
+        Map.entry(onlyStep(new StepResult.Deleted(3, List.of())), DELETE_PREFIX),
         Map.entry(new Failed(ErrorCode.NO_LEADER, "m\n", "d", "h", 0), get),
         Map.entry(Failed.revisionMismatch(12), put),
         Map.entry(Failed.of(ErrorCode.OVERLOADED, "busy"), put));

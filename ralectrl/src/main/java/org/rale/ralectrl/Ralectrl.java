@@ -3,6 +3,7 @@ package org.rale.ralectrl;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -59,6 +60,10 @@ public final class Ralectrl {
         return execute(invocation);
       } catch (Failure e) {
         return failed(e, format);
+      } catch (OutOfMemoryError e) {
+        return failed(outOfMemory(e), format);
+      } catch (RuntimeException e) {
+        return failed(bug(e), format);
       }
     } catch (IOException e) {
       return streamFailed(e);
@@ -145,6 +150,24 @@ public final class Ralectrl {
     CommandContext.of(options, environment, in, output, terminal)
         .run(command, invocation.arguments());
     return command.exitCode();
+  }
+
+  private static Failure outOfMemory(OutOfMemoryError e) {
+    return Failure.failed(
+        "out of memory: " + e.getMessage(),
+        "ralectrl has a heap of %d MiB. Raise it, for example with RALE_JAVA_OPTS=-Xmx2g."
+            .formatted(Runtime.getRuntime().maxMemory() >> 20));
+  }
+
+  /** Names the place, which is all that a report needs of the stack trace. */
+  private static Failure bug(RuntimeException e) {
+    String place =
+        Arrays.stream(e.getStackTrace())
+            .filter(frame -> frame.getClassName().startsWith("org.rale."))
+            .findFirst()
+            .map(frame -> ", in " + frame)
+            .orElse("");
+    return Failure.failed("internal error: " + e + place, "Report this as a bug.");
   }
 
   /** Reports that standard input or output failed, if standard error still works. */

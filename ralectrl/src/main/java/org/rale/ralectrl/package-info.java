@@ -13,8 +13,8 @@
  * <ul>
  *   <li>{@code Main}, {@code manual}: entry points
  *   <li>{@code commands}: reads a command, and prints the result
- *   <li>{@code doctor}, {@code setup}, {@code lock}, {@code backup}, {@code bench}, {@code db}:
- *       operations
+ *   <li>{@code doctor}, {@code setup}, {@code lock}, {@code keys}, {@code backup}, {@code bench},
+ *       {@code db}: operations
  *   <li>{@code config}: configuration files
  *   <li>{@code client}, {@code tls}, {@code syntax}: connections and the loop over servers ({@code
  *       ServerRing}); the option parser

@@ -43,6 +43,7 @@ final class ArchitectureTest {
           List.of(
               "ralectrl.doctor",
               "ralectrl.lock",
+              "ralectrl.keys",
               "ralectrl.backup",
               "ralectrl.bench",
               "ralectrl.db"),

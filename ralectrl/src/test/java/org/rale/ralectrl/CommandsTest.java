@@ -30,8 +30,6 @@ class CommandsTest {
     String cas = "{\"command\":\"CAS\",\"key\":\"k\",\"revision\":12,\"value\":\"v\"" + SIGNED;
     String delete = "{\"command\":\"DELETE\",\"key\":\"k\"" + SIGNED;
     String deleted = "{\"status\":\"ok\",\"key\":\"k\",\"deleted\":1,\"revision\":18}";
-    String keys = "{\"command\":\"KEYS\",\"prefix\":\"a\",\"limit\":10000}";
-    String listed = "{\"status\":\"ok\",\"keys\":[\"a\",\"a b\"],\"count\":2,\"truncated\":false}";
     String add =
         "{\"command\":\"ADD\",\"node_id\":2,\"name\":\"node2\",\"ip\":\"::1\","
             + "\"rale_port\":7400,\"dstore_port\":2}";
@@ -55,13 +53,6 @@ class CommandsTest {
         row("Cas|--key|k|--revision|12|--value|v", cas, STORED, "17\n"),
         row("DELETE|k", delete, deleted, "deleted 1\n"),
         row("DELETE|--key|k", delete, deleted, "deleted 1\n"),
-        row("KEYS|a", keys, listed, "a\na b\n"),
-        row("KEYS|--prefix|a", keys, listed, "a\na b\n"),
-        row(
-            "KEYS|--limit|2",
-            "{\"command\":\"KEYS\",\"prefix\":\"\",\"limit\":2}",
-            "{\"status\":\"ok\",\"keys\":[],\"count\":0,\"truncated\":false}",
-            ""),
         row("ADD|2|node2|::1|7400|2", add, added, "node 2 added\n"),
         row("ADD|-i|2|-n|node2|-p|::1|-r|7400|-d|2", add, added, "node 2 added\n"),
         row(
@@ -258,7 +249,7 @@ class CommandsTest {
 
   @Test
   void truncatedKeyListWarnsOnStandardError() throws IOException {
-    String reply = "{\"status\":\"ok\",\"keys\":[\"a\"],\"count\":1,\"truncated\":true}";
+    String reply = "{\"status\":\"ok\",\"count\":2,\"revision\":7,\"keys\":[\"a\"]}";
     try (FakeServer server = FakeServer.tcp(FakeServer.replying(reply))) {
       Program.Run run = run(server, List.of("KEYS", "--limit", "1"));
       assertThat(run.out()).isEqualTo("a\n");
@@ -275,7 +266,7 @@ class CommandsTest {
   @Test
   void keysRefusesToPrintControlCharacters() throws IOException {
     String reply =
-        "{\"status\":\"ok\",\"keys\":[\"a\",\"b\\u001b[2J\"],\"count\":2,\"truncated\":false}";
+        "{\"status\":\"ok\",\"count\":2,\"revision\":7,\"keys\":[\"a\",\"b\\u001b[2J\"]}";
     try (FakeServer server = FakeServer.tcp(FakeServer.replying(reply))) {
       run(server, List.of("KEYS"))
           .failed(

@@ -5,16 +5,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.KeyRange;
-import org.rale.ralectrl.client.ClusterClient;
-import org.rale.ralectrl.client.ServerReply;
+import org.rale.ralectrl.client.RangeCursor;
+import org.rale.ralectrl.client.RangePages;
+import org.rale.ralectrl.keys.KeyListing;
+import org.rale.ralectrl.keys.Spool;
+import org.rale.ralectrl.keys.TemporaryFile;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.syntax.Option;
 import org.rale.ralectrl.syntax.ParsedArguments;
 import org.rale.ralectrl.syntax.Syntax;
 import org.rale.ralectrl.syntax.ValueParser;
 import org.rale.request.Limits;
-import org.rale.request.Request;
-import org.rale.request.Response;
 
 final class KeysCommand implements Subcommand {
   private static final Option PREFIX = Option.text("PREFIX", "The same as PREFIX.", "--prefix");
@@ -35,7 +36,9 @@ final class KeysCommand implements Subcommand {
         List.of("ralectrl [GLOBAL OPTIONS] KEYS [OPTIONS] [PREFIX]"),
         List.of(
             "Prints the keys that begin with the prefix, one per line, in byte order and as"
-                + " of a single revision. Warns if there are more keys than the limit."),
+                + " of a single revision. Warns if there are more keys than the limit.",
+            "What a slow reader has not taken yet waits in a private file in TMPDIR. If the"
+                + " listing cannot be completed, the command fails and its JSON stays unclosed."),
         new Syntax.Positions("PREFIX", "The key prefix (all keys)."),
         List.of(PREFIX, START, END, LIMIT, REVISION, VALUES));
   }
@@ -48,27 +51,17 @@ final class KeysCommand implements Subcommand {
     KeyRange range = range(prefix, arguments.text(START), arguments.text(END));
     String limit = arguments.text(LIMIT);
     int max =
-        limit == null ? Limits.MAX_KEYS : ValueParser.count("--limit", limit, Limits.MAX_KEYS);
+        limit == null ? Integer.MAX_VALUE : ValueParser.count("--limit", limit, Limits.MAX_KEYS);
     long revision = ValueParser.pastRevision(arguments.text(REVISION));
-    ClusterClient client =
-        new ClusterClient(
-            context.servers(), context.access(), context.timeout(CommandContext.REQUEST_TIMEOUT));
-    KeyListing listing = new KeyListing(client, context.output(), arguments.has(VALUES));
-    boolean ranged = arguments.has(START) || arguments.has(END);
-    if (ranged || revision != 0 || arguments.has(VALUES)) {
-      listing.print(range, limit == null ? Integer.MAX_VALUE : max, revision);
-      return;
-    }
-    // KEYS does not send the values, and every release supports it.
-    ServerReply reply = client.ask(new Request.Keys(prefix, max));
-    Response.KeyList first = reply.as(Response.KeyList.class);
-    if (first.truncated() && limit == null) {
-      listing.printFrom(first, range);
-    } else if (context.output().isJson()) {
-      context.output().line(reply.json());
-    } else {
-      listing.printText(first.keys());
-      listing.warnIfTruncated(first.truncated(), first.keys().size());
+    boolean values = arguments.has(VALUES);
+    try (RangePages pages =
+            new RangePages(
+                context.servers(),
+                context.access(),
+                context.timeout(CommandContext.REQUEST_TIMEOUT));
+        Spool spool = new Spool(context.output(), TemporaryFile.directory(context.environment()))) {
+      new KeyListing(context.output(), spool, values)
+          .print(new RangeCursor(pages, range, values, max, revision));
     }
   }
 

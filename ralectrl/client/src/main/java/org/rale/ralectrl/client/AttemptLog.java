@@ -28,6 +28,7 @@ final class AttemptLog {
   private final List<String> notes = new ArrayList<>();
   private boolean outcomeUnknown;
   private boolean timedOut;
+  private boolean tooLong;
 
   /** The hint to show if no server was reached. */
   private String advice =
@@ -85,6 +86,7 @@ final class AttemptLog {
     }
     note(server, ServerConnection.reason(error));
     timedOut |= error instanceof ServerConnection.TimeoutException;
+    tooLong |= error instanceof ReplyLines.TooLongException;
     outcomeUnknown |= changes;
   }
 
@@ -120,6 +122,17 @@ final class AttemptLog {
   Failure failure() {
     if (outcomeUnknown) {
       return unknownOutcome();
+    }
+    if (tooLong) {
+      return Failure.of(
+          ExitCode.FAILED,
+          ErrorCode.LINE_TOO_LONG,
+          "the reply exceeds ralectrl's limit of %d MiB".formatted(ReplyLines.MAX_LINE_BYTES >> 20),
+          notes,
+          request instanceof Request.Watch
+              ? "One revision has changed too many keys. Read them with KEYS, and watch from its"
+                  + " revision."
+              : "Ask for less at a time.");
     }
     if (refusal != null) {
       return asFailure(refusal, notes.size() > 1 ? notes : List.of());

@@ -22,6 +22,13 @@ final class ReplyLines {
   private int size;
   private int searched;
 
+  /** Thrown at this program's own limit, for which neither server nor network is to blame. */
+  static final class TooLongException extends IOException {
+    TooLongException() {
+      super("the reply has more than " + MAX_LINE_BYTES + " bytes");
+    }
+  }
+
   List<byte[]> lines() {
     return lines;
   }
@@ -34,7 +41,7 @@ final class ReplyLines {
   void add(ByteBuffer input) throws IOException {
     int added = input.remaining();
     if (added > MAX_LINE_BYTES - size) {
-      throw new IOException("the reply has more than " + MAX_LINE_BYTES + " bytes");
+      throw new TooLongException();
     }
     if (added > bytes.length - size) {
       bytes = Arrays.copyOf(bytes, Math.max(bytes.length * 2, size + added));

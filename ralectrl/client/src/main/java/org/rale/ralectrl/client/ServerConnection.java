@@ -274,6 +274,36 @@ public final class ServerConnection implements Closeable {
     return new Exchange(output.position() > 0, buffer.lines().subList(0, count), error);
   }
 
+  /** Sends a short request whose reply the caller takes with {@link #receive}. */
+  void send(byte[] request, Deadline deadline) throws IOException {
+    ByteBuffer output = ByteBuffer.wrap(request);
+    for (data.write(output); output.hasRemaining(); data.write(output)) {
+      await(SelectionKey.OP_WRITE, deadline);
+    }
+  }
+
+  /** Receives at least one byte, and returns how many. */
+  int receive(ByteBuffer target, Deadline deadline) throws IOException {
+    int count = data.read(target);
+    for (; count == 0; count = data.read(target)) {
+      await(SelectionKey.OP_READ, deadline);
+    }
+    if (count < 0) {
+      throw new IOException("the server closed the connection without an answer");
+    }
+    return count;
+  }
+
+  private void await(int event, Deadline deadline) throws IOException {
+    long leftMs = deadline.leftMs();
+    if (leftMs == 0) {
+      throw new TimeoutException("no answer in time");
+    }
+    key.interestOps(event);
+    selector.select(leftMs);
+    selector.selectedKeys().clear();
+  }
+
   /**
    * Waits until the channel is ready, and reads or writes once. Returns the error that ends the
    * exchange, or null to go on.

@@ -58,6 +58,12 @@ public final class Output {
     out.flush();
   }
 
+  /** Writes part of a long result. */
+  public void part(byte[] bytes, int length) throws IOException {
+    out.write(bytes, 0, length);
+    out.flush();
+  }
+
   public void warning(String text) throws IOException {
     writeError("ralectrl: warning: " + printable(text) + "\n");
   }
