@@ -190,7 +190,10 @@ final class RequestFuzzTest {
     } else if (request instanceof Request.Read read) {
       Step.Read step = (Step.Read) read.txn().then().get(0);
       Bytes key = step.range().from();
-      Item value = step.extent() == Step.Extent.KEYS ? new Item(Bytes.EMPTY, 0, 0, 0) : new Item(key, 3, 2, 2, 1);
+      Item value =
+          step.extent() == Step.Extent.KEYS
+              ? new Item(Bytes.EMPTY, 0, 0, 0)
+              : new Item(key, 3, 2, 2, 1);
       StepResult.KeyItem item = new StepResult.KeyItem(key, value);
       StepResult found = new StepResult.Found(List.of(item), 2);
       responses.add(new Response.NestedTxn(9, new StepResult.Branch(true, List.of(found))));

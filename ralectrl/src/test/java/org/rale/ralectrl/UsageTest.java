@@ -30,6 +30,7 @@ class UsageTest {
         "DOCTOR",
         "GET",
         "HELP",
+        "IMPORT",
         "KEYS",
         "LEADER",
         "LEASE",
@@ -109,9 +110,10 @@ class UsageTest {
         "PING extra|PING: unexpected argument \"extra\"|Try \"ralectrl HELP PING\".",
         "PUT k v --lease 0|invalid value for --lease: \"0\"|Use an integer of at least 1.",
         "CAS k 1 v --lease x|invalid value for --lease: \"x\"|Use an integer of at least 1.",
-        "LEASE|LEASE: grant, keepalive, revoke or list is missing|Try \"ralectrl HELP LEASE\".",
-        "LEASE sell 1|LEASE: unknown subcommand \"sell\": expected grant, keepalive, revoke"
-            + " or list|Try \"ralectrl HELP LEASE\".",
+        "LEASE|LEASE: grant, keepalive, time, revoke or list is missing|Try \"ralectrl HELP"
+            + " LEASE\".",
+        "LEASE sell 1|LEASE: unknown subcommand \"sell\": expected grant, keepalive, time,"
+            + " revoke or list|Try \"ralectrl HELP LEASE\".",
         "LEASE grant|LEASE: expected 1 TTL after grant, got 0|Try \"ralectrl HELP LEASE\".",
         "LEASE grant 0.9|invalid value for TTL: \"0.9\"|Use a number of seconds from 1 to"
             + " 9000000000, for example 2 or 1.5.",
@@ -188,9 +190,9 @@ class UsageTest {
             2,
             "ralectrl: error: %s\n".formatted(message)
                 + "ralectrl: hint: Commands: ADD, BACKUP, BENCH, CAS, DB, DELETE, DOCTOR, GET,"
-                + " HELP, INIT, JOIN, KEYS, LEADER, LEASE, LIST, LOCK, MOVE, PING, PUT, REMOVE,"
-                + " ROLE, ROTATE, START, STATUS, STOP, TOKEN, TRANSFER, TXN, USER, WAIT, WATCH,"
-                + " WATCH-LEADER.\n");
+                + " HELP, IMPORT, INIT, JOIN, KEYS, LEADER, LEASE, LIST, LOCK, MOVE, PING, PUT,"
+                + " REMOVE, ROLE, ROTATE, START, STATUS, STOP, TOKEN, TRANSFER, TXN, USER, WAIT,"
+                + " WATCH, WATCH-LEADER.\n");
   }
 
   @Test

@@ -90,6 +90,10 @@ public final class FakeServer implements AutoCloseable {
       ServerSocketChannel listener, @Nullable SSLContext tls, List<Conduct> conducts) {
     this.listener = listener;
     this.tls = tls;
+    startThread(conducts);
+  }
+
+  private void startThread(List<Conduct> conducts) {
     Thread thread = new Thread(() -> serve(conducts), "fake-server");
     thread.setDaemon(true);
     thread.start();
@@ -102,6 +106,15 @@ public final class FakeServer implements AutoCloseable {
 
   public static FakeServer tcp(InetAddress address, Conduct... conducts) throws IOException {
     return listen(ServerSocketChannel.open(), new InetSocketAddress(address, 0), conducts);
+  }
+
+  /** Serves two connections at once, for a client that keeps one open beside others. */
+  static FakeServer concurrent(Conduct conduct) throws IOException {
+    ServerSocketChannel listener = ServerSocketChannel.open();
+    listener.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+    FakeServer server = new FakeServer(listener, null, List.of(conduct));
+    server.startThread(List.of(conduct));
+    return server;
   }
 
   /** Speaks TLS, and asks for a client certificate. */

@@ -16,6 +16,7 @@ public final class Catalog {
           "CAS",
           "DELETE",
           "KEYS",
+          "IMPORT",
           "WATCH",
           "WAIT",
           "TXN",
@@ -59,6 +60,7 @@ public final class Catalog {
       case "CAS" -> new CasCommand();
       case "DELETE" -> new DeleteCommand();
       case "KEYS" -> new KeysCommand();
+      case "IMPORT" -> new ImportCommand();
       case "WATCH" -> new WatchCommand();
       case "WAIT" -> new WaitCommand();
       case "TXN" -> new TxnCommand();

@@ -16,6 +16,7 @@ import org.rale.ralectrl.client.ServerReply;
 import org.rale.ralectrl.config.DefaultNode;
 import org.rale.ralectrl.config.NodeAddresses;
 import org.rale.ralectrl.config.NodeIdentity;
+import org.rale.ralectrl.lock.Outage;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.output.Output;
 import org.rale.ralectrl.syntax.ParsedArguments;
@@ -94,7 +95,11 @@ public record CommandContext(
       Class<R> type,
       Text<R> text)
       throws Failure, IOException {
-    ServerReply reply = new ClusterClient(servers, access, timeout(defaultTimeout)).ask(request);
+    show(new ClusterClient(servers, access, timeout(defaultTimeout)).ask(request), type, text);
+  }
+
+  <R extends Response> void show(ServerReply reply, Class<R> type, Text<R> text)
+      throws Failure, IOException {
     R response = reply.as(type);
     if (output.isJson()) {
       output.line(reply.json());
@@ -222,6 +227,11 @@ public record CommandContext(
   Duration timeout(Duration defaultTimeout) throws Failure {
     String timeout = options.timeout();
     return timeout == null ? defaultTimeout : ValueParser.seconds("--timeout", timeout);
+  }
+
+  /** Returns the patience of a command that waits for ever unless the user gave a timeout. */
+  Outage outage() throws Failure {
+    return new Outage(options.timeout() == null ? null : timeout(REQUEST_TIMEOUT), output);
   }
 
   /**

@@ -1,34 +1,69 @@
 package org.rale.ralectrl.commands;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
+import org.rale.bytes.Bytes;
+import org.rale.dstore.KeyRange;
 import org.rale.dstore.Origin;
+import org.rale.dstore.Step;
+import org.rale.dstore.StepResult;
 import org.rale.dstore.StoreCommand;
+import org.rale.dstore.TxnOp;
+import org.rale.postgres.SharedConfiguration;
+import org.rale.ralectrl.client.ClusterClient;
+import org.rale.ralectrl.client.RangePages;
+import org.rale.ralectrl.client.ServerAddress;
+import org.rale.ralectrl.client.ServerReply;
+import org.rale.ralectrl.keys.AgentKeys;
+import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.output.Quoted;
 import org.rale.ralectrl.syntax.Option;
 import org.rale.ralectrl.syntax.ParsedArguments;
 import org.rale.ralectrl.syntax.Syntax;
+import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response;
 
 final class DeleteCommand implements Subcommand {
   private static final Option KEY = Option.text("KEY", "The same as KEY.", "--key");
+  private static final Option PREFIX =
+      Option.text("PREFIX", "Remove all keys that begin with this prefix.", "--prefix");
+  private static final Option FORCE =
+      Option.flag("With --prefix, remove the keys of rale-pg too.", "--force");
 
   @Override
   public Syntax syntax() {
     return new Syntax(
         "DELETE",
-        "remove a key",
-        List.of("ralectrl [GLOBAL OPTIONS] DELETE KEY"),
+        "remove a key, or all keys with a prefix",
+        List.of(
+            "ralectrl [GLOBAL OPTIONS] DELETE KEY",
+            "       ralectrl [GLOBAL OPTIONS] DELETE --prefix PREFIX [--force]"),
         List.of(
             "Removes a key and prints \"deleted 1\", or \"deleted 0\" if the key did not"
-                + " exist. Exits with 0 in both cases."),
+                + " exist. Exits with 0 in both cases.",
+            "--prefix removes up to a million keys in one revision, and prints their number. It"
+                + " refuses an empty prefix and, without --force, one that covers keys of"
+                + " rale-pg."),
         new Syntax.Positions("KEY", "The key."),
-        List.of(KEY));
+        List.of(KEY, PREFIX, FORCE));
   }
 
   @Override
   public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
+    String prefix = arguments.text(PREFIX);
+    if (prefix != null) {
+      if (arguments.has(KEY) || !arguments.positions().isEmpty()) {
+        throw CommandValues.usageError("DELETE", "a key and --prefix exclude each other");
+      }
+      deleteAll(KeyArguments.prefix(prefix), arguments.has(FORCE), context);
+      return;
+    }
+    if (arguments.has(FORCE)) {
+      throw CommandValues.usageError("DELETE", "--force applies only to --prefix");
+    }
     String text =
         CommandValues.of("DELETE", arguments.positions(), new CommandValues.Value(KEY, arguments))
             .get(0);
@@ -36,5 +71,76 @@ final class DeleteCommand implements Subcommand {
         new Request.Change(new StoreCommand.Delete(Origin.NONE, KeyArguments.key(text))),
         Response.Deleted.class,
         reply -> context.output().line("deleted " + reply.count()));
+  }
+
+  private static void deleteAll(Bytes prefix, boolean force, CommandContext context)
+      throws Failure, IOException {
+    if (prefix.isEmpty()) {
+      throw Failure.usage(
+          "the prefix is empty", "DELETE does not remove all keys. Is a variable unset?");
+    }
+    List<ServerAddress> servers = context.servers();
+    Duration timeout = context.timeout(CommandContext.REQUEST_TIMEOUT);
+    ClusterClient client = new ClusterClient(servers, context.access(), timeout);
+    if (force) {
+      requireRightToConfiguration(prefix, client);
+    } else {
+      try (RangePages pages = new RangePages(servers, context.access(), timeout)) {
+        refuseAgentKeys(prefix, pages);
+      }
+    }
+    context.show(
+        delete(prefix, client),
+        Response.NestedTxn.class,
+        reply -> {
+          StepResult.Deleted deleted = (StepResult.Deleted) reply.result().results().get(0);
+          context.output().line("deleted " + deleted.count());
+        });
+  }
+
+  private static void refuseAgentKeys(Bytes prefix, RangePages pages) throws Failure {
+    Bytes found = AgentKeys.find(prefix, pages);
+    if (found != null) {
+      throw Failure.of(
+          ExitCode.FAILED,
+          ErrorCode.FORBIDDEN,
+          "the prefix covers keys of rale-pg, such as " + Quoted.of(found),
+          List.of("Without them, a stale server could be promoted. Nothing was deleted."),
+          "Use a longer prefix, or --force if that cluster no longer exists.");
+    }
+  }
+
+  /**
+   * Only administrators may delete a key of the shared configuration, but a server does not hold a
+   * wider range to that. So this names such a key in a step that never runs.
+   */
+  private static void requireRightToConfiguration(Bytes prefix, ClusterClient client)
+      throws Failure {
+    Bytes root = Bytes.utf8(SharedConfiguration.ROOT);
+    if (root.startsWith(prefix)) {
+      List<TxnOp> never = List.of(new TxnOp.Delete(root));
+      client.ask(
+          new Request.Change(new StoreCommand.Txn(Origin.NONE, List.of(), List.of(), never)));
+    }
+  }
+
+  private static ServerReply delete(Bytes prefix, ClusterClient client) throws Failure {
+    Step delete = new Step.Delete(KeyRange.startingWith(prefix), /* previous= */ false);
+    try {
+      return client.ask(
+          new Request.Change(
+              new StoreCommand.NestedTxn(Origin.NONE, new Step.Branch(List.of(delete)))));
+    } catch (Failure e) {
+      if (e.code() != ErrorCode.BAD_REQUEST) {
+        throw e;
+      }
+      // BESIDE-0.8: its DELETE has no prefix.
+      throw Failure.of(
+          ExitCode.FAILED,
+          ErrorCode.NOT_SUPPORTED,
+          "the server cannot delete a prefix",
+          List.of(e.text()),
+          "Specify a node of release 0.9 or later with --server.");
+    }
   }
 }

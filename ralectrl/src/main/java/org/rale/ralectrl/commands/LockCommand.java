@@ -92,6 +92,11 @@ final class LockCommand implements Subcommand {
 
   @Override
   public int passesOn(List<String> words) {
+    return commandLength(words);
+  }
+
+  /** Returns how many words follow {@code --}. */
+  static int commandLength(List<String> words) {
     int end = words.indexOf(END_OF_OPTIONS);
     return end < 0 ? 0 : words.size() - end - 1;
   }
@@ -121,8 +126,7 @@ final class LockCommand implements Subcommand {
   }
 
   /** Checks the command first, so that a typo does not cost a wait for the lock. */
-  private static void requireExecutable(String command, Map<String, String> environment)
-      throws Failure {
+  static void requireExecutable(String command, Map<String, String> environment) throws Failure {
     if ((command + environment.get("PATH")).indexOf('\uFFFD') >= 0) {
       // Java can't name such a file. If it is missing, setsid exits with the same codes.
       return;

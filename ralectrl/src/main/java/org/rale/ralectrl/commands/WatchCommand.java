@@ -1,13 +1,18 @@
 package org.rale.ralectrl.commands;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.rale.InstalledFiles;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.Item;
 import org.rale.dstore.KeyChange;
 import org.rale.protocol.JsonLine;
 import org.rale.ralectrl.client.KeyWatcher;
+import org.rale.ralectrl.lock.KeyValues;
+import org.rale.ralectrl.lock.Outage;
+import org.rale.ralectrl.lock.WatchedRun;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.output.Quoted;
@@ -19,11 +24,13 @@ import org.rale.ralectrl.syntax.ValueParser;
 
 final class WatchCommand implements Subcommand {
   private static final Option PREFIX = Option.text("PREFIX", "The same as PREFIX.", "--prefix");
+  private static final Option KEY = Option.text("KEY", "Watch only this key.", "--key");
   private static final Option FROM =
       Option.text(
           "REVISION", "Print the changes after this revision (default: from now on).", "--from");
   private static final Option COUNT =
-      Option.text("NUMBER", "Exit after this many lines, but finish the last revision.", "--count");
+      Option.text(
+          "NUMBER", "Exit after this many lines or runs; finish the last revision.", "--count");
 
   private static final String BROKEN_PIPE = "Broken pipe";
 
@@ -31,8 +38,12 @@ final class WatchCommand implements Subcommand {
   public Syntax syntax() {
     return new Syntax(
         "WATCH",
-        "print changes to keys as they happen",
-        List.of("ralectrl [GLOBAL OPTIONS] WATCH [--from REVISION] [--count NUMBER] [PREFIX]"),
+        "print changes to keys, or run a command for each value",
+        List.of(
+            "ralectrl [GLOBAL OPTIONS] WATCH [--from REVISION] [--count NUMBER] [PREFIX]",
+            "       ralectrl [GLOBAL OPTIONS] WATCH [--from REVISION] [--count NUMBER] --key KEY",
+            "       ralectrl [GLOBAL OPTIONS] WATCH [--count NUMBER] --key KEY -- COMMAND"
+                + " [ARG...]"),
         List.of(
             "Prints a line for each change to the keys that begin with the prefix: \"put"
                 + " REVISION KEY VALUE\" or \"delete REVISION KEY\", with keys and values quoted."
@@ -40,19 +51,39 @@ final class WatchCommand implements Subcommand {
                 + " once, even after a failover to another server.",
             "--timeout is how long to keep trying while no server answers. Exit code 5 means"
                 + " that the changes after the revision are no longer available; read the keys"
-                + " again."),
-        new Syntax.Positions("PREFIX", "The key prefix (all keys)."),
-        List.of(PREFIX, FROM, COUNT));
+                + " again.",
+            "A command runs for the key's present value and for each later one, but not for a"
+                + " deletion. It gets the value on standard input, and RALE_WATCH_KEY and"
+                + " RALE_WATCH_REVISION. Otherwise it inherits what LOCK's command does. Runs never"
+                + " overlap, and one that fails is only a warning. After a restore, or if changes"
+                + " are no longer available, the command runs with the present value. This form"
+                + " waits for the end of any outage, unless --timeout limits that."),
+        new Syntax.Positions(
+            "PREFIX | -- COMMAND [ARG...]", "The key prefix (all keys), or the command to run."),
+        List.of(PREFIX, KEY, FROM, COUNT));
   }
 
   @Override
   public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
     InstalledFiles.pin();
-    Bytes bytes =
-        KeyArguments.prefix(
-            CommandValues.optional("WATCH", arguments.positions(), arguments.text(PREFIX)));
     String count = arguments.text(COUNT);
     int max = count == null ? 0 : ValueParser.count("--count", count, Integer.MAX_VALUE);
+    String keyText = arguments.text(KEY);
+    Bytes key = keyText == null ? null : KeyArguments.key(keyText);
+    if (key != null
+        && (arguments.has(PREFIX)
+            || arguments.positions().size() != LockCommand.commandLength(arguments.words()))) {
+      throw CommandValues.usageError("WATCH", "--key takes no prefix; put -- before a command");
+    }
+    if (key != null && arguments.words().contains("--")) {
+      runCommand(key, max, arguments, context);
+      return;
+    }
+    Bytes bytes =
+        key != null
+            ? key
+            : KeyArguments.prefix(
+                CommandValues.optional("WATCH", arguments.positions(), arguments.text(PREFIX)));
     String from = arguments.text(FROM);
     long revision = from == null ? -1 : ValueParser.revision("--from", from);
     ShutdownAction interrupted = new ShutdownAction(() -> Runtime.getRuntime().halt(ExitCode.DONE));
@@ -63,7 +94,7 @@ final class WatchCommand implements Subcommand {
             bytes,
             revision,
             context.timeout(CommandContext.REQUEST_TIMEOUT))) {
-      follow(watch, max, context);
+      follow(watch, key, max, context);
     } catch (IOException e) {
       if (!BROKEN_PIPE.equals(e.getMessage())) {
         throw e;
@@ -73,16 +104,51 @@ final class WatchCommand implements Subcommand {
     }
   }
 
+  @Override
+  public int passesOn(List<String> words) {
+    int length = LockCommand.commandLength(words);
+    // Without --key, a prefix that begins with a hyphen follows.
+    boolean hasKey =
+        words.subList(0, words.size() - length).stream()
+            .anyMatch(word -> word.startsWith(KEY.name()));
+    return hasKey ? length : 0;
+  }
+
+  private static void runCommand(
+      Bytes key, int runs, ParsedArguments arguments, CommandContext context) throws Failure {
+    List<String> command = arguments.positions();
+    if (command.isEmpty()) {
+      throw CommandValues.usageError("WATCH", "COMMAND is missing after --");
+    }
+    if (arguments.has(FROM)) {
+      throw CommandValues.usageError(
+          "WATCH", "--from does not apply to a command, which begins with the present value");
+    }
+    LockCommand.requireExecutable(command.get(0), context.environment());
+    Outage outage = context.outage();
+    Duration timeout = context.timeout(CommandContext.REQUEST_TIMEOUT);
+    try (KeyValues values =
+        new KeyValues(context.servers(), context.access(), key, timeout, outage)) {
+      new WatchedRun(values, outage).run(command, runs);
+    }
+  }
+
   /**
    * Prints the changes. Stops only between revisions, so that a caller that resumes from the last
    * line's revision misses nothing.
+   *
+   * @param only the one key to report; null for all
    */
-  private static void follow(KeyWatcher watch, int max, CommandContext context)
+  private static void follow(
+      KeyWatcher watch, @Nullable Bytes only, int max, CommandContext context)
       throws Failure, IOException {
     int printed = 0;
     long last = -1;
     while (max == 0 || printed < max) {
       for (KeyChange change : watch.next().changes()) {
+        if (only != null && !change.key().equals(only)) {
+          continue;
+        }
         if (max > 0 && printed >= max && change.revision() != last) {
           return;
         }

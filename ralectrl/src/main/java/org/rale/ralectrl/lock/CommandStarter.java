@@ -3,6 +3,7 @@ package org.rale.ralectrl.lock;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.rale.bytes.Bytes;
 import org.rale.proc.Caller;
 
 /**
@@ -41,6 +43,9 @@ final class CommandStarter {
   private final Map<String, String> rawEnvironment;
 
   private final @Nullable PosixSpawn spawn;
+
+  /** The command's standard input; null if it inherits that of this program. */
+  private @Nullable Bytes input;
 
   private CommandStarter(
       List<String> rawWords, Map<String, String> rawEnvironment, @Nullable PosixSpawn spawn) {
@@ -82,10 +87,36 @@ final class CommandStarter {
     }
   }
 
+  /** Returns a starter whose command finds these bytes on its standard input, which is a pipe. */
+  CommandStarter reading(Bytes bytes) {
+    CommandStarter starter = new CommandStarter(rawWords, rawEnvironment, spawn);
+    starter.input = bytes;
+    return starter;
+  }
+
   /**
    * @param variables added to the environment
    */
   Process start(Map<String, String> variables) throws IOException {
+    Bytes bytes = input;
+    Process process = create(variables, bytes != null);
+    if (bytes != null) {
+      Thread feeder = new Thread(() -> feed(process, bytes), "ralectrl-input");
+      feeder.setDaemon(true);
+      feeder.start();
+    }
+    return process;
+  }
+
+  private static void feed(Process process, Bytes bytes) {
+    try (OutputStream pipe = process.getOutputStream()) {
+      pipe.write(bytes.shared());
+    } catch (IOException ignored) {
+      // The command need not read its input.
+    }
+  }
+
+  private Process create(Map<String, String> variables, boolean piped) throws IOException {
     if (spawn != null) {
       Map<String, String> environment = new LinkedHashMap<>(rawEnvironment);
       Map<String, String> more = new HashMap<>();
@@ -95,13 +126,16 @@ final class CommandStarter {
       }
       more.putAll(variables);
       more.forEach((name, value) -> environment.put(raw(name), raw(value)));
-      return spawn.start(rawWords, environment, Caller.descriptors());
+      return spawn.start(rawWords, environment, Caller.descriptors(), piped);
     }
     List<String> words = new ArrayList<>();
     for (String word : rawWords) {
       words.add(text(word));
     }
     ProcessBuilder builder = new ProcessBuilder(words).inheritIO();
+    if (piped) {
+      builder.redirectInput(ProcessBuilder.Redirect.PIPE);
+    }
     Map<String, String> environment = builder.environment();
     if (rawEnvironment.isEmpty()) {
       undoLauncher(environment);

@@ -26,12 +26,6 @@ public final class LockedRun {
   /** The key of a lock is this prefix and the lock's name. */
   public static final String PREFIX = "lock/";
 
-  /**
-   * The signals that are passed on to the command, with their numbers, which are the same on all
-   * systems.
-   */
-  private static final Map<String, Integer> SIGNALS = Map.of("HUP", 1, "INT", 2, "TERM", 15);
-
   private static final Path HOST_NAME = Path.of("/proc/sys/kernel/hostname");
 
   private final Plan plan;
@@ -71,7 +65,7 @@ public final class LockedRun {
   public int run() throws Failure, IOException {
     CommandStarter starter = prepare();
     try (SignalHandlers signals = new SignalHandlers()) {
-      for (String name : SIGNALS.keySet()) {
+      for (String name : SignalHandlers.ENDING.keySet()) {
         signals.on(name, () -> events.add(new LockEvent.Signalled(name)));
       }
       // Ignore Ctrl-Z. It would stop only this program, not the command, which is in another
@@ -112,7 +106,7 @@ public final class LockedRun {
 
   private static int endedBySignal(@Nullable LockEvent event) {
     String name = event instanceof LockEvent.Signalled signalled ? signalled.name() : "TERM";
-    return ExitCode.SIGNAL_BASE + SIGNALS.getOrDefault(name, 0);
+    return ExitCode.SIGNAL_BASE + SignalHandlers.ENDING.getOrDefault(name, 0);
   }
 
   private int runCommand(CommandStarter starter, Acquisition.Held held, Acquisition acquisition)

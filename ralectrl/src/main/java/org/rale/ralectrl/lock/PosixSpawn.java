@@ -5,6 +5,7 @@ import com.sun.jna.Memory;
 import com.sun.jna.Native;
 import com.sun.jna.NativeLibrary;
 import com.sun.jna.StringArray;
+import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -64,14 +65,50 @@ final class PosixSpawn {
    *
    * @param descriptors those that stay open. All others are closed, including any that another
    *     thread opens meanwhile, such as a connection to raled
+   * @param piped whether the standard input is a pipe from {@link Process#getOutputStream} instead
    */
-  Process start(List<String> words, Map<String, String> environment, List<Integer> descriptors)
+  Process start(
+      List<String> words, Map<String, String> environment, List<Integer> descriptors, boolean piped)
+      throws IOException {
+    if (!piped) {
+      return child(spawn(words, environment, descriptors, 0), OutputStream.nullOutputStream());
+    }
+    int[] ends = new int[2];
+    if (library.getFunction("pipe").invokeInt(new Object[] {ends}) != 0) {
+      throw failure("pipe", Native.getLastError());
+    }
+    try {
+      // Java has no stream for a bare descriptor.
+      OutputStream input = new FileOutputStream("/proc/self/fd/" + ends[1]);
+      try {
+        return child(spawn(words, environment, descriptors, ends[0]), input);
+      } catch (IOException e) {
+        input.close();
+        throw e;
+      }
+    } finally {
+      for (int end : ends) {
+        library.getFunction("close").invokeInt(new Object[] {end});
+      }
+    }
+  }
+
+  /**
+   * Returns the process ID.
+   *
+   * @param input the descriptor that becomes the standard input
+   */
+  private int spawn(
+      List<String> words, Map<String, String> environment, List<Integer> descriptors, int input)
       throws IOException {
     int[] pid = new int[1];
     try (Memory actions = new Memory(STRUCTURE_BYTES);
         Memory attributes = new Memory(STRUCTURE_BYTES);
         Memory signals = new Memory(STRUCTURE_BYTES)) {
       call("posix_spawn_file_actions_init", actions);
+      if (input != 0) {
+        call("posix_spawn_file_actions_adddup2", actions, input, 0);
+      }
       int end = descriptors.isEmpty() ? FIRST_AFTER_STREAMS : Collections.max(descriptors) + 1;
       for (int descriptor = FIRST_AFTER_STREAMS; descriptor < end; descriptor++) {
         if (!descriptors.contains(descriptor)) {
@@ -92,7 +129,11 @@ final class PosixSpawn {
       call("posix_spawnp", pid, words.get(0), actions, attributes, array(words), array(entries));
       call("posix_spawn_file_actions_destroy", actions);
     }
-    Child child = new Child(pid[0]);
+    return pid[0];
+  }
+
+  private Process child(int pid, OutputStream input) {
+    Child child = new Child(pid, input);
     Function waitpid = library.getFunction("waitpid");
     Thread reaper = new Thread(() -> child.reap(waitpid), "ralectrl-reaper");
     reaper.setDaemon(true);
@@ -107,18 +148,24 @@ final class PosixSpawn {
   private void call(String function, Object... arguments) throws IOException {
     int error = library.getFunction(function).invokeInt(arguments);
     if (error != 0) {
-      String reason = library.getFunction("strerror").invokeString(new Object[] {error}, false);
-      throw new IOException(function + ": " + reason);
+      throw failure(function, error);
     }
+  }
+
+  private IOException failure(String function, int error) {
+    String reason = library.getFunction("strerror").invokeString(new Object[] {error}, false);
+    return new IOException(function + ": " + reason);
   }
 
   private static final class Child extends Process {
     private static final int SIGNAL_MASK = 0x7f;
 
     private final int pid;
+    private final OutputStream input;
     private final CompletableFuture<Integer> exitCode = new CompletableFuture<>();
 
-    Child(int pid) {
+    Child(int pid, OutputStream input) {
+      this.input = input;
       this.pid = pid;
     }
 
@@ -172,7 +219,7 @@ final class PosixSpawn {
 
     @Override
     public OutputStream getOutputStream() {
-      return OutputStream.nullOutputStream();
+      return input;
     }
 
     @Override

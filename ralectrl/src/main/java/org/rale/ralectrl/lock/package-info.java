@@ -1,5 +1,6 @@
 /**
- * Runs a command while it holds a lock. Start with {@link org.rale.ralectrl.lock.LockedRun}.
+ * Runs a command while it holds a lock, or for each value of a key, and keeps leases alive. Start
+ * with {@link org.rale.ralectrl.lock.LockedRun}.
  *
  * <ul>
  *   <li>{@link org.rale.ralectrl.lock.Acquisition} gets the lock: a lease, and a key attached to it
@@ -13,6 +14,10 @@
  *       given, if need be through {@link org.rale.ralectrl.lock.PosixSpawn}
  *   <li>{@link org.rale.ralectrl.lock.Guardian} sends them signals, and kills them if this program
  *       is killed
+ *   <li>{@link org.rale.ralectrl.lock.WatchedRun} runs a command in the same way for each of the
+ *       {@link org.rale.ralectrl.lock.KeyValues}
+ *   <li>{@link org.rale.ralectrl.lock.LeaseKeeper} renews a lease that guards no command. Both wait
+ *       for the end of an {@link org.rale.ralectrl.lock.Outage}
  * </ul>
  *
  * <p>The main thread makes all decisions. Another thread sends the KEEPALIVEs, so that a silent

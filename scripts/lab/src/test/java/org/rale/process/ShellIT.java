@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The examples of docs/EXAMPLES.md, verbatim. They need OpenBSD's nc, and jq. */
+/** The examples of docs/EXAMPLES.md, verbatim. They need OpenBSD's nc. */
 @Timeout(value = 400, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ShellIT {
   @TempDir static Path home;
@@ -66,36 +66,109 @@ class ShellIT {
   private static String example(String text) throws Exception {
     String page = Files.readString(Checkout.ROOT.resolve("docs/EXAMPLES.md"));
     int at = page.indexOf(text);
+    while (page.lastIndexOf("```sh\n", at) < page.lastIndexOf("```\n", at)) {
+      at = page.indexOf(text, at + 1);
+    }
     return page.substring(page.lastIndexOf("```sh\n", at) + 6, page.indexOf("```", at));
   }
 
-  /** Returns a script's beginning, which lets ralectrl reach the node and adds options to WATCH. */
-  private static String ralectrl(Daemon node, String watchOptions) {
-    return """
-    ralectrl() {
-      [ "$1" != WATCH ] || set -- "$@" %s
-      '%s' --server 127.0.0.1:%d --timeout 60 "$@"
+  /** Runs the example to its end. */
+  private static Ended run(Daemon node, String script) throws Exception {
+    try (Script running = new Script(node, home, script)) {
+      return new Ended(running.exitCode(), running.output());
     }
-    """
-        .formatted(watchOptions, Cli.RALECTRL, node.dstorePort);
   }
 
   @Test
-  void examplesCopeWithNeighboringKeysAndAwkwardValues() throws Exception {
+  void everyExampleIsTestedHere() throws Exception {
+    String page = Files.readString(Checkout.ROOT.resolve("docs/EXAMPLES.md"));
+    assertThat(page.split("```sh\n")).as("test a new example through a restart").hasSize(1 + 8);
+  }
+
+  @Test
+  void lastingExamplesOutliveARestart() throws Exception {
+    try (Daemon node = new Daemon(Files.createTempDirectory(home, "d"), 1).start()) {
+      assertThat(node.ask("ADD " + node.words())).isEqualTo("OK: node 1 added");
+      node.ask("PUT db/primary pg1");
+      try (Script watch = new Script(node, home, example("ralectrl WATCH"));
+          Script service = new Script(node, home, example("service/web1"))) {
+        watch.awaitOutput("the primary is pg1\n");
+        service.awaitOutput("lasts 10 s");
+        node.kill9();
+        watch.awaitOutput("trying again");
+        service.awaitOutput("trying again");
+        node.start();
+
+        Until.holds("a write", () -> node.ask("PUT db/primary_lsn 0/3000").startsWith("OK"));
+        node.ask("PUT db/primary $(exit) -n");
+        watch.awaitOutput("the primary is $(exit) -n\n");
+        assertThat(watch.output().lines().filter(line -> line.startsWith("the primary")))
+            .hasSize(2);
+
+        String lease = service.output().replaceFirst("(?s).*lease (\\d+) lasts.*", "$1");
+        awaitRenewal(node, lease);
+        assertThat(node.ask("GET service/web1")).isEqualTo("OK: 10.0.0.5:80");
+        assertThat(run(node, "lease=" + lease + "\n" + example("LEASE time")).output())
+            .endsWith(" s\n\"service/web1\"\n");
+        node.ask("LEASE REVOKE " + lease);
+        assertThat(service.exitCode()).isEqualTo(1);
+      }
+    }
+  }
+
+  /** Waits until the time that the lease has left rises. */
+  private static void awaitRenewal(Daemon node, String lease) {
+    double[] least = {Double.MAX_VALUE};
+    Until.holds(
+        "a renewal",
+        () -> {
+          double left = Double.parseDouble(node.ask("LEASE TIME " + lease).split(" ")[5]);
+          least[0] = Math.min(least[0], left);
+          return left > least[0] + 1;
+        });
+  }
+
+  @Test
+  void shortExamplesFailDuringARestartAndWorkAfterIt() throws Exception {
+    try (Daemon node = new Daemon(Files.createTempDirectory(home, "d"), 1).start()) {
+      assertThat(node.ask("ADD " + node.words())).isEqualTo("OK: node 1 added");
+      node.ask("PUT jobs/1 a");
+      node.ask("PUT jobs2 b");
+      assertThat(run(node, example("PUT --ttl"))).isEqualTo(new Ended(0, "OK\n"));
+      node.kill9();
+      assertThat(run(node, example("PUT --ttl")).exitCode()).isEqualTo(3);
+      assertThat(run(node, example("IMPORT")).exitCode()).isEqualTo(3);
+      try (Script status = new Script(node, home, example("STATUS --check"))) {
+        status.awaitOutput("the cluster does not work\n");
+        node.start();
+        assertThat(status.exitCode()).isZero();
+        assertThat(node.ask("GET ready")).isEqualTo("OK: yes");
+      }
+      assertThat(run(node, example("IMPORT")))
+          .isEqualTo(new Ended(0, "deleted 1\nwritten 1, unchanged 0, kept 0, skipped 0\n"));
+      assertThat(node.ask("KEYS jobs")).contains("[\"jobs/1\",\"jobs2\"]");
+      Until.holds("the key expires", () -> node.ask("GET alive/web1").contains("not found"));
+    }
+  }
+
+  /** The script reads the key k. */
+  private static void functionWorksAgainAfterARestart(Daemon node, String script) throws Exception {
+    Ended before = sh(script);
+    assertThat(before.exitCode()).isZero();
+    node.kill9();
+    assertThat(sh(script).exitCode()).isEqualTo(1);
+    node.start();
+    Until.holds("the function works again", () -> sh(script).equals(before));
+  }
+
+  @Test
+  void shellFunctionCopesWithAwkwardValuesAndARestart() throws Exception {
     assumeTrue(sh("nc -h 2>&1 | grep -q OpenBSD").exitCode() == 0, "nc of OpenBSD is here");
-    assumeTrue(sh("command -v jq").exitCode() == 0, "jq is here");
     try (Daemon node = new Daemon(Files.createTempDirectory(home, "d"), 1).start()) {
       assertThat(node.ask("ADD " + node.words())).isEqualTo("OK: node 1 added");
       functionSendsOneRequestWithTheGivenKey(node);
-      watchPrintsTheValuesOfOneKey(node);
-
-      assertThat(sh(ralectrl(node, "") + example("STATUS --check")))
-          .isEqualTo(new Ended(0, "OK\n"));
-      node.ask("PUT service/web10 other");
-      String revoke = "sleep() { ralectrl GET service/web1; ralectrl LEASE revoke $lease; }\n";
-      assertThat(sh(ralectrl(node, "") + revoke + example("LEASE grant")).output())
-          .contains("10.0.0.5:80\ndeleted 1\n");
-      assertThat(node.ask("GET service/web10")).isEqualTo("OK: other");
+      functionWorksAgainAfterARestart(
+          node, function() + "RALE_PORT=" + node.dstorePort + "; rale GET k");
     }
   }
 
@@ -113,24 +186,6 @@ class ShellIT {
       assertThat(sh(rale + "IFS='\n'; rale PUT k=2 '" + value + "'; rale GET k=2"))
           .isEqualTo(new Ended(0, ("OK: " + value + "\n").repeat(2)));
     }
-  }
-
-  private static void watchPrintsTheValuesOfOneKey(Daemon node) throws Exception {
-    String from = node.ask("CAS start 0 here").substring("OK: ".length());
-    List<String> changes =
-        List.of(
-            "PUT db/primary_lsn 0/3000",
-            "PUT db/primary -n",
-            "DELETE db/primary",
-            "PUT db/primary ",
-            "{\"command\":\"PUT\",\"key\":\"db/primary\",\"value\":\" a\\\\c\\nb \"}",
-            "{\"command\":\"PUT\",\"key\":\"db/primary\",\"value_base64\":\"/3g=\"}");
-    for (String change : changes) {
-      node.ask(change);
-    }
-    String options = "--from " + from + " --count " + changes.size();
-    assertThat(sh(ralectrl(node, options) + example("ralectrl WATCH")))
-        .isEqualTo(new Ended(0, "-n\n\n a\\c\nb \n\uFFFDx\n"));
   }
 
   @Test
@@ -152,6 +207,8 @@ class ShellIT {
       Ended distrusted = sh(rale + other + "/ca.crt; rale PING");
       assertThat(distrusted.exitCode()).isEqualTo(1);
       assertThat(distrusted.output()).startsWith("verify error:");
+      functionWorksAgainAfterARestart(
+          node, rale + ca + "/ca.crt RALE_LOGIN=" + login + "; rale GET k");
     }
   }
 

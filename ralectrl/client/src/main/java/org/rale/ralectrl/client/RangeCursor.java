@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.rale.bytes.Bytes;
 import org.rale.dstore.Item;
 import org.rale.dstore.KeyRange;
 import org.rale.dstore.Step;
@@ -194,8 +195,14 @@ public final class RangeCursor {
   }
 
   private void continueAfter(ListReply ended) throws Failure {
-    KeyRange last = KeyRange.of(ended.element().decode().key());
-    rest = new KeyRange(Objects.requireNonNull(last.end()), rest.end());
+    Bytes last = ended.element().decode().key();
+    if (!rest.contains(last)) {
+      // The listing would never end.
+      throw Failure.failed(
+          "could not parse the reply: it has a key outside the range",
+          "Check that the server is raled.");
+    }
+    rest = new KeyRange(Objects.requireNonNull(KeyRange.of(last).end()), rest.end());
     fruitlessPages = 0;
   }
 

@@ -4,6 +4,7 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  * under nohup, stays ignored, and the command ignores it too.
  */
 public final class SignalHandlers implements AutoCloseable {
+  /** The signals that ask a program to end, with their numbers, which are the same everywhere. */
+  public static final Map<String, Integer> ENDING = Map.of("HUP", 1, "INT", 2, "TERM", 15);
+
   private final Class<?> handlerType;
   private final Class<?> signalType;
   private final Method handle;

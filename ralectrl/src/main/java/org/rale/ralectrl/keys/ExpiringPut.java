@@ -1,0 +1,103 @@
+package org.rale.ralectrl.keys;
+
+import java.time.Duration;
+import java.util.List;
+import org.rale.bytes.Bytes;
+import org.rale.dstore.KeyRange;
+import org.rale.dstore.Origin;
+import org.rale.dstore.Step;
+import org.rale.dstore.StepResult;
+import org.rale.dstore.StoreCommand;
+import org.rale.dstore.StoreLimits;
+import org.rale.ralectrl.client.ClusterClient;
+import org.rale.ralectrl.client.Deadline;
+import org.rale.ralectrl.client.ServerReply;
+import org.rale.ralectrl.output.ExitCode;
+import org.rale.ralectrl.output.Failure;
+import org.rale.request.ErrorCode;
+import org.rale.request.Request;
+import org.rale.request.Response;
+
+/**
+ * Writes a key on a lease of its own.
+ *
+ * <p>A script that refreshes a key with a long ttl would use up the cluster's leases, which rale-pg
+ * needs too. So the key's former lease is revoked if it came from this class. Another client's
+ * lease must be left alone, and nothing but the ttl can tell the two apart: in milliseconds, that
+ * of this class ends with the digit 1.
+ *
+ * @param deadline for all requests together
+ */
+public record ExpiringPut(ClusterClient client, Deadline deadline) {
+  private static final int MARK = 1;
+
+  /** Returns the reply to the PUT. */
+  public ServerReply put(Bytes key, Bytes value, long ttlMs) throws Failure {
+    long former = leaseOf(key);
+    long lease = grant(ttlMs);
+    ServerReply reply;
+    try {
+      reply = ask(new Request.Change(new StoreCommand.Put(Origin.NONE, key, value, lease)));
+    } catch (Failure e) {
+      if (e.code() != ErrorCode.UNKNOWN_OUTCOME) {
+        revokeIfAbandoned(lease);
+      }
+      throw e;
+    }
+    if (former != 0) {
+      revokeIfAbandoned(former);
+    }
+    return reply;
+  }
+
+  /** Returns 0 if the key has no lease, or if the user may only write it. */
+  private long leaseOf(Bytes key) throws Failure {
+    Step.Branch read = new Step.Branch(List.of(new Step.Read(KeyRange.of(key), 1, 0)));
+    try {
+      Response.NestedTxn reply =
+          ask(new Request.Read(read, /* local= */ false)).as(Response.NestedTxn.class);
+      StepResult.Found found = (StepResult.Found) reply.result().results().get(0);
+      return found.items().isEmpty() ? 0 : found.items().get(0).item().lease();
+    } catch (Failure e) {
+      if (e.code() == ErrorCode.FORBIDDEN) {
+        return 0;
+      }
+      throw e;
+    }
+  }
+
+  private long grant(long ttlMs) throws Failure {
+    long marked = Math.min(ttlMs + Math.floorMod(MARK - ttlMs, 10), StoreLimits.MAX_LEASE_TTL_MS);
+    try {
+      return ask(new Request.Change(new StoreCommand.LeaseGrant(Origin.NONE, marked)))
+          .as(Response.LeaseGranted.class)
+          .lease();
+    } catch (Failure e) {
+      if (e.code() != ErrorCode.UNKNOWN_OUTCOME) {
+        throw e;
+      }
+      // Exit code 6 would say that the key may have been written.
+      throw Failure.of(
+          ExitCode.UNAVAILABLE,
+          ErrorCode.TIMEOUT,
+          "no lease was granted in time, and the key was not written",
+          e.details(),
+          "Repeat the command.");
+    }
+  }
+
+  private void revokeIfAbandoned(long lease) {
+    try {
+      Response.LeaseTime time = ask(new Request.LeaseTime(lease)).as(Response.LeaseTime.class);
+      if (time.ttlMs() % 10 == MARK && time.keys().isEmpty()) {
+        ask(new Request.Change(new StoreCommand.LeaseRevoke(Origin.NONE, lease)));
+      }
+    } catch (Failure ignored) {
+      // The lease expires by itself, and the outcome of the PUT is the same.
+    }
+  }
+
+  private ServerReply ask(Request request) throws Failure {
+    return client.ask(request, Duration.ofMillis(Math.max(1, deadline.leftMs())));
+  }
+}

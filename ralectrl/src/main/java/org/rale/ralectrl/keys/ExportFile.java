@@ -1,0 +1,195 @@
+package org.rale.ralectrl.keys;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParseException;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadFeature;
+import com.fasterxml.jackson.core.io.JsonEOFException;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Base64;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.rale.access.UsersKey;
+import org.rale.bytes.Bytes;
+import org.rale.ralectrl.output.ExitCode;
+import org.rale.ralectrl.output.Failure;
+import org.rale.request.ErrorCode;
+import org.rale.request.Limits;
+
+/** What {@code KEYS --values -o json} has printed. It can be read repeatedly, an item at a time. */
+public final class ExportFile implements Closeable {
+  private final JsonFactory json =
+      JsonFactory.builder()
+          .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
+          .disable(StreamReadFeature.AUTO_CLOSE_SOURCE)
+          .build();
+
+  private final String name;
+  private final FileChannel content;
+  private boolean truncated;
+
+  /**
+   * An item of the file.
+   *
+   * @param leased whether the key was on a lease
+   */
+  record Entry(Bytes key, Bytes value, boolean leased) {}
+
+  interface Visitor {
+    void visit(Entry entry) throws Failure;
+  }
+
+  private ExportFile(String name, FileChannel content) {
+    this.name = name;
+    this.content = content;
+  }
+
+  /**
+   * @param directory for a copy of a pipe
+   */
+  public static ExportFile open(Path file, Path directory) throws Failure {
+    try {
+      if (Files.isRegularFile(file)) {
+        return new ExportFile(file.toString(), FileChannel.open(file));
+      }
+      try (InputStream pipe = Files.newInputStream(file)) {
+        return copyOf(file.toString(), pipe, directory);
+      }
+    } catch (IOException e) {
+      throw unreadable(file.toString(), e);
+    }
+  }
+
+  /** Copies a stream, which can be read only once, to a temporary file. */
+  public static ExportFile copyOf(String name, InputStream input, Path directory) throws Failure {
+    try {
+      FileChannel copy = TemporaryFile.open(directory);
+      try {
+        input.transferTo(Channels.newOutputStream(copy));
+      } catch (IOException e) {
+        copy.close();
+        throw e;
+      }
+      return new ExportFile(name, copy);
+    } catch (IOException e) {
+      throw Failure.failed(
+          "could not copy %s to a temporary file in %s: %s".formatted(name, directory, e),
+          "Specify a plain file, or set TMPDIR to a directory with enough room.");
+    }
+  }
+
+  /** Whether the file says that a limit has left keys out, once it has been read. */
+  boolean isTruncated() {
+    return truncated;
+  }
+
+  /** Shows each item to the visitor, and fails where the file is invalid. */
+  void read(Visitor visitor) throws Failure {
+    try (JsonParser parser = json.createParser(Channels.newInputStream(content.position(0)))) {
+      require(parser, parser.nextToken() == JsonToken.START_OBJECT, "it is not a JSON object");
+      boolean hasItems = false;
+      while (parser.nextToken() == JsonToken.FIELD_NAME) {
+        String member = parser.currentName();
+        JsonToken token = parser.nextToken();
+        require(parser, !member.equals("keys"), "it has keys without values");
+        truncated |= member.equals("truncated") && token == JsonToken.VALUE_TRUE;
+        if (member.equals("items") && token == JsonToken.START_ARRAY) {
+          hasItems = true;
+          while (parser.nextToken() != JsonToken.END_ARRAY) {
+            visitor.visit(entry(parser));
+          }
+        }
+        parser.skipChildren();
+      }
+      require(parser, hasItems, "it has no list \"items\"");
+      require(parser, parser.nextToken() == null, "text follows the JSON object");
+    } catch (JsonEOFException e) {
+      throw invalid("it is incomplete");
+    } catch (JsonProcessingException e) {
+      String place =
+          e.getLocation() == null ? "" : " (at byte " + e.getLocation().getByteOffset() + ")";
+      throw invalid(e.getOriginalMessage() + place);
+    } catch (IOException e) {
+      throw unreadable(name, e);
+    }
+  }
+
+  private static Entry entry(JsonParser parser) throws IOException {
+    require(parser, parser.currentToken() == JsonToken.START_OBJECT, "an item is not an object");
+    Bytes key = null;
+    Bytes value = null;
+    boolean leased = false;
+    while (parser.nextToken() == JsonToken.FIELD_NAME) {
+      String member = parser.currentName();
+      parser.nextToken();
+      switch (member) {
+        case "key", "key_base64" -> key = bytes(parser, member, key);
+        case "value", "value_base64" -> value = bytes(parser, member, value);
+        case "lease" -> leased = !List.of("0", "null").contains(parser.getText());
+        default -> {}
+      }
+      parser.skipChildren();
+    }
+    if (key == null || value == null) {
+      throw new JsonParseException(parser, "an item lacks its key or its value");
+    }
+    require(parser, !key.isEmpty() && !key.equals(UsersKey.KEY), "a key is empty or a zero byte");
+    require(parser, key.length() <= Limits.MAX_KEY_BYTES, "a key is too long");
+    require(parser, value.length() <= Limits.MAX_VALUE_BYTES, "a value is too long");
+    return new Entry(key, value, leased);
+  }
+
+  private static Bytes bytes(JsonParser parser, String member, @Nullable Bytes earlier)
+      throws IOException {
+    require(parser, earlier == null, "an item has its key or its value twice");
+    require(parser, parser.currentToken() == JsonToken.VALUE_STRING, "a key or value is no string");
+    String text = parser.getText();
+    try {
+      if (member.endsWith("_base64")) {
+        return Bytes.wrap(Base64.getDecoder().decode(text));
+      }
+      ByteBuffer utf8 = StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(text));
+      return Bytes.copyOf(utf8.array(), utf8.arrayOffset(), utf8.limit());
+    } catch (IllegalArgumentException | CharacterCodingException e) {
+      throw new JsonParseException(parser, "\"" + member + "\" is not validly encoded", e);
+    }
+  }
+
+  private static void require(JsonParser parser, boolean holds, String fault)
+      throws JsonParseException {
+    if (!holds) {
+      throw new JsonParseException(parser, fault);
+    }
+  }
+
+  Failure invalid(String fault) {
+    return Failure.of(
+        ExitCode.USAGE,
+        ErrorCode.BAD_REQUEST,
+        "could not import %s: %s".formatted(name, fault),
+        List.of(),
+        "IMPORT takes the complete output of KEYS --values --output json.");
+  }
+
+  private static Failure unreadable(String name, IOException e) {
+    return Failure.usage(
+        "could not read %s: %s".formatted(name, e), "Specify a file, or - for standard input.");
+  }
+
+  @Override
+  public void close() throws IOException {
+    content.close();
+  }
+}

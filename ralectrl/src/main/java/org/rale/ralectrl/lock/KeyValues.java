@@ -1,0 +1,115 @@
+package org.rale.ralectrl.lock;
+
+import java.io.Closeable;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.rale.bytes.Bytes;
+import org.rale.dstore.Item;
+import org.rale.dstore.KeyChange;
+import org.rale.dstore.KeyRange;
+import org.rale.ralectrl.client.ConnectionSecurity;
+import org.rale.ralectrl.client.KeyWatcher;
+import org.rale.ralectrl.client.ListElement;
+import org.rale.ralectrl.client.RangeCursor;
+import org.rale.ralectrl.client.RangePages;
+import org.rale.ralectrl.client.ServerAddress;
+import org.rale.ralectrl.output.Failure;
+
+/**
+ * The values of one key: the present one, and then each later one. Where the changes are no longer
+ * available, as after a restore, it starts over with the present value.
+ */
+public final class KeyValues implements Closeable {
+  private final List<ServerAddress> servers;
+  private final ConnectionSecurity access;
+  private final Bytes key;
+  private final Duration timeout;
+  private final Outage outage;
+  private final Deque<Item> waiting = new ArrayDeque<>();
+
+  /** Null until the present value has been read. */
+  private @Nullable KeyWatcher watch;
+
+  /**
+   * @param timeout the limit of each attempt to reach a server
+   */
+  public KeyValues(
+      List<ServerAddress> servers,
+      ConnectionSecurity access,
+      Bytes key,
+      Duration timeout,
+      Outage outage) {
+    this.servers = List.copyOf(servers);
+    this.access = access;
+    this.key = key;
+    this.timeout = timeout;
+    this.outage = outage;
+  }
+
+  Bytes key() {
+    return key;
+  }
+
+  /** Waits for the next value. */
+  Item next() throws Failure {
+    while (waiting.isEmpty()) {
+      long asked = System.nanoTime();
+      try {
+        if (watch == null) {
+          readPresent();
+        } else {
+          awaitChanges(watch);
+        }
+        outage.end();
+      } catch (Failure e) {
+        outage.endure(e, asked);
+      }
+    }
+    return waiting.remove();
+  }
+
+  /** Unlike GET, a range tells the revision to watch from even if the key does not exist. */
+  private void readPresent() throws Failure {
+    try (RangePages pages = new RangePages(servers, access, timeout)) {
+      RangeCursor cursor = new RangeCursor(pages, KeyRange.of(key), /* values= */ true, 1, 0);
+      Item present = null;
+      for (ListElement found = cursor.next(); found != null; found = cursor.next()) {
+        present = found.decode().item();
+      }
+      watch = new KeyWatcher(servers, access, key, cursor.revision(), timeout);
+      if (present != null) {
+        waiting.add(present);
+      }
+    }
+  }
+
+  private void awaitChanges(KeyWatcher changes) throws Failure {
+    try {
+      for (KeyChange change : changes.next().changes()) {
+        Item item = change.item();
+        if (item != null && change.key().equals(key)) {
+          waiting.add(item);
+        }
+      }
+    } catch (Failure e) {
+      switch (e.code()) {
+        case REVISION_TOO_OLD, REVISION_IN_FUTURE, LINE_TOO_LONG -> {
+          outage.warn(e.text() + "; continuing with the present value");
+          close();
+        }
+        default -> throw e;
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    if (watch != null) {
+      watch.close();
+    }
+    watch = null;
+  }
+}
