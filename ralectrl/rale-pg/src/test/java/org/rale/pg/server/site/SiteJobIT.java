@@ -147,7 +147,7 @@ final class SiteJobIT {
           "the WAL senders are free",
           () ->
               server
-                  .sql("select count(*) from pg_stat_replication where usename = 'rale_site'")
+                  .value("select count(*) from pg_stat_replication where usename = 'rale_site'")
                   .equals("0"));
 
       server.sql("alter role rale_site set session_preload_libraries = missing");
