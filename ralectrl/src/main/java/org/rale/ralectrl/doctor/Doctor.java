@@ -95,7 +95,7 @@ public record Doctor(ConnectionSecurity access, Duration timeout) {
   public UpgradeCheck examineUpgrade(List<ServerAddress> servers, ConfigFile file) throws Failure {
     ExaminedNode own = first(servers).node();
     return UpgradeCheck.isNeeded(file, own)
-        ? UpgradeCheck.of(file, own.serves() ? survey(own) : new Cluster(List.of(own)))
+        ? UpgradeCheck.of(file, own.id(), own.serves() ? survey(own) : new Cluster(List.of(own)))
         : UpgradeCheck.PASSED;
   }
 

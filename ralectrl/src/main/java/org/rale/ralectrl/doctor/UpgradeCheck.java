@@ -45,15 +45,23 @@ public record UpgradeCheck(int exitCode, List<String> obstacles, List<String> re
         && file.lines().stream().noneMatch(line -> line.key().equalsIgnoreCase(KEY));
   }
 
-  static UpgradeCheck of(ConfigFile file, Cluster cluster) throws Failure {
+  /**
+   * @param ownId the node that is to be restarted, whose configuration the file is
+   */
+  static UpgradeCheck of(ConfigFile file, int ownId, Cluster cluster) throws Failure {
     Set<InetAddress> members = memberAddresses(file, cluster);
     List<String> obstacles = new ArrayList<>();
     Set<String> refused = new TreeSet<>();
     for (ExaminedNode node : cluster.nodes()) {
       List<InetAddress> served = served(node);
+      // The line is for all nodes, and those elsewhere do not know this machine's other addresses.
+      boolean runsHere =
+          node.id() == ownId
+              || addresses(node.member().host()).anyMatch(UpgradeCheck::isOfThisMachine);
       List<String> strangers =
           served.stream()
-              .filter(host -> !members.contains(host) && !isOfThisMachine(host))
+              .filter(host -> !host.isLoopbackAddress() && !members.contains(host))
+              .filter(host -> !(runsHere && isOfThisMachine(host)))
               .map(InetAddress::getHostAddress)
               .toList();
       refused.addAll(strangers);

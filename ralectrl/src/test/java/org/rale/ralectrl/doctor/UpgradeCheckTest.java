@@ -1,12 +1,14 @@
 package org.rale.ralectrl.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.net.NetworkInterface;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -45,7 +47,7 @@ class UpgradeCheckTest {
 
   private UpgradeCheck check(ExaminedNode... nodes) throws Exception {
     String founders = "cluster_members = 4:n4:198.51.100.4:7400:7401 , 5:5:[2001:db8::5]:7400:7401";
-    return UpgradeCheck.of(file(founders), new Cluster(List.of(nodes)));
+    return UpgradeCheck.of(file(founders), 1, new Cluster(List.of(nodes)));
   }
 
   @Test
@@ -83,6 +85,23 @@ class UpgradeCheckTest {
         NetworkInterface.networkInterfaces().flatMap(NetworkInterface::inetAddresses).toList()) {
       assertThat(check(serving(1, own.getHostAddress()))).isEqualTo(UpgradeCheck.PASSED);
     }
+  }
+
+  @Test
+  void anotherAddressOfThisMachineIsAnObstacleOnlyAtANodeElsewhere() throws Exception {
+    Optional<String> own =
+        NetworkInterface.networkInterfaces()
+            .flatMap(NetworkInterface::inetAddresses)
+            .filter(address -> !address.isLoopbackAddress() && !address.isLinkLocalAddress())
+            .map(address -> address.getHostAddress().replaceFirst("%.*", ""))
+            .findFirst();
+    assumeTrue(own.isPresent(), "this machine has no network");
+    ExaminedNode elsewhere = serving(2, own.get());
+    NodeInfo beside = new NodeInfo(2, "n2", "127.0.0.2", 7400, 7401, "follower", true);
+
+    assertThat(check(serving(1), elsewhere).refused()).containsExactly(own.get());
+    assertThat(check(serving(1), new ExaminedNode(beside, elsewhere.status(), List.of(), "", 0)))
+        .isEqualTo(UpgradeCheck.PASSED);
   }
 
   @Test
