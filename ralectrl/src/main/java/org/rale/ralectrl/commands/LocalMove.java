@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.config.SettingsFile;
 import org.rale.pg.host.Disk;
@@ -222,7 +223,7 @@ final class LocalMove {
       try {
         Map<String, String> settings =
             Disk.name(path).endsWith(".conf") ? SettingsFile.read(path).values() : Map.of();
-        if (settings.getOrDefault("rale", "").startsWith(settings.get("host") + ":")) {
+        if (isOfSetup(settings)) {
           agents.add(path);
         }
       } catch (Failure ignored) {
@@ -230,5 +231,12 @@ final class LocalMove {
       }
     }
     return agents;
+  }
+
+  /** The package's template begins with that address too, but the set-up does not edit its list. */
+  static boolean isOfSetup(Map<String, String> settings) {
+    String host = settings.get("host");
+    return host != null
+        && settings.getOrDefault("rale", "").matches(Pattern.quote(host) + ":[0-9]+");
   }
 }
