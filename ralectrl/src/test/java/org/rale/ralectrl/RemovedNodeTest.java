@@ -11,6 +11,9 @@ final class RemovedNodeTest {
       "{'status':'error','code':'NOT_MEMBER','message':'node 1 was removed from its cluster',"
           + "'hint':'ask another node, or ADD this one again'}";
 
+  private static final String UNTRUSTED =
+      "{'status':'error','code':'FORBIDDEN','message':'10.0.0.1 is not in trusted_networks'}";
+
   private static FakeServer server(String status, String list, String add) throws IOException {
     return FakeServer.tcp(
         peer -> {
@@ -61,6 +64,31 @@ final class RemovedNodeTest {
     try (FakeServer member = member("theirs")) {
       assertThat(add("1", "", member).err()).contains("--server HOST:PORT ADD 1 one 127.0.0.1");
       assertThat(member.requests()).noneMatch(request -> request.contains("ADD"));
+    }
+  }
+
+  @Test
+  void machineThatTheMembersDoNotTrustIsSentToOneOfTheirs() throws IOException {
+    try (FakeServer member = server(UNTRUSTED, UNTRUSTED, UNTRUSTED)) {
+      assertThat(add("1", "", member).err())
+          .contains("trusted_networks", "on a member's machine: ralectrl ADD 1 one 127.0.0.1")
+          .doesNotContain("--server");
+    }
+  }
+
+  @Test
+  void adviceToEmptyANodeThatHidesItsStatusComesWithAWarning() throws IOException {
+    String refused =
+        "{'status':'error','code':'MEMBERSHIP_REFUSED','message':'empty its data directory'}";
+    String status = "{'status':'ok','node_id':2,'state':'ok','cluster_size':1}";
+    try (FakeServer member = server(status, "{'status':'ok','nodes':[]}", refused);
+        FakeServer node = server(UNTRUSTED, UNTRUSTED, UNTRUSTED)) {
+      String port = Integer.toString(node.port());
+      assertThat(
+              new Program()
+                  .run("--server", member.address(), "ADD", "1", "one", "127.0.0.1", "7400", port)
+                  .err())
+          .contains("empty its data directory", "before you delete any data");
     }
   }
 

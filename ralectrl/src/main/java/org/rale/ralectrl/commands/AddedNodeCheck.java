@@ -11,6 +11,7 @@ import org.rale.ralectrl.client.ServerAddress;
 import org.rale.ralectrl.client.SingleServerClient;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.setup.LocalNetwork;
+import org.rale.request.ErrorCode;
 import org.rale.request.NodeInfo;
 import org.rale.request.Request;
 import org.rale.request.Response;
@@ -107,7 +108,13 @@ final class AddedNodeCheck {
               .formatted(add.id(), String.join(",", addresses)),
           refusal.json());
     } catch (Failure e) {
-      return refusal;
+      // A node of another cluster does not trust the machines of this one.
+      return e.code() == ErrorCode.FORBIDDEN
+          ? refusal.with(
+              List.of(
+                  "Node %d does not show its STATUS to this machine. If it is in another cluster, run ralectrl DOCTOR on its machine before you delete any data."
+                      .formatted(add.id())))
+          : refusal;
     }
   }
 

@@ -10,6 +10,7 @@ import org.rale.ralectrl.client.ClusterClient;
 import org.rale.ralectrl.client.ServerAddress;
 import org.rale.ralectrl.output.Failure;
 import org.rale.request.Enrollment;
+import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response;
 
@@ -31,7 +32,12 @@ final class RemovedNode {
       Failure refusal, int id, List<ServerAddress> servers, String command, CommandContext context)
       throws Failure {
     Duration timeout = context.timeout(CommandContext.REQUEST_TIMEOUT);
-    Map<String, String> own = status(servers, timeout, context);
+    Map<String, String> own;
+    try {
+      own = status(servers, timeout, context);
+    } catch (Failure e) {
+      return Optional.empty();
+    }
     if (!"removed".equals(own.get("state")) || !Integer.toString(id).equals(own.get("node_id"))) {
       return Optional.empty();
     }
@@ -46,27 +52,33 @@ final class RemovedNode {
             .filter(member -> member.id() != id)
             .<ServerAddress>map(member -> new ServerAddress.Tcp(member.host(), member.dstorePort()))
             .toList();
+    Failure forbidden = null;
     for (ServerAddress peer : known) {
-      // The list is as old as the removal, and another cluster may have the address by now.
-      Map<String, String> status = status(List.of(peer), timeout.dividedBy(known.size()), context);
-      if ("ok".equals(status.get("state"))
-          && Objects.equals(status.get("cluster_id"), own.get("cluster_id"))) {
-        return Optional.of(peer);
+      try {
+        // The list is as old as the removal, and another cluster may have the address by now.
+        Map<String, String> status =
+            status(List.of(peer), timeout.dividedBy(known.size()), context);
+        if ("ok".equals(status.get("state"))
+            && Objects.equals(status.get("cluster_id"), own.get("cluster_id"))) {
+          return Optional.of(peer);
+        }
+      } catch (Failure e) {
+        forbidden = e.code() == ErrorCode.FORBIDDEN ? e : forbidden;
       }
     }
-    throw withHint(refusal, Members.sendToMember(command));
+    // The members do not trust a removed node's machine, so --server would not help.
+    throw forbidden == null
+        ? withHint(refusal, Members.sendToMember(command))
+        : withHint(
+            refusal.with(List.of("Its former peers refuse this machine: " + forbidden.text())),
+            "Run this on a member's machine: ralectrl " + command);
   }
 
-  /** Returns no fields if no server answers. */
   private static Map<String, String> status(
-      List<ServerAddress> servers, Duration timeout, CommandContext context) {
-    try {
-      return new ClusterClient(servers, context.access(), timeout)
-          .ask(new Request.Status()).as(Response.StatusReport.class).fields().stream()
-              .collect(Collectors.toMap(Response.Field::name, Response.Field::value, (a, b) -> a));
-    } catch (Failure e) {
-      return Map.of();
-    }
+      List<ServerAddress> servers, Duration timeout, CommandContext context) throws Failure {
+    return new ClusterClient(servers, context.access(), timeout)
+        .ask(new Request.Status()).as(Response.StatusReport.class).fields().stream()
+            .collect(Collectors.toMap(Response.Field::name, Response.Field::value, (a, b) -> a));
   }
 
   private static Failure withHint(Failure refusal, String hint) {
