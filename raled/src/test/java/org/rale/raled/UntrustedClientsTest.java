@@ -320,6 +320,18 @@ class UntrustedClientsTest {
   }
 
   @Test
+  void S_26_nodeThatHasLostItsDiskSendsClientsToAnotherNode() throws Exception {
+    node.close();
+    node = new EmbeddedNode(Files.createDirectory(directory.resolve("empty")), 1);
+    node.set("RALE_HTTP_PORT", node.httpPort).start();
+
+    assertThat(node.askFrom(NAT, "{\"command\":\"STATUS\"}")).contains("NOT_MEMBER", REFUSAL);
+    assertThat(http("POST /v3/kv/range", "", "{\"key\":\"aw==\"}")).startsWith("HTTP/1.1 503 ");
+    assertThat(node.askFrom(NAT, "ADD 1 n1 " + OwnAddress.TEXT + " 7400 7401")).contains(REFUSAL);
+    assertThat(node.ask("STATUS")).contains("state=no_cluster");
+  }
+
+  @Test
   void ownMachineNeedsNoLogin() {
     assertThat(node.askFrom(OwnAddress.TEXT, "GET k")).contains("hunter2");
   }

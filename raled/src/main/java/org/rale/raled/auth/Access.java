@@ -382,6 +382,13 @@ public final class Access implements AutoCloseable {
           0);
     }
     hosts.noteRefusal(client);
+    if (!hosts.cluster().knowsMembers()) {
+      // A node that has lost its disk is still on the lists of its former cluster's clients.
+      return Failed.of(
+          ErrorCode.NOT_MEMBER,
+          "this node is not a member of a cluster, and " + TrustedHosts.reason(client),
+          "ask a member, use this node's own machine, or " + TrustedHosts.remedy(client));
+    }
     return Permissions.forbidden(
         BECAUSE_OF_ADDRESS + TrustedHosts.reason(client),
         "log in, or " + TrustedHosts.remedy(client));

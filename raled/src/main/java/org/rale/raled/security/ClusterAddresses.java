@@ -115,6 +115,13 @@ public final class ClusterAddresses implements AutoCloseable {
     return settled;
   }
 
+  /** False if this node is in no cluster or was removed, so that it can't know the members. */
+  public synchronized boolean knowsMembers() {
+    return view != null
+        && !view.outdated()
+        && view.membership().member(view.self().nodeId()).isPresent();
+  }
+
   public synchronized void viewChanged(ClusterView next) {
     if (view == null) {
       firstViewNanos = nanoClock.getAsLong();
