@@ -12,6 +12,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.config.Sibling;
+import org.rale.pg.host.ControlFile;
 import org.rale.pg.host.DataDirectory;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.Interval;
@@ -28,6 +29,7 @@ import org.rale.pg.server.data.Replacement;
 import org.rale.pg.server.fencing.HookResults;
 import org.rale.pg.server.fencing.Postmaster;
 import org.rale.pg.server.poolers.PgBouncers;
+import org.rale.pg.server.rejoin.RepeatedReplay;
 import org.rale.pg.server.rejoin.StrayFiles;
 import org.rale.pg.server.session.Source;
 import org.rale.pg.server.slots.SlotSettings;
@@ -46,6 +48,7 @@ import org.rale.settings.FileStamp;
 final class BackgroundMaintenance {
   private static final int MAX_KEPT_WARNINGS = 3;
   private static final String REHEARSAL = "rehearse a failover";
+  private static final String REPLAY_CHECK = "check the recovery from a crash";
 
   private final Host host;
   private final ServerLog log;
@@ -92,6 +95,9 @@ final class BackgroundMaintenance {
 
   /** As in {@link Server.Vitals}; negative before the first poll. */
   private int crashes = -1;
+
+  /** The crashes of the present run whose recovery has been or is being checked. */
+  private int checkedCrashes;
 
   private volatile boolean reloadWanted;
 
@@ -163,8 +169,10 @@ final class BackgroundMaintenance {
       listKept();
     }
     if (monitor == null || !(server instanceof Server.Running state)) {
+      checkedCrashes = 0;
       return;
     }
+    checkReplay(state.vitals().crashes());
     if (!(server instanceof Server.Unavailable) && certificateInterval.due()) {
       watchCertificates();
     }
@@ -184,6 +192,24 @@ final class BackgroundMaintenance {
         && !host.data().autoConf().isManaged(SlotSettings.SLOT_NAME)) {
       start("check primary_slot_name", () -> checkSlotName(source));
     }
+  }
+
+  /** After the crash of a single process, the postmaster recovers without a {@link Starter}. */
+  private void checkReplay(int seen) {
+    if (seen > checkedCrashes) {
+      if (running.contains(REPLAY_CHECK)) {
+        return;
+      }
+      try {
+        // The next restartpoint hides where that recovery began.
+        ControlFile control = host.data().control();
+        start(REPLAY_CHECK, () -> RepeatedReplay.requestClone(host, control));
+      } catch (IOException | OperationException e) {
+        // The read may have been torn. The next poll tries again.
+        return;
+      }
+    }
+    checkedCrashes = seen;
   }
 
   /**

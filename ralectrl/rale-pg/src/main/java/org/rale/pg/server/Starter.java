@@ -17,7 +17,6 @@ import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Processes;
-import org.rale.pg.host.ReinitRequest;
 import org.rale.pg.host.Runner;
 import org.rale.pg.host.WalDirectory;
 import org.rale.pg.rules.Command;
@@ -117,14 +116,12 @@ final class Starter {
    * server again only if it may have the only copy of a commit, or if the request is withdrawn.
    */
   private void requireHarmlessReplay(ControlFile control) throws IOException, OperationException {
-    if (control.equals(refused) || data.has(Sibling.REINIT)) {
+    if (control.equals(refused)) {
       return;
     }
-    Optional<String> harm = RepeatedReplay.findHarm(host, control);
+    Optional<String> harm = RepeatedReplay.requestClone(host, control);
     if (harm.isPresent()) {
-      new ReinitRequest(host.settings()).submitForFileCopy();
       refused = control;
-      host.log().warn("this server must be cloned, because " + harm.get());
       throw new OperationException(harm.get() + ": wait for the clone");
     }
   }

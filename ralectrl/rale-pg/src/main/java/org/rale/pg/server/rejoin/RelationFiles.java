@@ -6,6 +6,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -91,7 +92,8 @@ record RelationFiles(Map<String, List<String>> directories) {
     }
   }
 
-  static RelationFiles of(DataDirectory data) throws IOException {
+  /** Returns the paths of the tablespaces below the data directory. */
+  private static List<String> spaces(DataDirectory data) throws IOException {
     List<String> spaces = new ArrayList<>(List.of("base"));
     for (Path link : numbered(data.file("pg_tblspc"))) {
       for (Path entry : Disk.list(link)) {
@@ -100,9 +102,22 @@ record RelationFiles(Map<String, List<String>> directories) {
         }
       }
     }
+    return spaces;
+  }
+
+  /** Returns the OIDs of the databases that have a directory, even if a replay has emptied it. */
+  static Set<Long> databaseDirectories(DataDirectory data) throws IOException {
+    Set<Long> oids = new HashSet<>();
+    for (String space : spaces(data)) {
+      numbered(data.file(space)).forEach(database -> oids.add(Long.valueOf(Disk.name(database))));
+    }
+    return oids;
+  }
+
+  static RelationFiles of(DataDirectory data) throws IOException {
     Map<String, List<String>> directories = new TreeMap<>();
     directories.put("global", names(data.file("global")));
-    for (String space : spaces) {
+    for (String space : spaces(data)) {
       directories.put(space, List.of());
       for (Path database : numbered(data.file(space))) {
         directories.put(space + "/" + Disk.name(database), names(database));

@@ -16,6 +16,7 @@ import org.rale.pg.host.Runner;
 import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Job;
+import org.rale.pg.rules.Server;
 import org.rale.pg.server.JobTests;
 import org.rale.pg.server.Layout;
 import org.rale.pg.server.TestCluster;
@@ -210,6 +211,51 @@ final class NewDatabasesJobIT {
     assertThat(server.poll().reinit()).isFalse();
     assertThat(in("tenant", server, "select id from public.prices")).containsExactly("1");
     assertThat(in("seed", server, "select id from public.prices")).contains("1");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"changed", "moved", "unchanged", "restartpoint"})
+  void p16StandbyThatRecoversByItselfIsClonedOnlyIfThatMiscopiesADatabase(
+      String story, TestCluster cluster) throws Exception {
+    TestServer primary = cluster.primary(Layout.LINKED);
+    primary.sql("create database seed");
+    in("seed", primary, PRICES);
+    TestServer server = cluster.standbyOf(primary);
+    primary.sql(copy(primary, "tenant", "seed"));
+    if (story.equals("moved")) {
+      primary.sql("alter database tenant set tablespace space");
+    } else if (!story.equals("unchanged")) {
+      in("seed", primary, MORE_PRICES);
+      // Its replay writes the template's pages.
+      primary.sql(copy(primary, "second", "seed"));
+    }
+    server.catchUp(primary);
+    if (story.equals("restartpoint")) {
+      server.sql("checkpoint");
+    }
+
+    String writer = "select pid from pg_stat_activity where backend_type = 'background writer'";
+    ProcessHandle.of(Long.parseLong(server.value(writer))).orElseThrow().destroyForcibly();
+    server.await(
+        "it has recovered",
+        () ->
+            server.poll().server() instanceof Server.Standby standby
+                && standby.vitals().crashes() > 0
+                && standby.hot());
+    server.awaitBackground("it has checked the recovery", () -> true);
+
+    boolean wrong = List.of("changed", "moved").contains(story);
+    assertThat(server.poll().reinit()).isEqualTo(wrong);
+    if (story.equals("changed")) {
+      assertThat(in("tenant", server, "select id from public.prices")).containsExactly("1", "2");
+    }
+    if (wrong) {
+      server.stop();
+      server.complete(server.cloneOf(primary, /* keep= */ false));
+      server.follow(primary);
+      assertThat(server.poll().reinit()).isFalse();
+    }
+    assertThat(in("tenant", server, "select id from public.prices")).containsExactly("1");
   }
 
   @Test
