@@ -88,27 +88,27 @@ public record PlannedLosses(Inventory inventory, List<String> tables) {
     return lines;
   }
 
-  /**
-   * Waits briefly until some standby that could take over has a copy of each slot. Returns the
-   * obstacle if none has.
-   */
+  /** Like {@link #missingCopy}, but waits briefly for the copies. */
   public static Optional<Problem> awaitCopies(ClusterAdmin admin)
       throws Failure, InterruptedException {
     Deadline deadline = Deadline.in(PATIENCE);
     for (ClusterState state = admin.state(); ; state = admin.next()) {
-      Inventory slots = inventoryOf(state);
-      List<String> ready = Successors.ready(state);
-      Optional<Problem> loss =
-          state.members().stream()
-              .filter(member -> ready.contains(member.name()))
-              .flatMap(member -> SlotRisks.ofSwitchover(slots, member).stream())
-              .findFirst();
-      if (loss.isEmpty() || !SlotRisks.keepers(slots, state).isEmpty()) {
-        return Optional.empty();
-      } else if (deadline.isOver()) {
+      Optional<Problem> loss = missingCopy(state);
+      if (loss.isEmpty() || deadline.isOver()) {
         return loss;
       }
       admin.progress("waiting: " + loss.get().message());
     }
+  }
+
+  /** Returns the obstacle if no standby that could take over has a copy of each slot. */
+  public static Optional<Problem> missingCopy(ClusterState state) {
+    Inventory slots = inventoryOf(state);
+    List<String> ready = Successors.ready(state);
+    return state.members().stream()
+        .filter(member -> ready.contains(member.name()))
+        .flatMap(member -> SlotRisks.ofSwitchover(slots, member).stream())
+        .findFirst()
+        .filter(loss -> SlotRisks.keepers(slots, state).isEmpty());
   }
 }

@@ -132,8 +132,12 @@ public final class Setup {
       if (grant) {
         raled.shareConfigurationWith("rale_" + cluster, cluster);
       }
-      return new StoreSettings(List.of("unix:" + raled.socket().toAbsolutePath()), null, null);
+      return controlSocket(raled);
     }
+  }
+
+  private static StoreSettings controlSocket(LocalRaled raled) {
+    return new StoreSettings(List.of("unix:" + raled.socket().toAbsolutePath()), null, null);
   }
 
   private static LocalRaled connect(@Nullable Path raledConfig) throws Failure {
@@ -265,6 +269,9 @@ public final class Setup {
       }
       String question =
           (replacement == null ? "" : replacement.question()) + databases.question(draft);
+      if (question.isEmpty()) {
+        question = new MoveReview(draft, listener).run(state, controlSocket(raled));
+      }
       if (!question.isEmpty() && !options.containsKey("--yes") && agreed.add(question)) {
         listener.confirm(question);
         // The answer may have taken long, so everything is checked again.
