@@ -22,6 +22,7 @@ public sealed interface SiteReply {
    * @param lastCommitMs when the last transaction that a standby has replayed was committed, in
    *     epoch milliseconds; 0 if it has replayed none since its start, and on a primary
    * @param reportAgeMs how long ago the agent wrote the report, by that machine's clock
+   * @param replayHeld whether a standby has recovery_min_apply_delay, or its replay is paused
    */
   record Answer(
       Address address,
@@ -30,7 +31,8 @@ public sealed interface SiteReply {
       long lsn,
       long replayed,
       long lastCommitMs,
-      long reportAgeMs)
+      long reportAgeMs,
+      boolean replayHeld)
       implements SiteReply {
 
     public String node() {

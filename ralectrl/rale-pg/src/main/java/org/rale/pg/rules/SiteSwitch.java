@@ -36,6 +36,9 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
   /** A promotion replays this much WAL in about a second. */
   private static final long MAX_UNREPLAYED_BYTES = 64 << 20;
 
+  private static final String LAGS_IN_REPLAY =
+      "lags in replay, which would prolong the time without writes";
+
   /** What the command is to do. */
   public sealed interface Verdict {}
 
@@ -128,6 +131,10 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
             server.name() + " does not stream, and the other site will need its answer",
             "Start or repair that server. If it is gone, run rale-pg forget --node %s."
                 .formatted(server.name()));
+      } else if (member.delayed() || member.pause() != Member.Pause.NONE) {
+        return replayHeld(server.name());
+      } else if (member.streaming() && lagsInReplay(member.replayed())) {
+        return new Refusal(true, server.name() + " " + LAGS_IN_REPLAY, "See rale-pg list.");
       }
     }
     Refusal incomplete = obstacleInAnswers();
@@ -140,21 +147,35 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
         return there(false, "the agent of " + answer.node(), "does not run");
       } else if (!answer.report().system().equals(cluster.system())) {
         return there(false, answer.node(), "has another database");
+      } else if (answer.replayHeld()) {
+        return replayHeld("at the other site, " + answer.node());
       } else if (!answer.report().streaming()
+          || !answer.report().settled()
           || answer.wal().end().timeline() != primary.timeline()) {
         return there(true, answer.node(), "does not stream from this site's primary");
       } else if (!answer.wal().includes(written)) {
         return there(true, answer.node(), "has not received the WAL up to " + written);
+      } else if (lagsInReplay(answer.replayed())) {
+        return there(true, answer.node(), LAGS_IN_REPLAY);
       }
     }
-    List<SiteReply.Answer> ready =
-        answers().stream().filter(each -> each.report().ready()).toList();
-    if (ready.isEmpty()) {
-      return there(true, "no server", "could be promoted");
-    }
-    return ready.stream().anyMatch(each -> written.lsn() - each.replayed() <= MAX_UNREPLAYED_BYTES)
+    return answers().stream().anyMatch(each -> each.report().ready())
         ? null
-        : there(true, "each server", "lags in replay, which would prolong the time without writes");
+        : there(true, "no server", "could be promoted");
+  }
+
+  private boolean lagsInReplay(long replayed) {
+    return cluster.position().lsn() - replayed > MAX_UNREPLAYED_BYTES;
+  }
+
+  /** A promotion waits until every server of both sites has replayed all WAL. */
+  private static Refusal replayHeld(String subject) {
+    return new Refusal(
+        false,
+        subject
+            + " has delayed or paused its replay, so no site would accept writes until that ends",
+        "On that server, set recovery_min_apply_delay = 0 until the switch is complete. If rale-pg"
+            + " list at its site shows that replay is paused, follow that hint.");
   }
 
   /**

@@ -71,7 +71,7 @@ public final class SiteStates {
         "version=1 pairing=p1 role=%s number=%d node=pg1 system=71 state=replica wal=2:9"
             .formatted(role, number);
     return new SiteReply.Answer(
-        REMOTE, SiteReport.parse(text).orElseThrow(), false, 9, 9, lastCommitMs, 0);
+        REMOTE, SiteReport.parse(text).orElseThrow(), false, 9, 9, lastCommitMs, 0, false);
   }
 
   public static List<SiteReply> silence(boolean rejected) {

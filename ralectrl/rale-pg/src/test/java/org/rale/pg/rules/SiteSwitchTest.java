@@ -32,6 +32,7 @@ final class SiteSwitchTest {
   private static final Pairing PAIRING = new Pairing("id", true, 2, "salt");
   private static final long END = 100 << 20;
   private static final String NONE = "risk NONE";
+  private static final String STREAMS = "state=replica streaming=1 replay=";
   private static final String UNCHANGED = "unchanged";
 
   /** What one server answers. */
@@ -45,6 +46,7 @@ final class SiteSwitchTest {
     long ageMs;
     boolean silent;
     boolean full;
+    boolean held;
     boolean writable;
     boolean settled = true;
     boolean streaming = true;
@@ -83,7 +85,7 @@ final class SiteSwitchTest {
       }
       return silent
           ? new SiteReply.Silence(address, "timeout")
-          : new SiteReply.Answer(address, report, writable, 0, replayed, 0, ageMs);
+          : new SiteReply.Answer(address, report, writable, 0, replayed, 0, ageMs, held);
     }
   }
 
@@ -106,7 +108,7 @@ final class SiteSwitchTest {
       put(Key.TIMELINE, "3");
       put(Key.POSITION, new Position(3, END).encode());
       member("a", own.writes() ? "state=primary" : "state=replica");
-      member("b", "state=replica streaming=1");
+      member("b", STREAMS + END);
       if (own.writes()) {
         put(Key.PRIMARY, "a instance 1");
       }
@@ -282,8 +284,14 @@ final class SiteSwitchTest {
         new Case(verb, "y does not stream", s -> s.y.wal = wal(4, END)),
         new Case(verb, "y has not received", s -> s.y.wal = wal(3, END - 1)),
         new Case(verb, "no server could be promoted", s -> s.remote(each -> each.ready = false)),
-        new Case(verb, "lags in replay", s -> s.remote(each -> each.replayed = 0)),
-        new Case(verb, NONE, s -> s.y.replayed = 0),
+        new Case(verb, NONE, s -> s.y.ready = false),
+        new Case(verb, "y does not stream", s -> s.y.settled = false),
+        new Case(verb, "y lags in replay", s -> s.y.replayed = 0),
+        new Case(verb, "b lags in replay", s -> s.member("b", STREAMS + 0)),
+        new Case(verb, NONE, s -> s.y.replayed = END / 2),
+        new Case(verb, "y has delayed or paused", s -> s.y.held = true),
+        new Case(verb, "b has delayed", s -> s.member("b", STREAMS + END + " delayed=1")),
+        new Case(verb, "b has delayed", s -> s.member("b", STREAMS + END + " paused=asked")),
         new Case(
             Verb.DEMOTE_FORCED,
             "COMMITS_SET_ASIDE",
@@ -442,7 +450,7 @@ final class SiteSwitchTest {
     assertThat(site.required()).isEqualTo(new Position(3, END));
     assertThat(update.conditions())
         .extracting(Update.Condition::path)
-        .contains(Key.SITE.path(), Key.RESTORED.path(), Key.PAUSE.path());
+        .contains("site", "other-site", "restored", "cutover", "pause", "timeline", "abandoned");
   }
 
   @Test

@@ -33,7 +33,8 @@ final class SitesTest {
                 "version=1 pairing=id side=second role=%s number=2 servers=x/x:5432 node=x system=7 wal=2:1"
                     .formatted(role))
             .orElseThrow();
-    parts.sites.replied(new SiteReply.Answer(new Address("x", 5432), report, false, 0, 0, 0, 0));
+    parts.sites.replied(
+        new SiteReply.Answer(new Address("x", 5432), report, false, 0, 0, 0, 0, false));
     parts.sites.ask(seen);
 
     assertThat(parts.out.hasWrite()).isEqualTo(sent);

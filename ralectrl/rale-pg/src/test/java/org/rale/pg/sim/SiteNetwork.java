@@ -138,6 +138,7 @@ final class SiteNetwork {
         writable ? postgres.disk.log.end() : postgres.recovery.visibleEnd(),
         writable ? 0 : postgres.recovery.replayed,
         0,
-        world.now() - machine.reportedAt);
+        world.now() - machine.reportedAt,
+        !writable && postgres.recovery.isHeld());
   }
 }

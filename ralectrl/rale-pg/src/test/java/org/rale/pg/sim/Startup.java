@@ -199,6 +199,10 @@ final class Startup {
     }
   }
 
+  boolean isHeld() {
+    return machine.has(Trouble.APPLY_DELAYED) || needsRestart || world.now() < pausedUntil;
+  }
+
   private boolean isArchiveHanging() {
     return world.plan.archive() && machine.has(Trouble.RESTORE_HANGS);
   }

@@ -77,6 +77,8 @@ public final class SiteLink implements AutoCloseable {
           case when standby then pg_last_wal_replay_lsn() - '0/0' end as replayed,
           case when standby then (extract(epoch from pg_last_xact_replay_timestamp()) * 1000)::bigint
             end as last_commit,
+          case when standby then pg_is_wal_replay_paused()
+            or current_setting('recovery_min_apply_delay') <> '0' end as held,
           (extract(epoch from clock_timestamp() - modification) * 1000)::bigint as age
         from live
       """
@@ -344,7 +346,8 @@ public final class SiteLink implements AutoCloseable {
         row.getLong("lsn"),
         row.getLong("replayed"),
         row.getLong("last_commit"),
-        Math.max(0, row.getLong("age")));
+        Math.max(0, row.getLong("age")),
+        row.getBoolean("held"));
   }
 
   private SiteReply failure(SQLException e) {
