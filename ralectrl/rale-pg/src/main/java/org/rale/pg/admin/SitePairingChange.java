@@ -7,12 +7,14 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.rale.pg.rules.SitePairing;
 import org.rale.pg.rules.SiteReply;
 import org.rale.pg.rules.SiteSwitch;
+import org.rale.pg.server.site.LinkCertificate;
 import org.rale.postgres.Address;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Cutover;
@@ -48,6 +50,7 @@ public record SitePairingChange(ClusterAdmin admin, Consumer<String> warn) {
   public boolean add(ClusterState state, boolean newPassword) throws Failure, InterruptedException {
     if (!state.site().isPaired()) {
       check(state, awaitSettings(state)).forEach(warn);
+      requireUsableCertificates(state);
       admin.write(SitePairing.begin(state, random(), random()));
       return true;
     }
@@ -56,6 +59,19 @@ public record SitePairingChange(ClusterAdmin admin, Consumer<String> warn) {
       admin.write(SitePairing.changeSalt(state, random()));
     }
     return newPassword;
+  }
+
+  private static void requireUsableCertificates(ClusterState state) throws Failure {
+    for (Member member : state.members()) {
+      Optional<String> algorithm =
+          Optional.ofNullable(member.address()).flatMap(LinkCertificate::unusableAt);
+      if (algorithm.isPresent()) {
+        throw Failure.failed(
+            "the certificate of PostgreSQL on %s is signed with %s, which the link between sites cannot use"
+                .formatted(member.name(), algorithm.get()),
+            LinkCertificate.REMEDY);
+      }
+    }
   }
 
   /** A server that has just started reports its settings a moment after it streams. */

@@ -77,6 +77,12 @@ public final class LibpqEnvironment {
     environment.keySet().removeAll(FOR_THE_NETWORK);
   }
 
+  /** Further adjusts the environment of a program that must use the passfile that it is given. */
+  public static void removePasswords(Map<String, String> environment) {
+    environment.remove("PGPASSWORD");
+    environment.remove(SERVICE);
+  }
+
   /**
    * Adjusts the environment of PostgreSQL, which passes it on to the user's commands. It loses only
    * a service that no parameter of {@link #receiverParameters} can make harmless: one that is not

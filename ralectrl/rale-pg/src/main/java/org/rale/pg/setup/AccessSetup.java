@@ -54,8 +54,12 @@ record AccessSetup(
         new Identity("replication", "client", role(), ""));
   }
 
-  /** Fails unless {@link #useCertificates} has what it needs. It changes nothing. */
-  void checkCertificates(@Nullable Path supplied) throws Failure {
+  /**
+   * Fails unless {@link #useCertificates} has what it needs. It changes nothing.
+   *
+   * @param paired whether another site will log in to this server
+   */
+  void checkCertificates(@Nullable Path supplied, boolean paired) throws Failure {
     if (!raled.hasTls()) {
       throw Failure.failed(
           "certificates need an authority, but this machine's raled has no TLS",
@@ -82,6 +86,9 @@ record AccessSetup(
                   identities().get(0).hosts,
                   role(),
                   String.join(", ", files)));
+    }
+    if (paired && supplied != null) {
+      FollowedSite.requireUsable(supplied.resolve(identities().get(0).name + ".crt"));
     }
   }
 

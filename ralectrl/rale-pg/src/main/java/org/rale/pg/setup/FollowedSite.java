@@ -1,8 +1,10 @@
 package org.rale.pg.setup;
 
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.rale.pg.admin.SiteRoleChange;
 import org.rale.pg.admin.SiteSurvey;
@@ -11,6 +13,7 @@ import org.rale.pg.rules.SitePairing;
 import org.rale.pg.rules.SiteReplies;
 import org.rale.pg.rules.SiteReply;
 import org.rale.pg.rules.SiteSwitch;
+import org.rale.pg.server.site.LinkCertificate;
 import org.rale.pg.store.ClusterStore;
 import org.rale.pg.store.ConfigurationStore;
 import org.rale.postgres.Address;
@@ -178,8 +181,22 @@ record FollowedSite(SiteToken token, OtherSite live) {
                   ? "Leave out --passfile."
                   : "Turn on TLS for this site's raled, as SECURITY.md describes.");
     }
+    if (!draft.get("ssl_cert_file").isEmpty()) {
+      requireUsable(draft.path("ssl_cert_file"));
+    }
     if (databases.version() == Installation.NEWEST) {
       var unused = Installation.choose(installations, token.version());
+    }
+  }
+
+  /** Fails unless the other site could log in to a server with this certificate. */
+  static void requireUsable(Path certificate) throws Failure {
+    Optional<String> algorithm = LinkCertificate.unusableIn(certificate);
+    if (algorithm.isPresent()) {
+      throw Failure.failed(
+          "the certificate in %s is signed with %s, which the link between sites cannot use"
+              .formatted(certificate, algorithm.get()),
+          LinkCertificate.REMEDY);
     }
   }
 

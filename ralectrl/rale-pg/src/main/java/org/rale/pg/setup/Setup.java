@@ -262,7 +262,9 @@ public final class Setup {
       boolean certificates =
           patroni == null && choosesCertificates(draft, databases, founder, founds);
       if (draft.fresh && certificates) {
-        access(draft).checkCertificates(path(options, "--certificates"));
+        access(draft)
+            .checkCertificates(
+                path(options, "--certificates"), followed != null || state.site().isPaired());
         if (review != null) {
           review.warnOfCertificates(listener);
         }

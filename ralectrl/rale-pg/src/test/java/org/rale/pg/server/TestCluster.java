@@ -32,7 +32,7 @@ public final class TestCluster {
   /** A guard is made to outlive its agent, and would outlive an interrupted run too. */
   private final Thread atExit = new Thread(() -> servers.forEach(TestServer::kill));
 
-  TestCluster() throws IOException {
+  public TestCluster() throws IOException {
     Runtime.getRuntime().addShutdownHook(atExit);
   }
 
@@ -193,7 +193,7 @@ public final class TestCluster {
   }
 
   /** Returns the end of each server's log. */
-  String logs() {
+  public String logs() {
     StringBuilder text = new StringBuilder();
     for (TestServer server : servers) {
       List<String> lines = Disk.read(server.host().state("postgresql.log")).lines().toList();
@@ -204,7 +204,7 @@ public final class TestCluster {
     return text.toString();
   }
 
-  void close() throws IOException {
+  public void close() throws IOException {
     for (TestCluster other : others) {
       other.close();
     }

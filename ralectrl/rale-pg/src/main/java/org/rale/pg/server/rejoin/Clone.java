@@ -377,7 +377,7 @@ public final class Clone {
         runner.runWhileAdvancing(
             PATIENCE,
             Processes::activity,
-            host.process(command),
+            source.backupProcess(command),
             CopyProgress.reader(Progress.Task.CLONE, progress, host.log()::info));
     if (!output.succeeded()) {
       throw new OperationException("pg_basebackup failed: " + CopyProgress.error(output));

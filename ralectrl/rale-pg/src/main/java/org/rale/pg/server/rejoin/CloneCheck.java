@@ -184,7 +184,8 @@ public final class CloneCheck {
     command.addAll(List.of("-X", "fetch"));
     return CopyProgress.isBadPage(
         runner
-            .run(TRIAL_SECONDS, host.process(command), line -> !CopyProgress.isBadPage(line))
+            .run(
+                TRIAL_SECONDS, source.backupProcess(command), line -> !CopyProgress.isBadPage(line))
             .last());
   }
 

@@ -16,6 +16,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
+import org.rale.pg.host.LibpqEnvironment;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Runner;
 import org.rale.pg.host.Segments;
@@ -127,6 +128,18 @@ public final class Source {
     command.add("--no-manifest");
     command.addAll(List.of("-w", "-c", "fast", "-d", backupConninfo(), "--label=" + CLONE_LABEL));
     return command;
+  }
+
+  /**
+   * Prepares a process for {@link #baseBackup}. pg_basebackup drops the empty password of the
+   * sites' login, so it would send the other site a password that is meant for this one.
+   */
+  public ProcessBuilder backupProcess(List<String> command) {
+    ProcessBuilder builder = host.process(command);
+    if (otherSite) {
+      LibpqEnvironment.removePasswords(builder.environment());
+    }
+    return builder;
   }
 
   /** Returns the connection string for queries and for pg_rewind. */

@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
@@ -274,6 +276,85 @@ final class SiteJobIT {
     assertOwnSettings(remote);
     remote.follow(primary);
     assertThat(remote.rows()).containsExactly("shared", "new");
+  }
+
+  @Test
+  void answerSaysWhetherReplayIsDelayedOrPaused(TestCluster cluster) throws Exception {
+    TestServer server = pairedPrimary(cluster);
+    try (SiteLink link = new SiteLink(server.address(), passwordOf(server).text(), FIRST)) {
+      assertThat(awaitAnswer(server, link).replayHeld()).isFalse();
+      server.stop();
+      server.poll(new Command.Start(null, ""));
+      server.await("it is a standby", () -> server.poll().server().answers());
+      publish(server, server.host().remote().mark());
+      assertThat(awaitAnswer(server, link).replayHeld()).isFalse();
+
+      server.sql("select pg_wal_replay_pause()");
+      assertThat(awaitAnswer(server, link).replayHeld()).isTrue();
+      server.sql("select pg_wal_replay_resume()");
+      server.sql("alter system set recovery_min_apply_delay = '1h'");
+      server.sql("select pg_reload_conf()");
+      askUntil(server, link, reply -> reply instanceof SiteReply.Answer each && each.replayHeld());
+    }
+  }
+
+  @Test
+  void cloneSendsNoPasswordThatIsMeantForItsOwnSite() throws Exception {
+    List<String> command = new ArrayList<>(List.of(System.getProperty("java.home") + "/bin/java"));
+    command.addAll(ManagementFactory.getRuntimeMXBean().getInputArguments());
+    command.addAll(List.of("-cp", System.getProperty("java.class.path"), getClass().getName()));
+    ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
+    builder.environment().put("PGPASSWORD", "of-this-site");
+
+    Process agent = builder.start();
+
+    String output = new String(agent.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertThat(agent.waitFor()).as(output).isZero();
+  }
+
+  /** Clones and follows the other site, in an environment that a JVM can't give itself. */
+  public static void main(String[] arguments) throws Exception {
+    TestCluster cluster = new TestCluster();
+    try {
+      TestServer primary = pairedPrimary(cluster);
+      TestServer remote = follower(cluster.another(), primary);
+      remote.complete(remote.cloneOf(primary, /* keep= */ false));
+      remote.follow(primary);
+    } finally {
+      System.out.print(cluster.logs());
+      cluster.close();
+    }
+  }
+
+  @Test
+  void certificateCountsAsUnusableExactlyIfTheLinkFailsWithIt(TestCluster cluster)
+      throws Exception {
+    TestServer server = pairedPrimary(cluster);
+    assertThat(LinkCertificate.unusableAt(server.address())).isEmpty();
+    Path certificate = Path.of(server.value("show ssl_cert_file"));
+    String request =
+        "openssl req -x509 -nodes -subj /CN=pg -out %s -keyout %s -newkey "
+            .formatted(certificate, server.value("show ssl_key_file"));
+    for (String key : List.of("rsa:2048", "rsa:2048 -sigopt rsa_padding_mode:pss", "ed25519")) {
+      server.stop();
+      Runner.Output made = new Runner(server.host()).run(60, (request + key).split(" "));
+      assertThat(made.succeeded()).as(made.error()).isTrue();
+      server.resume();
+      publish(server, server.host().remote().mark());
+
+      boolean usable = key.equals("rsa:2048");
+      assertThat(LinkCertificate.unusableAt(server.address()).isEmpty()).as(key).isEqualTo(usable);
+      assertThat(LinkCertificate.unusableIn(certificate).isEmpty()).as(key).isEqualTo(usable);
+      try (SiteLink link = new SiteLink(server.address(), passwordOf(server).text(), FIRST)) {
+        askUntil(
+            server,
+            link,
+            reply ->
+                usable
+                    ? reply instanceof SiteReply.Answer
+                    : reply.toString().contains("signature algorithm"));
+      }
+    }
   }
 
   private static void assertOwnSettings(TestServer server) {
