@@ -111,10 +111,16 @@ final class ReinitCommand extends ChangeCommand {
             hasOther
                 ? "Until the clone is complete, %s can neither start nor take over.".formatted(node)
                 : state.site().state().follows()
-                    ? "Until the clone is complete, THIS SITE MAY HAVE NO SERVER THAT COULD BE"
-                        + " PROMOTED."
+                    ? aboutLastCopy(state)
                     : "Until the clone is complete, ONLY %s HAS THE DATABASE. There is no failover, and in mode strict commits wait."
                         .formatted(state.holder()));
     return Stream.concat(steps, aboutCommand(local)).toList();
+  }
+
+  private static String aboutLastCopy(ClusterState state) {
+    return "Until the clone is complete, THIS SITE MAY HAVE NO SERVER THAT COULD BE PROMOTED."
+        + (state.servers().size() > 1
+            ? " The clone waits until another server here has a copy."
+            : "");
   }
 }

@@ -216,6 +216,7 @@ final class FollowingSite implements Role {
       // The job fails by itself if its source is gone, and is canceled if there is a new one.
       return;
     }
+    repair.giveUpTurn();
     if (!(seen.server() instanceof Server.Standby standby)) {
       out.report(noPrimary(seen));
       startAlone(seen);
@@ -225,6 +226,10 @@ final class FollowingSite implements Role {
     boolean remote = source != null && sites.other().has(source);
     Optional<SiteReply.Answer> ahead = standbyAhead(seen, standby);
     recovery.useArchive(false);
+    if (sites.other().state().follows()) {
+      // No site writes, and a promotion waits until every server has replayed its WAL.
+      recovery.endReaders(seen);
+    }
     if (!standby.streaming() || !remote) {
       follower.interrupt();
       out.pollSoon();

@@ -4,6 +4,7 @@ import java.util.Optional;
 import org.rale.postgres.Address;
 import org.rale.postgres.KnownServer;
 import org.rale.postgres.Position;
+import org.rale.postgres.Site;
 
 /**
  * Whether a server follows its source as it is, is rewound, or is cloned (P-07, P-16). The decision
@@ -178,6 +179,7 @@ record RejoinDecision(Verdict verdict, Reason reason, Position fork) {
    * @param unmanagedSince the timeline on which the data were first found to be {@link
    *     Data.Role#UNMANAGED}; 0 if they are managed
    * @param lastFlushed how far this agent has seen the server write as the primary
+   * @param abandonedBySource see {@link Upstream#abandoned}
    */
   record Evidence(
       Observation began,
@@ -185,14 +187,30 @@ record RejoinDecision(Verdict verdict, Reason reason, Position fork) {
       Job.Result.Inspected found,
       boolean walDiffers,
       long unmanagedSince,
-      Position lastFlushed) {
+      Position lastFlushed,
+      long abandonedBySource) {
     private Position fork() {
       return seen.data().wal().forkFrom(found.primary());
     }
 
     /** Returns whether a forced failover or a restore has abandoned the fork's timeline. */
     private boolean isAbandoned() {
-      return seen.cluster().isAbandoned(fork().timeline());
+      long timeline = fork().timeline();
+      return seen.cluster().isAbandoned(timeline)
+          && (abandonedBySource >= timeline || !hasOnlyFollowedOtherSite());
+    }
+
+    /**
+     * Returns whether all WAL beyond the fork has come from the other site. What this site has
+     * abandoned, such as the higher timeline of a drill, then says nothing about these data.
+     */
+    private boolean hasOnlyFollowedOtherSite() {
+      Site site = seen.cluster().site();
+      long timeline = seen.position().timeline();
+      return site.state().follows()
+          && seen.data().role() == Data.Role.STANDBY
+          && fork().timeline() == timeline
+          && !site.pairing().ownsTimeline(timeline);
     }
 
     private boolean wasPromotedByHandTwice() {

@@ -10,7 +10,6 @@ import org.rale.pg.rules.RejoinDecision.Suspicion;
 import org.rale.pg.rules.RejoinDecision.Verdict;
 import org.rale.postgres.Address;
 import org.rale.postgres.Key;
-import org.rale.postgres.Member;
 import org.rale.postgres.Position;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
@@ -26,6 +25,9 @@ final class Repair {
   private static final long INSPECT_AGAIN_MS = 3000;
   private static final long FIRST_RETRY_MS = 5000;
   private static final long LAST_RETRY_MS = 300_000;
+
+  /** How long a rewind waits for another copy at a following site, before a clone replaces it. */
+  private static final long LAST_COPY_MS = 30_000;
 
   private static final Problem HUNG_ARCHIVE =
       Problem.of(
@@ -52,6 +54,9 @@ final class Repair {
 
   record Cloning(Job.Clone job) implements Phase {}
 
+  /** The data are whole, and the job waits for its {@link RepairTurn}. */
+  record Queued(Job job) implements Phase {}
+
   /** What was found out about following one primary on one timeline. */
   private static final class Findings {
     final @Nullable Address source;
@@ -74,6 +79,9 @@ final class Repair {
 
     /** Where the standby stood when a clone was planned because of that; null otherwise. */
     @Nullable Position stalledAt;
+
+    /** Since when a rewind has waited for another copy; {@link Long#MAX_VALUE} if none does. */
+    long lastCopySince = Long.MAX_VALUE;
 
     Findings(@Nullable Address source, long timeline) {
       this.source = source;
@@ -125,6 +133,11 @@ final class Repair {
   /** Drops the findings and the plan. A job that is running goes on. */
   void forgetPrimary() {
     startOver(null, 0);
+  }
+
+  /** Drops a plan that cannot be carried out, because the other servers would wait for it. */
+  void giveUpTurn() {
+    phase.enter(new Idle(), "there is no primary");
   }
 
   private void startOver(@Nullable Address source, long timeline) {
@@ -224,12 +237,17 @@ final class Repair {
 
   /** No server is stopped for a clone that would be refused. */
   private void proceed(Observation seen, Job job) {
-    Optional<String> cloning = job instanceof Job.Clone ? clonesFirst(seen) : Optional.empty();
-    if (cloning.isPresent()) {
-      out.reportQuietly(
-          Problem.of(
-              ProblemCode.WAITING_FOR_OTHER_SERVER,
-              "this server is cloned from the other site after " + cloning.get()));
+    RepairTurn.Wait wait = RepairTurn.obstacle(seen, job).orElse(null);
+    if (wait != null && wait.cause() != RepairTurn.Cause.UNANNOUNCED && RepairTurn.hasCopy(seen)) {
+      phase.enter(new Queued(job));
+    } else {
+      phase.enterAttempt(planned(job), "it is this server's turn", /* repeated= */ true);
+    }
+    if (job instanceof Job.Rewind && (wait == null || wait.cause() != RepairTurn.Cause.LAST_COPY)) {
+      findings.lastCopySince = Long.MAX_VALUE;
+    }
+    if (wait != null) {
+      awaitTurn(seen, job, wait);
     } else if (seen.running() && job instanceof Job.Clone clone && !findings.checked) {
       jobs.run(new Job.CheckClone(clone), (later, result) -> checked(later, job, result));
     } else if (seen.running()) {
@@ -245,24 +263,30 @@ final class Repair {
     }
   }
 
-  /**
-   * Returns a server whose turn it is to be cloned from the other site. Several clones would share
-   * a slow link, and leave this site without a running server.
-   */
-  private static Optional<String> clonesFirst(Observation seen) {
-    if (!seen.cluster().site().hasNoLeader()) {
-      return Optional.empty();
+  private void awaitTurn(Observation seen, Job job, RepairTurn.Wait wait) {
+    if (wait.cause() == RepairTurn.Cause.UNANNOUNCED) {
+      out.reportQuietly(wait.problem());
+      return;
     }
-    String planned = "/" + Transitions.nameOf(Cloning.class);
-    return seen.cluster().members().stream()
-        .filter(
-            member ->
-                member.state() == Member.State.CLONE
-                    ? !member.name().equals(seen.node())
-                    : member.agent().state().endsWith(planned)
-                        && member.name().compareTo(seen.node()) < 0)
-        .map(Member::name)
-        .findFirst();
+    out.report(wait.problem());
+    if (wait.cause() != RepairTurn.Cause.LAST_COPY || !(job instanceof Job.Rewind)) {
+      return;
+    }
+    findings.lastCopySince = Math.min(findings.lastCopySince, seen.now());
+    if (mustKeepLastCopy(seen)) {
+      out.info("no other server of this site could be promoted, so this one is not rewound");
+      phase.enter(new Idle());
+    }
+  }
+
+  /** A clone takes longer than a rewind, but leaves the data whole until it is complete. */
+  private boolean mustKeepLastCopy(Observation seen) {
+    return findings.lastCopySince <= seen.now() - LAST_COPY_MS
+        && !RepairTurn.hasSpareCopy(seen, /* equal= */ true);
+  }
+
+  private static Phase planned(Job job) {
+    return job instanceof Job.Rewind rewind ? new Rewinding(rewind) : new Cloning((Job.Clone) job);
   }
 
   /**
@@ -347,8 +371,15 @@ final class Repair {
     comparison.inspected(began, source, found);
     Evidence evidence =
         new Evidence(
-            began, seen, found, comparison.differs(), eligibility.unmanagedSince(), lastFlushed);
-    RejoinDecision decision = RejoinDecision.of(evidence, suspicion, attempts.rewinds);
+            began,
+            seen,
+            found,
+            comparison.differs(),
+            eligibility.unmanagedSince(),
+            lastFlushed,
+            source.abandoned());
+    int rewinds = mustKeepLastCopy(seen) ? RejoinDecision.MAX_REWINDS : attempts.rewinds;
+    RejoinDecision decision = RejoinDecision.of(evidence, suspicion, rewinds);
     if (decision.verdict() != Verdict.FOLLOW) {
       plan(decision, source);
     } else if (suspicion == Suspicion.STALLED) {
@@ -432,10 +463,7 @@ final class Repair {
     Job job = needed instanceof Job.Clone clone ? clone.by(request.method()) : needed;
     findings.checked = false;
     findings.stalledAt = null;
-    phase.enterAttempt(
-        job instanceof Job.Rewind rewind ? new Rewinding(rewind) : new Cloning((Job.Clone) job),
-        reason,
-        job.equals(findings.refused));
+    phase.enterAttempt(planned(job), reason, job.equals(findings.refused));
     findings.notBefore = LONG_AGO;
   }
 

@@ -261,6 +261,11 @@ final class Transitions {
           new Rule("repair", ANY, Repair.Cloning.class, "the server has no usable data"),
           new Rule(
               "repair",
+              from(Repair.Rewinding.class, Repair.Cloning.class),
+              Repair.Queued.class,
+              "the site needs this server's data until another server has been repaired"),
+          new Rule(
+              "repair",
               ANY,
               Repair.Idle.class,
               "the job has ended or is needless, or the primary has changed"),

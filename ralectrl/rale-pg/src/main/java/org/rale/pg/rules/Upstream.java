@@ -2,6 +2,7 @@ package org.rale.pg.rules;
 
 import java.util.Optional;
 import org.rale.postgres.Address;
+import org.rale.postgres.Key;
 import org.rale.postgres.Member;
 
 /**
@@ -9,8 +10,10 @@ import org.rale.postgres.Member;
  * cloned. The rules for following know nothing else of that server.
  *
  * @param tenure changes whenever a server becomes the source, even the same server again
+ * @param abandoned the highest timeline that the source's own site has abandoned (P-07)
  */
-record Upstream(String name, Address address, long timeline, State state, long tenure) {
+record Upstream(
+    String name, Address address, long timeline, State state, long tenure, long abandoned) {
   enum State {
     /** It is not known to accept writes, as during its start or its promotion. */
     NOT_READY,
@@ -31,7 +34,12 @@ record Upstream(String name, Address address, long timeline, State state, long t
     }
     return Optional.of(
         new Upstream(
-            leader.name(), address, leader.timeline(), stateOf(leader.state()), seen.token()));
+            leader.name(),
+            address,
+            leader.timeline(),
+            stateOf(leader.state()),
+            seen.token(),
+            Math.max(0, seen.cluster().get(Key.ABANDONED).number())));
   }
 
   /** Returns the primary of the other site. Its tenure is negative, unlike those of this site. */
@@ -42,7 +50,8 @@ record Upstream(String name, Address address, long timeline, State state, long t
         primary.address(),
         report.wal().end().timeline(),
         stateOf(report.state()),
-        Long.MIN_VALUE + report.token());
+        Long.MIN_VALUE + report.token(),
+        report.abandoned());
   }
 
   private static State stateOf(Member.State reported) {

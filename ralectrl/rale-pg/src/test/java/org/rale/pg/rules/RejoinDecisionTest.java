@@ -205,6 +205,6 @@ final class RejoinDecisionTest {
             SOURCE, 0, 0, facts.contains(Fact.COMMITS), false, facts.contains(Fact.ENDS_AT_FORK));
     long firstByHand = facts.contains(Fact.BY_HAND_TO_2) ? 2 : end.timeline();
     return new Evidence(
-        began, seen, found, facts.contains(Fact.DIFFERS), byHand ? firstByHand : 0, end);
+        began, seen, found, facts.contains(Fact.DIFFERS), byHand ? firstByHand : 0, end, 0);
   }
 }

@@ -18,7 +18,7 @@ import org.slf4j.event.Level;
  */
 final class TransitionsTest {
   private static final Pattern EXPECTATION =
-      Pattern.compile("(?m)^expect \\w+ ([\\w-]+): (\\S+(?: -> \\S+)+)");
+      Pattern.compile("(?m)^expect (?:second )?\\w+ ([\\w-]+): (\\S+(?: -> \\S+)+)");
 
   @Test
   void stateDiagramInArchitectureDocumentMatchesTheTransitionRules() throws IOException {

@@ -26,7 +26,7 @@ final class UpstreamTest {
         Upstream.lockHolder(seen("node/pg1=conn=db1:5432 tl=2 lsn=1 state=" + reported))
             .orElseThrow();
 
-    assertThat(source).isEqualTo(new Upstream("pg1", new Address("db1", 5432), 2, state, 7));
+    assertThat(source).isEqualTo(new Upstream("pg1", new Address("db1", 5432), 2, state, 7, 0));
     assertThat(source.acceptsWrites()).isEqualTo(acceptsWrites);
     assertThat(source.allowsRewind()).isEqualTo(allowsRewind);
   }

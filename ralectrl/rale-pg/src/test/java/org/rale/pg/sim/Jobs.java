@@ -324,7 +324,7 @@ final class Jobs {
       }
       KeptData.rewinds(machine, source.disk.log, job, fork);
       if (world.sites != null) {
-        world.sites.data.replaces(machine, source, false);
+        world.sites.data.rewinds(machine, source);
       }
       disk.role = Data.Role.HALF_REWOUND;
       world.faults.aim(Faults.Moment.COPYING, machine);
@@ -388,7 +388,8 @@ final class Jobs {
       if (world.sites != null) {
         world.sites.data.replaces(machine, source, job.keep());
       }
-    } else if (SyncCommit.parse(source.syncCommit.configured()).contains(machine.name)) {
+    } else if (source.machine.world == world
+        && SyncCommit.parse(source.syncCommit.configured()).contains(machine.name)) {
       connect(job.source(), later -> copy(later, job));
       return;
     } else {

@@ -43,11 +43,12 @@ final class Overwrites {
       boolean superseded = consent(machine) instanceof Consent.ToCutover;
       machine.reinit = true;
       condemned.add(machine);
-      if (chosen && state.hasPrimary() && !superseded) {
+      Machine remote = state.site().state().follows() ? world.sites.other(world).primary() : null;
+      if (chosen && (state.hasPrimary() || remote != null) && !superseded) {
         give(
             machine,
             new Consent.ToReinit(state.get(Key.LAST).revision(), /* discards= */ false),
-            state.holder());
+            remote == null ? state.holder() : remote.name);
       }
     }
   }

@@ -122,6 +122,19 @@ final class SiteData {
     }
   }
 
+  /** Judges a rewind that begins: the other site may be lost before it ends. */
+  void rewinds(Machine machine, Postgres source) {
+    replaces(machine, source, false);
+    List<Machine> others = machine.world.machines.stream().filter(each -> each != machine).toList();
+    if (source.machine.world != machine.world
+        && !others.isEmpty()
+        && others.stream()
+            .noneMatch(
+                each -> each.hasUsableData() && each.disk.consistentAt <= each.disk.log.end())) {
+      throw new SimFailure(machine + " rewinds the last copy of its site that could be promoted");
+    }
+  }
+
   private boolean hasCopy(Log commit, Machine except) {
     return kept.stream().anyMatch(log -> log.contains(commit))
         || sites.machines.stream()
