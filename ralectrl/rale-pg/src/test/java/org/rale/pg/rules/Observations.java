@@ -28,6 +28,10 @@ final class Observations {
   }
 
   static Policy policy(Policy.Mode mode) {
+    return policy(mode, /* mayLead= */ true);
+  }
+
+  static Policy policy(Policy.Mode mode, boolean mayLead) {
     return new Policy(
         "pg2",
         new Address("db2", 5432),
@@ -38,7 +42,7 @@ final class Observations {
         1500,
         30_000,
         0,
-        true,
+        mayLead,
         false,
         true,
         Traits.DEFAULT,

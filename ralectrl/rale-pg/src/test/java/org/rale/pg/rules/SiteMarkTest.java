@@ -1,0 +1,174 @@
+package org.rale.pg.rules;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.rale.pg.rules.SiteFixture.FOLLOWING;
+import static org.rale.pg.rules.SiteFixture.WRITING;
+import static org.rale.pg.rules.SiteFixture.siteText;
+import static org.rale.pg.rules.SiteFixture.standby;
+import static org.rale.pg.rules.SiteFixture.writable;
+
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Key;
+import org.rale.postgres.OtherSite;
+import org.rale.postgres.Pairing;
+import org.rale.postgres.Site;
+import org.rale.postgres.SiteState;
+import org.rale.postgres.States;
+import org.rale.postgres.Update;
+
+/** The rules by which {@link Sites} keeps the keys, the mark and the answers in agreement. */
+final class SiteMarkTest {
+  private static SiteMark mark(String site, String other) {
+    return new SiteMark(
+        Site.parse(siteText(site)), OtherSite.parse(other + " servers=x/x:5432,y/y:5432"));
+  }
+
+  private static String record(SiteFixture f) {
+    f.sites().ask(f.seen());
+    return f.decide(f.sites()::record);
+  }
+
+  @TestFactory
+  Stream<DynamicTest> serverSaysThatItFollowsOnlyWhenItCanWriteNothingMore() {
+    return new Guarded(
+            "FOLLOWING",
+            f -> f.mark = mark("role=writing number=0", "role=following number=1"),
+            f -> Objects.requireNonNull(f.publish()).mark().site().state())
+        .unless("PostgreSQL is writable", f -> f.server = writable())
+        .unless(
+            "a promotion may be under way",
+            f -> {
+              f.serve();
+              f.server = standby(null, false);
+            })
+        .tests();
+  }
+
+  @TestFactory
+  Stream<DynamicTest> newerMarkOverrulesOnlyAStoreThatMayHaveForgottenIt() {
+    SiteMark foreign = mark("role=following number=6 pairing=other", "role=writing number=5");
+    return new Guarded(
+            "number=6",
+            f -> f.mark = mark("role=following number=6 serial=0", "role=writing number=3"),
+            f -> f.sites().site().encode())
+        .unless("it is of another pairing", f -> f.mark = foreign)
+        .unless("it is of the other side", f -> f.site(FOLLOWING + " side=first"))
+        .evenIf(
+            "it is of another pairing than a restored store",
+            f -> {
+              f.mark = foreign;
+              f.put("restored=1");
+            })
+        .tests();
+  }
+
+  @Test
+  void numberOfAnotherPairingIsNotMerged() {
+    SiteMark old = mark(FOLLOWING + " pairing=old", "role=writing number=9");
+    SiteMark next = mark("role=following number=4", "role=writing number=1");
+    assertThat(old.merge(next)).isEqualTo(next);
+  }
+
+  @TestFactory
+  Stream<DynamicTest> storeIsBehindIfTheMarkKnowsOfALaterSwitch() {
+    return new Guarded(
+            "false",
+            f -> f.mark = mark(FOLLOWING, "role=writing number=5"),
+            f -> f.sites().isStoreBehind(f.seen()))
+        .unless("the store was restored", f -> f.put("restored=1"))
+        .unless("this site has changed", f -> f.mark = mark(WRITING, "role=writing number=3"))
+        .tests();
+  }
+
+  @TestFactory
+  Stream<DynamicTest> onlyANewNumberIsRecordedAtOnceAfterAnotherWrite() {
+    Consumer<SiteFixture> hasJustWritten =
+        f -> {
+          f.answer("x", "number=5");
+          assertThat(record(f)).contains("writes other-site", "if other-site ");
+        };
+    return new Guarded("writes other-site", hasJustWritten, SiteMarkTest::record)
+        .unless(
+            "only a server is new",
+            f -> {
+              f.other("role=writing number=5");
+              f.put("node/pg1");
+              f.answer("x", "number=5 servers=x/x:5432,z/z:5432");
+            })
+        .unless(
+            "nothing is new",
+            f -> {
+              f.other("role=writing number=5");
+              f.now += 1000;
+            })
+        .tests();
+  }
+
+  @Test
+  void stateThatOnlyTheMarkHasIsWrittenUntilTheStoreHasIt() {
+    SiteFixture f = new SiteFixture();
+    f.mark = mark(WRITING, "role=writing number=3");
+    f.put("restored=1");
+    for (int attempt = 0; attempt < 2; attempt++) {
+      assertThat(record(f))
+          .contains("writes site=", "writes restored=")
+          .doesNotContain("writes other-site");
+    }
+    f.site(WRITING);
+    f.answer("x", "number=5");
+    assertThat(record(f)).contains("writes other-site").doesNotContain("writes restored");
+    f.other("role=writing number=5");
+    f.now += 1000;
+    assertThat(record(f)).isEmpty();
+  }
+
+  @Test
+  void standbyAcknowledgesNothingWhileItsMarkSaysThatItsSiteFollows() {
+    SiteFixture f = new SiteFixture();
+    assertThat(f.publish()).isNotNull();
+    f.site(WRITING);
+    f.put("primary=pg1 i 3");
+    f.member("pg1", "state=primary");
+    Follower follower = new Follower(f.parts(), f.seen());
+    assertThat(f.decide(follower::step)).doesNotContain("Follow[");
+    assertThat(f.publish()).isNotNull();
+    assertThat(f.decide(follower::step)).contains("Follow[");
+  }
+
+  @Test
+  void changeOfThePairingIsVoidIfWhatItHasReadHasChanged() {
+    ClusterState state = new SiteFixture().seen().cluster();
+    SiteFixture writing = new SiteFixture();
+    writing.site(WRITING);
+    Pairing pairing = state.site().pairing();
+    requires(SitePairing.begin(state, "id", "salt"), Key.TIMELINE, Key.RESTORED);
+    requires(
+        SitePairing.follow(state, pairing, state.otherSite(), SiteState.NONE, "7"),
+        Key.PRIMARY,
+        Key.SYSTEM,
+        Key.TIMELINE,
+        Key.RESTORED);
+    requires(SitePairing.changeSalt(state, "salt"), Key.RESTORED);
+    requires(SitePairing.end(writing.seen().cluster()), Key.RESTORED);
+    requires(LockUpdates.leaveToOtherSite(state), Key.PRIMARY);
+  }
+
+  private static void requires(Update update, Key... keys) {
+    assertThat(update.conditions())
+        .extracting(Update.Condition::path)
+        .containsAll(Stream.of(keys).map(Key::path).toList());
+  }
+
+  @Test
+  void anotherDatabaseMakesTheSiteForgetItsTimelines() {
+    ClusterState state = new SiteFixture().seen().cluster();
+    Update update = LockUpdates.followOtherDatabase(state, SiteFixture.report("x", "system=8"));
+    assertThat(States.after(update).site()).isEqualTo(state.site().withOtherDatabase());
+  }
+}
