@@ -148,6 +148,9 @@ final class Details {
     if (site.primaryLost()) {
       json.field("primary_lost", true);
     }
+    if (site.unasked()) {
+      json.field("unasked", true);
+    }
     write(json, site.received()).name("remote").open('[');
     for (SiteStatus.Remote server : site.remote()) {
       write(json.open('{'), server.position())
@@ -243,7 +246,8 @@ final class Details {
         remote,
         json.has("loss_seconds") ? json.number("loss_seconds") : Text.UNKNOWN,
         readPosition(json),
-        json.has("primary_lost") && json.flag("primary_lost"));
+        json.has("primary_lost") && json.flag("primary_lost"),
+        json.has("unasked") && json.flag("unasked"));
   }
 
   private static Position readPosition(JsonObject json) throws MalformedException {

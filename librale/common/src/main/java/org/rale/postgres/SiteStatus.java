@@ -14,13 +14,19 @@ import java.util.List;
  *     server has, or of its own site's if that has not followed since its demotion; otherwise
  *     {@link Position#ZERO}
  * @param primaryLost whether the site follows, and this agent has found no primary for a minute
+ * @param unasked whether no agent of the other site has a session with this server
  */
 public record SiteStatus(
-    long marked, List<Remote> remote, long lossSeconds, Position received, boolean primaryLost) {
+    long marked,
+    List<Remote> remote,
+    long lossSeconds,
+    Position received,
+    boolean primaryLost,
+    boolean unasked) {
 
   /** The status of an agent whose cluster has no other site. */
   public static final SiteStatus NONE =
-      new SiteStatus(0, List.of(), Text.UNKNOWN, Position.ZERO, false);
+      new SiteStatus(0, List.of(), Text.UNKNOWN, Position.ZERO, false, false);
 
   public SiteStatus {
     remote = List.copyOf(remote);

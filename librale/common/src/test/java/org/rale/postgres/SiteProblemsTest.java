@@ -168,7 +168,7 @@ class SiteProblemsTest {
   @Test
   void primaryThatIsLostForAMinuteIsCriticalUnlessAnotherServerHasHadIt() {
     SiteStatus silent = view(2, 70, UNREACHABLE, UNREACHABLE);
-    SiteStatus lost = new SiteStatus(2, silent.remote(), 70, Position.ZERO, true);
+    SiteStatus lost = new SiteStatus(2, silent.remote(), 70, Position.ZERO, true, false);
     String recent = report("pg2", view(2, 3, UNREACHABLE, WAITING), null);
 
     only(following(lost), ProblemCode.PRIMARY_UNREACHABLE, Severity.CRITICAL);

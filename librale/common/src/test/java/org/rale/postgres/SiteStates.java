@@ -49,7 +49,12 @@ public final class SiteStates {
 
   public static SiteStatus view(long marked, long lossSeconds, Condition dr1, Condition dr2) {
     return new SiteStatus(
-        marked, List.of(remote("dr1", dr1), remote("dr2", dr2)), lossSeconds, Position.ZERO, false);
+        marked,
+        List.of(remote("dr1", dr1), remote("dr2", dr2)),
+        lossSeconds,
+        Position.ZERO,
+        false,
+        false);
   }
 
   private static SiteStatus.Remote remote(String name, Condition condition) {

@@ -94,6 +94,10 @@ final class RemoteServers {
     callers = agents;
   }
 
+  boolean hasCallers() {
+    return !callers.isEmpty();
+  }
+
   /** Returns whether each server has just answered, or has had its time to do so. */
   boolean haveReplied(Observation seen) {
     return addresses.stream().allMatch(address -> replyOf(seen, address) != null);

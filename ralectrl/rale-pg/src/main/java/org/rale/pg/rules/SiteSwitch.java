@@ -18,6 +18,7 @@ import org.rale.postgres.Site;
 import org.rale.postgres.SiteHints;
 import org.rale.postgres.SiteSplit;
 import org.rale.postgres.SiteState;
+import org.rale.postgres.SiteStatus;
 import org.rale.postgres.SiteSummary;
 import org.rale.postgres.Update;
 
@@ -157,6 +158,16 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
         return there(true, answer.node(), "has not received the WAL up to " + written);
       } else if (lagsInReplay(answer.replayed())) {
         return there(true, answer.node(), LAGS_IN_REPLAY);
+      }
+    }
+    for (Member member : cluster.members()) {
+      SiteStatus status = member.agent().site();
+      // The streams prove that the primary can be reached, even while it admits no session.
+      if (status != null && status.unasked() && !member.equals(primary)) {
+        return new Refusal(
+            true,
+            "the other site does not reach " + member.name() + ", and will need its answer",
+            "See rale-pg list there for the reason.");
       }
     }
     return answers().stream().anyMatch(each -> each.report().ready())

@@ -333,7 +333,8 @@ final class Sites {
         remote.describe(seen, known.other()),
         lossSeconds(seen),
         received,
-        orphanedAt <= seen.now() - PRIMARY_LOST_MS);
+        orphanedAt <= seen.now() - PRIMARY_LOST_MS,
+        !remote.hasCallers());
   }
 
   private long lossSeconds(Observation seen) {

@@ -136,6 +136,12 @@ final class SiteSwitchTest {
           "{\"version\":1,\"state\":\"follower\",\"site\":{},\"warnings\":[]}");
     }
 
+    void unasked(String name) {
+      String path = ClusterState.DETAIL + ClusterState.NODE + name;
+      String site = "{'marked':1,'remote':[],'timeline':0,'lsn':0,'unasked':true}";
+      put(path, keys.get(path).value().replace("{}", site.replace('\'', '"')));
+    }
+
     void remote(Consumer<Server> change) {
       change.accept(x);
       change.accept(y);
@@ -285,6 +291,8 @@ final class SiteSwitchTest {
         new Case(verb, "y has not received", s -> s.y.wal = wal(3, END - 1)),
         new Case(verb, "no server could be promoted", s -> s.remote(each -> each.ready = false)),
         new Case(verb, NONE, s -> s.y.ready = false),
+        new Case(verb, "does not reach b", s -> s.unasked("b")),
+        new Case(verb, NONE, s -> s.unasked("a")),
         new Case(verb, "y does not stream", s -> s.y.settled = false),
         new Case(verb, "y lags in replay", s -> s.y.replayed = 0),
         new Case(verb, "b lags in replay", s -> s.member("b", STREAMS + 0)),
