@@ -1,5 +1,7 @@
 package org.rale.pg.rules;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.rale.pg.rules.SiteFixture.FOLLOWING;
 import static org.rale.pg.rules.SiteFixture.FORCED;
 import static org.rale.pg.rules.SiteFixture.WRITING;
 import static org.rale.pg.rules.SiteFixture.X;
@@ -8,6 +10,7 @@ import static org.rale.pg.rules.SiteFixture.writable;
 
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.rale.postgres.Address;
 import org.rale.postgres.Member;
@@ -107,6 +110,91 @@ final class ColdBootTest {
             })
         .but("writes primary=null", "the site is superseded", f -> f.other("role=writing number=5"))
         .unless("the site is unconfirmed", f -> f.other("role=following number=3"))
+        .tests();
+  }
+
+  private static void boot(SiteFixture f) {
+    f.site(WRITING);
+    f.other("role=following number=3");
+    silence(f);
+  }
+
+  private static void seeAPrimaryLongAgo(SiteFixture f) {
+    f.put("primary=pg1 i 3");
+    f.member("pg1", "state=primary");
+    f.server = standby(LOCAL, true);
+    seePrimary(f);
+    f.put("primary");
+    f.now += 60_000;
+    silence(f);
+  }
+
+  @TestFactory
+  Stream<DynamicTest> bootedServerNeedsTheWordOfAReadyServerOrOfAll() {
+    String follows = "role=following";
+    return new Guarded(UNCONFIRMED, ColdBootTest::boot, ColdBootTest::elect)
+        .but(ELECTS, "a ready server answers", f -> f.answer("x", follows + " ready=1"))
+        .evenIf("one without its store answers", f -> f.answer("x", follows + " servers=x/x:5432"))
+        .but(ELECTS, "it has seen a primary since it booted", ColdBootTest::seeAPrimaryLongAgo)
+        .tests();
+  }
+
+  @TestFactory
+  Stream<DynamicTest> errorHoldsBackAWarmServerOnlyIfItHasDiedAsThePrimary() {
+    SiteReply error = new SiteReply.ErrorReply(X, false, "too many clients");
+    return new Guarded(
+            UNCONFIRMED,
+            f -> {
+              f.put(WARM);
+              boot(f);
+              f.reply(error);
+              f.crashed = true;
+            },
+            ColdBootTest::elect)
+        .but(ELECTS, "the other site is silent", ColdBootTest::silence)
+        .but(ELECTS, "it has not crashed", f -> f.crashed = false)
+        .but(
+            ELECTS,
+            "its agent has outlived the primary",
+            f -> {
+              seeAPrimaryLongAgo(f);
+              f.reply(error);
+            })
+        .tests();
+  }
+
+  @Test
+  void siteThatHasNeverBeenFollowedWaitsOnlyForItsQuestions() {
+    SiteFixture f = new SiteFixture();
+    f.site("role=writing number=1");
+    f.put("other-site=role=following number=0");
+    assertThat(elect(f)).contains(ELECTS);
+
+    f.put(WARM);
+    f.other("role=following number=2");
+    assertThat(elect(f)).doesNotContain(ELECTS);
+    f.now += SiteReply.TIMEOUT_MS;
+    assertThat(elect(f)).contains(ELECTS);
+  }
+
+  @TestFactory
+  Stream<DynamicTest> warmServerVouchesForTheOthersOnlyWhileItsSiteWrites() {
+    return new Guarded(
+            "writes site-warm=version=1 servers=pg1/j,pg2/i",
+            f -> {
+              f.site(WRITING);
+              f.put(WARM);
+              f.member("pg1", "id=j");
+              f.member("pg2", "id=i");
+              f.member("pg3", "state=replica");
+            },
+            f -> f.decide(f.sites()::record))
+        .but("pg2/i\n", "another has no instance", f -> {})
+        .evenIf("an entry is damaged", f -> f.put(WARM + ",pg1"))
+        .but("if site-warm ", "another may vouch too", f -> {})
+        .unless("the site follows", f -> f.site(FOLLOWING))
+        .unless("the store was restored", f -> f.put("restored=1"))
+        .unless("it has just written another key", f -> f.answer("x", "number=5"))
         .tests();
   }
 }

@@ -1,6 +1,7 @@
 package org.rale.pg.rules;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.rale.pg.rules.SiteFixture.FORCED;
 import static org.rale.pg.rules.SiteFixture.PRIMARY;
 import static org.rale.pg.rules.SiteFixture.X;
 import static org.rale.pg.rules.SiteFixture.answerOf;
@@ -92,6 +93,10 @@ final class FollowingSiteTest {
         .unless("it streams from x", f -> f.server = standby(X, true))
         .evenIf("it streams from its own site", f -> f.server = standby(LOCAL, true))
         .but("no server of the other site answers", "none does", f -> {})
+        .but(
+            "replies with an error",
+            "one does",
+            f -> f.reply(new SiteReply.ErrorReply(X, false, "full")))
         .but("the other site has no primary", "a standby answers", f -> f.answer("x", ""))
         .tests();
   }
@@ -165,5 +170,21 @@ final class FollowingSiteTest {
               f.put("system=8");
             })
         .tests();
+  }
+
+  @Test
+  void standbyOfAFollowingSiteEndsNoQueriesForCommitsThatNeverWaitForIt() {
+    SiteFixture f = new SiteFixture();
+    f.mode = Policy.Mode.STRICT;
+    f.server = standby(X, false, Server.Replay.BLOCKED, standby(X, false).upstream());
+    f.answer("x", PRIMARY);
+    assertThat(stepMarked(f)).doesNotContain("EndReaders");
+  }
+
+  @Test
+  void agentSaysThatItChoosesAPrimary() {
+    SiteFixture f = new SiteFixture();
+    f.site(FORCED);
+    assertThat(new FollowingSite(f.parts(), f.seen(), null).phase()).isEqualTo("choosing");
   }
 }

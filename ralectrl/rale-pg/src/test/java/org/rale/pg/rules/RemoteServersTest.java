@@ -8,13 +8,19 @@ import static org.rale.pg.rules.SiteFixture.answerOf;
 import static org.rale.pg.rules.SiteFixture.standby;
 import static org.rale.pg.rules.SiteFixture.writable;
 
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.rale.postgres.Address;
+import org.rale.postgres.Pairing;
 import org.rale.postgres.Position;
+import org.rale.postgres.SiteState;
+import org.rale.postgres.SiteStatus;
 
 /** What an agent asks of the other site, and what it makes of the answers. */
 final class RemoteServersTest {
@@ -166,5 +172,72 @@ final class RemoteServersTest {
               f.server = writable();
             })
         .tests();
+  }
+
+  @TestFactory
+  Stream<DynamicTest> primaryCountsAsLostAfterAMinuteWithoutAnySignOfIt() {
+    SiteReply full = new SiteReply.ErrorReply(X, false, "too many clients");
+    return new Guarded(
+            "true",
+            f -> {},
+            f -> {
+              f.sites().ask(f.seen());
+              f.now += 60_000;
+              return f.sites().status(f.seen(), Position.ZERO).primaryLost();
+            })
+        .unless("it answers", f -> f.answer("x", PRIMARY))
+        .unless("this site writes", f -> f.site(WRITING))
+        .evenIf("it is full, and sends no WAL", f -> replyBeside(f, standby(X, false), full))
+        .evenIf("another is full", f -> replyBeside(f, standby(Y, true), full))
+        .unless("it is full, but sends WAL", f -> replyBeside(f, standby(X, true), full))
+        .tests();
+  }
+
+  private static void replyBeside(SiteFixture f, Server server, SiteReply reply) {
+    f.server = server;
+    f.reply(reply);
+  }
+
+  @Test
+  void onlyAPrimaryShowsHowFarTheOtherSiteHasWritten() {
+    SiteFixture f = new SiteFixture();
+    f.answer("x", "");
+    assertThat(f.sites().isLagUnknown(f.seen())).isTrue();
+  }
+
+  @Test
+  void clusterWithoutAnotherSiteReportsNothingOfOne() {
+    SiteFixture f = new SiteFixture();
+    f.site("role=unpaired number=4");
+    assertThat(f.sites().status(f.seen(), Position.ZERO)).isEqualTo(SiteStatus.NONE);
+  }
+
+  @Test
+  void reportIsOfOnePairingAndSideAndHasNoMalformedParts() {
+    SiteReport report = SiteFixture.report("x", "slots=a_1,b'c servers=x/x:5432,a'b/y:5432");
+    assertThat(report.slots()).containsExactly("a_1");
+    assertThat(report.servers()).containsOnlyKeys("x");
+    assertThat(SiteReport.parse(report.encode().replace("wal=2:", "wal=z:"))).isEmpty();
+    assertThat(report.isOf(new Pairing("id", true, 2, ""))).isTrue();
+    assertThat(report.isOf(new Pairing("id", false, 2, ""))).isFalse();
+    assertThat(report.isOf(new Pairing("other", true, 2, ""))).isFalse();
+  }
+
+  @Test
+  void errorMayComeFromAPrimaryUnlessItsSiteIsKnownToFollow() {
+    SiteReply.Answer ready = answerOf("y", "ready=1", false);
+    SiteReplies replies =
+        new SiteReplies(List.of(ready, new SiteReply.ErrorReply(X, false, "full")));
+    assertThat(replies.errorsOfPossiblePrimaries(ready.report().site())).hasSize(1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "FOLLOWING, FOLLOWING, true",
+    "WRITING, FOLLOWING, false",
+    "FOLLOWING, WRITING, false"
+  })
+  void onlyOneOfTwoFollowingSitesMayPromote(SiteState.Role own, SiteState.Role other, boolean may) {
+    assertThat(new SiteState(own, 2).mayPromoteBeside(new SiteState(other, 3))).isEqualTo(may);
   }
 }

@@ -17,6 +17,7 @@ import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
 import org.rale.postgres.OtherSite;
 import org.rale.postgres.Pairing;
+import org.rale.postgres.Position;
 import org.rale.postgres.Site;
 import org.rale.postgres.SiteState;
 import org.rale.postgres.States;
@@ -170,5 +171,76 @@ final class SiteMarkTest {
     ClusterState state = new SiteFixture().seen().cluster();
     Update update = LockUpdates.followOtherDatabase(state, SiteFixture.report("x", "system=8"));
     assertThat(States.after(update).site()).isEqualTo(state.site().withOtherDatabase());
+  }
+
+  @TestFactory
+  Stream<DynamicTest> onlyTheServingPrimaryRecordsSinceWhenBothSitesWrite() {
+    String split = "site-split=version=1 number=4 since=5";
+    return new Guarded(
+            "writes site-split=version=1 number=4 both-write=0 since=1000000",
+            f -> {
+              f.site(WRITING);
+              f.serve();
+            },
+            SiteMarkTest::record)
+        .but("if other-site is unchanged\nif site-split ", "they may change", f -> {})
+        .evenIf("the key is of a later release", f -> f.put(split.replace("=1", "=2")))
+        .unless("PostgreSQL is stopped", SiteFixture::stop)
+        .but(
+            "writes site-split=null",
+            "the other site follows again",
+            f -> {
+              f.put(split);
+              f.other("role=following number=5");
+            })
+        .but(
+            "since=1000000",
+            "the other site had all WAL at that time",
+            f -> {
+              f.sites().observe(f.seen());
+              f.answer("x", "");
+              var unused = f.sites().status(f.seen(), Position.ZERO);
+              f.now += 3000;
+            })
+        .but(
+            "since=1000000",
+            "the first WAL that it lacks was written then",
+            f -> {
+              f.sites().observe(f.seen());
+              f.now += 3000;
+            })
+        .tests();
+  }
+
+  @Test
+  void siteThatIsBeingDemotedRecordsNoSplit() {
+    SiteFixture f = new SiteFixture();
+    f.serve();
+    assertThat(record(f)).isEmpty();
+  }
+
+  @Test
+  void newerMarkKeepsTheHigherNumberOfTheOtherSite() {
+    SiteMark old = mark(FOLLOWING, "role=writing number=5");
+    SiteMark next = mark(WRITING, "role=following number=3");
+    assertThat(old.merge(next)).isEqualTo(new SiteMark(next.site(), old.other()));
+  }
+
+  @TestFactory
+  Stream<DynamicTest> unsentWriteIsDroppedOnlyOnNewsThatKeepThisServerOut() {
+    return new Guarded(
+            "false",
+            f -> {
+              f.site(WRITING);
+              f.other("role=following number=3");
+            },
+            f -> {
+              f.parts().out.write(f.seen(), Update.NONE.put(Key.PRIMARY, "pg2"));
+              f.answer("x", "number=5");
+              return f.parts().out.hasWrite();
+            })
+        .unless("it has the lock", SiteFixture::serve)
+        .unless("it has known that before", f -> f.other("role=writing number=5"))
+        .tests();
   }
 }

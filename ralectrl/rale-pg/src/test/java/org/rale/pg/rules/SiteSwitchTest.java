@@ -13,6 +13,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.rale.postgres.Address;
 import org.rale.postgres.ClusterState;
@@ -481,5 +482,27 @@ final class SiteSwitchTest {
         .map(each -> String.valueOf(each.value()))
         .findFirst()
         .orElseThrow();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true", "false"})
+  void demotionThatUndoesAPromotionKeepsWhetherTheSiteHadFollowed(boolean followed) {
+    State state = Verb.DEMOTE_FORCED.initial();
+    state.put(
+        Key.SITE, new Site(state(WRITING, 3), 1, PAIRING, Position.ZERO, 0, 0, followed).encode());
+    assertThat(Site.parse(written(update(Verb.DEMOTE_FORCED, state), Key.SITE)).followed())
+        .isEqualTo(followed);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "FOLLOWING, 2, BOTH_WRITE, To switch without losing a commit",
+    "WRITING, 1, BOTH_WRITE, promoted after this one",
+    "WRITING, 5, PRIMARY_GIVEN_UP, will never receive its latest commits"
+  })
+  void refusalWithoutConsentFitsTheStateOfBothSites(
+      SiteState.Role role, long number, SiteSwitch.Risk risk, String advice) {
+    State state = new State(state(role, number), state(WRITING, 4));
+    assertThat(describe(SiteAdvice.withoutConsent(state.decision(), risk))).contains(advice);
   }
 }
