@@ -63,6 +63,16 @@
  *      The model does that in one step. In the rules, each agent raises the keys to its own mark before it reports,
  *      and every change of "site" voids the reports so far.
  *
+ * Drills (P-24; DrillSwitch and Drill)
+ *
+ *     promote --drill   needs a following site that knows the other as "writing". It changes neither the role that the site
+ *                       shows nor its number, and demote --drill does not either. promote --force ends a drill too.
+ *
+ *   A server restarts confined before it takes part. It stays confined while it has the test's writes, unless its site is
+ *   promoted by force, and says so in its answers. Such an answer counts neither for demote nor for promote, and no server
+ *   of the other site takes WAL from it. Only a rewind to a real primary removes the test's writes.
+ *   Only the search with DRILLS has these steps. It allows two promotions and demotions, and any number of drills.
+ *
  * The searches
  *
  *   Each site has two servers. Failovers, reboots, restored stores and killed commands are unlimited. A dead server or a
@@ -85,6 +95,8 @@ mtype = {
   RIGHT_PASSES,  /* demote gives the right to promote to the site that has answered */
   CONFIRMED,     /* promote --force needs the confirmation if a server that may be elected answers */
   EARLIER_OUT,   /* a site that boots elects nobody if the newest report is of a later promotion */
+  DRILL_IGNORED, /* a site neither stays out for a drill, nor is demoted without force in its favor */
+  DRILL_APART,   /* a test's writes are only on confined servers of its site, unless promote --force there keeps them */
   LATER_IN,      /* a site never stays out for a promotion whose WAL or answer it had at its own */
   COLD_OUT,      /* after a power failure, a site elects nobody while a remote mark has a later promotion, unless an
                     administrator has confirmed since, or has given the other site up for lost */
@@ -120,6 +132,12 @@ mtype = {
   ODD_AND_EVEN,       /* EARLIER_OUT: the sites never have the same number */
   ASK_AT_BOOT,        /* EARLIER_OUT: an agent asks before a first election */
   REMEMBER_ANSWER,    /* EARLIER_OUT: silence does not cancel an answer */
+  DRILL_KEEPS_STATE,  /* DRILL_IGNORED: the site of a drill goes on answering "following", with its number */
+  DEMOTE_SEES_DRILL,  /* DRILL_IGNORED: demote refuses if the answer is a drill's */
+  CONFINE_FIRST,      /* DRILL_APART: a server restarts confined before it is promoted for a drill, or follows one */
+  CONFINE_AFTERWARDS, /* DRILL_APART: and stays confined while it has the test's writes */
+  NO_WAL_FROM_DRILL,  /* DRILL_APART: no server of the other site takes WAL from a confined one */
+  PROMOTE_SEES_DRILL, /* DRILL_APART: promote refuses while a server of its own site is confined */
   COMPARE_NUMBERS,    /* LATER_IN: only a higher number keeps a site out */
   EXCEED_OTHER,       /* LATER_IN: a new number is above "other" */
   MARK_BEFORE_WAL,    /* LATER_IN: a server marks its source's number before it receives WAL */
@@ -135,6 +153,8 @@ mtype = {
   LOST_SITE_RETURNS,  /* a site stays out, is demoted, keeps its commit, follows, and is promoted without force */
   TAKEN_BACK,         /* promote --force ends a demotion that the other site has not used */
   SWITCH_AFTER_DRILL, /* the site of a drill is demoted, rewinds, and is promoted without force */
+  DRILL_ENDS,         /* after a drill, both of its servers follow, and the site is promoted without force */
+  DRILL_TAKES_OVER,   /* promote --force makes the test's writes real, and the other site follows them */
   FORCE_OVERLAPS,     /* promote succeeds on late answers, after promote --force has taken the demotion back */
   UNKNOWN_ORDER,      /* the site that was forced last stays out for a promotion of which it knew nothing */
   NEITHER_PROMOTES    /* both sites are demoted with commits of their own, so that only promote --force goes on */
@@ -146,8 +166,12 @@ mtype = {
 #ifndef ONLY
 #define ONLY 0
 #endif
+#ifndef DRILLS
+#define DRILLS (ONLY == DRILL_IGNORED || ONLY == DRILL_APART || OUTCOME == DRILL_ENDS || OUTCOME == DRILL_TAKES_OVER)
+#endif
 #ifndef CHANGES
-#define CHANGES (ONLY == NOTHING_LOST || ONLY == COMMITS_KEPT || (OUTCOME && OUTCOME != UNKNOWN_ORDER) -> 4 : 5)
+#define CHANGES (DRILLS -> 2 : USUAL_CHANGES)
+#define USUAL_CHANGES (ONLY == NOTHING_LOST || ONLY == COMMITS_KEPT || (OUTCOME && OUTCOME != UNKNOWN_ORDER) -> 4 : 5)
 #endif
 #ifndef BOOTS
 #define BOOTS (ONLY == COLD_OUT || WITHOUT == CONFIRM_IN_PLACE)
@@ -185,6 +209,11 @@ byte otherMark[2];             /* of a site's two copies only the higher one mat
 byte kept;                     /* the commits that exist only in what a rewind has kept */
 bool primary[4];
 
+/* Drills. A server is "tested" if it has writes of a test. */
+bool drill[2];
+bool confined[4], tested[4], drillPrimary[4];
+#define HAS_DRILL_PRIMARY(s) (drillPrimary[2 * (s)] || drillPrimary[2 * (s) + 1])
+
 /* Each site's unfinished promote: who has answered, with which state, and with which WAL. */
 byte answered[2], answerState[2], answerWal[2];
 
@@ -199,10 +228,12 @@ bool forcing[2];               /* promote --force has written the key, and no se
 bool overlapped[2];            /* the other site was forcing at some time during this promote */
 bool yielded[2];               /* the other site has been promoted without force, and this one not since */
 bool followed[2], later[2];    /* the site has WAL of the other's last promotion; it knew of that one at its own */
+bool adopted[2];               /* promote --force may have made the site's tests real */
+bool everPromoted[2];
 byte receipt[4];               /* an old answer, without LIVE_ANSWER */
 
 /* History for the outcomes. The other searches omit it, because it multiplies the states. */
-bool forced[2], switched[2], stayedOut[2], lastForced;
+bool drilled[2], forced[2], switched[2], stayedOut[2], lastForced;
 #ifdef OUTCOME
 #define NOTE(assignments) assignments
 #else
@@ -237,11 +268,13 @@ inline write(role) {
 
 inline promoted(knowing) {
   later[HERE] = !WAL && (followed[HERE] || knowing); later[THERE] = false; followed[THERE] = false;
+  drill[HERE] = false; everPromoted[HERE] = DRILLS;
   yielded[HERE] = false; elected[HERE] = false; write(WRITING)
 }
 
 inline force(knowing) {
   promoted(knowing);
+  adopted[HERE] = DRILLS;
   forcing[HERE] = true; overlapped[THERE] = answered[THERE] != 0; owed[HERE] = 0;
   NOTE(forced[HERE] = true; lastForced = HERE)
 }
@@ -257,7 +290,7 @@ inline collect(state) {
 }
 
 #define MAY_DEMOTE (changes < CHANGES && WRITES(site[HERE]))
-#define MAY_PROMOTE (changes < CHANGES && !WRITES(site[HERE]))
+#define MAY_PROMOTE (changes < CHANGES && !WRITES(site[HERE]) && !drill[HERE] && !confined[REMOTE])
 #define FORCED_ENOUGH (OUTCOME && WAL && (forced[0] || forced[1]))
 #define MAY_FORCE (changes < CHANGES && !FORCED_ENOUGH && (!WRITES(site[HERE]) || (!HAS_PRIMARY(HERE) && KEPT_OUT)))
 #define ALL_ANSWERED (answered[HERE] == 3 || (answered[HERE] && !RULE(ASK_EVERY_SERVER)))
@@ -272,7 +305,8 @@ proctype commands(byte me) {
 end:
   do
   /* demote, and demote --force */
-  :: d_step { MAY_DEMOTE ->
+  :: d_step { MAY_DEMOTE && (!confined[REMOTE] || WRITES(siteMark[REMOTE]) || !RULE(DEMOTE_SEES_DRILL)) ->
+       CHECK(DRILL_IGNORED, !drillPrimary[REMOTE] || WRITES(siteMark[REMOTE]));
        hear(ANSWER_BY(DEMOTE_ASKS)); write(FOLLOWING);
        CHECK(RIGHT_PASSES, !CURRENT || NUMBER(site[THERE]) < NUMBER(site[HERE])) }
   :: d_step { MAY_DEMOTE -> write(FOLLOWING) }
@@ -286,7 +320,8 @@ end:
   :: d_step { answered[HERE] ->
        REACH(NEITHER_PROMOTES, ALL_ANSWERED && !HAS_PRIMARY(HERE) && wal[me] == BIT(HERE) && answerWal[HERE] == BIT(THERE));
        dropAnswers() }
-  :: d_step { MAY_PROMOTE && ALL_ANSWERED && CAUGHT_UP(me) && (CAUGHT_UP(PEER) || !RULE(WAL_ON_ALL_SERVERS)) ->
+  :: d_step { MAY_PROMOTE && ALL_ANSWERED && CAUGHT_UP(me) && (CAUGHT_UP(PEER) || !RULE(WAL_ON_ALL_SERVERS)) &&
+       (!(confined[me] || confined[PEER]) || !RULE(PROMOTE_SEES_DRILL)) ->
        CHECK(ONE_WRITER, overlapped[HERE] || !(WRITES(site[THERE]) || HAS_PRIMARY(THERE)));
        REACH(FORCE_OVERLAPS, HAS_PRIMARY(THERE) && WRITES(site[THERE]));
        owed[HERE] = (overlapped[HERE] -> 0 : owed[THERE]); yielded[THERE] = !overlapped[HERE];
@@ -299,6 +334,10 @@ end:
   /* One server replies with an error, and the other answers or is silent. The write is that of the steps beside this. */
   :: d_step { MAY_FORCE -> CHECK(CONFIRMED, ERROR_NEEDS_CONFIRMATION || !(primary[REMOTE] && WRITES(site[THERE]))) }
   :: d_step { MAY_FORCE -> force(false) }
+  /* promote --drill, and demote --drill. Each changes the revision of "site". */
+  :: d_step { DRILLS && !WRITES(site[HERE]) && !drill[HERE] && WRITES(other[HERE]) ->
+       drill[HERE] = true; dropAnswers(); NOTE(drilled[HERE] = true) }
+  :: d_step { drill[HERE] -> drill[HERE] = false; dropAnswers() }
   od
 }
 
@@ -307,6 +346,7 @@ inline rewind(server, source) {
   kept = kept | (RULE(KEEP_DIVERGED) -> wal[server] & ~wal[source] : 0);
   wal[server] = wal[server] & wal[source];
   kept = kept & ~IN_WAL;
+  tested[server] = tested[server] && tested[source];
   CHECK(COMMITS_KEPT, (IN_WAL | kept) == commits)
 }
 
@@ -315,7 +355,8 @@ inline checkOutcomes() {
   REACH(THERE_AND_BACK, SOLE_WRITER(0) && switched[0] && !forced[0] && !forced[1] && wal[me] == (BIT(0) | BIT(1)));
   REACH(LOST_SITE_RETURNS, SOLE_WRITER(0) && stayedOut[0] && switched[0] && wal[me] == BIT(1) && kept == BIT(0));
   REACH(TAKEN_BACK, SOLE_WRITER(0) && forced[0] && !switched[1] && !WRITES(siteMark[PEER]) && wal[me] == BIT(0));
-  REACH(SWITCH_AFTER_DRILL, SOLE_WRITER(1) && forced[1] && switched[1] && wal[me] == BIT(0) && kept == BIT(1))
+  REACH(SWITCH_AFTER_DRILL, SOLE_WRITER(1) && forced[1] && switched[1] && wal[me] == BIT(0) && kept == BIT(1));
+  REACH(DRILL_ENDS, SOLE_WRITER(1) && drilled[1] && switched[1] && wal[me] == BIT(0))
 }
 
 inline lead() {
@@ -332,6 +373,7 @@ inline elect(booting, staysOut) {
   if
   :: staysOut ->
        CHECK(LATER_IN, !later[HERE]);
+       CHECK(DRILL_IGNORED, !DRILLS || everPromoted[THERE]);
        CHECK(NO_HARM, booting && WRITES(reported[HERE]));
        REACH(UNKNOWN_ORDER, forced[HERE] && lastForced == HERE && !switched[THERE]);
        NOTE(stayedOut[HERE] = true)
@@ -341,6 +383,7 @@ inline elect(booting, staysOut) {
        CHECK(EARLIER_OUT, !booting || !WRITES(reported[HERE]) || reported[HERE] < site[HERE]);
        CHECK(NOTHING_LOST, HAS(wal[me], owed[HERE]));
        CHECK(ONE_WRITER, !yielded[HERE]);
+       CHECK(DRILL_APART, !tested[me] || adopted[0] || adopted[1]);
        primary[me] = true; forcing[HERE] = false; lead(); rewind(PEER, me);
        checkOutcomes()
   fi
@@ -348,8 +391,15 @@ inline elect(booting, staysOut) {
 
 #define MARKED (RULE(READ_EVERY_MARK) -> MAX(siteMark[me], siteMark[PEER]) : siteMark[me])
 #define BEHIND (wal[me] != wal[PEER] && HAS(wal[PEER], wal[me]))
-#define CANDIDATE (WRITES(site[HERE]) && !HAS_PRIMARY(HERE) && \
+#define CANDIDATE (WRITES(site[HERE]) && !HAS_PRIMARY(HERE) && !HAS_DRILL_PRIMARY(HERE) && !confined[me] && \
   (siteMark[me] == site[HERE] || !RULE(MARK_BEFORE_LOCK)) && (elected[HERE] -> HAS(wal[me], owed[HERE]) : !BEHIND))
+
+#define MAY_JOIN (drill[HERE] && !primary[me] && (confined[me] || !RULE(CONFINE_FIRST)))
+#define KEEPS_TESTS (tested[me] && !adopted[HERE] && !WRITES(site[HERE]))
+#define WANTS_CONFINED (drill[HERE] || (KEEPS_TESTS && RULE(CONFINE_AFTERWARDS)))
+inline checkConfined() {
+  CHECK(DRILL_APART, confined[me] || !KEEPS_TESTS || adopted[THERE])
+}
 
 proctype agent(byte me) {
 end:
@@ -363,6 +413,14 @@ end:
             other[THERE] = site[HERE]; otherMark[THERE] = site[HERE]; reported[THERE] = site[HERE]
        :: else
        fi }
+  /* A standby restarts, a drill gets its primary, which writes at once, and the other server follows that. */
+  :: d_step { DRILLS && !primary[me] && !drillPrimary[me] && confined[me] != WANTS_CONFINED ->
+       confined[me] = WANTS_CONFINED; checkConfined() }
+  :: d_step { MAY_JOIN && !HAS_PRIMARY(HERE) && !HAS_DRILL_PRIMARY(HERE) && !BEHIND ->
+       drillPrimary[me] = true; tested[me] = true; checkConfined();
+       siteMark[me] = (RULE(DRILL_KEEPS_STATE) -> siteMark[me] : STATE(WRITING, NEXT)) }
+  :: d_step { MAY_JOIN && drillPrimary[PEER] && !tested[me] ->
+       rewind(me, PEER); wal[me] = wal[PEER]; tested[me] = true; checkConfined() }
   /* An ordinary failover, and a first election with an answer and without. */
   :: d_step { CANDIDATE && !booted[HERE] && !(OUTCOME && KEPT_OUT) -> elect(false, KEPT_OUT && !RULE(ONLY_AT_BOOT)) }
   :: d_step { CANDIDATE && (!cold[HERE] || (RELIABLE && siteMark[REMOTE] >= other[HERE])) ->
@@ -381,14 +439,18 @@ end:
   od
 }
 
-#define FOLLOWS(source) (!WRITES(siteMark[me]) && (otherMark[HERE] >= siteMark[source] || !RULE(MARK_BEFORE_WAL)))
+#define FOLLOWS(source) (!drill[HERE] && !drillPrimary[me] && (!confined[source] || !RULE(NO_WAL_FROM_DRILL)) && \
+  !WRITES(siteMark[me]) && (otherMark[HERE] >= siteMark[source] || !RULE(MARK_BEFORE_WAL)))
 #define NEWEST(source) (otherMark[HERE] == siteMark[source])
 inline follow(source) {
   if
-  :: d_step { FOLLOWS(source) && wal[me] != wal[source] && HAS(wal[source], wal[me]) -> wal[me] = wal[source] }
+  :: d_step { FOLLOWS(source) && !tested[me] && (wal[me] != wal[source] || tested[source]) && HAS(wal[source], wal[me]) ->
+       wal[me] = wal[source]; tested[me] = tested[source];
+       CHECK(DRILL_APART, !tested[me] || adopted[0] || adopted[1]);
+       REACH(DRILL_TAKES_OVER, tested[me] && primary[source]) }
   :: d_step { FOLLOWS(source) && !WAL && primary[source] && siteMark[source] == site[THERE] -> followed[HERE] = true }
   /* A site that follows another primary has given up the commits that this primary lacks. */
-  :: d_step { FOLLOWS(source) && !HAS(wal[source], wal[me]) && (primary[source] || !RULE(REWIND_TO_PRIMARY)) &&
+  :: d_step { FOLLOWS(source) && (tested[me] || !HAS(wal[source], wal[me])) && (primary[source] || !RULE(REWIND_TO_PRIMARY)) &&
        (NEWEST(source) || !RULE(REWIND_TO_NEWEST)) ->
        rewind(me, source);
        owed[HERE] = owed[HERE] & (primary[source] && NEWEST(source) && !WRITES(site[HERE]) -> wal[source] : commits) }
@@ -405,6 +467,7 @@ end:
   :: follow((REMOTE ^ 1))
   /* A primary stops or crashes. */
   :: d_step { primary[me] -> primary[me] = false }
+  :: d_step { drillPrimary[me] -> drillPrimary[me] = false }
   od
 }
 
