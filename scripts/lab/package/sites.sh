@@ -219,9 +219,11 @@ drill() {
   started=$(start_time "$(primary)")
   refused 'still writes' at dr1 rale-pg site promote --force --yes
   site_page 'A drill' 1
-  sql "$(servers=(dr1 dr2) && primary)" 'create table drill ()'
-  within 60 reports pg1 'both sites'
-  within 60 reports dr1 'both sites'
+  sql "$(servers=(dr1 dr2) && primary)" 'begin read write; create table drill (); commit'
+  within 60 reports pg1 'holds a drill'
+  within 60 reports dr1 'holds a drill'
+  refused 'holds a drill' at pg1 rale-pg site demote --yes
+  [[ $(http_status dr1 /read-only) == 503 && $(http_status dr2 /read-only) == 503 ]] || fail 'the drill passes a health check'
   capture pg1 rale-pg check
   inserts_go_on
   place["a server of the drill's site"]=dr1

@@ -36,6 +36,8 @@ public record ChangeCause(Code code, String message) {
     SITE_PROMOTED,
     /** The site was promoted without that proof. */
     SITE_FORCED,
+    /** A drill began, or its primary was stopped at its end. */
+    SITE_DRILL,
     /** A code of a later release, or a cause of an earlier one that has no code. */
     UNKNOWN;
 
@@ -64,6 +66,11 @@ public record ChangeCause(Code code, String message) {
   public static final ChangeCause SITE_FORCED =
       new ChangeCause(Code.SITE_FORCED, "promotion of this site, forced by an administrator");
 
+  public static final ChangeCause SITE_DRILL = new ChangeCause(Code.SITE_DRILL, "start of a drill");
+
+  public static final ChangeCause DRILL_ENDED =
+      new ChangeCause(Code.SITE_DRILL, "end of the drill");
+
   static ChangeCause parse(String code, String message) {
     ChangeCause legacy = LegacyMessages.cause(message);
     return new ChangeCause(Text.constant(code, legacy.code), legacy.message);
@@ -75,6 +82,7 @@ public record ChangeCause(Code code, String message) {
         || code == Code.SWITCHOVER
         || code == Code.SITE_DEMOTED
         || code == Code.SITE_PROMOTED
+        || code == Code.SITE_DRILL
         || replacesDatabase();
   }
 
@@ -87,7 +95,7 @@ public record ChangeCause(Code code, String message) {
   }
 
   public boolean promotesSite() {
-    return code == Code.SITE_PROMOTED || code == Code.SITE_FORCED;
+    return code == Code.SITE_PROMOTED || code == Code.SITE_FORCED || code == Code.SITE_DRILL;
   }
 
   public boolean replacesDatabase() {

@@ -115,7 +115,7 @@ public record Diagnosis(
     return new Diagnosis(
         problems,
         accepted,
-        site.own().follows() ? 0 : state.get(Key.LAST_BACKUP).number(),
+        site.own().shown().follows() ? 0 : state.get(Key.LAST_BACKUP).number(),
         leader == null ? Text.UNKNOWN : leader.agent().unarchivedSeconds(),
         site);
   }

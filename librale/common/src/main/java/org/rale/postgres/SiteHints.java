@@ -23,6 +23,21 @@ public final class SiteHints {
           + " taken over, run rale-pg site confirm here; if the other site has taken over, run"
           + " rale-pg site demote --force here";
 
+  /** For a site that holds a drill. */
+  public static final String IN_DRILL =
+      "to end the drill, run rale-pg site demote --drill here; only if production is lost, take"
+          + " over with rale-pg site promote --force here, which keeps the drill's writes";
+
+  /** For production, if it has been demoted while the other site has the data of a drill. */
+  public static final String BESIDE_DRILL =
+      "if the other site has not taken over, take the demotion back with rale-pg site promote"
+          + " --force here; if this site is to be given up, with its commits since the start of the"
+          + " drill, run rale-pg site promote --force there";
+
+  /** For the site with the data of that drill. */
+  public static final String PRODUCTION_DEMOTED =
+      "to let production write again, run rale-pg site promote --force there";
+
   private SiteHints() {}
 
   /** Returns the advice for a site that has been promoted, while the other has not been demoted. */

@@ -21,7 +21,9 @@ record SiteProblems(ClusterState state, SiteSummary site) {
 
   /** Returns what is wrong between the sites. */
   Optional<Problem> find() {
-    if (site.own().follows()) {
+    if (site.own().isDrill()) {
+      return Optional.of(inDrill());
+    } else if (site.own().follows()) {
       return site.primary().isPresent()
           ? Optional.empty()
           : Optional.of(site.other().follows() ? bothFollow() : withoutPrimary());
@@ -60,7 +62,7 @@ record SiteProblems(ClusterState state, SiteSummary site) {
               : Optional.of(reported);
       // Each server of a following site has this ready for its promotion.
       case ARCHIVE_GAP ->
-          site.isPaired() && (site.own().follows() || !member.equals(state.leader()))
+          site.isPaired() && (!site.own().writes() || !member.equals(state.leader()))
               ? Optional.empty()
               : Optional.of(reported);
       default -> Optional.of(reported);
@@ -80,7 +82,26 @@ record SiteProblems(ClusterState state, SiteSummary site) {
                     "check this server's network, and the agent's log"));
   }
 
+  private Problem inDrill() {
+    return site.other().follows()
+        ? Problem.of(
+            ProblemCode.SITES_BOTH_FOLLOW,
+            "the other site has been demoted, and this one only holds a drill",
+            SiteHints.PRODUCTION_DEMOTED + "; " + SiteHints.IN_DRILL)
+        : Problem.of(
+            ProblemCode.SITE_NOT_FOLLOWING,
+            "this site holds a drill, and receives no commits of production"
+                + (site.primary().isPresent() ? "" : ", whose primary does not answer"),
+            SiteHints.IN_DRILL);
+  }
+
   private Problem bothFollow() {
+    if (site.otherHoldsDrill()) {
+      return Problem.of(
+          ProblemCode.SITES_BOTH_FOLLOW,
+          "this site has been demoted, and the other has only the data of a drill",
+          SiteHints.BESIDE_DRILL);
+    }
     String message =
         site.answers()
             ? "both sites follow, so no server accepts writes"
@@ -199,6 +220,10 @@ record SiteProblems(ClusterState state, SiteSummary site) {
       return warning(
           "the other site has yet to be set up",
           "run rale-pg setup --follow on each of its servers");
+    } else if (site.otherHoldsDrill()) {
+      return warning(
+          "the other site holds a drill, or still has the data of one, and receives no commits",
+          "when the drill is over, run rale-pg site demote --drill there");
     } else if (!rejecting.isEmpty()) {
       return Optional.of(rejection(code, rejecting, "here", "there"));
     } else if (!site.in(Condition.STREAMING).isEmpty()) {

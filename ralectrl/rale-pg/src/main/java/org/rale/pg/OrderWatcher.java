@@ -115,9 +115,9 @@ final class OrderWatcher {
       // The agent reports a failing disk, and the next step tries again.
     }
     followed =
-        cluster.site().hasNoLeader()
+        !cluster.site().keepsBackups()
             || (followed && (cluster.holder().equals(node) || !cluster.hasPrimary()));
-    if (!cluster.holder().equals(node) || cluster.site().hasNoLeader()) {
+    if (!cluster.holder().equals(node) || !cluster.site().keepsBackups()) {
       timer.stop();
       warnings = List.of();
     } else if (policy == null) {
@@ -127,7 +127,7 @@ final class OrderWatcher {
     } else if (order == null && cluster.hasPrimary()) {
       keepBackups(policy, cluster, keys);
     }
-    if (followed && policy != null) {
+    if (followed && policy != null && !cluster.site().state().isDrill()) {
       // A promotion may come before the next step. The diagnosis shows this only for a primary.
       warnings = List.of(SiteBackups.NEEDED);
     }

@@ -110,6 +110,8 @@ final class PostgresCheck {
     if (site.own().follows()) {
       return new Check(NAME)
           .orOk(cluster + "follows the primary of the other site; " + site.loss());
+    } else if (site.own().isDrill()) {
+      return new Check(NAME).orOk(cluster + "holds a drill; " + site.loss());
     }
     String guarantee =
         state.quorum().isEmpty()

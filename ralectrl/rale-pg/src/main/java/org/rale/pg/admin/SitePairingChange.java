@@ -101,7 +101,7 @@ public record SitePairingChange(ClusterAdmin admin, Consumer<String> warn) {
     if (state.site().state().follows()) {
       throw Failure.failed("this site follows the other site", atFollowingSite);
     }
-    SiteRefusal.requireOwnPrimary(state);
+    SiteRefusal.requireRealPrimary(state);
     if (!state.hasPrimary()) {
       throw Failure.failed("there is no primary", "See rale-pg list.");
     } else if (state.has(Key.PAUSE)) {

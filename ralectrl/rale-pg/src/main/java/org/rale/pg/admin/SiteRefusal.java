@@ -30,6 +30,21 @@ public final class SiteRefusal {
     }
   }
 
+  /** Like {@link #requireOwnPrimary}, for a command whose effect would outlast a drill. */
+  public static void requireRealPrimary(ClusterState state) throws Failure {
+    requireNoDrill(state);
+    requireOwnPrimary(state);
+  }
+
+  public static void requireNoDrill(ClusterState state) throws Failure {
+    if (state.site().state().isDrill()) {
+      throw Failure.failed(
+          "this site holds a drill, and the effect of this command would outlast it",
+          "Run this command at production, or first end the drill with rale-pg site demote --drill"
+              + " here.");
+    }
+  }
+
   /** Returns whether the site has no primary, and elects none because of the other (P-20). */
   public static boolean staysOut(ClusterState state) {
     return state.leader() == null && state.otherSite().state().supersedes(state.site().state());

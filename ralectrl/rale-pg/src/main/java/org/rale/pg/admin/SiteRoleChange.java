@@ -52,11 +52,17 @@ public final class SiteRoleChange implements AutoCloseable {
     DEMOTE_BY_FORCE,
     PROMOTE,
     PROMOTE_BY_FORCE,
-    CONFIRM;
+    CONFIRM,
+    BEGIN_DRILL,
+    END_DRILL;
 
     /** Returns whether the site is to have a primary afterwards. */
     public boolean promotes() {
-      return this != DEMOTE && this != DEMOTE_BY_FORCE;
+      return this != DEMOTE && this != DEMOTE_BY_FORCE && this != END_DRILL;
+    }
+
+    boolean hasLedTo(SiteState site) {
+      return this == BEGIN_DRILL ? site.isDrill() : promotes() ? site.writes() : site.follows();
     }
 
     String noun() {
@@ -68,8 +74,14 @@ public final class SiteRoleChange implements AutoCloseable {
    * A change that the rules allow.
    *
    * @param local the replies of this site's servers; empty for a demotion
+   * @param exposure known only if this site is to write beside the other
    */
-  public record Proposal(SiteSwitch basis, List<SiteReply> local, SiteSwitch.Risk risk) {}
+  public record Proposal(
+      SiteSwitch basis, List<SiteReply> local, SiteSwitch.Risk risk, Exposure exposure) {
+    public Proposal(SiteSwitch basis, List<SiteReply> local, SiteSwitch.Risk risk) {
+      this(basis, local, risk, Exposure.UNKNOWN);
+    }
+  }
 
   /** The administrator's part. */
   public interface Consent {
@@ -128,7 +140,7 @@ public final class SiteRoleChange implements AutoCloseable {
             quiet = Deadline.in(OBSTACLE);
           }
           Thread.sleep(ERROR_RETRY_MS);
-        } else if (consent.obtain(new Proposal(reading.basis(), reading.local(), change.risk()))) {
+        } else if (consent.obtain(propose(reading, change.risk(), consent))) {
           deadline = Deadline.in(OBSTACLE);
           quiet = Deadline.in(QUIET);
         } else if (admin.tryWrite(change.update())) {
@@ -158,6 +170,14 @@ public final class SiteRoleChange implements AutoCloseable {
         return new Result(awaitEffect(cluster), false);
       }
     }
+  }
+
+  private Proposal propose(Reading reading, SiteSwitch.Risk risk, Consent consent)
+      throws InterruptedException {
+    boolean beside =
+        kind == Kind.BEGIN_DRILL || risk.needsBothWrite() || consent.acceptsBothWrite();
+    Exposure exposure = beside ? Exposure.read(here, reading.local()) : Exposure.UNKNOWN;
+    return new Proposal(reading.basis(), reading.local(), risk, exposure);
   }
 
   /** A server that is being stopped, or starts as a standby, replies with errors for a moment. */
@@ -214,6 +234,10 @@ public final class SiteRoleChange implements AutoCloseable {
       return new Reading(basis, List.of(), basis.demote(true));
     } else if (kind == Kind.CONFIRM) {
       return new Reading(basis, local, basis.confirm());
+    } else if (kind == Kind.BEGIN_DRILL) {
+      return new Reading(basis, local, basis.drills().begin());
+    } else if (kind == Kind.END_DRILL) {
+      return new Reading(basis, List.of(), basis.drills().end());
     }
     // This machine's own delay must not pass for the silence of a site that writes.
     boolean doubtful =
@@ -319,7 +343,7 @@ public final class SiteRoleChange implements AutoCloseable {
     long replayed = 0;
     for (ClusterState state = first; ; state = admin.next()) {
       SiteState site = state.site().state();
-      if (!(kind.promotes() ? site.writes() : site.follows())) {
+      if (!kind.hasLedTo(site)) {
         throw Failure.failed("another command has changed the site's role", "See rale-pg list.");
       }
       String awaited = kind.promotes() ? awaitedByPromotion(state) : awaitedByDemotion(state);

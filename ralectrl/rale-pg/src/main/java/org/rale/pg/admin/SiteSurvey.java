@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -140,6 +141,19 @@ public final class SiteSurvey implements AutoCloseable {
 
   public static List<SiteReply.Answer> answers(Collection<SiteReply> replies) {
     return new SiteReplies(List.copyOf(replies)).answers();
+  }
+
+  /** Runs a query on the first of these servers that answers it, and returns its first column. */
+  Optional<List<String>> list(List<SiteReply> servers, String query) throws InterruptedException {
+    for (SiteReply.Answer answer : answers(servers)) {
+      SiteLink link = take(answer.address());
+      Optional<List<String>> values = link.list(query);
+      putBack(answer.address(), link);
+      if (values.isPresent()) {
+        return values;
+      }
+    }
+    return Optional.empty();
   }
 
   private synchronized SiteLink take(Address address) {

@@ -27,7 +27,7 @@ public record SystemAdoption(ClusterState state, Path dataDirectory, String syst
     ClusterState state = admin.store.read();
     // A restored store may name a database that this site has replaced since.
     if (!state.isRestored()) {
-      SiteRefusal.requireOwnPrimary(state);
+      SiteRefusal.requireRealPrimary(state);
     }
     if (state.has(Key.PRIMARY)) {
       throw Failure.failed(

@@ -191,7 +191,7 @@ record BackupActions(
           "this site follows the other site, so it takes no backups and deletes none",
           "Run this command at the writing site. Backups begin here when this site is promoted.");
     }
-    SiteRefusal.requireOwnPrimary(state);
+    SiteRefusal.requireRealPrimary(state);
     return Orders.primary(state);
   }
 

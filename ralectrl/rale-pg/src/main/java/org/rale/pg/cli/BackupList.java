@@ -51,7 +51,7 @@ record BackupList(Dialog dialog, Settings settings) {
       Stanza stanza = new Stanza(new Tools(host, new Runner(host)), policy, dialog::warn);
       Catalog catalog = stanza.catalog();
       if (catalog.databases().isEmpty()
-          && state.site().state().follows()
+          && state.site().state().shown().follows()
           && !dialog.namesRepository()) {
         printBackups(List.of(), Set.of());
         dialog.json.strings("ranges", List.of()).strings("gaps", List.of());

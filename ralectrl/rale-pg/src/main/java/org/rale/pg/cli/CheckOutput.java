@@ -55,9 +55,11 @@ record CheckOutput(String cluster, Diagnosis diagnosis) {
       text.append(
           diagnosis.site().own().follows()
               ? "follows the primary of the other site\n"
-              : alone
-                  ? "a primary accepts writes; as accepted, no standby could take over\n"
-                  : "a primary accepts writes, and a standby could take over\n");
+              : diagnosis.site().own().isDrill()
+                  ? "holds a drill\n"
+                  : alone
+                      ? "a primary accepts writes; as accepted, no standby could take over\n"
+                      : "a primary accepts writes, and a standby could take over\n");
       // Without this, the first line would promise too much.
       diagnosis.accepted().stream()
           .filter(each -> each.code() == ProblemCode.READ_ONLY_BY_DEFAULT)

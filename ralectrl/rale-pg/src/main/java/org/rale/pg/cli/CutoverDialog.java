@@ -47,7 +47,7 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
     ClusterState state = admin.state();
     // A cutover that is under way has no primary either, and must be able to end.
     if (Cutover.underWay(state) == null) {
-      SiteRefusal.requireOwnPrimary(state);
+      SiteRefusal.requireRealPrimary(state);
     }
     RepeatedCutover repetition = new RepeatedCutover(dialog.arguments, state);
     Optional<Cutover> repeated = repetition.byWords();

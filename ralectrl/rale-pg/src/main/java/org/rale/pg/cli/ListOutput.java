@@ -117,6 +117,10 @@ record ListOutput(Screen screen, String cluster, StoreNodes store, Instant now) 
   private static String verdict(ClusterState state, Diagnosis diagnosis, List<Cause> causes) {
     if (diagnosis.site().own().follows()) {
       return verdictWhileFollowing(state, diagnosis, causes);
+    } else if (diagnosis.site().own().isDrill()) {
+      return state.hasPrimary()
+          ? "holds a drill, whose writes will be given up."
+          : "holds a drill, but has no primary.";
     } else if (!state.hasPrimary()) {
       return "does not accept writes.";
     } else if (diagnosis.has("", ProblemCode.SITES_BOTH_WRITE)) {
@@ -276,6 +280,8 @@ record ListOutput(Screen screen, String cluster, StoreNodes store, Instant now) 
   private String backups(Diagnosis diagnosis) {
     if (diagnosis.site().own().follows()) {
       return "none are taken while this site follows";
+    } else if (diagnosis.site().own().isDrill()) {
+      return "none are taken during a drill";
     }
     long waited = diagnosis.unarchivedSeconds();
     Age age = Age.ofEpochSecond(diagnosis.lastBackup(), now);

@@ -30,15 +30,24 @@ final class SiteCommand extends ChangeCommand {
       Option.flag(
           "For promote --force: go on even if the other site may still write.", "--both-write");
 
+  private static final Option DRILL =
+      Option.flag(
+          "For promote and demote: begin or end a rehearsal that production ignores.", "--drill");
+
   private static final List<String> ACTIONS =
       List.of("add", "confirm", "demote", "promote", "remove");
 
   /** The options that only some actions have. */
   private static final Map<String, List<String>> RESTRICTED =
       Map.of(
-          NEW_PASSWORD.name(), List.of("add"),
-          FORCE.name(), List.of("demote", "promote"),
-          BOTH_WRITE.name(), List.of("promote"));
+          NEW_PASSWORD.name(),
+          List.of("add"),
+          FORCE.name(),
+          List.of("demote", "promote"),
+          DRILL.name(),
+          List.of("demote", "promote"),
+          BOTH_WRITE.name(),
+          List.of("promote"));
 
   @Override
   public Syntax syntax() {
@@ -53,9 +62,10 @@ final class SiteCommand extends ChangeCommand {
                 + " run promote --force, and demote at the lost site when it returns. confirm lets"
                 + " a site that has booted elect a primary without an answer of the other. remove"
                 + " ends the pairing. Run it on a database server, as root or as the owner of the"
-                + " data. Each action can be repeated. See SECOND_SITE.md."),
+                + " data. promote --drill begins a rehearsal at the following site, and demote"
+                + " --drill ends it. Each action can be repeated. See SECOND_SITE.md."),
         new Syntax.Positions("ACTION", "add, confirm, demote, promote, or remove."),
-        List.of(NEW_PASSWORD, FORCE, BOTH_WRITE, CommonOptions.YES, CommonOptions.OUTPUT));
+        List.of(NEW_PASSWORD, FORCE, BOTH_WRITE, DRILL, CommonOptions.YES, CommonOptions.OUTPUT));
   }
 
   @Override
@@ -78,6 +88,8 @@ final class SiteCommand extends ChangeCommand {
     }
     if (arguments.has(BOTH_WRITE) && !arguments.force()) {
       throw arguments.usage("--both-write needs --force");
+    } else if (arguments.has(DRILL) && arguments.force()) {
+      throw arguments.usage("--drill cannot be combined with --force");
     }
   }
 
@@ -166,10 +178,27 @@ final class SiteCommand extends ChangeCommand {
               ? "If raled was restored or emptied, start all agents, and see rale-pg list."
               : "To make one, run rale-pg site add.");
     }
+    String password = SitePassword.find(server, state);
+    // The plan must be that of the drill's end, and the command must not demote a real primary.
+    boolean endsDrill = !kind.promotes() && state.site().state().isDrill();
+    if (endsDrill || dialog.arguments.has(DRILL)) {
+      changeDrill(
+          kind.promotes() ? Kind.BEGIN_DRILL : Kind.END_DRILL, dialog, admin, state, password);
+      return;
+    }
     SiteDialog questions =
         new SiteDialog(
             dialog, kind, dialog.terminal.isInteractive(), () -> PlannedLosses.survey(admin));
-    String password = SitePassword.find(server, state);
+    try (SiteRoleChange change =
+        new SiteRoleChange(admin, kind, state.site().pairing(), password)) {
+      questions.report(change.run(questions));
+    }
+  }
+
+  private static void changeDrill(
+      Kind kind, Dialog dialog, ClusterAdmin admin, ClusterState state, String password)
+      throws Failure, InterruptedException {
+    DrillDialog questions = new DrillDialog(dialog);
     try (SiteRoleChange change =
         new SiteRoleChange(admin, kind, state.site().pairing(), password)) {
       questions.report(change.run(questions));

@@ -107,7 +107,9 @@ final class SiteDialog implements SiteRoleChange.Consent {
   private List<String> plan(Proposal proposal) throws Failure, InterruptedException {
     return kind == Kind.CONFIRM
         ? confirmation(proposal)
-        : kind.promotes() ? promotion(proposal) : demotion(proposal, survey.run());
+        : kind.promotes()
+            ? promotion(proposal, acceptsBothWrite())
+            : demotion(proposal, survey.run());
   }
 
   private String question() {
@@ -151,6 +153,7 @@ final class SiteDialog implements SiteRoleChange.Consent {
     if (proposal.risk() != Risk.NONE && state.hasPrimary()) {
       steps.add(givenUp(state, Instant.now()));
     }
+    steps.addAll(DrillPlans.besideDrill(proposal));
     steps.add(whatEnds(losses.inventory()));
     steps.addAll(losses.tables());
     return steps;
@@ -184,10 +187,13 @@ final class SiteDialog implements SiteRoleChange.Consent {
                 + ".");
   }
 
-  private static List<String> promotion(Proposal proposal) {
+  private static List<String> promotion(Proposal proposal, boolean bothWrite) {
     ClusterState state = proposal.basis().cluster();
     List<String> steps = new ArrayList<>();
-    if (!state.site().hasNoLeader()) {
+    boolean afterDrill = DrillPlans.isTakeover(proposal);
+    if (afterDrill) {
+      steps.addAll(DrillPlans.takeover(proposal));
+    } else if (!state.site().hasNoLeader()) {
       steps.add(
           "Let this site write, WITHOUT THE COMMITS THAT THE OTHER SITE HAS MADE since its"
               + " promotion.");
@@ -205,12 +211,14 @@ final class SiteDialog implements SiteRoleChange.Consent {
         SiteSurvey.answers(proposal.local()).stream()
             .mapToLong(SiteReply.Answer::lastCommitMs)
             .reduce(0, Math::max);
-    steps.add(
-        lastCommit == 0
-            ? "The time of the last commit received is unknown: no server that answers has replayed"
-                + " one since its start."
-            : "The last commit received and replayed here was made at %s."
-                .formatted(TIME.format(Instant.ofEpochMilli(lastCommit))));
+    if (!afterDrill) {
+      steps.add(
+          lastCommit == 0
+              ? "The time of the last commit received is unknown: no server that answers has"
+                  + " replayed one since its start."
+              : "The last commit received and replayed here was made at %s."
+                  .formatted(TIME.format(Instant.ofEpochMilli(lastCommit))));
+    }
     for (String missing : state.missing()) {
       steps.add(missing + " is missing, and may have later commits. It is left out.");
     }
@@ -222,6 +230,9 @@ final class SiteDialog implements SiteRoleChange.Consent {
       steps.add("THE OTHER SITE ANSWERS, AND HAS NOT BEEN DEMOTED. Both sites will accept writes.");
     }
     steps.addAll(unanswered(proposal.basis()));
+    if (bothWrite || proposal.risk().needsBothWrite()) {
+      steps.addAll(DrillPlans.besideProduction(proposal.exposure()));
+    }
     steps.add(
         "Nothing fences the other site. If it still runs, stop it or keep all clients away from"
             + " it.");

@@ -15,9 +15,7 @@ import org.rale.postgres.Position;
  * @param alive whether the agent's loop runs
  */
 record Checks(String cluster, String node, RoleStatus roleStatus, boolean alive, ClusterView view) {
-  static final RoleStatus DOWN =
-      new RoleStatus(
-          false, false, false, false, Sync.ASYNCHRONOUS, Position.ZERO, 0, 0, false, List.of());
+  static final RoleStatus DOWN = RoleStatus.NONE;
 
   /**
    * The release of Patroni whose roles and states the replies use. Clients such as check_patroni

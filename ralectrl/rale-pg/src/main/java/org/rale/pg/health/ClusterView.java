@@ -41,6 +41,9 @@ record ClusterView(
   Reply cluster(String scope) {
     if (state == null) {
       return Reply.error(Reply.Status.UNAVAILABLE, "raled does not answer this agent");
+    } else if (state.site().state().isDrill()) {
+      // Tools send clients to the members that this lists (P-24).
+      return Reply.error(Reply.Status.UNAVAILABLE, "this site holds a drill");
     }
     JsonLine json = JsonLine.object().name("members").open('[');
     state.members().stream().limit(MAX_ROWS).forEach(member -> addMember(json, member, state));

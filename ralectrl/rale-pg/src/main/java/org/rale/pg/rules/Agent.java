@@ -27,8 +27,10 @@ public final class Agent {
    * @param deadline the last {@link Action.Deadline}
    * @param shortLease whether the guard is on an {@link Action.ShortLease}
    * @param syncObeyed the predecessor's last {@link Action.RememberSync}
+   * @param drill see {@link Command.Start#drill}
    */
-  public record Inheritance(long lease, long deadline, boolean shortLease, boolean syncObeyed) {}
+  public record Inheritance(
+      long lease, long deadline, boolean shortLease, boolean syncObeyed, boolean drill) {}
 
   private final PollSchedule polls;
   private final Outbox out;
@@ -49,6 +51,7 @@ public final class Agent {
   private final Sites sites;
   private final CollationBar collations;
   private final Freshness freshness = new Freshness();
+  private Policy configured;
   private Observation seen;
   private boolean takingOver;
   private long firstStepAt = Long.MAX_VALUE;
@@ -88,6 +91,7 @@ public final class Agent {
     exchanges = new StoreExchanges(parts);
     roles = new Roles(parts);
     takingOver = inheritance != null;
+    configured = policy;
     seen = Observation.initial(policy, new Observation.Identity(instance, formerInstance));
   }
 
@@ -106,6 +110,11 @@ public final class Agent {
     disk.step(seen);
     accept(input);
     sites.ask(seen);
+    // The poolers may be production's too (P-24).
+    Policy policy = sites.drill.covers(seen) ? configured.withoutPoolers() : configured;
+    if (!policy.poolers().equals(seen.policy().poolers())) {
+      seen = seen.withPolicy(policy);
+    }
     roles.leaveIfRequested(seen);
     protect();
     if (seen.fresh() && !exchanges.isWriting() && !out.hasWrite() && !out.hasExited()) {
@@ -178,6 +187,9 @@ public final class Agent {
 
   /** Returns the role of the server as of the last step. */
   public RoleStatus roleStatus() {
+    if (sites.drill.covers(seen)) {
+      return RoleStatus.NONE;
+    }
     Server.Standby standby =
         seen.server() instanceof Server.Standby each
                 && !jobs.isReplacingData()
@@ -257,7 +269,8 @@ public final class Agent {
     } else if (input instanceof Input.SitePublished published) {
       sites.published(published);
     } else if (input instanceof Input.Reloaded reloaded) {
-      seen = seen.withPolicy(reloaded.policy());
+      configured = reloaded.policy();
+      seen = seen.withPolicy(configured);
       out.info(reloaded.answer().message());
       requests.reloaded(reloaded.answer());
       repair.retryNow();

@@ -22,11 +22,14 @@ public sealed interface Command {
    * @param source the server to stream from; null for none
    * @param syncNames synchronous_standby_names, for the time after a promotion
    * @param usesArchive see {@link UseArchive}
+   * @param drill whether this run is to apply no subscription, archive nothing, be read-only by
+   *     default, and end without on_demote (P-24)
    */
-  record Start(@Nullable Address source, String syncNames, boolean usesArchive) implements Command {
+  record Start(@Nullable Address source, String syncNames, boolean usesArchive, boolean drill)
+      implements Command {
 
     public Start(@Nullable Address source, String syncNames) {
-      this(source, syncNames, true);
+      this(source, syncNames, true, false);
     }
   }
 
@@ -34,8 +37,15 @@ public sealed interface Command {
    * Starts a cleanly shut down primary without recovery, below a new guard. It continues its
    * timeline, and keeps its unlogged tables. The data become {@link Data.Role#PRIMARY} first. The
    * guard starts nothing unless it has a {@link Action.Deadline} that has not passed.
+   *
+   * @param drill see {@link Start#drill}
    */
-  record Resume(String syncNames) implements Command {}
+  record Resume(String syncNames, boolean drill) implements Command {
+
+    public Resume(String syncNames) {
+      this(syncNames, false);
+    }
+  }
 
   /** Begins a fast shutdown. */
   record Stop() implements Command {}

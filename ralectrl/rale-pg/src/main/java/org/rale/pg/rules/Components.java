@@ -49,7 +49,7 @@ final class Components {
     shutdown = new Shutdown(out, health);
     syncSetting = new SyncSetting(out, inheritance != null && inheritance.syncObeyed());
     grant = new Grant(out, shutdown);
-    sites = new Sites(out, lock, health, mark);
+    sites = new Sites(out, lock, health, mark, inheritance != null && inheritance.drill());
     recovery = new StandbyRecovery(out, jobs, health, shutdown, syncSetting, grant, sites);
     eligibility = new Eligibility();
     collations = new CollationBar(health);

@@ -125,7 +125,9 @@ final class FollowingSite implements Role {
     if (seen.running()) {
       shutdown.beginDemotion(seen);
     } else {
-      Update release = LockUpdates.releaseLock(seen, ChangeCause.SITE_DEMOTED);
+      ChangeCause cause =
+          sites.drill.isConfined() ? ChangeCause.DRILL_ENDED : ChangeCause.SITE_DEMOTED;
+      Update release = LockUpdates.releaseLock(seen, cause);
       Incident demotion =
           new Incident(
               Incident.Kind.OUTAGE,
@@ -134,7 +136,7 @@ final class FollowingSite implements Role {
               false,
               seen.node(),
               seen.position().timeline(),
-              ChangeCause.SITE_DEMOTED);
+              cause);
       out.write(seen, IncidentLog.of(seen.cluster()).add(release, demotion));
     }
   }

@@ -62,6 +62,7 @@ final class Leader implements Role {
   private final Eligibility eligibility;
   private final LockContest contest;
   private final PromotionHistory history;
+  private final Drill drill;
   private final Switchover switchover;
   private final StandbyProgress progress;
   private final PrimaryDuties duties;
@@ -95,6 +96,7 @@ final class Leader implements Role {
     eligibility = parts.eligibility;
     contest = parts.contest;
     history = parts.history;
+    drill = parts.sites.drill;
     switchover = new Switchover(parts);
     progress = new StandbyProgress(parts);
     duties = new PrimaryDuties(parts, switchover, progress);
@@ -356,7 +358,7 @@ final class Leader implements Role {
       out.info("starting PostgreSQL as the primary, from its clean shutdown at " + end);
       lock.arm();
       syncSetting.starting(recovery.firstSyncNames(seen));
-      health.start(seen, new Command.Resume(recovery.firstSyncNames(seen)));
+      health.start(seen, new Command.Resume(recovery.firstSyncNames(seen), drill.starting(seen)));
     }
   }
 

@@ -208,12 +208,13 @@ public final class LockUpdates {
         state.members().stream()
             .mapToLong(Member::timeline)
             .reduce(Math.max(state.get(Key.TIMELINE).number(), replayed.timeline()), Math::max);
-    ChangeCause cause = forced ? ChangeCause.SITE_FORCED : ChangeCause.SITE_PROMOTED;
+    ChangeCause real = forced ? ChangeCause.SITE_FORCED : ChangeCause.SITE_PROMOTED;
+    ChangeCause cause = state.site().state().isDrill() ? ChangeCause.SITE_DRILL : real;
     Update update =
         Update.NONE
             .ifUnchanged(
                 state, Key.PRIMARY, Key.LAST, Key.TIMELINE, Key.ABANDONED, Key.PAUSE, Key.SYSTEM)
-            .put(Key.SITE, state.site().requiring(null).encode())
+            .put(Key.SITE, state.site().opened().encode())
             .put(Key.SYNC, Quorum.NONE.encode(seen.node(), 0))
             .put(Key.TIMELINE, timeline)
             .put(Key.POSITION, replayed.encode())

@@ -42,6 +42,25 @@ public record Policy(
     stallTimeoutMs = Math.max(stallTimeoutMs, traits.pauseToleranceMs());
   }
 
+  Policy withoutPoolers() {
+    return new Policy(
+        node,
+        address,
+        ttlMs,
+        fenceMarginMs,
+        mode,
+        healthTimeoutMs,
+        stallTimeoutMs,
+        startTimeoutMs,
+        maximumLag,
+        mayLead,
+        fast,
+        standIn,
+        traits,
+        "",
+        waitsForOtherSite);
+  }
+
   public long pauseToleranceMs() {
     return traits.pauseToleranceMs();
   }

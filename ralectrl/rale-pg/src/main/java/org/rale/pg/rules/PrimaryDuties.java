@@ -23,6 +23,7 @@ final class PrimaryDuties {
   private final Repair repair;
   private final Receivers receivers;
   private final PromotionHistory history;
+  private final Drill drill;
   private final Switchover switchover;
   private final StandbyProgress progress;
   private final SyncStandby syncStandby;
@@ -37,6 +38,7 @@ final class PrimaryDuties {
     repair = parts.repair;
     receivers = parts.receivers;
     history = parts.history;
+    drill = parts.sites.drill;
     this.switchover = switchover;
     this.progress = progress;
     syncStandby = new SyncStandby(parts, progress);
@@ -123,7 +125,9 @@ final class PrimaryDuties {
             + seen.position().timeline()
             + ", token "
             + seen.token());
-    out.emit(new Action.Promoted(seen.token()));
+    if (!drill.isConfined()) {
+      out.emit(new Action.Promoted(seen.token()));
+    }
     out.command(new Command.Confirm(false));
   }
 

@@ -32,6 +32,11 @@ public record RoleStatus(
   /** No limit admits it. */
   public static final long UNKNOWN_LAG = Long.MAX_VALUE;
 
+  /** That of a server to which no client is to be sent. */
+  public static final RoleStatus NONE =
+      new RoleStatus(
+          false, false, false, false, Sync.ASYNCHRONOUS, Position.ZERO, 0, 0, false, List.of());
+
   /** What {@link Key#SYNC} says of a standby. */
   public enum Sync {
     ASYNCHRONOUS,
@@ -63,6 +68,9 @@ public record RoleStatus(
    */
   public static RoleStatus asReported(
       @Nullable ClusterState cluster, long ageMs, Policy policy, Agent.Inheritance inheritance) {
+    if (inheritance.drill()) {
+      return NONE;
+    }
     boolean armed = inheritance.deadline() != Action.Deadline.NONE;
     Member self = cluster == null ? null : cluster.member(policy.node());
     if (cluster == null || self == null) {

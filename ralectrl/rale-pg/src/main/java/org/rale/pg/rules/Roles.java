@@ -269,6 +269,8 @@ final class Roles {
       shutdown.begin(
           seen,
           "restarting PostgreSQL, because the primary has a higher setting than this standby");
+    } else if (sites.drill.needsRestart(seen) && !lock.armed()) {
+      shutdown.begin(seen, sites.drill.reasonForRestart());
     } else if (server instanceof Server.Unavailable refusing
         && refusing.cause() == Server.Cause.REFUSING) {
       out.report(

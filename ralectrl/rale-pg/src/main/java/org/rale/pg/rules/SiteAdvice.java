@@ -47,10 +47,13 @@ public final class SiteAdvice {
     return new Refusal(
         false,
         "the other site still writes",
-        (cluster.site().state().follows()
-                ? "To switch without losing a commit, run rale-pg site demote there, and then"
-                    + " rale-pg site promote here."
-                : Phrases.sentence(SiteHints.ofSplit(cluster, other)))
+        (cluster.site().state().isDrill()
+                ? "To end the drill, run rale-pg site demote --drill here."
+                : cluster.site().state().follows()
+                    ? "To switch without losing a commit, run rale-pg site demote there, and then"
+                        + " rale-pg site promote here. For a rehearsal, run rale-pg site promote"
+                        + " --drill here."
+                    : Phrases.sentence(SiteHints.ofSplit(cluster, other)))
             + insist);
   }
 
@@ -75,6 +78,8 @@ public final class SiteAdvice {
     } else if (sites.other().writes()) {
       return "Its servers join the other site's primary as soon as one answers. None does at the"
           + " moment: see rale-pg list there.";
+    } else if (sites.otherHoldsDrill()) {
+      return "The other site has the data of a drill. " + Phrases.sentence(SiteHints.BESIDE_DRILL);
     } else if (sites.own().mayPromoteBeside(sites.other())) {
       return "Next, run rale-pg site promote here.";
     }

@@ -159,7 +159,10 @@ final class SiteElection {
     // After a demotion that was taken back, the last primary may still rely on this standby's
     // grant.
     boolean withdrawn = failover.hasWithdrawn(seen, standby);
-    if (!recovery.detach(seen, standby) || !withdrawn || !sites.isMarked()) {
+    if (!recovery.detach(seen, standby)
+        || !withdrawn
+        || !sites.isMarked()
+        || sites.drill.needsRestart(seen)) {
       out.reportQuietly(
           standby.replay() == Server.Replay.PAUSED
               ? Problem.of(

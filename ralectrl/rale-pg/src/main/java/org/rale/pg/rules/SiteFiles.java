@@ -23,6 +23,7 @@ final class SiteFiles {
 
   private final Outbox out;
   private final ServerHealth health;
+  private final Drill drill;
 
   /** The mark that is known to be on the disk. */
   private SiteMark mark;
@@ -39,9 +40,10 @@ final class SiteFiles {
 
   private @Nullable Problem failure;
 
-  SiteFiles(Outbox out, ServerHealth health, SiteMark mark) {
+  SiteFiles(Outbox out, ServerHealth health, Drill drill, SiteMark mark) {
     this.out = out;
     this.health = health;
+    this.drill = drill;
     this.mark = mark;
   }
 
@@ -109,7 +111,7 @@ final class SiteFiles {
     failure = Problem.taskFailed("record the state of the site", result.error());
   }
 
-  private static SiteReport report(Observation seen, Site site, Member.State state) {
+  private SiteReport report(Observation seen, Site site, Member.State state) {
     ClusterState cluster = seen.cluster();
     Map<String, Address> servers = new TreeMap<>();
     for (KnownServer server : cluster.servers()) {
@@ -124,8 +126,10 @@ final class SiteFiles {
       // What lies beyond is part of a record, which no server can replay.
       wal = new Wal(new Position(wal.end().timeline(), standby.replayed()), wal.forks());
     }
+    boolean real = !drill.covers(seen) && !site.state().isDrill();
     boolean primary =
-        seen.writable()
+        real
+            && seen.writable()
             && cluster.holder().equals(seen.node())
             && (state == Member.State.PRIMARY
                 || state == Member.State.PROMOTED
@@ -140,14 +144,14 @@ final class SiteFiles {
         state,
         seen.data().system(),
         wal,
-        standby != null && site.state().follows() && isSettled(seen, standby),
-        standby != null && standby.streaming(),
+        real && standby != null && site.state().follows() && isSettled(seen, standby),
+        real && standby != null && standby.streaming(),
         seen.fresh() && seen.policy().mayLead() && !seen.paused() && !cluster.isRestored(),
         primary ? seen.token() : 0,
         primary ? abandoned(seen) : 0,
         wal.endOn(site.restoredOn()) > 0 ? site.restoredOn() : 0,
         seen.report().notes().slots().names(),
-        site.state().isDrill());
+        !real);
   }
 
   /**

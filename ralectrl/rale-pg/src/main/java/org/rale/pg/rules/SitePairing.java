@@ -60,7 +60,9 @@ public final class SitePairing {
 
   /** Ends the pairing at a site that writes. At a following site, it would be a promotion. */
   public static Update end(ClusterState cluster) {
-    Invariant.check(!cluster.site().hasNoLeader(), "only a promotion ends following (P-17)");
+    Invariant.check(
+        !cluster.site().hasNoLeader() && !cluster.site().state().isDrill(),
+        "only a promotion ends following (P-17)");
     Site site = cluster.site().become(SiteState.Role.UNPAIRED, cluster.otherSite().state());
     return new SiteMark(site, OtherSite.NONE).replacing(cluster).ifUnchanged(cluster, Key.RESTORED);
   }

@@ -80,7 +80,9 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
 
   public Verdict demote(boolean force) {
     Site site = cluster.site();
-    if (site.state().follows() && !cluster.isRestored()) {
+    if (site.state().isDrill()) {
+      return drills().end();
+    } else if (site.state().follows() && !cluster.isRestored()) {
       return new Unchanged();
     }
     Refusal refusal = obstacleHere();
@@ -116,6 +118,10 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
 
   /** Returns why {@code promote} at the other site would refuse, or take long; null if neither. */
   private @Nullable Refusal obstacleToHandover() {
+    Optional<Refusal> drill = drills().obstacleToHandover();
+    if (drill.isPresent()) {
+      return drill.get();
+    }
     Member primary = cluster.leader();
     if (primary == null || !primary.acceptsWrites()) {
       return new Refusal(
@@ -205,6 +211,7 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
           : new Unchanged();
     }
     Refusal refusal = obstacleHere();
+    refusal = refusal != null ? refusal : drills().obstacleToPromotion(local).orElse(null);
     refusal = refusal != null ? refusal : obstacleInAnswers();
     if (refusal != null) {
       return refusal;
@@ -287,7 +294,9 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
     }
     Site promoted = site.become(SiteState.Role.WRITING, other.state());
     // A site that has only stayed out still knows which servers have its commits.
-    promoted = site.hasNoLeader() ? promoted.requiring(Position.ZERO) : promoted;
+    // The primary of a drill must stop, because its settings end only with a restart (P-24).
+    promoted =
+        site.hasNoLeader() || site.state().isDrill() ? promoted.requiring(Position.ZERO) : promoted;
     // A site between two primaries will write again in a moment, so its role counts.
     boolean writes = answers().stream().anyMatch(SiteReply.Answer::mayWrite);
     Risk otherwise = possiblePrimaries().isEmpty() ? Risk.COMMITS_LOST : Risk.MAY_BOTH_WRITE;
@@ -336,7 +345,11 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
                 "Start a server that has the data and may lead. See rale-pg list."));
   }
 
-  private @Nullable Refusal obstacleHere() {
+  public DrillSwitch drills() {
+    return new DrillSwitch(this);
+  }
+
+  @Nullable Refusal obstacleHere() {
     if (cluster.isRestored()) {
       return new Refusal(
           true,
@@ -413,7 +426,7 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
     return WarmServers.admit(write(next), cluster);
   }
 
-  private Update write(Site next) {
+  Update write(Site next) {
     return new SiteMark(next, other())
         .replacing(cluster)
         .ifUnchanged(cluster, Key.RESTORED, Key.CUTOVER, Key.PAUSE, Key.TIMELINE, Key.ABANDONED);

@@ -41,6 +41,7 @@ final class Sites {
   private static final long RECORD_AGAIN_MS = 200;
 
   final RemoteServers remote;
+  final Drill drill;
 
   private final Outbox out;
   private final PrimaryLock lock;
@@ -66,12 +67,13 @@ final class Sites {
   /** Since when an election has waited for the other site; {@link Long#MAX_VALUE} if none does. */
   private long askingSince = Long.MAX_VALUE;
 
-  Sites(Outbox out, PrimaryLock lock, ServerHealth health, SiteMark mark) {
+  Sites(Outbox out, PrimaryLock lock, ServerHealth health, SiteMark mark, boolean confined) {
     this.out = out;
     this.lock = lock;
     this.health = health;
     remote = new RemoteServers(out);
-    files = new SiteFiles(out, health, mark);
+    drill = new Drill(this::site, confined);
+    files = new SiteFiles(out, health, drill, mark);
     coldBoot = new ColdBoot(out);
     known = mark;
   }
@@ -231,9 +233,12 @@ final class Sites {
     if (known.equals(SiteMark.NONE) && files.mark().equals(SiteMark.NONE)) {
       return;
     }
-    // The other site takes the answer "following" as proof that this server writes nothing more.
+    // The other site takes the answer "following" as proof that this server writes nothing more,
+    // except for a drill.
     boolean mayWrite = lock.armed() || seen.writable();
-    Site site = known.site().state().follows() && mayWrite ? files.intended() : known.site();
+    SiteState own = known.site().state();
+    boolean promises = own.follows() || (own.isDrill() && !drill.isConfined());
+    Site site = promises && mayWrite ? files.intended() : known.site();
     files.publish(seen, new SiteMark(site, known.other()), state);
   }
 
@@ -287,7 +292,12 @@ final class Sites {
       out.reportQuietly(files.failure());
       return false;
     }
-    if (!known.site().isPaired() || seen.since(primaryAt) < FAILOVER_MS) {
+    if (drill.needsRestart(seen)) {
+      return false;
+    }
+    if (!known.site().isPaired()
+        || known.site().state().isDrill()
+        || seen.since(primaryAt) < FAILOVER_MS) {
       return true;
     }
     if (staysOut(seen)) {

@@ -99,7 +99,8 @@ final class StandbyRecovery {
     out.emit(new Action.Deadline(Action.Deadline.NONE));
     syncNames = firstSyncNames(seen);
     syncSetting.starting(syncNames);
-    health.start(seen, new Command.Start(source, syncNames, mayUseArchive()));
+    health.start(
+        seen, new Command.Start(source, syncNames, mayUseArchive(), sites.drill.starting(seen)));
     grant.starting();
     neverFollowed = source == null;
     archiveUsed = mayUseArchive();
@@ -136,7 +137,7 @@ final class StandbyRecovery {
 
   /** The archive of a following site may have the very timelines that the site has given up. */
   private boolean mayUseArchive() {
-    return !sites.site().hasNoLeader();
+    return sites.site().keepsBackups();
   }
 
   void useArchive(boolean wanted) {

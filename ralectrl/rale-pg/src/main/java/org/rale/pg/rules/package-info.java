@@ -51,8 +51,9 @@
  *       {@code RejoinDecision}, {@code StallDecision}, {@code WalComparison}, {@code CloneRequest}
  *   <li><b>Two sites, in the agent:</b> {@code Sites}, {@code SiteMark}, {@code SiteFiles}, {@code
  *       RemoteServers}, {@code SiteReport}, {@code SiteReply}, {@code SiteElection}, {@code
- *       SiteLag}
- *   <li><b>Two sites, in the commands:</b> {@code SiteSwitch}, {@code SitePairing}
+ *       SiteLag}, {@code Drill}
+ *   <li><b>Two sites, in the commands:</b> {@code SiteSwitch}, {@code DrillSwitch}, {@code
+ *       SitePairing}
  *   <li><b>Status and history:</b> {@code Publisher}, {@code RoleStatus}, {@code Freshness}, {@code
  *       Workload}, {@code ReplayMeter}, {@code PromotionHistory}, {@code OutageWatch}, {@code
  *       Incidents}
@@ -86,6 +87,7 @@
  *   <li>P-21: {@code FollowingSite}, {@code LockUpdates}
  *   <li>P-22: {@code CollationBar}, {@code LockContest}
  *   <li>P-23: {@code Freshness}
+ *   <li>P-24: {@code Drill}, {@code DrillSwitch}, {@code SiteFiles}
  * </ul>
  */
 @NullMarked

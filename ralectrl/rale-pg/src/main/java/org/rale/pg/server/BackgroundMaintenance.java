@@ -296,7 +296,10 @@ final class BackgroundMaintenance {
       testedPoolers = poolers;
       poolersInterval.reset();
     }
-    if (poolers.isEmpty() || !(server instanceof Server.Primary)) {
+    if (poolers.isEmpty()
+        || !(server instanceof Server.Primary)
+        || cluster.site().hasNoLeader()
+        || cluster.site().state().isDrill()) {
       poolerWarnings = List.of();
     } else if (cluster.request() == null
         && !cluster.has(Key.SWITCHOVER)

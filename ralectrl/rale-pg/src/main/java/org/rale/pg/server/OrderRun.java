@@ -76,9 +76,10 @@ public final class OrderRun implements Runnable {
           "the last restore or upgrade has not ended here: see rale-pg list");
     }
     TypedOrder typed = decode(order);
-    if (cluster.site().hasNoLeader() && changesRepository(typed)) {
+    if (!cluster.site().keepsBackups() && changesRepository(typed)) {
       throw new OperationException(
-          "this site follows the other one, so its repository stays as it is: see rale-pg list");
+          "this site follows the other one or holds a drill, so its repository stays as it is: see"
+              + " rale-pg list");
     }
     BackupOrders backups = new BackupOrders(context);
     if (typed instanceof TypedOrder.CheckRepository check) {

@@ -151,7 +151,7 @@ final class ReadinessCheck {
     checkFiles(postmaster, cluster.servers().size() > 1 || cluster.site().isPaired(), found);
     if (cluster.site().state().follows()) {
       compareLimits().ifPresent(found::add);
-    } else if (!cluster.site().hasNoLeader()) {
+    } else if (cluster.site().keepsBackups()) {
       new ArchiveCheck(host).run().ifPresent(found::add);
     }
     if (complete && !peers.isEmpty() && host.settings().policy().usesStandIn()) {

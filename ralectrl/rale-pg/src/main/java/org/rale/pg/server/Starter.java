@@ -14,6 +14,7 @@ import org.rale.pg.host.AutoConf;
 import org.rale.pg.host.ControlFile;
 import org.rale.pg.host.DataDirectory;
 import org.rale.pg.host.Disk;
+import org.rale.pg.host.DrillOptions;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Processes;
@@ -108,7 +109,7 @@ final class Starter {
       }
     }
     overrides.add("restore_command=" + archive.wrapper());
-    launch(overrides, fencesSeen);
+    launch(overrides, start.drill(), fencesSeen);
   }
 
   /**
@@ -170,7 +171,7 @@ final class Starter {
   }
 
   void resume(Command.Resume resume, long fencesSeen) throws IOException, OperationException {
-    ControlFile control = prepare(null, resume.syncNames(), /* usesArchive= */ true);
+    ControlFile control = prepare(null, resume.syncNames(), /* usesArchive= */ !resume.drill());
     if (control.state() != ControlFile.State.SHUT_DOWN || Files.exists(data.file("backup_label"))) {
       throw new OperationException(
           "the database was not shut down cleanly, so it must start in recovery");
@@ -179,7 +180,7 @@ final class Starter {
     data.forgetCrash();
     try {
       Disk.deleteEntry(data.file("standby.signal"));
-      launch(List.of(), fencesSeen);
+      launch(List.of(), resume.drill(), fencesSeen);
       if (host.settings().watchdog() != null) {
         guard.awaitArmed(fencesSeen);
       }
@@ -257,7 +258,7 @@ final class Starter {
     return control;
   }
 
-  private void launch(List<String> overrides, long fencesSeen)
+  private void launch(List<String> overrides, boolean drill, long fencesSeen)
       throws IOException, OperationException {
     Settings settings = host.settings();
     List<String> options = new ArrayList<>(overrides);
@@ -268,6 +269,9 @@ final class Starter {
     RecoveryTarget.SETTINGS.forEach(name -> options.add(name + "="));
     options.add(SIGNATURE);
     options.addAll(settings.serverOptions(host.version()));
+    if (drill) {
+      options.addAll(DrillOptions.ALL);
+    }
     List<String> command = new ArrayList<>();
     command.addAll(List.of(host.program("postgres"), "-D", data.path().toString()));
     options.forEach(option -> command.addAll(List.of("-c", option)));

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import org.rale.pg.admin.SiteRefusal;
 import org.rale.pg.admin.SiteRoleChange;
 import org.rale.pg.admin.SiteSurvey;
 import org.rale.pg.admin.SiteToken;
@@ -109,6 +110,8 @@ record FollowedSite(SiteToken token, OtherSite live) {
       throw Failure.failed(
           "raled was restored, and the servers have yet to agree on the site's state",
           "See rale-pg list.");
+    } else if (state.site().state().isDrill()) {
+      SiteRefusal.requireNoDrill(state);
     } else if (samePairing && state.site().state().writes()) {
       throw Failure.failed(
           "this site does not follow the other site",

@@ -247,6 +247,7 @@ public final class Release {
   private void check(ClusterState state) throws Failure {
     Member self = state.member(settings.node());
     Set<String> others = others(state);
+    SiteRefusal.requireNoDrill(state);
     if (yieldsToOtherSite(state) && !state.isRestored()) {
       if (state.has(Key.PRIMARY) || state.site().isChoosing()) {
         throw refusal("the site is changing its role", "Wait until rale-pg list shows the result.");

@@ -318,7 +318,7 @@ public final class Setup {
           "this site follows another, from which its servers get the database",
           "Run rale-pg site add at the writing site, and then here the command that it prints.");
     } else if (!isSetUp || options.containsKey("--adopt")) {
-      SiteRefusal.requireOwnPrimary(state);
+      SiteRefusal.requireRealPrimary(state);
     }
     return null;
   }

@@ -17,9 +17,11 @@ import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.rale.pg.admin.Exposure;
 import org.rale.pg.admin.PlannedLosses;
 import org.rale.pg.admin.SiteRoleChange;
 import org.rale.pg.admin.SiteRoleChange.Kind;
@@ -98,6 +100,24 @@ final class SiteDialogTest {
     assertThat(dialog.obtain(WRITING)).isFalse();
     assertThat(dialog.obtain(SILENT)).isFalse();
     assertThat(output.toString(UTF_8)).containsOnlyOnce("HAS NOT BEEN DEMOTED");
+  }
+
+  @Test
+  void plansBesideProductionNameTheSubscriptions() throws Exception {
+    Exposure exposure =
+        new Exposure(
+            Optional.of(List.of("feed in the database app")),
+            Optional.of(List.of("the role batch")));
+    // On a cut line, only the option shows that both sites are to write.
+    Proposal proposal = new Proposal(SILENT.basis(), List.of(), Risk.COMMITS_LOST, exposure);
+
+    assertThat(forced("--yes", false, "").obtain(proposal)).isFalse();
+    assertThat(output.toString(UTF_8)).doesNotContain("--drill");
+    assertThat(forced("--yes --both-write", false, "").obtain(proposal)).isFalse();
+    assertThat(output.toString(UTF_8).replaceAll("\\s+", " "))
+        .contains("feed in the database app", "site promote --drill");
+    assertThat(String.join(" ", DrillPlans.beginning(proposal)))
+        .contains("feed in the database app", "is off for the role batch");
   }
 
   @Test

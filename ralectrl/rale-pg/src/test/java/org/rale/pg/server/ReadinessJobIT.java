@@ -58,7 +58,7 @@ final class ReadinessJobIT {
     standby.stop();
     primary.stop();
 
-    assertThat(standby.poll(new Command.Start(null, "", false)).examined()).isFalse();
+    assertThat(standby.poll(new Command.Start(null, "", false, false)).examined()).isFalse();
     standby.await("it is examined again", () -> standby.poll().examined());
     assertThat(standby.warnings()).contains(ProblemCode.COLLATION_CHANGED);
   }

@@ -175,6 +175,7 @@ final class AgentProcess {
       world.trace(machine, transition.message(), "");
     } else {
       world.trace(machine, "does", action);
+      Drills.judge(machine, action);
       if (action instanceof Action.Fence) {
         fence();
       } else if (action instanceof Action.Run run) {

@@ -56,6 +56,7 @@ final class HintJudge {
           "if production uses this site",
           "if the other site has failed",
           "if that site has failed",
+          "if production is lost",
           "accept the loss");
 
   private final TwoSites sites;
@@ -79,7 +80,7 @@ final class HintJudge {
           .filter(Objects::nonNull)
           .forEach(problem -> follow(site, problem.hint(), null));
       try {
-        SiteRefusal.requireOwnPrimary(state);
+        SiteRefusal.requireRealPrimary(state);
       } catch (Failure refusal) {
         follow(site, refusal.sentence(), null);
       }
@@ -152,12 +153,15 @@ final class HintJudge {
   private boolean mayBeProduction(World site) {
     SiteState own = TwoSites.state(site);
     SiteState other = TwoSites.state(sites.other(site));
+    if (own.isDrill() || other.isDrill()) {
+      return !own.isDrill();
+    }
     return own.writes() || (!other.writes() && own.number() > other.number());
   }
 
   private boolean harms(World production, World target, Kind kind) {
     return switch (kind) {
-      case DEMOTE -> target == production && TwoSites.state(sites.other(target)).writes();
+      case DEMOTE -> target == production && !TwoSites.state(sites.other(target)).follows();
       case DEMOTE_FORCED -> target == production;
       case PROMOTE_FORCED, CONFIRM -> target != production;
       default -> false;

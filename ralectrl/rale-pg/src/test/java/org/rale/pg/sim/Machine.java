@@ -328,7 +328,8 @@ final class Machine {
   private Agent.@Nullable Inheritance inheritance() {
     return guard == null
         ? null
-        : new Agent.Inheritance(lease, deadline, isOnShortLease(), syncObeyed);
+        : new Agent.Inheritance(
+            lease, deadline, isOnShortLease(), syncObeyed, postgres != null && postgres.confined);
   }
 
   /** Leaves a running server to a caretaker, and starts the next agent after this time. */

@@ -105,13 +105,13 @@ final class Polls {
   private String execute(Command command) {
     Postgres postgres = machine.postgres;
     if (command instanceof Command.Start start) {
-      String failure = start(start.source(), start.syncNames(), false);
+      String failure = start(start.source(), start.syncNames(), false, start.drill());
       if (failure.isEmpty()) {
         machine.postgres.recovery.useArchive = start.usesArchive();
       }
       return failure;
     } else if (command instanceof Command.Resume resume) {
-      return start(null, resume.syncNames(), true);
+      return start(null, resume.syncNames(), true, resume.drill());
     } else if (command instanceof Command.Reload) {
       machine.policy = machine.configured;
       world.saw(Seen.RELOADED);
@@ -226,7 +226,7 @@ final class Polls {
     return machine.deadline != Action.Deadline.NONE && machine.clock() < machine.deadline;
   }
 
-  private String start(@Nullable Address source, String syncNames, boolean resume) {
+  private String start(@Nullable Address source, String syncNames, boolean resume, boolean drill) {
     if (machine.postgres != null) {
       return "PostgreSQL is already running";
     }
@@ -244,6 +244,7 @@ final class Polls {
     machine.relieve(Trouble.SHARED_MEMORY_REMOVED);
     machine.guard = new Guard(machine);
     machine.postgres = new Postgres(machine, source, syncNames);
+    machine.postgres.confined = drill;
     if (resume && machine.disk.damaged) {
       machine.recoveryFailed = true;
       machine.postgres.end();

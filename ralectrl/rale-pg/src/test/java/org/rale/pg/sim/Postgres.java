@@ -44,6 +44,9 @@ final class Postgres {
   /** Whether faults have left nobody who could fence this server in time. */
   boolean unguarded;
 
+  /** Whether it was started with the settings of a drill. */
+  boolean confined;
+
   long activity;
   long lastAcknowledgedAt = -1;
 
@@ -312,6 +315,7 @@ final class Postgres {
   private void judgeStint() {
     world.timelines.opened(stint);
     if (world.sites != null) {
+      world.sites.drills.opened(machine, stint);
       world.sites.writers.opened(machine);
       world.sites.data.opened(machine, stint);
     }
@@ -322,7 +326,7 @@ final class Postgres {
     if (!(overtaken && isDying())) {
       world.commits.opened(machine, stint);
     }
-    if (world.plan.archive()) {
+    if (world.plan.archive() && !confined) {
       world.archivedHistories.add(stint.timeline);
     }
   }
@@ -414,7 +418,7 @@ final class Postgres {
   }
 
   int unarchived() {
-    return world.plan.archive() ? disk.unarchived() : 0;
+    return world.plan.archive() && !confined ? disk.unarchived() : 0;
   }
 
   /** Lets the postmaster exit, or reinitialize after the crash of a backend. */

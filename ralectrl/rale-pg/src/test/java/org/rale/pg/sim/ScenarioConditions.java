@@ -54,6 +54,8 @@ final class ScenarioConditions {
             long since = SiteSplit.of(state()).sinceMs();
             return since != 0 && world.epochMs() - since >= 1000 * Long.parseLong(rest.get(0));
           };
+      case "drill-runs" -> () -> isWhole(/* confined= */ true);
+      case "site-writes" -> () -> isWhole(/* confined= */ false);
       case "set-aside" -> () -> world.sites.coverage.of(SiteSeen.COMMITS_SET_ASIDE) > 0;
       case "pooler-paused" -> () -> world.pooler.paused;
       case "clients-failed" -> () -> world.pooler.clientsFailed;
@@ -107,6 +109,7 @@ final class ScenarioConditions {
                 && primary != null
                 && machine.postgres.recovery.streamsFrom(primary);
           };
+      case "confined" -> () -> machine.postgres != null && machine.postgres.confined;
       case "barred" ->
           () -> state().member(machine.name) != null && state().member(machine.name).barred();
       case "passes" ->
@@ -201,5 +204,18 @@ final class ScenarioConditions {
 
   private ClusterState state() {
     return world.store.state();
+  }
+
+  /** Returns whether the site's primary commits, and all other servers stream from it. */
+  private boolean isWhole(boolean confined) {
+    Machine primary = world.primary();
+    return primary != null
+        && world.now() - primary.postgres.lastAcknowledgedAt <= COMMIT_GAP_MS
+        && world.machines.stream()
+            .allMatch(
+                each ->
+                    each.postgres != null
+                        && each.postgres.confined == confined
+                        && (each == primary || each.postgres.recovery.streamsFrom(primary)));
   }
 }

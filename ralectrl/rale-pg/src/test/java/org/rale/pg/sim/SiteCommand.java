@@ -21,7 +21,9 @@ final class SiteCommand {
     DEMOTE_FORCED,
     PROMOTE,
     PROMOTE_FORCED,
-    CONFIRM;
+    CONFIRM,
+    BEGIN_DRILL,
+    END_DRILL;
 
     /** Returns the verdict for an administrator who confirms whatever is asked. */
     SiteSwitch.Verdict decide(SiteSwitch decision, List<SiteReply> local) {
@@ -31,6 +33,8 @@ final class SiteCommand {
         case PROMOTE_FORCED ->
             decision.promoteByForce(needsBothWrite(decision.promoteByForce(false)));
         case CONFIRM -> decision.confirm();
+        case BEGIN_DRILL -> decision.drills().begin();
+        case END_DRILL -> decision.drills().end();
       };
     }
   }
@@ -54,7 +58,10 @@ final class SiteCommand {
   final boolean beganDuringForce;
 
   private final TwoSites sites;
-  private final ClusterState cluster;
+
+  /** The store of its site, as it has read it. */
+  final ClusterState cluster;
+
   private final long writeDelayMs;
 
   /**

@@ -60,7 +60,9 @@ final class SiteData {
 
   void applied(SiteCommand command) {
     History here = of(command.site);
-    if (command.kind == SiteCommand.Kind.PROMOTE
+    if (command.kind == SiteCommand.Kind.BEGIN_DRILL) {
+      here.recent.clear();
+    } else if (command.kind == SiteCommand.Kind.PROMOTE
         || command.kind == SiteCommand.Kind.PROMOTE_FORCED) {
       boolean proven =
           command.kind == SiteCommand.Kind.PROMOTE && !sites.writers.isOverlapped(command);
@@ -75,6 +77,11 @@ final class SiteData {
 
   void opened(Machine primary, Stint stint) {
     History here = of(primary.world);
+    if (primary.postgres.confined) {
+      // The site stands for no commit of a drill, but must keep a copy of each.
+      here.recent.add(stint);
+      return;
+    }
     if (here.inherited != null && !stint.base.contains(here.inherited)) {
       throw new SimFailure(
           "the switch of sites loses the commit at "

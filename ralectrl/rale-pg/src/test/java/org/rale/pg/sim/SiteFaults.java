@@ -23,8 +23,12 @@ final class SiteFaults {
     DEMOTE_FORCED,
     /** A demotion, and soon a forced promotion of the same site. */
     TAKE_BACK,
-    DRILL_ON_LIVE_LINK,
-    DRILL_ON_CUT_LINK,
+    FORCED_ON_LIVE_LINK,
+    FORCED_ON_CUT_LINK,
+    /** A drill that usually ends after a while. */
+    DRILL,
+    /** Its beginning or its end, at any site. */
+    DRILL_COMMAND,
     DISASTER,
     DATABASE_RESTORED
   }
@@ -183,8 +187,14 @@ final class SiteFaults {
         run(writing, SiteCommand.Kind.DEMOTE);
         later(4000, () -> run(writing, SiteCommand.Kind.PROMOTE_FORCED));
       }
-      case DRILL_ON_LIVE_LINK -> run(following, SiteCommand.Kind.PROMOTE_FORCED);
-      case DRILL_ON_CUT_LINK -> {
+      case DRILL -> {
+        run(following, SiteCommand.Kind.BEGIN_DRILL);
+        later(forMs + 5000, () -> run(following, SiteCommand.Kind.END_DRILL));
+      }
+      case DRILL_COMMAND ->
+          run(any, dice.chance(0.7) ? SiteCommand.Kind.BEGIN_DRILL : SiteCommand.Kind.END_DRILL);
+      case FORCED_ON_LIVE_LINK -> run(following, SiteCommand.Kind.PROMOTE_FORCED);
+      case FORCED_ON_CUT_LINK -> {
         sites.network.cut(forMs + 3000);
         later(1000, () -> run(following, SiteCommand.Kind.PROMOTE_FORCED));
       }

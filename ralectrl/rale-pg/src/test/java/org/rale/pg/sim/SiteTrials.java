@@ -98,6 +98,9 @@ final class SiteTrials {
           .noneMatch(each -> TwoSites.reports(each, ProblemCode.SITE_SUPERSEDED))) {
         site.operator.forceIfStuck(dice.pick(site.machines));
       }
+      if (TwoSites.state(site).isDrill()) {
+        run(site, SiteCommand.Kind.END_DRILL);
+      }
       if (impatient && ColdBoots.waits(site)) {
         run(site, SiteCommand.Kind.CONFIRM);
       }
@@ -157,12 +160,14 @@ final class SiteTrials {
     switch (choice) {
       case 0 -> switchThereAndBack(primary.world);
       case 1 -> takeBack(primary);
-      case 2 -> drill(primary);
+      case 2 -> bothWrite(primary);
       case 3 -> disaster(primary.world);
       default -> absence(primary);
     }
     if (world.plan.seed() % 3 == 0) {
       coldBoot(calmDown().world);
+    } else if (world.plan.seed() % 6 == 1) {
+      drill(calmDown());
     }
     World writing = calmDown().world;
     switch (dice.below(3)) {
@@ -218,7 +223,7 @@ final class SiteTrials {
     sites.saw(SiteSeen.TRIAL_TAKE_BACK);
   }
 
-  private void drill(Machine primary) {
+  private void bothWrite(Machine primary) {
     World other = sites.other(primary.world);
     Postgres postgres = primary.postgres;
     sites.network.cut(dice.chance(0.5) ? 8000 : 0);
@@ -226,7 +231,36 @@ final class SiteTrials {
     awaitCommit(other, PATIENCE_MS);
     requireCommits(postgres, 10_000);
     succeed(other, SiteCommand.Kind.DEMOTE);
-    require(settle().postgres == postgres, "a drill stops the primary of the other site");
+    require(
+        settle().postgres == postgres, "a forced promotion stops the primary of the other site");
+    sites.saw(SiteSeen.TRIAL_BOTH_WRITE);
+  }
+
+  private void drill(Machine primary) {
+    World production = primary.world;
+    World site = sites.other(production);
+    Postgres postgres = primary.postgres;
+    sites.network.cut(dice.chance(0.3) ? 4000 : 0);
+    succeed(site, SiteCommand.Kind.BEGIN_DRILL);
+    awaitCommit(site, PATIENCE_MS);
+    requireCommits(postgres, 5000);
+    requireRefusal(production, SiteCommand.Kind.DEMOTE);
+    SiteFaults.lose(production, 3000);
+    world.await(1000, () -> false);
+    if (dice.chance(0.3)) {
+      succeed(site, SiteCommand.Kind.PROMOTE_FORCED);
+      require(
+          world.await(
+              PATIENCE_MS, () -> site.primary() != null && !site.primary().postgres.confined),
+          "a drill does not take over");
+      awaitCommit(site, PATIENCE_MS);
+    } else {
+      require(
+          world.await(SETTLE_MS, () -> production.primary() != null),
+          "production elects no primary during a drill");
+      succeed(site, SiteCommand.Kind.END_DRILL);
+      require(settle().world == production, "a drill takes over unasked");
+    }
     sites.saw(SiteSeen.TRIAL_DRILL);
   }
 

@@ -79,7 +79,7 @@ final class SiteWriters {
     History here = of(command.site);
     History there = of(other);
     if (!forced && !isOverlapped(command)) {
-      if (other.primary() != null
+      if ((other.primary() != null && !other.primary().postgres.confined)
           || (TwoSites.state(other).writes() && !other.restores.isPending())) {
         throw new SimFailure("a site is promoted without force, although the other one may write");
       }
@@ -124,10 +124,14 @@ final class SiteWriters {
 
   /** Judges a server that an agent has made writable. */
   void opened(Machine machine) {
+    if (machine.postgres.confined) {
+      return;
+    }
     if (of(machine.world).yielded) {
       throw new SimFailure(machine + " accepts writes, although the other site has taken over");
     }
-    if (sites.other(machine.world).primary() != null) {
+    Machine remote = sites.other(machine.world).primary();
+    if (remote != null && !remote.postgres.confined) {
       sites.saw(SiteSeen.BOTH_WRITE);
     }
   }

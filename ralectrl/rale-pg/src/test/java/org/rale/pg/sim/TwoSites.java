@@ -30,6 +30,7 @@ final class TwoSites {
   final SiteWriters writers;
   final SiteData data;
   final ColdBoots coldBoots;
+  final Drills drills;
   private final HintJudge hints;
 
   /** Runs whenever a site's key has changed. */
@@ -51,6 +52,7 @@ final class TwoSites {
     writers = new SiteWriters(this);
     data = new SiteData(this);
     coldBoots = new ColdBoots(this);
+    drills = new Drills(this);
     hints = new HintJudge(this);
   }
 
@@ -94,6 +96,7 @@ final class TwoSites {
     second.tickCluster();
     writers.tick();
     coldBoots.tick();
+    drills.tick();
     hints.tick();
     if (first.now() % 500 < World.TICK_MS) {
       for (Machine machine : machines) {
@@ -108,12 +111,15 @@ final class TwoSites {
     writers.applied(command);
     data.applied(command);
     coldBoots.applied(command);
+    drills.applied(command);
     saw(
         switch (command.kind) {
           case DEMOTE, DEMOTE_FORCED -> SiteSeen.DEMOTED;
           case PROMOTE -> SiteSeen.PROMOTED;
           case PROMOTE_FORCED -> SiteSeen.FORCED;
           case CONFIRM -> SiteSeen.CONFIRMED;
+          case BEGIN_DRILL -> SiteSeen.DRILL_BEGUN;
+          case END_DRILL -> SiteSeen.DRILL_ENDED;
         });
   }
 
@@ -124,7 +130,8 @@ final class TwoSites {
     if (before.site().equals(after.site())) {
       return;
     }
-    if (after.site().state().follows()) {
+    if (after.site().state().follows()
+        || before.site().state().isDrill() != after.site().state().isDrill()) {
       // A demotion is a reason to stop even a promotion that makes progress.
       site.machines.forEach(
           each -> each.disturbedUntil = Math.max(each.disturbedUntil, site.now() + 60_000));

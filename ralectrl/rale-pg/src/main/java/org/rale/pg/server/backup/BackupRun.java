@@ -15,6 +15,7 @@ import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Processes;
 import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.ClusterState;
+import org.rale.postgres.SiteSplit;
 import org.rale.postgres.SiteSummary;
 import org.rale.postgres.TypedOrder.PlanExpiry.After;
 
@@ -175,7 +176,8 @@ record BackupRun(
 
   /** Returns whether this site was promoted last, beside a site that has not stopped writing. */
   private boolean bothWrite() {
-    return isContested() && SiteSummary.of(cluster).primary().isPresent();
+    return isContested()
+        && (SiteSplit.of(cluster).bothWrite() || SiteSummary.of(cluster).primary().isPresent());
   }
 
   private boolean isContested() {

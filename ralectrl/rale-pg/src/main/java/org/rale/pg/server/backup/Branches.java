@@ -57,7 +57,8 @@ public final class Branches {
   public static Branches of(
       ArchivedWal archive, WalDump events, BackupPolicy policy, Host host, ClusterState cluster)
       throws IOException, OperationException {
-    long timeline = cluster.position().timeline();
+    // The timeline of a drill is not in the archive.
+    long timeline = cluster.site().state().isDrill() ? 0 : cluster.position().timeline();
     String history =
         Disk.read(host.data().file("pg_wal").resolve(TimelineHistory.fileName(timeline)));
     boolean own = archive.system().equals(cluster.system()) && archivesTo(policy, host);

@@ -59,7 +59,7 @@ public record GivenUp(Site site, String system, Optional<Wal> present) {
   /** At a following site, only a server that has reached the other site's timeline can tell. */
   private static long presentTimeline(ClusterState cluster, String node) {
     Site site = cluster.site();
-    if (!site.hasNoLeader()) {
+    if (site.keepsBackups()) {
       return cluster.position().timeline();
     }
     Member self = cluster.member(node);

@@ -7,6 +7,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.rale.pg.host.DrillOptions;
 import org.rale.pg.server.session.Row;
 import org.rale.pg.server.session.SessionSettings;
 import org.rale.pg.server.session.SqlSession;
@@ -35,21 +36,24 @@ public record Configuration(
    * the application's database needs to have, so the agent's session can't judge them.
    */
   public static final String HAS_ERROR =
-      "(error is not null and lower(concat(name)) not in ('default_table_access_method',"
+      "(error is not null and not "
+          + DrillOptions.OVERRIDES
+          + " and lower(concat(name)) not in ('default_table_access_method',"
           + " 'default_text_search_config'))";
 
   private static final String FACTS =
       """
       select %s as loaded_at,
         (select string_agg(name, ',') from pg_settings
-          where case when source <> 'command line' then pending_restart else name ~ '^max_' end)
+          where case when source <> 'command line' then pending_restart else name ~ '^max_' end
+            and not %s)
             as pending_restart,
         current_setting('archive_mode') <> 'off' and concat(current_setting('archive_command'),
           current_setting('archive_library', true)) <> ''
             as archives,
         current_setting('archive_cleanup_command') <> '' as cleans_archive
       """
-          .formatted(LOADED_AT);
+          .formatted(LOADED_AT, DrillOptions.OVERRIDES);
 
   /**
    * set_config returns the spelling that reset_val has, and its effect ends with the statement. An

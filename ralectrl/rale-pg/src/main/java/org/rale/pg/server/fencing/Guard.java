@@ -14,6 +14,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.config.Settings;
 import org.rale.pg.host.Disk;
+import org.rale.pg.host.DrillOptions;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Processes;
@@ -56,6 +57,7 @@ public final class Guard {
   private volatile long deadline = Action.Deadline.NONE;
   private volatile boolean deadlineWritten = true;
   private volatile boolean armed;
+  private volatile boolean drill;
   private volatile long pid;
   private long started;
   private long fencesAtStart;
@@ -127,7 +129,9 @@ public final class Guard {
     write("armed", pad("none") + " " + pad("0"));
     write("lease", "0");
     leaseFiles.reset();
-    hooks.started();
+    if (!host.remote().own().state().isDrill()) {
+      hooks.started();
+    }
     return null;
   }
 
@@ -140,10 +144,11 @@ public final class Guard {
     deadline = Disk.readNumber(host.state("deadline"));
     armed = deadline != Action.Deadline.NONE;
     if (pid != previous) {
+      drill = List.of(Processes.commandLine(previous).split(" ")).contains(DrillOptions.MARK);
       watch(previous, 0);
     }
     long lease = Math.max(0, Disk.readNumber(host.state("lease")));
-    return new Agent.Inheritance(lease, deadline, leaseFiles.isOn(), syncObeyed);
+    return new Agent.Inheritance(lease, deadline, leaseFiles.isOn(), syncObeyed, drill);
   }
 
   /** Returns the process ID of the guard; 0 if there is none. */
@@ -179,6 +184,7 @@ public final class Guard {
     command.addAll(postgres);
     armed = deadline != Action.Deadline.NONE;
     failed = false;
+    drill = postgres.contains(DrillOptions.MARK);
     ProcessBuilder builder = host.serverProcess(command);
     builder.environment().put("RALE_PG_HOOK_SHELL", String.join("\n", RoleHooks.shell()));
     builder.environment().put("RALE_PG_WATCHDOG", Objects.toString(settings.watchdog(), ""));
@@ -286,7 +292,9 @@ public final class Guard {
     }
     if (armed) {
       disarmWatchdog();
-      hooks.demoted();
+      if (!drill) {
+        hooks.demoted();
+      }
     }
     return false;
   }

@@ -8,8 +8,10 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -202,6 +204,34 @@ public final class SiteLink implements AutoCloseable {
       // The next question finds out what has become of the session.
       return Optional.empty();
     }
+  }
+
+  /**
+   * Returns the first column of a query, if a question has just opened the session.
+   *
+   * @return empty if there is no answer in time
+   */
+  public Optional<List<String>> list(String query) throws InterruptedException {
+    try {
+      return worker.submit(() -> firstColumn(query)).get(WAIT_MS, TimeUnit.MILLISECONDS);
+    } catch (TimeoutException | RejectedExecutionException | ExecutionException e) {
+      return Optional.empty();
+    }
+  }
+
+  private Optional<List<String>> firstColumn(String query) throws SQLException {
+    Connection open = connection;
+    if (open == null) {
+      return Optional.empty();
+    }
+    List<String> values = new ArrayList<>();
+    try (Statement statement = open.createStatement();
+        ResultSet row = statement.executeQuery(query)) {
+      while (row.next()) {
+        values.add(row.getString(1));
+      }
+    }
+    return Optional.of(values);
   }
 
   private Optional<String> fetch(String path, String known)

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.rale.pg.host.Disk;
+import org.rale.pg.host.DrillOptions;
 import org.rale.pg.host.Processes;
 import org.rale.pg.host.Uptime;
 import org.rale.postgres.Text;
@@ -76,6 +77,20 @@ public @Tag("slow") class GuardScriptTest {
     assertKilled(postmaster, "the lock was not renewed in time");
     assertThat(Uptime.now()).isGreaterThanOrEqualTo(deadline);
     await(() -> Disk.read(root.resolve("demoted")).equals("pg-1\n"));
+  }
+
+  @Test
+  void runsNoHookForADrill() throws Exception {
+    start("env", DrillOptions.MARK, "sleep", "600");
+    await(() -> Disk.readNumber(state.resolve("postmaster")) > 0);
+    long postmaster = Disk.readNumber(state.resolve("postmaster"));
+    long far = Uptime.now() + 600_000;
+    write("deadline", far);
+    await(() -> Disk.read(state.resolve("armed")).startsWith(far + " "));
+    write("deadline", Uptime.now());
+
+    assertKilled(postmaster, "the lock was not renewed in time");
+    assertThat(state.resolve("hook")).doesNotExist();
   }
 
   @Test

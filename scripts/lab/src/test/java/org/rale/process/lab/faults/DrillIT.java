@@ -1,0 +1,110 @@
+package org.rale.process.lab.faults;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.rale.process.lab.faults.SiteProcedures.WATCH;
+import static org.rale.process.lab.faults.SiteProcedures.demote;
+import static org.rale.process.lab.faults.SiteProcedures.promote;
+
+import java.util.List;
+import org.rale.postgres.ProblemCode;
+import org.rale.process.Until;
+import org.rale.process.lab.ClusterTest;
+import org.rale.process.lab.Fault;
+import org.rale.process.lab.PgCluster;
+import org.rale.process.lab.Server;
+import org.rale.process.lab.TwoSites;
+import org.rale.process.lab.WithCluster;
+
+/**
+ * {@code rale-pg site promote --drill}. The clients of the drill's site keep looking for a primary,
+ * and the judge of the two sites objects if they commit while production does.
+ */
+@WithCluster(servers = 2, mode = "on", paired = true, limitSeconds = 900)
+class DrillIT {
+  private static final String WRITE = "set default_transaction_read_only = off";
+  private static final String HAS_TABLE = "select to_regclass('public.drill') is not null";
+  private static final String HOOKS = Server.HOME + "/hooks";
+
+  @ClusterTest
+  void productionIgnoresADrillEvenAcrossARebootAndADrillCanTakeOver(TwoSites sites) {
+    PgCluster production = sites.first();
+    PgCluster site = sites.second();
+    for (Server server : site.servers()) {
+      server.shell("install -m 666 /dev/null " + HOOKS);
+      server.reconfigureAgent(
+          "on_promote = echo promote >>" + HOOKS, "on_demote = echo demote >>" + HOOKS);
+    }
+    Server publisher = production.primary();
+    publisher.sql(
+        "create subscription feed connection 'host=/nonexistent' publication feed"
+            + " with (connect = false)",
+        "alter subscription feed enable");
+    sites.awaitFollowing(site);
+
+    assertThat(begin(site)).contains("feed in the database postgres", "DROP SUBSCRIPTION");
+    production.store().awaitProblem(ProblemCode.SITE_NOT_FOLLOWING);
+    assertThat(demote(production).requireExit(1)).contains("drill");
+    assertThat(demote(production, "--drill").requireExit(1)).contains("holds no drill");
+    assertThat(promote(site).requireExit(1)).contains("holds a drill");
+    site.runningServer().ralePg("site", "remove", "--yes").requireExit(1);
+    site.runningServer().ralePg("switchover", "--yes").require();
+    primaryOf(site).restartAgent();
+    requireConfined(site);
+
+    sites.powerOff(production).heal();
+    production.healAll();
+    production.awaitHealthy();
+    production.awaitWritesAfter(WATCH);
+
+    demote(site, "--drill").require();
+    sites.awaitFollowing(site);
+    for (Server server : site.servers()) {
+      assertThat(server.sql(HAS_TABLE)).isEqualTo("f");
+      assertThat(server.sql("show default_transaction_read_only")).isEqualTo("off");
+      assertThat(server.shell("cat " + HOOKS)).isEmpty();
+      Until.holds(server + " serves reads", () -> server.httpStatus("/replica") == 200);
+      server.shell("rm -r " + Server.DATA + ".kept-*");
+    }
+
+    Fault rest = production.load().rest();
+    begin(site);
+    Fault outage = sites.powerOff(production);
+    rest.heal();
+    assertThat(promote(site, "--force").require()).contains("THE TEST'S WRITES STAY");
+    Server primary = site.awaitHealthy();
+    assertThat(primary.sql(HAS_TABLE)).isEqualTo("t");
+    assertThat(primary.httpStatus("/primary")).isEqualTo(200);
+    Until.holds("on_promote has run", () -> primary.shell("cat " + HOOKS).equals("promote"));
+
+    outage.heal();
+    production.healAll();
+    production.store().awaitProblem(ProblemCode.SITE_SUPERSEDED);
+    demote(production).require();
+    sites.awaitFollowing(production);
+    sites.requireLostCommitsKept(production);
+  }
+
+  /** Returns what the command has printed. */
+  private static String begin(PgCluster site) {
+    String output = promote(site, "--drill").require();
+    primaryOf(site).sql(WRITE, "create table public.drill ()");
+    site.servers().forEach(server -> server.awaitSql(HAS_TABLE, "t"));
+    requireConfined(site);
+    return output;
+  }
+
+  private static Server primaryOf(PgCluster site) {
+    return site.server(site.store().state().holder());
+  }
+
+  private static void requireConfined(PgCluster site) {
+    for (Server server : site.servers()) {
+      server.awaitSql("show rale.drill", "on");
+      assertThat(List.of("/primary", "/replica", "/read-only", "/readiness", "/health", "/cluster"))
+          .allMatch(route -> server.httpStatus(route) == 503);
+      assertThat(server.httpStatus("/liveness")).isEqualTo(200);
+      assertThat(server.sql("select count(*) from pg_stat_activity where backend_type ~ 'logical'"))
+          .isEqualTo("0");
+    }
+  }
+}
