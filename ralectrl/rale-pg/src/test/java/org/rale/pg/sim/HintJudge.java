@@ -118,7 +118,8 @@ final class HintJudge {
         Kind kind = kindOf(command, refused);
         World target = command.group(3) == null ? site : sites.other(site);
         if (kind != null && attempt(target, kind) instanceof SiteSwitch.Change) {
-          sites.saw(SiteSeen.HINT_FOLLOWED);
+          boolean drill = sites.both.stream().anyMatch(each -> TwoSites.state(each).isDrill());
+          sites.saw(drill ? SiteSeen.HINT_FOLLOWED_IN_DRILL : SiteSeen.HINT_FOLLOWED);
           Predicate<String> precedes = clause.substring(0, command.start())::contains;
           for (World production : sites.both) {
             List<String> untrue =
@@ -142,8 +143,7 @@ final class HintJudge {
           ? Kind.DEMOTE_FORCED
           : refused == Kind.PROMOTE ? Kind.PROMOTE_FORCED : null;
     } else if (command.group(2).contains("--drill")) {
-      // These change only a site that follows or holds a drill.
-      return null;
+      return command.group(1).equals("promote") ? Kind.BEGIN_DRILL : Kind.END_DRILL;
     }
     String name = command.group(1) + (command.group(2).contains("--force") ? "-forced" : "");
     return Scenario.constant(Kind.class, name);
@@ -164,7 +164,8 @@ final class HintJudge {
       case DEMOTE -> target == production && !TwoSites.state(sites.other(target)).follows();
       case DEMOTE_FORCED -> target == production;
       case PROMOTE_FORCED, CONFIRM -> target != production;
-      default -> false;
+      case BEGIN_DRILL, END_DRILL -> target == production && TwoSites.state(target).writes();
+      case PROMOTE -> TwoSites.state(target).isDrill();
     };
   }
 

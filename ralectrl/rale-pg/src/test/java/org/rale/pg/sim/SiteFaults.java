@@ -15,6 +15,7 @@ final class SiteFaults {
     SITE_LOST,
     /** One server, or all of a site, reply to the other site only with errors. */
     SERVERS_FULL,
+    FORCED_PAST_ERRORS,
     CONFIRM,
     /** A demotion at a writing site, and then a promotion at the other until one succeeds. */
     SWITCH,
@@ -175,6 +176,10 @@ final class SiteFaults {
       case SERVERS_FULL ->
           (dice.chance(0.5) ? any.machines : List.of(dice.pick(any.machines)))
               .forEach(machine -> sites.network.fill(machine, forMs));
+      case FORCED_PAST_ERRORS -> {
+        writing.machines.forEach(machine -> sites.network.fill(machine, forMs + 3000));
+        run(following, SiteCommand.Kind.PROMOTE_FORCED);
+      }
       case CONFIRM -> run(any, SiteCommand.Kind.CONFIRM);
       case SWITCH -> {
         run(writing, SiteCommand.Kind.DEMOTE);

@@ -20,6 +20,7 @@ enum SiteSeen implements Coverage.Situation {
   DRILL_ENDED("drills ended"),
   DRILL_MADE_REAL("primaries that opened with the writes of a drill after a takeover"),
   HINT_FOLLOWED("printed commands that would have changed a site"),
+  HINT_FOLLOWED_IN_DRILL("such commands during a drill"),
   STORE_RESTORED("restores of the store at a following site"),
   DATABASE_RESTORED("databases restored"),
   FORMER_DATABASE_REPLACED("former databases replaced on request"),
