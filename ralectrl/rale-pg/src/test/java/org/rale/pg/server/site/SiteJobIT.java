@@ -152,6 +152,11 @@ final class SiteJobIT {
                   .value("select count(*) from pg_stat_replication where usename = 'rale_site'")
                   .equals("0"));
 
+      // A WAL sender loads no such library, so the server must have room again.
+      links.forEach(SiteLink::close);
+      links.clear();
+      String sessions = "select count(*) from pg_stat_activity where usename = 'rale_site'";
+      server.await("the sessions have ended", () -> server.value(sessions).equals("0"));
       server.sql("alter role rale_site set session_preload_libraries = missing");
       SiteReply.NoAnswer reply = silenceOf(server, password, FIRST);
       assertThat(reply)
