@@ -60,7 +60,6 @@ public final class TwoSites implements Fixture {
     second.createMachines(single);
     first.bootStore(both == null ? single : both.part("first"));
     second.bootStore(both == null ? Template.ofSecondSite(second.spec()) : both.part("second"));
-    first.startServers(server -> {});
     Until.holds(
         "the second store answers",
         Site.PATIENCE,
@@ -69,6 +68,10 @@ public final class TwoSites implements Fixture {
     if (paired) {
       second.servers().forEach(second::configure);
       second.servers().forEach(Server::startAgent);
+    }
+    // A paired site that boots elects no primary until the other has answered (P-20).
+    first.startServers(server -> {});
+    if (paired) {
       awaitFollowing(second);
     }
   }
