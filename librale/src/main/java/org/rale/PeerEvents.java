@@ -31,9 +31,7 @@ public interface PeerEvents {
 
   /**
    * Reports where this node has dialled a link, after {@link #linkUp}. A member's new address is
-   * recorded only when the other nodes have reported it. A peer of a protocol version before 9
-   * reports nothing, so when it has dialled this node, pass this node's own id and recorded
-   * address.
+   * recorded only when the other nodes have reported it.
    *
    * @param at one of {@link org.rale.replica.ClusterView#locationsOf}
    */

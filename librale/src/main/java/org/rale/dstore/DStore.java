@@ -345,7 +345,7 @@ public final class DStore {
    * Returns an image as {@link #freeze()} does.
    *
    * @param withHistory whether it carries what watchers of quiet keys need to resume from an older
-   *     revision. Only programs that know format 4 can read it then, whatever the store's format
+   *     revision
    */
   public FrozenStore freeze(boolean withHistory) {
     complete();

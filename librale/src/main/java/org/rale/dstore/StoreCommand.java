@@ -213,8 +213,7 @@ public sealed interface StoreCommand {
   }
 
   /**
-   * Moves the store to format 5, and changes no key. Its outcome is that of an empty {@link Txn},
-   * and shows that all members know the format.
+   * Moves the store to format 5, and changes no key. Its outcome is that of an empty {@link Txn}.
    *
    * @param revision {@link DStore#revision} is raised to this, but not above the log index of the
    *     command; 0 leaves it as it is

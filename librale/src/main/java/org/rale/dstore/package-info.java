@@ -29,8 +29,9 @@
  * <p>A {@link org.rale.dstore.DStore} belongs to one thread; another one may read a frozen image of
  * it.
  *
- * <p>A format changes at the first use of its feature. A cluster-wide version switch, as in etcd,
- * would prevent downgrades even where the feature is unused.
+ * <p>An empty store begins at format 1, and only a command raises that. So the log of any release
+ * replays to the same table, under the limits of its time. Leaders append the command that leads to
+ * the current format; see {@code replica.node.TableFormat}.
  *
  * <p>The history kept for watchers is not replicated state, and may differ. The limits depend only
  * on the table's format. The revision in etcd's headers is replicated, so it never falls.

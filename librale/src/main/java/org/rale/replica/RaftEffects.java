@@ -87,7 +87,7 @@ final class RaftEffects {
       return;
     }
     if (!context.succession.ignores(send.to())) {
-      context.send(send.to(), new PeerMessage.Raft(send.message()));
+      context.out.send(send.to(), new PeerMessage.Raft(send.message()));
     }
   }
 

@@ -28,7 +28,6 @@ import org.rale.replica.membership.MembershipGossip;
 import org.rale.replica.node.CutOff;
 import org.rale.replica.node.HeapGuard;
 import org.rale.replica.node.NodeContext;
-import org.rale.replica.node.PeerFormats;
 import org.rale.replica.node.StateHashes;
 import org.rale.replica.requests.Lessor;
 import org.rale.replica.requests.Operations;
@@ -74,23 +73,22 @@ public final class Replica {
   public Replica(ReplicaConfig config, Recovered recovered, RandomGenerator random, Outbox out) {
     operations = new Operations(config, random, out);
     context = new NodeContext(config, recovered, random, out);
-    PeerFormats formats = new PeerFormats(context);
-    snapshots = new Snapshots(context, formats, recovered.snapshot().index(), recovered.use());
+    snapshots = new Snapshots(context, recovered.snapshot().index(), recovered.use());
     gossip = new MembershipGossip(context);
     shutdown = new GracefulShutdown(context, operations);
     cutOff = new CutOff(context);
     bootstrap = new Bootstrap(context, operations);
     memberLocations = new MemberLocations(context);
-    moves = new MemberMoves(context, operations, formats, bootstrap, memberLocations);
+    moves = new MemberMoves(context, operations, bootstrap, memberLocations);
     StateHashes stateHashes = new StateHashes();
     reports =
         new Reports(
             context, snapshots, stateHashes, new Problem(context, bootstrap, cutOff), moves);
-    coordinator = new MembershipCoordinator(context, operations, formats);
-    leases = new Lessor(context, operations, formats);
+    coordinator = new MembershipCoordinator(context, operations);
+    leases = new Lessor(context, operations);
     requests =
         new RequestRouter(
-            context, operations, coordinator, moves, bootstrap, reports, leases, formats, cutOff);
+            context, operations, coordinator, moves, bootstrap, reports, leases, cutOff);
     applier = new Applier(context, requests.proposals, leases, gossip, stateHashes);
     peers =
         new PeerInputs(
@@ -159,6 +157,7 @@ public final class Replica {
     boolean moved = true;
     while (moved) {
       bootstrap.advance();
+      context.format.raise();
       coordinator.advance();
       requests.advance();
       if (context.succession.needsReview()) {

@@ -27,12 +27,8 @@ public sealed interface ReplicaInput {
    */
   record FromPeer(Identity sender, PeerMessage message) implements ReplicaInput {}
 
-  /**
-   * A link to or from the node passed its handshake.
-   *
-   * @param version protocol version that the two nodes speak, see {@link Handshake.Hello}
-   */
-  record LinkUp(Identity peer, int priority, int version) implements ReplicaInput {}
+  /** A link to or from the node passed its handshake. */
+  record LinkUp(Identity peer, int priority) implements ReplicaInput {}
 
   /** A link that this node has dialled at this address is open. */
   record Reached(int nodeId, Location at) implements ReplicaInput {}

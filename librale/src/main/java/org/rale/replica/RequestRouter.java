@@ -12,7 +12,6 @@ import org.rale.replica.membership.MembershipCoordinator;
 import org.rale.replica.node.CutOff;
 import org.rale.replica.node.Failures;
 import org.rale.replica.node.NodeContext;
-import org.rale.replica.node.PeerFormats;
 import org.rale.replica.requests.ConnectionQueue;
 import org.rale.replica.requests.FairScheduler;
 import org.rale.replica.requests.KeyWatches;
@@ -75,7 +74,6 @@ public final class RequestRouter {
   final RequestForwarder forwarder;
 
   private final Lessor lessor;
-  private final PeerFormats formats;
   private final LeaderWatches watches;
   private final KeyWatches keyWatches;
   private final CutOff cutOff;
@@ -88,7 +86,6 @@ public final class RequestRouter {
       Bootstrap bootstrap,
       Reports reports,
       Lessor lessor,
-      PeerFormats formats,
       CutOff cutOff) {
     this.context = context;
     this.operations = operations;
@@ -98,9 +95,8 @@ public final class RequestRouter {
     this.cutOff = cutOff;
     this.keyWatches = new KeyWatches(context, operations);
     this.reads = new PendingReads(context, operations, lessor, keyWatches);
-    this.proposals = new Proposals(context, operations, formats, lessor, reads);
+    this.proposals = new Proposals(context, operations, lessor, reads);
     this.lessor = lessor;
-    this.formats = formats;
     this.watches = new LeaderWatches(context, operations);
     this.forwarder = new RequestForwarder(context, operations);
     this.local =
@@ -208,12 +204,7 @@ public final class RequestRouter {
       operations.answer(operation, Failures.notLeader(context.nodeId()));
     } else if (context.links.isUp(context.raft().leaderId())
         && !context.succession.ignores(context.raft().leaderId())) {
-      Response tooOld = formats.refusalToForward(operation.request(), context.raft().leaderId());
-      if (tooOld == null) {
-        forwarder.send(operation);
-      } else {
-        operations.answer(operation, tooOld);
-      }
+      forwarder.send(operation);
     } else {
       operations.park(operation, false);
     }

@@ -45,7 +45,7 @@ public enum ErrorCode {
   LEASE_NOT_FOUND,
   /** There are too many leases, or too many keys on this one. */
   LEASE_LIMIT,
-  /** A member has a release that does not know the request, or was not seen yet. */
+  /** The node's settings or the cluster's state do not allow this kind of request. */
   NOT_SUPPORTED,
   /** The node no longer knows the state at a revision, or all changes since. */
   REVISION_TOO_OLD,

@@ -297,14 +297,10 @@ public sealed interface Response {
     }
 
     /**
-     * Returns the refusal of a request that only the limits of an earlier release forbid. It keeps
-     * this failure's detail and hint, which name the member that holds the cluster back.
+     * Whether the leader has refused the request because its table is in an older format.
+     *
+     * <p>BESIDE-0.8: only its leaders do that, and they mark the refusal by nothing but its words.
      */
-    public Failed forFormerLimits(ErrorCode other) {
-      return new Failed(other, FORMER_LIMITS, detail, hint, 0);
-    }
-
-    /** Whether {@link #forFormerLimits} has made this failure, on any node. */
     public boolean isForFormerLimits() {
       return message.equals(FORMER_LIMITS);
     }

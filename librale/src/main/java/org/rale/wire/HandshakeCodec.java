@@ -28,38 +28,8 @@ public final class HandshakeCodec {
   /** The newest protocol version that this program speaks. */
   public static final int VERSION = 11;
 
-  /**
-   * From this version on, a node understands commands of format 3 ({@link
-   * org.rale.dstore.StoreCodec#NESTED_FORMAT}), both in the log and in requests.
-   */
-  public static final int FORMAT_3_SINCE = 5;
-
-  /**
-   * From this version on, a node understands commands of format 4 ({@link
-   * org.rale.dstore.StoreCodec#LEASE_IDS_FORMAT}).
-   */
-  public static final int FORMAT_4_SINCE = 6;
-
-  /**
-   * From this version on, a node understands commands of format 5 ({@link
-   * org.rale.dstore.StoreCodec#FORMAT_5}).
-   */
-  public static final int FORMAT_5_SINCE = 8;
-
-  /** From this version on, a node sends and understands {@link PeerMessage.Locations}. */
-  public static final int LOCATIONS_SINCE = 9;
-
-  /**
-   * From this version on, a node sends and understands {@link PeerMessage.Moves}, {@link
-   * PeerMessage.Duplicate} and {@link PeerMessage.Call}.
-   */
-  public static final int MOVES_SINCE = 10;
-
-  /** From this version on, a node sends and understands {@link PeerMessage.History}. */
-  public static final int HISTORY_SINCE = 11;
-
-  /** The oldest protocol version that this program speaks, and the first that was released. */
-  public static final int OLDEST_VERSION = 4;
+  /** The oldest protocol version that this program speaks: that of the previous release. */
+  public static final int OLDEST_VERSION = 11;
 
   private static final Bytes MAGIC = Bytes.wrap(new byte[] {(byte) 0x8e, 'R', 'A', 'L', 'E'});
   private static final int PREAMBLE_BYTES = MAGIC.length() + 2;
@@ -171,7 +141,7 @@ public final class HandshakeCodec {
   }
 
   /** Returns the newest version that both sides speak, given a complete handshake. */
-  public static int commonVersion(byte[] array, int offset) {
+  private static int commonVersion(byte[] array, int offset) {
     return Math.min(VERSION, array[offset + MAGIC.length()] & 0xff);
   }
 

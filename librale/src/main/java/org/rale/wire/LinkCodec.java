@@ -6,7 +6,6 @@ import java.util.Objects;
 import org.rale.bytes.ByteReader;
 import org.rale.bytes.ByteWriter;
 import org.rale.bytes.MalformedException;
-import org.rale.raft.Message;
 import org.rale.request.Limits;
 import org.rale.wire.PeerMessage.Call;
 import org.rale.wire.PeerMessage.Capacities;
@@ -62,27 +61,6 @@ public final class LinkCodec {
       List.of(History.Path.LINK, History.Path.ANSWER, History.Path.CALL);
 
   private LinkCodec() {}
-
-  /** Returns the protocol version that added the message; 0 if every release knows it. */
-  public static int firstVersionOf(PeerMessage message) {
-    if (message instanceof History) {
-      return HandshakeCodec.HISTORY_SINCE;
-    }
-    if (message instanceof Moves || message instanceof Duplicate || message instanceof Call) {
-      return HandshakeCodec.MOVES_SINCE;
-    }
-    if (message instanceof Locations) {
-      return HandshakeCodec.LOCATIONS_SINCE;
-    }
-    if (message instanceof Capacities) {
-      return 7;
-    }
-    boolean ofVersion6 =
-        message instanceof Raft raft
-            ? raft.message() instanceof Message.Syncing || raft.message() instanceof Message.Paused
-            : message instanceof Leases;
-    return ofVersion6 ? 6 : 0;
-  }
 
   /** Appends the encoded message to the writer. */
   public static void encode(PeerMessage message, ByteWriter out) {

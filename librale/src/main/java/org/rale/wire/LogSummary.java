@@ -17,7 +17,7 @@ import org.rale.bytes.MalformedException;
 public record LogSummary(long index, long keys, NavigableMap<Long, Long> terms) {
   public static final int MAX_TERMS = 32;
 
-  /** Stands for the summary of release 0.6, which is taken to have applied all that it reports. */
+  /** Stands for the summary of a node that has sent only its moves, which count as applied. */
   public static final LogSummary UNKNOWN = new LogSummary(Long.MAX_VALUE, 0, new TreeMap<>());
 
   public LogSummary {

@@ -18,7 +18,7 @@ public sealed interface PeerMessage {
   /** A message of the consensus protocol. */
   record Raft(Message message) implements PeerMessage {}
 
-  /** A message about renewals of leases; from version 6 on. */
+  /** A message about renewals of leases. */
   record Leases(LeaseMessage message) implements PeerMessage {}
 
   /**
@@ -74,7 +74,7 @@ public sealed interface PeerMessage {
   record StateDigest(long index, long hash) implements PeerMessage {}
 
   /**
-   * The memory limits of the sender, and of the members that it knows them for; from version 7 on.
+   * The memory limits of the sender, and of the members that it knows them for.
    *
    * @param nodes at most {@link #MAX_NODES}
    */
@@ -88,8 +88,8 @@ public sealed interface PeerMessage {
   }
 
   /**
-   * Where the sender is, and where it looks for the members; from version 9 on. A node begins to
-   * send it when it learns that a member is not at its recorded address.
+   * Where the sender is, and where it looks for the members. A node begins to send it when it
+   * learns that a member is not at its recorded address.
    *
    * @param configured the address in the sender's configuration
    * @param asked by node id, the addresses that a MOVE has named to the sender
@@ -105,7 +105,7 @@ public sealed interface PeerMessage {
   }
 
   /**
-   * The latest move of each member, as far as the sender knows; from version 10 on (S-24).
+   * The latest move of each member, as far as the sender knows (S-24).
    *
    * @param ownIndex the index of the last move that the sender's disk has made; 0 if there is none
    * @param wantsReply whether the sender ignores the receiver until that has sent its own report
@@ -120,8 +120,8 @@ public sealed interface PeerMessage {
   }
 
   /**
-   * Replaces {@link Moves} from version 11 on, and adds what shows whether two nodes share one
-   * history. A transport passes it on only if the sender is authenticated (S-24).
+   * The {@link Moves}, and what shows whether two nodes share one history. A transport passes it on
+   * only if the sender is authenticated (S-24).
    *
    * @param runsAt the sender's address; null only in a report that was made from {@link Moves}
    * @param denied moves that the sender's history contradicts
@@ -175,14 +175,14 @@ public sealed interface PeerMessage {
 
   /**
    * Tells a process that another one with the same disk has just answered at the member's recorded
-   * address; from version 10 on. It can stop the receiver, so a transport drops it unless the
-   * sender is authenticated (S-24).
+   * address. It can stop the receiver, so a transport drops it unless the sender is authenticated
+   * (S-24).
    */
   record Duplicate(long incarnation, Location original) implements PeerMessage {}
 
   /**
-   * Why the sender has dialled a node of another cluster; from version 10 on. It precedes the
-   * {@link Parting} that replies to the refusal (S-22).
+   * Why the sender has dialled a node of another cluster. It precedes the {@link Parting} that
+   * replies to the refusal (S-22).
    */
   record Call(Purpose purpose) implements PeerMessage {
 

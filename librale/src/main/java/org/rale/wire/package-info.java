@@ -51,24 +51,18 @@
  *
  * <p>If the identity in {@code refused} is of another cluster, the dialing node replies with {@code
  * parting}: OTHER_INCARNATION if it has the target as a member, otherwise OTHER_CLUSTER (S-22). The
- * refusing node waits for that before it closes. Releases before 0.5 neither send nor read it. From
- * version 10 on, {@code call} may precede that reply.
+ * refusing node waits for that before it closes. {@code call} may precede that reply.
  *
- * <p>From version 10 on, {@code moves} and {@code duplicate} may also precede the answer to {@code
+ * <p>{@code history}, {@code moves} and {@code duplicate} may also precede the answer to {@code
  * hello}, so that a superseded disk learns of its state without a link (S-24). A frame begins with
- * 0, unlike a preamble. From version 11 on, {@code history} takes the place of {@code moves}, and
- * is also the reply of a node that has moved to the refusal SAME_ID.
+ * 0, unlike a preamble. {@code history} is also the reply of a node that has moved to the refusal
+ * SAME_ID.
  *
  * <h2>Versions</h2>
  *
- * <p>A link uses the newest version that both sides speak, and a node sends nothing that this
- * version lacks. The oldest supported version is 4. Version 5 added commands of table format 3,
- * request 13, responses 17 to 19, and the error codes REVISION_TOO_OLD and REVISION_IN_FUTURE.
- * Version 6 added table format 4, {@code leases}, {@code syncing} and {@code paused}. Version 7
- * added {@code capacities}, version 8 table format 5 and negative ages, version 9 {@code
- * locations}, version 10 {@code moves}, {@code duplicate} and {@code call}, and version 11 {@code
- * history}. Any change to a payload is a new version. The preamble, the frame and {@code refused}
- * never change.
+ * <p>A link uses the newest version that both sides speak. This release and the previous one speak
+ * version 11, and refuse older ones. Any change to a payload is a new version. The preamble, the
+ * frame and {@code refused} never change.
  *
  * <h2>Messages</h2>
  *
@@ -143,7 +137,7 @@
  * query     4
  * report    5   complete_before, summary_index, forgotten_term, renewals
  * renewals      count u32, and each: lease, term (at most the sender's), number, age_ms i32
- *               (in table format 5, an age above 24 days is a negative number of seconds)
+ *               (an age above 24 days is a negative number of seconds)
  * </pre>
  *
  * <h2>Datagrams</h2>

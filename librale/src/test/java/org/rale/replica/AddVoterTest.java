@@ -16,7 +16,6 @@ import org.rale.request.Request;
 import org.rale.request.Response;
 import org.rale.request.Response.Failed;
 import org.rale.wire.Handshake;
-import org.rale.wire.HandshakeCodec;
 import org.rale.wire.Identity;
 import org.rale.wire.PeerMessage;
 
@@ -101,7 +100,7 @@ final class AddVoterTest {
     assertThat(node.answers).as("the ADD goes on").isEmpty();
 
     node.turn(new ReplicaInput.LinkDown(3));
-    node.turn(new ReplicaInput.LinkUp(new Identity(0, 3, 203), 1, HandshakeCodec.VERSION));
+    node.turn(new ReplicaInput.LinkUp(new Identity(0, 3, 203), 1));
     commit(node);
     assertThat(incarnationOfThree(node)).isEqualTo(203);
   }

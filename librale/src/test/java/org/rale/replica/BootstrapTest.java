@@ -17,8 +17,8 @@ import org.rale.wire.Identity;
 
 /** The first moments of a cluster that {@code cluster_members} founds. */
 final class BootstrapTest {
-  /** The index after the founding entry and the leader's empty one. */
-  private static final long PROMOTION = 3;
+  /** The index after the founding entry, the leader's empty one, and the change of format. */
+  private static final long PROMOTION = 4;
 
   /** Node 1 has founded the cluster and leads it, the only voter. */
   private static ManualReplica founded() {

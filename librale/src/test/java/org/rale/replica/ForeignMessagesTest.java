@@ -13,7 +13,6 @@ import org.rale.request.NodeInfo;
 import org.rale.request.Request;
 import org.rale.request.Response;
 import org.rale.wire.Handshake;
-import org.rale.wire.HandshakeCodec;
 import org.rale.wire.Identity;
 
 /** Tests messages from nodes of another cluster, or with an unexpected identity. */
@@ -65,7 +64,7 @@ final class ForeignMessagesTest {
   void S_06_followerAcceptsLeaderWhoseDiskReplacementItMissed() {
     ManualReplica node = ManualReplica.inCluster();
     Identity other = new Identity(ManualReplica.CLUSTER, 2, 999);
-    node.turn(new ReplicaInput.LinkUp(other, 1, HandshakeCodec.VERSION));
+    node.turn(new ReplicaInput.LinkUp(other, 1));
 
     node.turn(ManualReplica.heard(other, new Message.AppendRequest(2, 1, 10, 1, 10, List.of())));
     node.sync();

@@ -161,12 +161,10 @@ final class HeapLimitTest {
   }
 
   @Test
-  void heapCapacityReportsAreRelayedExceptToOlderReleases() {
+  void heapCapacityReportsAreRelayed() {
     node.link(3);
     report(3, SMALL_THREE);
-    node.speaking(6).link(2);
-    assertThat(reportsTo(2)).isEmpty();
-    node.speaking(7).link(2);
+    node.link(2);
     assertThat(reportsTo(2))
         .containsExactly(
             new PeerMessage.Capacities(

@@ -22,13 +22,12 @@ import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response;
 import org.rale.request.Response.Failed;
-import org.rale.wire.HandshakeCodec;
 import org.rale.wire.Identity;
+import org.rale.wire.LeaseMessage;
 import org.rale.wire.PeerMessage;
 
 /** Leases at the leader and its followers, with ticks that the test gives. A tick is 10 ms. */
 final class LessorTest {
-  private static final long LEASE = 12;
   private static final long TTL_MS = 1_000;
 
   /** The ttl, plus one tick for requests that arrived after the clock was read. */
@@ -36,10 +35,8 @@ final class LessorTest {
 
   private long last = 11;
 
-  /** With peers of this version, ids are log indexes and a leader shares no renewals. */
-  private static ManualReplica older() {
-    return ManualReplica.inCluster().speaking(HandshakeCodec.FORMAT_4_SINCE - 1);
-  }
+  /** The lease of the latest grant. That of {@link #followed} has its log index as its id. */
+  private long lease = 12;
 
   private long submit(ManualReplica node, StoreCommand command) {
     return node.submit(new Request.Change(command));
@@ -48,7 +45,12 @@ final class LessorTest {
   /** The change is in the log, durable, and acknowledged by node 2. */
   private Response commit(ManualReplica node, StoreCommand command) {
     long token = submit(node, command);
+    last = node.replica().raftStatus().lastIndex() - 1;
     commitNext(node);
+    if (command instanceof StoreCommand.LeaseGrant) {
+      node.noteRenewals(2);
+      lease = ((Response.LeaseGranted) node.answer(token)).lease();
+    }
     return node.answer(token);
   }
 
@@ -63,8 +65,8 @@ final class LessorTest {
   }
 
   private ManualReplica granted() {
-    ManualReplica node = older().leading();
-    assertThat(commit(node, grant())).isEqualTo(new Response.LeaseGranted(LEASE, TTL_MS));
+    ManualReplica node = ManualReplica.inCluster().leading();
+    assertThat(commit(node, grant())).isEqualTo(new Response.LeaseGranted(lease, TTL_MS));
     return node;
   }
 
@@ -117,45 +119,43 @@ final class LessorTest {
     ManualReplica node = granted();
     assertThat(
             commit(
-                node, new StoreCommand.Put(Origin.NONE, Bytes.utf8("k"), Bytes.utf8("v"), LEASE)))
-        .isEqualTo(new Response.Stored(13, 13, 1));
+                node, new StoreCommand.Put(Origin.NONE, Bytes.utf8("k"), Bytes.utf8("v"), lease)))
+        .isEqualTo(new Response.Stored(14, 14, 1));
     ticks(node, TTL_TICKS - 1);
     assertThat(expiries(node)).isEmpty();
     ticks(node, 1);
-    assertThat(expiries(node)).containsExactly(LEASE);
+    assertThat(expiries(node)).containsExactly(lease);
     long read = node.submit(new Request.Get(Bytes.utf8("k"), true));
     assertThat(node.answer(read)).as("until it is committed").isInstanceOf(Response.Value.class);
     commitNext(node);
-    denied(commit(node, new StoreCommand.LeaseRevoke(Origin.NONE, LEASE)));
+    denied(commit(node, new StoreCommand.LeaseRevoke(Origin.NONE, lease)));
     read = node.submit(new Request.Get(Bytes.utf8("k"), true));
     assertThat(((Failed) node.answer(read)).code()).isEqualTo(ErrorCode.KEY_NOT_FOUND);
     ticks(node, 5 * TTL_TICKS);
-    assertThat(expiries(node)).as("once").containsExactly(LEASE);
+    assertThat(expiries(node)).as("once").containsExactly(lease);
   }
 
   @Test
   void S_12_keepAliveSucceedsOnlyAfterMajorityConfirmsLeader() {
     ManualReplica node = granted();
-    List<Message.Heartbeat> before = node.messages(2, Message.Heartbeat.class);
-    Message.Heartbeat old = before.get(before.size() - 1);
+    long old = node.aboutLeases(2, LeaseMessage.Renewed.class).get(0).number();
     ticks(node, 50);
-    long token = node.submit(new Request.LeaseKeepAlive(LEASE));
+    long token = node.submit(new Request.LeaseKeepAlive(lease));
     assertThat(node.answer(token)).isNull();
-    node.hear(
-        2, new Message.HeartbeatResponse(2, old.round(), Message.HeartbeatResponse.LOSS_UNKNOWN));
+    node.hear(2, new LeaseMessage.Noted(2, old));
     assertThat(node.answer(token)).as("an answer to an older question").isNull();
-    confirm(node);
-    assertThat(node.answer(token)).isEqualTo(new Response.LeaseKept(LEASE, TTL_MS));
+    node.noteRenewals(2);
+    assertThat(node.answer(token)).isEqualTo(new Response.LeaseKept(lease, TTL_MS));
     ticks(node, TTL_TICKS - 1);
-    assertThat(expiries(node)).as("its time counts from the answer").isEmpty();
+    assertThat(expiries(node)).as("its time counts from the renewal").isEmpty();
     ticks(node, 1);
-    assertThat(expiries(node)).containsExactly(LEASE);
+    assertThat(expiries(node)).containsExactly(lease);
   }
 
   @Test
   void S_12_keepAliveFailsWithoutMajorityConfirmation() {
     ManualReplica node = granted();
-    long token = node.submit(new Request.LeaseKeepAlive(LEASE));
+    long token = node.submit(new Request.LeaseKeepAlive(lease));
     node.ticks(ManualReplica.PATIENCE + 1);
     assertThat(((Failed) node.answer(token)).code()).isIn(ErrorCode.NO_LEADER, ErrorCode.TIMEOUT);
   }
@@ -163,13 +163,9 @@ final class LessorTest {
   @Test
   void keepAliveFailsOnceExpiryIsProposed() {
     ManualReplica node = granted();
-    ticks(node, TTL_TICKS - 1);
-    long token = node.submit(new Request.LeaseKeepAlive(LEASE));
-    ticks(node, 1);
-    assertThat(expiries(node)).containsExactly(LEASE);
-    confirm(node);
-    denied(node.answer(token));
-    token = node.submit(new Request.LeaseKeepAlive(LEASE));
+    ticks(node, TTL_TICKS);
+    assertThat(expiries(node)).containsExactly(lease);
+    long token = node.submit(new Request.LeaseKeepAlive(lease));
     confirm(node);
     denied(node.answer(token));
   }
@@ -177,12 +173,12 @@ final class LessorTest {
   @Test
   void keepAliveFailsOnceRevocationIsProposed() {
     ManualReplica node = granted();
-    long revoke = submit(node, new StoreCommand.LeaseRevoke(Origin.NONE, LEASE));
-    long token = node.submit(new Request.LeaseKeepAlive(LEASE));
+    long revoke = submit(node, new StoreCommand.LeaseRevoke(Origin.NONE, lease));
+    long token = node.submit(new Request.LeaseKeepAlive(lease));
     confirm(node);
     denied(node.answer(token));
     commitNext(node);
-    assertThat(node.answer(revoke)).isEqualTo(new Response.LeaseRevoked(LEASE, 0, 13));
+    assertThat(node.answer(revoke)).isEqualTo(new Response.LeaseRevoked(lease, 0, 14));
   }
 
   @Test
@@ -205,12 +201,12 @@ final class LessorTest {
     ticks(node, 8);
     assertThat(expiries(node)).isEmpty();
     ticks(node, 1);
-    assertThat(expiries(node)).containsExactly(LEASE);
+    assertThat(expiries(node)).containsExactly(lease);
   }
 
   /** Node 1 follows node 2 in term 2, and gets these entries, all of which are committed. */
   private ManualReplica followed(StoreCommand... commands) {
-    ManualReplica node = older().following();
+    ManualReplica node = ManualReplica.withFirstFormat().following();
     node.link(3);
     List<Entry> entries = new ArrayList<>();
     entries.add(new Entry(11, 2, new Payload.Empty()));
@@ -223,7 +219,7 @@ final class LessorTest {
     return node;
   }
 
-  /** Node 3 votes for it in term 3; its entry is the next one, and not committed. */
+  /** Node 3 votes for it in term 3; its two entries are the next ones, and not committed. */
   private void elect(ManualReplica node) {
     while (node.messages(3, Message.PreVoteRequest.class).isEmpty()) {
       node.turn(new ReplicaInput.Tick());
@@ -232,7 +228,7 @@ final class LessorTest {
     node.sync();
     node.hear(3, new Message.VoteResponse(3, Denial.NONE, 101));
     node.sync();
-    last++;
+    last += 2;
   }
 
   private static void accepted(ManualReplica node, long index) {
@@ -244,8 +240,6 @@ final class LessorTest {
     ManualReplica node = followed(grant());
     elect(node);
     node.ticks(15);
-    long token = node.submit(new Request.LeaseKeepAlive(LEASE));
-    assertThat(node.answer(token)).isNull();
     accepted(node, last);
     for (int i = 0; i < TTL_TICKS - 1; i++) {
       node.ticks(1);
@@ -255,14 +249,14 @@ final class LessorTest {
     }
     assertThat(expiries(node)).isEmpty();
     node.ticks(1);
-    assertThat(expiries(node)).containsExactly(LEASE);
+    assertThat(expiries(node)).containsExactly(lease);
   }
 
   @Test
   void S_08_newLeaderDoesNotRenewLeaseExpiredByPredecessor() {
-    ManualReplica node = followed(grant(), new StoreCommand.LeaseExpire(LEASE));
+    ManualReplica node = followed(grant(), new StoreCommand.LeaseExpire(lease));
     elect(node);
-    long token = node.submit(new Request.LeaseKeepAlive(LEASE));
+    long token = node.submit(new Request.LeaseKeepAlive(lease));
     accepted(node, last);
     List<Message.Heartbeat> asked = node.messages(3, Message.Heartbeat.class);
     node.hear(
@@ -280,56 +274,57 @@ final class LessorTest {
     assertThat(node.answer(token)).isNull();
     confirm(node);
     assertThat(node.answer(token))
-        .isEqualTo(new Response.LeaseList(List.of(new LeaseItem(LEASE, TTL_MS, 0))));
+        .isEqualTo(new Response.LeaseList(List.of(new LeaseItem(lease, TTL_MS, 0))));
   }
 
   @Test
   void followerForwardsKeepAliveToLeader() {
     ManualReplica node = followed(grant());
-    long token = node.submit(new Request.LeaseKeepAlive(LEASE));
+    long token = node.submit(new Request.LeaseKeepAlive(lease));
     List<PeerMessage.Forward> forwards = node.forwards(2);
     assertThat(forwards)
         .extracting(PeerMessage.Forward::request)
-        .containsExactly(new Request.LeaseKeepAlive(LEASE));
+        .containsExactly(new Request.LeaseKeepAlive(lease));
     assertThat(node.answer(token)).isNull();
     node.turn(
         new ReplicaInput.FromPeer(
             new Identity(ManualReplica.CLUSTER, 2, 102),
             new PeerMessage.ForwardReply(
-                forwards.get(0).id(), new Response.LeaseKept(LEASE, TTL_MS))));
-    assertThat(node.answer(token)).isEqualTo(new Response.LeaseKept(LEASE, TTL_MS));
+                forwards.get(0).id(), new Response.LeaseKept(lease, TTL_MS))));
+    assertThat(node.answer(token)).isEqualTo(new Response.LeaseKept(lease, TTL_MS));
   }
 
   @Test
   void S_15_retriedGrantRenewsSameLeaseButFailsOnceItHasExpired() {
-    ManualReplica node = older().leading();
+    ManualReplica node = ManualReplica.inCluster().leading();
     Origin origin = new Origin(1, 2, 3, 2, false, 0);
     StoreCommand first = new StoreCommand.LeaseGrant(origin, TTL_MS);
     StoreCommand again = first.withOrigin(origin.asRetry());
-    assertThat(commit(node, first)).isEqualTo(new Response.LeaseGranted(LEASE, TTL_MS));
+    assertThat(commit(node, first)).isEqualTo(new Response.LeaseGranted(lease, TTL_MS));
     ticks(node, 90);
-    assertThat(commit(node, again)).isEqualTo(new Response.LeaseGranted(LEASE, TTL_MS));
+    assertThat(commit(node, again)).isEqualTo(new Response.LeaseGranted(lease, TTL_MS));
     ticks(node, TTL_TICKS - 1);
     assertThat(expiries(node)).isEmpty();
     ticks(node, 1);
     long late = submit(node, again);
     last++;
     commitNext(node);
+    node.noteRenewals(2);
     denied(node.answer(late));
   }
 
   @Test
   void S_15_deposedLeaderDoesNotConfirmRetriedGrantOfExpiredLease() {
-    ManualReplica node = older().leading();
+    ManualReplica node = ManualReplica.inCluster().leading();
     Origin origin = new Origin(1, 2, 3, 2, false, 0);
     StoreCommand first = new StoreCommand.LeaseGrant(origin, TTL_MS);
-    assertThat(commit(node, first)).isEqualTo(new Response.LeaseGranted(LEASE, TTL_MS));
+    assertThat(commit(node, first)).isEqualTo(new Response.LeaseGranted(lease, TTL_MS));
     ticks(node, TTL_TICKS - 1);
     long again = submit(node, first.withOrigin(origin.asRetry()));
     last++;
     node.ticks(1);
     last++;
-    assertThat(expiries(node)).containsExactly(LEASE);
+    assertThat(expiries(node)).containsExactly(lease);
     node.sync();
     // Node 2 leads in term 3: what was not committed yet is, and the lease has ended.
     List<Entry> opening = List.of(new Entry(last + 1, 3, new Payload.Empty()));
@@ -343,7 +338,7 @@ final class LessorTest {
 
   @Test
   void readOnlyTransactionAddsNoLogEntry() {
-    ManualReplica node = older().leading();
+    ManualReplica node = ManualReplica.inCluster().leading();
     Bytes key = Bytes.utf8("k");
     commit(node, new StoreCommand.Put(Origin.NONE, key, Bytes.utf8("v")));
     long token =
@@ -385,27 +380,20 @@ final class LessorTest {
 
   @Test
   void S_16_expiriesOfLargeLeasesAreProposedInBatches() throws Exception {
-    ManualReplica node = older().leading();
+    ManualReplica node = ManualReplica.inCluster().leading();
     List<Long> leases = new ArrayList<>();
     for (int i = 0; i < 6; i++) {
       leases.add(((Response.LeaseGranted) commit(node, grant())).lease());
     }
-    for (long lease : leases) {
+    for (long id : leases) {
       for (int part = 0; part < 8; part++) {
         List<TxnOp> steps = new ArrayList<>();
         for (int i = 0; i < 125; i++) {
-          steps.add(new TxnOp.Put(Bytes.utf8(lease + "-" + part + "-" + i), Bytes.EMPTY, lease));
+          steps.add(new TxnOp.Put(Bytes.utf8(id + "-" + part + "-" + i), Bytes.EMPTY, id));
         }
         commit(node, new StoreCommand.Txn(Origin.NONE, List.of(), steps, List.of()));
       }
     }
-    Failed full =
-        (Failed)
-            commit(
-                node,
-                new StoreCommand.Put(
-                    Origin.NONE, Bytes.utf8("one more"), Bytes.EMPTY, leases.get(0)));
-    assertThat(full.code()).isEqualTo(ErrorCode.LEASE_LIMIT);
     ticks(node, TTL_TICKS);
     assertThat(expiries(node)).hasSize(5);
     for (int i = 0; i < 5; i++) {

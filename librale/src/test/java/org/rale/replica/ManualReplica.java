@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
+import org.rale.bytes.MalformedException;
 import org.rale.clusterdb.DiskTask;
 import org.rale.clusterdb.MovesFile;
 import org.rale.clusterdb.Recovered;
@@ -15,6 +16,7 @@ import org.rale.clusterdb.RewriteLimits;
 import org.rale.dstore.DStore;
 import org.rale.dstore.HistoryLimits;
 import org.rale.dstore.Origin;
+import org.rale.dstore.StoreCodec;
 import org.rale.dstore.StoreCommand;
 import org.rale.raft.Denial;
 import org.rale.raft.Event;
@@ -27,7 +29,6 @@ import org.rale.raft.SnapshotMeta;
 import org.rale.request.PathInfo;
 import org.rale.request.Request;
 import org.rale.request.Response;
-import org.rale.wire.HandshakeCodec;
 import org.rale.wire.Identity;
 import org.rale.wire.LeaseMessage;
 import org.rale.wire.PeerMessage;
@@ -62,7 +63,6 @@ final class ManualReplica implements Outbox {
   private final ArrayDeque<DiskTask> tasks = new ArrayDeque<>();
   private final Replica replica;
   private long tokens;
-  private int version = HandshakeCodec.VERSION;
 
   private ManualReplica(
       Identity identity, SnapshotMeta meta, List<Member> founders, long maxSizeBytes) {
@@ -81,7 +81,16 @@ final class ManualReplica implements Outbox {
       SnapshotMeta snapshot,
       long logBytes,
       HeapLimits heap) {
-    this(identity, meta, founders, maxSizeBytes, snapshot, logBytes, heap, MovesFile.NONE);
+    this(
+        identity,
+        meta,
+        founders,
+        maxSizeBytes,
+        snapshot,
+        logBytes,
+        heap,
+        MovesFile.NONE,
+        table(meta));
   }
 
   private ManualReplica(
@@ -92,11 +101,8 @@ final class ManualReplica implements Outbox {
       SnapshotMeta snapshot,
       long logBytes,
       HeapLimits heap,
-      MovesFile moves) {
-    DStore store = new DStore();
-    if (meta.index() > 0) {
-      store.skip(meta.index());
-    }
+      MovesFile moves,
+      DStore store) {
     RaftSettings raft = RaftSettings.of(10, identity.nodeId(), 1, 10, 20, 2);
     replica =
         new Replica(
@@ -132,10 +138,49 @@ final class ManualReplica implements Outbox {
             this);
   }
 
+  /** An empty table, in the current format unless the node is in no cluster. */
+  private static DStore table(SnapshotMeta meta) {
+    DStore store = new DStore();
+    if (meta.index() > 0) {
+      try {
+        store.apply(
+            meta.index(), StoreCodec.encode(new StoreCommand.Advance(Origin.NONE, meta.index())));
+      } catch (MalformedException e) {
+        throw new AssertionError(e);
+      }
+    }
+    return store;
+  }
+
+  /** As {@link #inCluster()}, with a table in format 1. */
+  static ManualReplica withFirstFormat() {
+    SnapshotMeta meta = new SnapshotMeta(10, 1, THREE);
+    DStore store = new DStore();
+    store.skip(meta.index());
+    return new ManualReplica(
+        new Identity(CLUSTER, 1, 101),
+        meta,
+        List.of(),
+        0,
+        meta,
+        0,
+        HeapLimits.NONE,
+        MovesFile.NONE,
+        store);
+  }
+
   static ManualReplica withMoves(Membership members, MovesFile moves) {
     SnapshotMeta meta = new SnapshotMeta(10, 1, members);
     return new ManualReplica(
-        new Identity(CLUSTER, 1, 101), meta, List.of(), 0, meta, 0, HeapLimits.NONE, moves);
+        new Identity(CLUSTER, 1, 101),
+        meta,
+        List.of(),
+        0,
+        meta,
+        0,
+        HeapLimits.NONE,
+        moves,
+        table(meta));
   }
 
   /** A member whose log begins behind a snapshot at index 10 of term 1. */
@@ -216,13 +261,7 @@ final class ManualReplica implements Outbox {
   }
 
   void link(int id, long cluster) {
-    turn(new ReplicaInput.LinkUp(new Identity(cluster, id, 100 + id), 1, version));
-  }
-
-  /** Later links have this protocol version. */
-  ManualReplica speaking(int protocolVersion) {
-    version = protocolVersion;
-    return this;
+    turn(new ReplicaInput.LinkUp(new Identity(cluster, id, 100 + id), 1));
   }
 
   /** An answer of node 2 to whatever append of term 2 was sent last. */

@@ -12,7 +12,6 @@ import org.rale.raft.Message;
 import org.rale.raft.Payload;
 import org.rale.raft.SnapshotMeta;
 import org.rale.replica.snapshot.SnapshotSender;
-import org.rale.wire.HandshakeCodec;
 import org.rale.wire.Identity;
 import org.rale.wire.PeerMessage;
 import org.rale.wire.PeerMessage.Members;
@@ -158,7 +157,7 @@ final class MembershipGossipTest {
   void S_06_membershipIsAlsoSentToNodeOutsideCluster() {
     ManualReplica node = ManualReplica.inCluster();
     node.link(2);
-    node.turn(new ReplicaInput.LinkUp(new Identity(0, 4, 104), 1, HandshakeCodec.VERSION));
+    node.turn(new ReplicaInput.LinkUp(new Identity(0, 4, 104), 1));
     Members inForce = new Members(10, 1, ManualReplica.THREE);
     assertThat(told(node)).containsExactly(new Told(2, inForce), new Told(4, inForce));
   }
@@ -169,7 +168,7 @@ final class MembershipGossipTest {
     Member leader = new Member(2, "node2", "10.0.0.2", 7400, 7401, 888, true);
     Identity renewed = new Identity(ManualReplica.CLUSTER, 2, 888);
     Membership now = new Membership(List.of(leader, REPLACED));
-    node.turn(new ReplicaInput.LinkUp(renewed, 1, HandshakeCodec.VERSION));
+    node.turn(new ReplicaInput.LinkUp(renewed, 1));
     node.turn(new ReplicaInput.FromPeer(renewed, new Members(20, 2, now)));
     assertThat(node.replica().view().membership().members()).as("it is in no cluster").isEmpty();
 
@@ -211,7 +210,7 @@ final class MembershipGossipTest {
     assertThat(admits(node, NEW_DISK)).isFalse();
 
     node.turn(introduction(NEW_DISK, new Members(20, 2, NEWER)));
-    node.turn(new ReplicaInput.LinkUp(NEW_DISK, 1, HandshakeCodec.VERSION));
+    node.turn(new ReplicaInput.LinkUp(NEW_DISK, 1));
     node.ticks(6 * ManualReplica.PATIENCE);
     assertThat(admits(node, NEW_DISK)).isTrue();
   }

@@ -6,7 +6,6 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.rale.raft.Event;
 import org.rale.wire.Handshake;
-import org.rale.wire.HandshakeCodec;
 import org.rale.wire.Identity;
 
 /** Tests how node 1 logs refused links. */
@@ -18,7 +17,7 @@ final class RefusedLinksTest {
   /** Node 2 connects, is accepted, and then rejects this node with the given reason. */
   private void parts(String reason) {
     Identity two = new Identity(ManualReplica.CLUSTER, 2, 102);
-    node.turn(new ReplicaInput.LinkUp(two, 1, HandshakeCodec.VERSION));
+    node.turn(new ReplicaInput.LinkUp(two, 1));
     node.turn(
         new ReplicaInput.LinkRefused(
             2, new Handshake.Refused(two, Handshake.Refusal.OTHER_INCARNATION, reason)));

@@ -85,22 +85,14 @@ final class RenewalsTest {
   }
 
   @Test
-  void reportedRenewalAgeIsCappedAtIntMaxUntilLogUsesFormat5() {
+  void renewalAgeOfAYearIsReported() {
     long year = 365 * 86_400_000L;
     node.hear(
         2, new LeaseMessage.Summary(2, 1, GRANTED_AT, List.of(new Renewal(LEASE, 2, 1, year))));
     node.hear(2, new LeaseMessage.Query(2));
-    Payload grant =
-        new Payload.Command(StoreCodec.encode(new StoreCommand.LeaseGrant(Origin.NONE, year)));
-    long next = GRANTED_AT + 1;
-    node.hear(
-        2,
-        new Message.AppendRequest(2, 2, GRANTED_AT, 2, next, List.of(new Entry(next, 2, grant))));
-    node.sync();
-    node.hear(2, new LeaseMessage.Query(2));
     assertThat(node.aboutLeases(2, LeaseMessage.Report.class))
         .extracting(report -> report.renewals().get(0).ageMs())
-        .containsExactly((long) Integer.MAX_VALUE, year - 10);
+        .containsExactly(year - 10);
   }
 
   @Test

@@ -25,7 +25,6 @@ import org.rale.raft.RaftStatus;
 import org.rale.raft.SnapshotMeta;
 import org.rale.request.PathInfo;
 import org.rale.request.Response;
-import org.rale.wire.HandshakeCodec;
 import org.rale.wire.Identity;
 import org.rale.wire.PeerMessage;
 
@@ -213,7 +212,7 @@ final class ReplicaCluster {
           one.linked.put(other.identity.nodeId(), now);
           one.give(
               now
-                  ? new ReplicaInput.LinkUp(other.identity, 1, HandshakeCodec.VERSION)
+                  ? new ReplicaInput.LinkUp(other.identity, 1)
                   : new ReplicaInput.LinkDown(other.identity.nodeId()));
         }
       }
@@ -226,7 +225,7 @@ final class ReplicaCluster {
       for (Node other : nodes.values()) {
         if (one != other) {
           one.give(new ReplicaInput.LinkDown(other.identity.nodeId()));
-          one.give(new ReplicaInput.LinkUp(other.identity, 1, HandshakeCodec.VERSION));
+          one.give(new ReplicaInput.LinkUp(other.identity, 1));
         }
       }
     }

@@ -128,6 +128,8 @@ final class SnapshotResumeTest {
         .isTrue();
     assertThat(cluster.node(3).status().appliedIndex()).as("it was midway").isZero();
     ends();
+    long last = cluster.node(other).status().lastIndex();
+    assertThat(cluster.within(200, () -> cluster.node(3).status().appliedIndex() == last)).isTrue();
     assertThat(cluster.node(3).replica.stateHash())
         .isEqualTo(cluster.node(other).replica.stateHash());
   }

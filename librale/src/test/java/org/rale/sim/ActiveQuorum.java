@@ -16,8 +16,7 @@ import org.rale.wire.PeerMessage;
  * paused or disconnected don't count, even if their datagrams arrive. It must also step down when
  * its own disk hangs while the others commit promptly (S-10, S-11).
  *
- * <p>A hung disk on another node is treated as slow for longer than any simulated fault lasts. Only
- * nodes of older releases can't report that they are waiting for their disk.
+ * <p>A hung disk on another node is treated as slow for longer than any simulated fault lasts.
  */
 final class ActiveQuorum {
   /** The leader's lease on the slowest clock, plus time for messages already in flight. */
@@ -155,9 +154,6 @@ final class ActiveQuorum {
     Machine machine = world.machine(voter);
     NodeProcess process = machine.process();
     return process == leader
-        || (process != null
-            && (world.network.isNewest() || !process.disk().hangs())
-            && !machine.isPaused()
-            && world.network.carries(leader.id(), voter));
+        || (process != null && !machine.isPaused() && world.network.carries(leader.id(), voter));
   }
 }

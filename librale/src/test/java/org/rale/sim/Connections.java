@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.List;
 import org.rale.raft.Role;
 import org.rale.replica.FairnessLimits;
-import org.rale.wire.HandshakeCodec;
 
 /**
  * Adds pipelining clients to a third of the runs. They have a separate random stream, so they don't
@@ -31,11 +30,7 @@ final class Connections {
     this.most = dice.chance(0.33) ? 1 + dice.below(3) : 0;
     Dice other = new Dice(seed ^ SHARE_SALT);
     this.share = most > 0 ? share(other) : FairnessLimits.DEFAULT;
-    boolean older = most > 0 && other.chance(0.3);
-    if (older) {
-      world.network.speaks(HandshakeCodec.OLDEST_VERSION);
-    }
-    this.breaks = most > 0 && !older && other.chance(0.5) ? 0.1 : 0;
+    this.breaks = most > 0 && other.chance(0.5) ? 0.1 : 0;
   }
 
   private static FairnessLimits share(Dice dice) {

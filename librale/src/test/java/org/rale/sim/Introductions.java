@@ -5,7 +5,6 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rale.replica.ReplicaInput;
 import org.rale.wire.Handshake.Refusal;
-import org.rale.wire.HandshakeCodec;
 import org.rale.wire.Identity;
 import org.rale.wire.PeerMessage;
 
@@ -44,7 +43,7 @@ final class Introductions {
         && !open.contains(trial)) {
       open.add(trial);
       int priority = trial.host().machine.priority();
-      trial.guest().deliver(new ReplicaInput.LinkUp(host, priority, HandshakeCodec.VERSION));
+      trial.guest().deliver(new ReplicaInput.LinkUp(host, priority));
       world.schedule.after(MOMENT_MICROS, () -> end(trial));
     }
   }

@@ -15,12 +15,10 @@ import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response;
 import org.rale.request.Response.Failed;
-import org.rale.wire.HandshakeCodec;
 
 /**
- * At the end of some runs, clients go beyond the limits of format 4. While the links are of an
- * older release they are refused, and told why. Afterwards all of it works while leaders change and
- * nodes restart, and no reader sees a long deletion half done (S-16, S-20).
+ * At the end of some runs, clients go beyond the limits of format 4. All of it works while leaders
+ * change and nodes restart, and no reader sees a long deletion half done (S-16, S-20).
  */
 final class LargeLimits {
   private static final long SALT = 0x6c61_7267_65L;
@@ -48,10 +46,6 @@ final class LargeLimits {
     world.saw(CoveragePoint.LARGE_LIMITS);
     world.network.mend();
     machines = world.members().stream().map(process -> process.machine).toList();
-    boolean older = !world.judges.reference.hasLargeLimits() && dice.chance(0.7);
-    if (older) {
-      world.network.relink(HandshakeCodec.FORMAT_5_SINCE - 1);
-    }
     for (Machine machine : machines) {
       machine.admitLongRequests();
       machine.crash(false);
@@ -62,24 +56,11 @@ final class LargeLimits {
     fill(lease, FORMER.leaseKeys());
     List<StoreCommand> beyond =
         new ArrayList<>(List.of(puts(lease, 1), longValue(), grant(FORMER.leaseTtlMs() + 1)));
-    if (older) {
-      world.saw(CoveragePoint.FORMER_LIMITS);
-      beyond.forEach(this::requireRefusal);
-      world.network.relink(HandshakeCodec.VERSION);
-    }
-    // Any of them may be the first command of format 5.
     while (!beyond.isEmpty()) {
       StoreCommand command = beyond.remove(dice.below(beyond.size()));
       Response response = change(command);
-      // The leader may not have heard from a member since its update, or since its own restart.
-      for (int i = 0;
-          i < 10 && response instanceof Failed failed && failed.code() == ErrorCode.LEASE_LIMIT;
-          i++) {
-        world.schedule.runUntil(world.schedule.now() + 20 * STEP_MICROS);
-        response = change(command);
-      }
       if (response instanceof Failed) {
-        throw new SimFailure("all members are updated, and a change gets " + response);
+        throw new SimFailure("a change within the limits gets " + response);
       }
       faulty = true;
     }
@@ -110,12 +91,6 @@ final class LargeLimits {
     while (keys < upTo) {
       change(
           puts(lease, Math.min(StoreLimits.MAX_TXN_PARTS, upTo - keys)), Response.NestedTxn.class);
-    }
-  }
-
-  private void requireRefusal(StoreCommand command) {
-    if (!change(command, Failed.class).isForFormerLimits()) {
-      throw new SimFailure("a refusal does not name the older member");
     }
   }
 
@@ -183,10 +158,9 @@ final class LargeLimits {
   }
 
   private boolean isFinal(Failed failed) {
-    // A leader learns of an update only when the member links again.
     return failed.code() == ErrorCode.LEASE_LIMIT
         || failed.code() == ErrorCode.VALUE_TOO_LARGE
-        || (failed.code() == ErrorCode.NOT_SUPPORTED && !world.network.isNewest());
+        || failed.code() == ErrorCode.NOT_SUPPORTED;
   }
 
   private void disturb(NodeProcess spared) {

@@ -36,7 +36,6 @@ final class Link {
     }
 
     void send(PeerMessage message) {
-      Wire.requireKnown(message, world.network.version());
       lastReady = Math.max(lastReady, world.schedule.now() + world.network.delay());
       waiting.add(new Waiting(lastReady, Wire.overLink(message)));
       pumpIn(lastReady - world.schedule.now());

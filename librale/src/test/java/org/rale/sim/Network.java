@@ -16,7 +16,6 @@ import org.rale.replica.ClusterView;
 import org.rale.replica.ReplicaInput;
 import org.rale.wire.DatagramCodec;
 import org.rale.wire.Handshake;
-import org.rale.wire.HandshakeCodec;
 import org.rale.wire.Identity;
 import org.rale.wire.PeerMessage;
 
@@ -49,11 +48,7 @@ final class Network {
   private final Map<Integer, Integer> quarantined = new HashMap<>();
 
   private boolean perfect;
-  private boolean beganOlder;
   private boolean reportsLocations;
-
-  /** The protocol version of all links. */
-  private int version = HandshakeCodec.VERSION;
 
   Network(World world) {
     this.world = world;
@@ -94,22 +89,6 @@ final class Network {
         }
       }
     }
-  }
-
-  /** All nodes are updated to this release, and link again. */
-  private void update() {
-    relink(HandshakeCodec.VERSION);
-  }
-
-  int version() {
-    return version;
-  }
-
-  /** All nodes link again, with this version of the protocol. */
-  void relink(int ofLinks) {
-    world.trace.add("all nodes speak version", ofLinks);
-    version = ofLinks;
-    List.copyOf(links.values()).forEach(Link::close);
   }
 
   private boolean isCut(int from, int to) {
@@ -204,24 +183,6 @@ final class Network {
     if (link != null) {
       link.loseOne();
     }
-  }
-
-  /** Whether nodes use the newest protocol version. */
-  boolean isNewest() {
-    return version == HandshakeCodec.VERSION;
-  }
-
-  /** Limits nodes to this protocol version until they are upgraded during the faults. */
-  void speaks(int ofLinks) {
-    version = ofLinks;
-    beganOlder = true;
-    long faulty = world.plan.faultyMicros();
-    world.schedule.after(dice.between(faulty / 3, faulty), this::update);
-  }
-
-  /** Whether this run began with an older protocol version. */
-  boolean beganOlder() {
-    return beganOlder;
   }
 
   private static int key(int one, int other) {
@@ -348,8 +309,8 @@ final class Network {
     world.trace.add("link between", from.id(), "and", to.id());
     world.judges.disks.linked(from, dialled);
     world.judges.disks.linked(to, dialler);
-    from.deliver(new ReplicaInput.LinkUp(dialled, target.priority(), version));
-    to.deliver(new ReplicaInput.LinkUp(dialler, from.machine.priority(), version));
+    from.deliver(new ReplicaInput.LinkUp(dialled, target.priority()));
+    to.deliver(new ReplicaInput.LinkUp(dialler, from.machine.priority()));
   }
 
   void send(NodeProcess from, int to, PeerMessage message) {

@@ -15,7 +15,6 @@ import org.rale.dstore.TxnResult.Got;
 import org.rale.dstore.TxnResult.Stored;
 import org.rale.history.History;
 import org.rale.history.Op;
-import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response;
 
@@ -142,10 +141,7 @@ final class PairClient {
         known = got.revision();
       }
       op.to = world.schedule.now();
-    } else if (response instanceof Response.Failed failed) {
-      if (failed.code() == ErrorCode.NOT_SUPPORTED) {
-        world.saw(CoveragePoint.TXN_NOT_YET);
-      }
+    } else if (response instanceof Response.Failed) {
       // The change definitely failed, so no read may ever see it.
       history.remove(op);
     } else if (response != null) {

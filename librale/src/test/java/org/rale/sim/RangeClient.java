@@ -15,7 +15,6 @@ import org.rale.dstore.RangeCompare.Target;
 import org.rale.dstore.Step;
 import org.rale.dstore.StepResult;
 import org.rale.dstore.StoreCommand;
-import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response;
 
@@ -118,9 +117,6 @@ final class RangeClient {
         throw new SimFailure("client " + id + " is told " + done + " of " + txn + ", not " + right);
       }
       known = Math.max(known, done.revision());
-    } else if (response instanceof Response.Failed failed
-        && failed.code() == ErrorCode.NOT_SUPPORTED) {
-      world.saw(CoveragePoint.TXN_NOT_YET);
     }
     rest();
   }

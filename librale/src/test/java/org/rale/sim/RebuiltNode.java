@@ -14,7 +14,6 @@ import org.rale.replica.ReplicaInput;
 import org.rale.request.Request;
 import org.rale.request.Response;
 import org.rale.wire.Handshake;
-import org.rale.wire.HandshakeCodec;
 import org.rale.wire.Identity;
 
 /**
@@ -182,7 +181,7 @@ final class RebuiltNode {
     int id = node.replica().identity().nodeId();
     Optional<Handshake.Refused> refused = Admission.judge(node.replica().view(), caller);
     if (refused.isEmpty()) {
-      node.deliver(new ReplicaInput.LinkUp(caller, 1, HandshakeCodec.VERSION));
+      node.deliver(new ReplicaInput.LinkUp(caller, 1));
       node.deliver(new ReplicaInput.LinkDown(peer.id()));
       return;
     }

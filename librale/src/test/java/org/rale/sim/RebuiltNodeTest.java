@@ -19,7 +19,6 @@ import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response;
 import org.rale.sim.RebuiltNode.Case;
-import org.rale.wire.HandshakeCodec;
 import org.rale.wire.Identity;
 
 /** A node with an empty disk is told to found a cluster. */
@@ -155,7 +154,7 @@ final class RebuiltNodeTest {
     node.deliver(new ReplicaInput.Woke(1_000));
     long add = node.submit(Operator.add(1));
     pass(node, 1_000);
-    node.deliver(new ReplicaInput.LinkUp(PEER, 1, HandshakeCodec.VERSION));
+    node.deliver(new ReplicaInput.LinkUp(PEER, 1));
     assertThat(code(node.await(add))).isEqualTo(ErrorCode.MEMBERSHIP_REFUSED);
   }
 

@@ -10,7 +10,7 @@ import org.rale.raft.Role;
 
 /**
  * An entry that changes a member's address changes nothing else. It names an address at which the
- * member itself has run, and no leader writes one while its peers run an older release (S-23).
+ * member itself has run (S-23).
  */
 final class RecordedAddresses {
   private final World world;
@@ -44,9 +44,6 @@ final class RecordedAddresses {
       }
       if (!world.machine(member.id()).hasBeenAt(member.location())) {
         throw new SimFailure(entry + " has an address that node " + member.id() + " never had");
-      }
-      if (!world.network.isNewest() && next.voters().size() > 1) {
-        throw new SimFailure(entry + " changes an address among nodes of an older release");
       }
     }
   }

@@ -40,9 +40,17 @@ final class ReferenceModel {
 
   private long compacted;
 
+  /** The last entry that an earlier release has written. */
+  private long inherited;
+
   ReferenceModel(Coverage coverage, LeaseSafety leases) {
     this.coverage = coverage;
     this.leases = leases;
+  }
+
+  /** The entries up to this index may have any format. */
+  void inherit(long index) {
+    inherited = index;
   }
 
   /** The next entry that was applied anywhere. */
@@ -53,6 +61,11 @@ final class ReferenceModel {
       return;
     }
     StoreCommand command = decode(bytes.bytes());
+    if (!hasLargeLimits()
+        && entry.index() > inherited
+        && !(command instanceof StoreCommand.Advance)) {
+      throw new SimFailure("entry " + entry.index() + " is applied to a table in an older format");
+    }
     Origin origin = command.origin();
     if (origin.isPresent()
         && applied.putIfAbsent(

@@ -128,7 +128,7 @@ final class Relocation {
 
   /** Describes an address that is not recorded yet; null if there is none. */
   @Nullable String missing() {
-    if (!happens || !world.network.isNewest()) {
+    if (!happens) {
       return null;
     }
     return world.judges.applied.membership().members().stream()

@@ -21,7 +21,6 @@ import org.rale.replica.ReplicaInput;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response;
-import org.rale.wire.HandshakeCodec;
 
 /** Tests address changes, with no other faults. */
 final class RelocationTest {
@@ -162,17 +161,6 @@ final class RelocationTest {
   }
 
   @Test
-  void noAddressWarningWhenPeerOfOlderReleaseStillReachesRecordedAddress() {
-    found(3);
-    world.network.relink(HandshakeCodec.LOCATIONS_SINCE - 1);
-    restartAt(2, elsewhere(2));
-    Objects.requireNonNull(world.machine(2).process())
-        .deliver(new ReplicaInput.Reached(2, recorded(2)));
-    settle();
-    assertThat(warning(2)).isEmpty();
-  }
-
-  @Test
   void S_23_staleDiskCopyStartedElsewhereDoesNotChangeRecordedAddress() {
     found(3);
     assertThat(ask(1, new Request.Transfer(1))).isEqualTo(new Response.Transferred(1));
@@ -193,20 +181,6 @@ final class RelocationTest {
     assertThat(refusal.message()).contains("configured at 10.0.0.2 ");
     assertThat(failure(ask(1, move(4, elsewhere(4)))).message())
         .isEqualTo("node 4 is not a member");
-  }
-
-  @Test
-  void addressChangeWaitsUntilOlderMembersAreUpgraded() {
-    found(3);
-    world.network.relink(HandshakeCodec.LOCATIONS_SINCE - 1);
-    restartAt(2, elsewhere(2));
-    assertThat(failure(ask(2, move(2, elsewhere(2)))).code()).isEqualTo(ErrorCode.NOT_SUPPORTED);
-    assertThat(warning(2)).contains("recorded at 10.0.0.2 ", "runs a release before 0.5");
-    assertThat(ask(2, put())).isInstanceOf(Response.Stored.class);
-
-    world.network.relink(HandshakeCodec.VERSION);
-    settle();
-    assertThat(recorded(2)).isEqualTo(elsewhere(2));
   }
 
   private static Location elsewhere(int id) {

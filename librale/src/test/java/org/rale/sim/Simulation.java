@@ -110,6 +110,7 @@ final class Simulation {
   }
 
   private Result run() {
+    new OlderDisks(seed, world).begin();
     for (Machine machine : world.machines) {
       long late = world.dice.chance(0.2) ? world.dice.between(0, 2_500_000) : 0;
       world.schedule.after(late, machine::start);

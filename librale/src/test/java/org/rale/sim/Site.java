@@ -18,7 +18,6 @@ import org.rale.replica.ReplicaInput;
 import org.rale.request.Request;
 import org.rale.request.Response;
 import org.rale.wire.Handshake;
-import org.rale.wire.HandshakeCodec;
 import org.rale.wire.Identity;
 import org.rale.wire.PeerMessage;
 
@@ -253,8 +252,8 @@ final class Site {
     boolean first = connections(from, to.id).findAny().isEmpty();
     open.add(new Connection(from, caller, to, callee));
     if (first) {
-      from.node().deliver(new ReplicaInput.LinkUp(callee, 1, HandshakeCodec.VERSION));
-      to.node().deliver(new ReplicaInput.LinkUp(caller, 1, HandshakeCodec.VERSION));
+      from.node().deliver(new ReplicaInput.LinkUp(callee, 1));
+      to.node().deliver(new ReplicaInput.LinkUp(caller, 1));
     }
     from.node().deliver(new ReplicaInput.ListensAt(from.address.host()));
     from.node().deliver(new ReplicaInput.Reached(to.id, to.address));

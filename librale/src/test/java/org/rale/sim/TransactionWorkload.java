@@ -38,8 +38,7 @@ final class TransactionWorkload {
         holders.add(new LeaseHolder(id, world, dice.split()));
       }
     }
-    // Once a node has used the newest commands, it refuses peers that appear to be older.
-    if (seed >= RANGES_FROM && dice.chance(0.5) && world.network.isNewest()) {
+    if (seed >= RANGES_FROM && dice.chance(0.5)) {
       for (int id = 1 + dice.below(3); id > 0; id--) {
         ranges.add(new RangeClient(id, world, dice.split()));
       }

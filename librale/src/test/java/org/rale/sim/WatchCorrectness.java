@@ -119,8 +119,7 @@ final class WatchCorrectness {
     if (tooOld.revision() <= watch.from() || tooOld.revision() > applied) {
       return "that is remembered, or was not reached";
     }
-    // Between nodes of older releases, snapshots travel without the sparse history.
-    if (watch.from() < reference.compacted() - 1 || world.network.beganOlder()) {
+    if (watch.from() < reference.compacted() - 1) {
       return null;
     }
     if (watch.prefix().startsWith(QuietKeys.PREFIX)) {

@@ -2,13 +2,9 @@ package org.rale.sim;
 
 import org.rale.bytes.ByteWriter;
 import org.rale.bytes.MalformedException;
-import org.rale.dstore.StoreCodec;
 import org.rale.raft.Message;
-import org.rale.raft.Payload;
-import org.rale.request.Request;
 import org.rale.wire.Datagram;
 import org.rale.wire.DatagramCodec;
-import org.rale.wire.HandshakeCodec;
 import org.rale.wire.Identity;
 import org.rale.wire.LinkCodec;
 import org.rale.wire.PeerMessage;
@@ -26,32 +22,6 @@ final class Wire {
     } catch (MalformedException e) {
       throw new SimFailure("the datagram of " + message + " is not understood", e);
     }
-  }
-
-  /** A node of an older release refuses format 5, whatever message it comes in. */
-  static void requireKnown(PeerMessage message, int version) {
-    if (version < HandshakeCodec.FORMAT_5_SINCE && hasFormat5(message)) {
-      throw new SimFailure("a node of version " + version + " is sent format 5");
-    }
-    if (version < HandshakeCodec.LOCATIONS_SINCE && message instanceof PeerMessage.Locations) {
-      throw new SimFailure("a node of version " + version + " is sent " + message);
-    }
-  }
-
-  private static boolean hasFormat5(PeerMessage message) {
-    if (message instanceof PeerMessage.Forward forward) {
-      return forward.request() instanceof Request.Change change
-          && StoreCodec.formatOf(change.command()) >= StoreCodec.FORMAT_5;
-    }
-    Message raft = message instanceof PeerMessage.Raft each ? each.message() : null;
-    if (raft instanceof Message.AppendRequest append) {
-      return append.entries().stream()
-          .anyMatch(
-              entry ->
-                  entry.payload() instanceof Payload.Command command
-                      && command.bytes().at(0) >= StoreCodec.FORMAT_5);
-    }
-    return raft instanceof Message.SnapshotPiece piece && piece.data().at(0) >= StoreCodec.FORMAT_5;
   }
 
   static PeerMessage overLink(PeerMessage message) {

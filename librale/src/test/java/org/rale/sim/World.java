@@ -88,14 +88,13 @@ final class World {
   }
 
   /**
-   * Whether the cluster has at least so many members, all of them voters of this release that run
-   * and are linked to a leader.
+   * Whether the cluster has at least so many members, all of them voters that run and are linked to
+   * a leader.
    */
   boolean isComplete(int size) {
     NodeProcess leader = leader();
     List<NodeProcess> members = members();
     return leader != null
-        && network.isNewest()
         && members.size() >= size
         && members.size() == judges.applied.membership().size()
         && members.size() == leader.status().membership().voters().size()

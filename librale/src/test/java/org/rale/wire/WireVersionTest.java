@@ -46,15 +46,15 @@ class WireVersionTest {
     return Stream.of(
         arguments(
             new Handshake.Hello(IDENTITY, PROCESS, 7, 9),
-            "8e52414c45 0b 04 00000021 01 1122334455667788 00000003 0102030405060708 "
+            "8e52414c45 0b 0b 00000021 01 1122334455667788 00000003 0102030405060708 "
                 + "5152535455565758 00000007 09 a9afb824"),
         arguments(
             new Handshake.Welcome(IDENTITY, PROCESS, 9),
-            "8e52414c45 0b 04 0000001d 02 1122334455667788 00000003 0102030405060708 "
+            "8e52414c45 0b 0b 0000001d 02 1122334455667788 00000003 0102030405060708 "
                 + "5152535455565758 09 b54f5f98"),
         arguments(
             new Handshake.Refused(IDENTITY, Handshake.Refusal.VERSION, "no"),
-            "8e52414c45 0b 04 0000001b 03 1122334455667788 00000003 0102030405060708 "
+            "8e52414c45 0b 0b 0000001b 03 1122334455667788 00000003 0102030405060708 "
                 + "04 00000002 6e6f c546c83a"));
   }
 
@@ -217,76 +217,25 @@ class WireVersionTest {
         .isEqualTo(new Handshake.Hello(IDENTITY, PROCESS, 7, 9));
   }
 
-  /** The first release says that it speaks versions 1 to 4. */
   @Test
-  void handshakeOfRelease01IsAcceptedAtProtocolVersion4() throws Exception {
-    byte[] bytes = handshake(new Handshake.Hello(IDENTITY, PROCESS, 7, 9));
-    bytes[VERSION_AT] = 4;
-    bytes[OLDEST_AT] = 1;
-    assertThat(HandshakeCodec.decode(bytes, 0, bytes.length))
-        .isEqualTo(new Handshake.Hello(IDENTITY, PROCESS, 7, 9, 4));
-  }
-
-  @Test
-  void handshakeOfRelease02IsAcceptedAtProtocolVersion5() throws Exception {
-    byte[] bytes = handshake(new Handshake.Hello(IDENTITY, PROCESS, 7, 9));
-    bytes[VERSION_AT] = 5;
-    assertThat(HandshakeCodec.decode(bytes, 0, bytes.length))
-        .isEqualTo(new Handshake.Hello(IDENTITY, PROCESS, 7, 9, 5));
-  }
-
-  @Test
-  void handshakeOfRelease04IsAcceptedAtVersion8AndLocationsMessageNeeds9() throws Exception {
-    byte[] bytes = handshake(new Handshake.Hello(IDENTITY, PROCESS, 7, 9));
-    bytes[VERSION_AT] = 8;
-    assertThat(HandshakeCodec.decode(bytes, 0, bytes.length))
-        .isEqualTo(new Handshake.Hello(IDENTITY, PROCESS, 7, 9, 8));
-    PeerMessage locations = new PeerMessage.Locations(new Location("a", 1, 2), Map.of(), Map.of());
-    assertThat(LinkCodec.firstVersionOf(locations)).isEqualTo(9);
-  }
-
-  @Test
-  void handshakeOfRelease05IsAcceptedAtVersion9AndMessagesAboutCopiesNeed10() throws Exception {
+  void handshakeOfRelease08IsAccepted() throws Exception {
     byte[] bytes =
         HexFormat.of()
             .parseHex(
-                "8e52414c450904000000210111223344556677880000000301020304050607085152535455565758"
+                "8e52414c450b04000000210111223344556677880000000301020304050607085152535455565758"
                     + "0000000709a9afb824");
     assertThat(HandshakeCodec.decode(bytes, 0, bytes.length))
-        .isEqualTo(new Handshake.Hello(IDENTITY, PROCESS, 7, 9, 9));
-    assertThat(
-            Stream.of(
-                    new PeerMessage.Moves(0, false, List.of()),
-                    new PeerMessage.Duplicate(9, new Location("b", 1, 2)),
-                    new PeerMessage.Call(PeerMessage.Call.Purpose.ADD))
-                .map(LinkCodec::firstVersionOf))
-        .containsOnly(10);
-  }
-
-  @Test
-  void handshakeOfRelease06IsAcceptedAtVersion10() throws Exception {
-    byte[] bytes =
-        HexFormat.of()
-            .parseHex(
-                "8e52414c450a04000000210111223344556677880000000301020304050607085152535455565758"
-                    + "0000000709a9afb824");
-    assertThat(HandshakeCodec.decode(bytes, 0, bytes.length))
-        .isEqualTo(new Handshake.Hello(IDENTITY, PROCESS, 7, 9, 10));
-  }
-
-  @Test
-  void heapCapacityMessageRequiresProtocolVersion7() {
-    assertThat(LinkCodec.firstVersionOf(new PeerMessage.Capacities(List.of()))).isEqualTo(7);
+        .isEqualTo(new Handshake.Hello(IDENTITY, PROCESS, 7, 9, 11));
   }
 
   @Test
   void handshakeWithOnlyOlderVersionsFailsNamingBothRanges() {
     byte[] bytes = handshake(new Handshake.Hello(IDENTITY, PROCESS, 7, 9));
-    bytes[VERSION_AT] = 3;
-    bytes[OLDEST_AT] = 1;
+    bytes[VERSION_AT] = 10;
+    bytes[OLDEST_AT] = 4;
     assertThatThrownBy(() -> HandshakeCodec.decode(bytes, 0, bytes.length))
         .isInstanceOf(VersionException.class)
-        .hasMessageContaining("in versions 1 to 3, the other in 4 to 11");
+        .hasMessageContaining("in versions 4 to 10, the other in 11 to 11");
   }
 
   @Test
@@ -297,7 +246,7 @@ class WireVersionTest {
     assertThatThrownBy(() -> HandshakeCodec.decode(bytes, 0, bytes.length))
         .isInstanceOf(VersionException.class)
         .hasMessage(
-            "one node speaks the protocol in versions 12 to 13, the other in 4 to 11: upgrade the"
+            "one node speaks the protocol in versions 12 to 13, the other in 11 to 11: upgrade the"
                 + " older node");
     // Whatever length its Hello may have.
     bytes[7] = 0x7f;

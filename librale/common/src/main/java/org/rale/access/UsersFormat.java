@@ -32,7 +32,7 @@ public final class UsersFormat {
   /**
    * Returns whether every release can read the document, which has the lowest version that fits.
    */
-  public static boolean isFirstVersion(Users users) {
+  private static boolean isFirstVersion(Users users) {
     return users.roles().values().stream()
         .flatMap(role -> role.rights().stream())
         .allMatch(AccessRight::isOnPrefix);

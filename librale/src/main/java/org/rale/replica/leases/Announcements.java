@@ -78,7 +78,7 @@ public final class Announcements {
       sendAt = renewals.now() + context.config.raft().heartbeatTicks();
       for (int voter : members.voters()) {
         if (!noted.contains(voter)) {
-          context.send(voter, new PeerMessage.Leases(batch));
+          context.out.send(voter, new PeerMessage.Leases(batch));
         }
       }
     }
@@ -103,7 +103,7 @@ public final class Announcements {
     PeerMessage summary = new PeerMessage.Leases(renewals.summarize(term, number, applied));
     for (Member member : context.membership().members()) {
       if (member.id() != context.nodeId()) {
-        context.send(member.id(), summary);
+        context.out.send(member.id(), summary);
       }
     }
   }

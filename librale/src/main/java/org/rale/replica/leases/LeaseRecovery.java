@@ -80,7 +80,8 @@ public final class LeaseRecovery {
     if (renewals.now() >= askAt) {
       // Rarely, because the answer may be long.
       askAt = renewals.now() + context.config.raft().electionTicksMin();
-      silent.forEach(id -> context.send(id, new PeerMessage.Leases(new LeaseMessage.Query(term))));
+      silent.forEach(
+          id -> context.out.send(id, new PeerMessage.Leases(new LeaseMessage.Query(term))));
     }
     return false;
   }

@@ -38,7 +38,6 @@ public final class Renewals {
   private final int tickMs;
   private final Map<Long, Known> byLease = new HashMap<>();
   private long now;
-  private long maxAgeMs = Integer.MAX_VALUE;
 
   /** These three are explained in {@link LeaseMessage.Report}. */
   private long completeBefore;
@@ -62,11 +61,6 @@ public final class Renewals {
   /** A reading of the clock that is not before anything that has happened so far. */
   public long nextTick() {
     return now + 1;
-  }
-
-  /** Allows ages above 24 days in messages. Only nodes that know format 5 can read them. */
-  public void allowLongAges() {
-    maxAgeMs = Renewal.MAX_AGE_MS;
   }
 
   /** Moves the clock by ticks that have really passed. */
@@ -148,7 +142,7 @@ public final class Renewals {
     List<Renewal> all = new ArrayList<>(byLease.size());
     byLease.forEach(
         (lease, known) -> {
-          long ageMs = Math.min(maxAgeMs, Math.max(0, now - known.tick()) * tickMs);
+          long ageMs = Math.min(Renewal.MAX_AGE_MS, Math.max(0, now - known.tick()) * tickMs);
           all.add(new Renewal(lease, known.term(), known.number(), ageMs));
         });
     return all;

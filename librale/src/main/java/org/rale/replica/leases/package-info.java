@@ -15,9 +15,6 @@
  *
  * <p>Start with {@link org.rale.replica.leases.Renewals}, which is one node's memory. {@code
  * requests.Lessor} uses all this to answer clients and to end leases.
- *
- * <p>Until all members are newer than release 0.2, lease IDs are revisions, and every new leader
- * renews all leases.
  */
 @NullMarked
 package org.rale.replica.leases;

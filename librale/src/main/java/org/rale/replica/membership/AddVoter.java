@@ -8,7 +8,6 @@ import org.rale.raft.Member;
 import org.rale.raft.Refusal;
 import org.rale.replica.node.Failures;
 import org.rale.replica.node.NodeContext;
-import org.rale.replica.node.PeerFormats;
 import org.rale.replica.requests.Operation;
 import org.rale.replica.requests.Operations;
 import org.rale.request.ErrorCode;
@@ -56,7 +55,6 @@ final class AddVoter implements MembershipTask {
 
   private final NodeContext context;
   private final Operations operations;
-  private final PeerFormats formats;
   private final Operation operation;
   private final Member node;
 
@@ -86,20 +84,14 @@ final class AddVoter implements MembershipTask {
   /** The answer after the withdrawal; null if the node did not even become a learner in time. */
   private @Nullable Failed refusal;
 
-  AddVoter(
-      NodeContext context,
-      Operations operations,
-      PeerFormats formats,
-      Operation operation,
-      Member node) {
+  AddVoter(NodeContext context, Operations operations, Operation operation, Member node) {
     this.context = context;
     this.operations = operations;
-    this.formats = formats;
     this.operation = operation;
     this.node = node;
     this.reachUntil = context.now() + context.config.ticks(REACH_MS);
     this.change = new MembershipChange(context);
-    this.progress = new CatchUp(context, formats, node.id());
+    this.progress = new CatchUp(context, node.id());
     this.wasLearner = context.membership().contains(node.id());
     if (wasLearner) {
       step = Step.CATCH_UP;
@@ -201,14 +193,6 @@ final class AddVoter implements MembershipTask {
             node.dstorePort(),
             incarnation,
             false);
-    if (!change.isUnderWay() && !formats.isUnderstoodBy(learner)) {
-      operation.waitAgain(false);
-      end(
-          Failures.refused(
-              "node " + node.id() + " runs an older program, which can't read this cluster's log",
-              "update the program on node " + node.id() + ", then ADD it again"));
-      return;
-    }
     if (change.make(context.membership().with(learner))) {
       context.dropCandidate(node.id());
       enterStep(Step.CATCH_UP);
@@ -278,7 +262,7 @@ final class AddVoter implements MembershipTask {
 
   private void beginAgain() {
     addAgain = false;
-    progress = new CatchUp(context, formats, node.id());
+    progress = new CatchUp(context, node.id());
     reachUntil = context.now() + context.config.ticks(REACH_MS);
     context.addCandidate(node);
     enterStep(Step.REACH);

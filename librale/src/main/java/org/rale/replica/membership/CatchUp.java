@@ -5,7 +5,6 @@ import org.rale.raft.Member;
 import org.rale.raft.Membership;
 import org.rale.raft.PeerStatus;
 import org.rale.replica.node.NodeContext;
-import org.rale.replica.node.PeerFormats;
 
 /**
  * Decides when a learner may become a voter.
@@ -22,14 +21,12 @@ final class CatchUp {
   private static final long FEW_ENTRIES = 32;
 
   private final NodeContext context;
-  private final PeerFormats formats;
   private final int id;
   private long roundTarget = -1;
   private long roundSince;
 
-  CatchUp(NodeContext context, PeerFormats formats, int id) {
+  CatchUp(NodeContext context, int id) {
     this.context = context;
-    this.formats = formats;
     this.id = id;
   }
 
@@ -46,7 +43,7 @@ final class CatchUp {
       long ticks = context.now() - roundSince;
       beginRound();
       if (isQuickEnough(ticks)) {
-        return keepsQuorum() && isUnderstood();
+        return keepsQuorum();
       }
     }
     return false;
@@ -75,14 +72,6 @@ final class CatchUp {
 
   private long match() {
     return context.peer(id).map(PeerStatus::match).orElse(0L);
-  }
-
-  /**
-   * Whether the learner understands the log. It accepts even entries that it can't apply, and must
-   * not be a voter when it stops at them.
-   */
-  private boolean isUnderstood() {
-    return context.membership().member(id).filter(formats::isUnderstoodBy).isPresent();
   }
 
   private boolean keepsQuorum() {

@@ -44,9 +44,6 @@ public final class MemberLocations {
 
   private List<Member> moving = List.of();
 
-  /** Where a node of an earlier release, which sends no report, has reached this one. */
-  private @Nullable Location calledAt;
-
   private boolean copy;
 
   /** The address that this node offers to its peers. */
@@ -82,10 +79,7 @@ public final class MemberLocations {
 
   /** See {@link org.rale.PeerEvents#reached}. */
   public void reached(int id, Location at) {
-    if (id == context.nodeId()) {
-      calledAt = at;
-      context.viewChanged();
-    } else if (context.links.isUp(id) && !at.equals(reached.put(id, at)) && told != null) {
+    if (context.links.isUp(id) && !at.equals(reached.put(id, at)) && told != null) {
       context.viewChanged();
     }
   }
@@ -146,7 +140,7 @@ public final class MemberLocations {
   /** Sends this node's report, if it has one, over a link that is new or may have lost it. */
   public void tell(int peer) {
     if (told != null) {
-      context.send(peer, told);
+      context.out.send(peer, told);
     }
   }
 
@@ -232,8 +226,7 @@ public final class MemberLocations {
   }
 
   private boolean isReachedAt(int id, Location at) {
-    return at.equals(id == context.nodeId() ? calledAt : reached.get(id))
-        || reachedByOthers(id).anyMatch(at::equals);
+    return at.equals(reached.get(id)) || reachedByOthers(id).anyMatch(at::equals);
   }
 
   /** Two members that have moved at once find each other by these. */

@@ -13,7 +13,6 @@ import org.rale.raft.PeerStatus;
 import org.rale.raft.Refusal;
 import org.rale.replica.node.Failures;
 import org.rale.replica.node.NodeContext;
-import org.rale.replica.node.PeerFormats;
 import org.rale.replica.node.Quorum;
 import org.rale.replica.requests.Operation;
 import org.rale.replica.requests.Operations;
@@ -22,7 +21,6 @@ import org.rale.request.Request;
 import org.rale.request.Response;
 import org.rale.request.Response.Failed;
 import org.rale.wire.Handshake;
-import org.rale.wire.HandshakeCodec;
 
 /**
  * Records the new addresses that {@link MemberLocations} has found, and answers MOVE.
@@ -43,7 +41,6 @@ public final class MemberMoves {
 
   private final NodeContext context;
   private final Operations operations;
-  private final PeerFormats formats;
   private final Bootstrap bootstrap;
   private final MemberLocations memberLocations;
 
@@ -58,12 +55,10 @@ public final class MemberMoves {
   public MemberMoves(
       NodeContext context,
       Operations operations,
-      PeerFormats formats,
       Bootstrap bootstrap,
       MemberLocations memberLocations) {
     this.context = context;
     this.operations = operations;
-    this.formats = formats;
     this.bootstrap = bootstrap;
     this.memberLocations = memberLocations;
   }
@@ -111,12 +106,7 @@ public final class MemberMoves {
         && context.raft().status().ready()
         && context.raft().refusal() != Refusal.TRANSFERRING
         && context.raft().appliedIndex() >= context.raft().membershipIndex()
-        && !bootstrap.isUnderWay()
-        && olderMember().isEmpty();
-  }
-
-  private Optional<Member> olderMember() {
-    return formats.olderThan(HandshakeCodec.LOCATIONS_SINCE);
+        && !bootstrap.isUnderWay();
   }
 
   private boolean isProven(Member moved) {
@@ -262,19 +252,7 @@ public final class MemberMoves {
                     moved,
                     ErrorCode.MEMBERSHIP_REFUSED,
                     reason,
-                    "a copy of a running node can't take its place"))
-        .or(
-            () ->
-                olderMember()
-                    .map(
-                        older ->
-                            notRecorded(
-                                moved,
-                                ErrorCode.NOT_SUPPORTED,
-                                "node "
-                                    + older.id()
-                                    + " runs a release before 0.5, which can't change an address",
-                                "upgrade all nodes before you move another one")));
+                    "a copy of a running node can't take its place"));
   }
 
   /** The refusal from a member that is linked to another process with this node's disk. */

@@ -11,7 +11,6 @@ import org.rale.raft.Refusal;
 import org.rale.replica.ReplicaInput;
 import org.rale.replica.node.Failures;
 import org.rale.replica.node.NodeContext;
-import org.rale.replica.node.PeerFormats;
 import org.rale.replica.requests.Operation;
 import org.rale.replica.requests.Operations;
 import org.rale.replica.requests.Requester;
@@ -28,16 +27,14 @@ import org.rale.wire.Handshake;
 public final class MembershipCoordinator {
   private final NodeContext context;
   private final Operations operations;
-  private final PeerFormats formats;
   private @Nullable MembershipTask task;
 
   /** The progress of the learners that no task works on. */
   private final Map<Member, CatchUp> learners = new HashMap<>();
 
-  public MembershipCoordinator(NodeContext context, Operations operations, PeerFormats formats) {
+  public MembershipCoordinator(NodeContext context, Operations operations) {
     this.context = context;
     this.operations = operations;
-    this.formats = formats;
   }
 
   /** Whether this class handles such a request. */
@@ -144,7 +141,7 @@ public final class MembershipCoordinator {
               "the cluster has " + now.size() + " members, which is the maximum",
               "REMOVE one first"));
     } else {
-      begin(operation, new AddVoter(context, operations, formats, operation, node));
+      begin(operation, new AddVoter(context, operations, operation, node));
     }
   }
 
@@ -216,9 +213,7 @@ public final class MembershipCoordinator {
     for (Member member : context.membership().members()) {
       if (!member.voter()
           && context.hears(member.id())
-          && learners
-              .computeIfAbsent(member, each -> new CatchUp(context, formats, each.id()))
-              .advance()
+          && learners.computeIfAbsent(member, each -> new CatchUp(context, each.id())).advance()
           && context.capacities.tooSmall(member).isEmpty()) {
         Operation own =
             operations.open(
@@ -231,7 +226,7 @@ public final class MembershipCoordinator {
                     member.ralePort(),
                     member.dstorePort()),
                 context.now() + context.config.raft().electionTicksMax());
-        begin(own, new AddVoter(context, operations, formats, own, member).caughtUp());
+        begin(own, new AddVoter(context, operations, own, member).caughtUp());
         return;
       }
     }

@@ -20,8 +20,7 @@ import org.rale.wire.PeerMessage;
  * one sets the limit for the cluster (S-16).
  *
  * <p>Nodes report their capacity when a link opens, and pass on what they know of the others. So a
- * voter that is down still counts, as long as some running node has heard of it. A node of a
- * release that reports nothing does not count.
+ * voter that is down still counts, as long as some running node has heard of it.
  */
 public final class Capacities {
   /** The part of the limit, in percent, from which the operator is warned. */
@@ -55,7 +54,7 @@ public final class Capacities {
       }
     }
     if (!nodes.isEmpty()) {
-      context.send(peer, new PeerMessage.Capacities(nodes));
+      context.out.send(peer, new PeerMessage.Capacities(nodes));
     }
   }
 

@@ -16,8 +16,8 @@ import org.rale.replica.HeapLimits;
  * Keeps this node's heap from running out where the leader's limit on the table can't (S-16).
  *
  * <p><b>Data from the leader.</b> A node may be sent more than it can hold: it was restarted with
- * less heap, or its leader is of a release without the limit. It then ignores entries and
- * snapshots, as if they were lost, and reports the state {@code heap_full}.
+ * less heap. It then ignores entries and snapshots, as if they were lost, and reports the state
+ * {@code heap_full}.
  *
  * <p><b>Frozen images.</b> An image keeps the rows in memory that are overwritten while it is in
  * use. The budget has room for one such copy of the table. When several backups and snapshot

@@ -5,7 +5,6 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
-import org.rale.raft.Member;
 import org.rale.replica.ReplicaConfig;
 import org.rale.wire.Handshake.Refused;
 import org.rale.wire.Identity;
@@ -21,17 +20,7 @@ public final class Links {
   /** A refusal that was logged. */
   private record Logged(String reason, long tick) {}
 
-  /**
-   * The protocol version of a node's last link.
-   *
-   * @param incarnation that of the node's disk
-   */
-  private record LastLink(long incarnation, int version) {}
-
   private final Map<Integer, Identity> up = new HashMap<>();
-
-  /** The version of each node's last link, also for nodes that are not linked now. */
-  private final Map<Integer, LastLink> lastLinks = new HashMap<>();
 
   /** The last node in a cluster that was linked to this one, or refused it. */
   private @Nullable Identity caller;
@@ -48,11 +37,7 @@ public final class Links {
     repeatTicks = config.ticks(REPEAT_MS);
   }
 
-  /**
-   * @param version the protocol version that the two nodes speak
-   */
-  public void up(Identity peer, int version) {
-    lastLinks.put(peer.nodeId(), new LastLink(peer.incarnation(), version));
+  public void up(Identity peer) {
     if (peer.inCluster()) {
       caller = peer;
     }
@@ -110,21 +95,6 @@ public final class Links {
 
   public Optional<Identity> peer(int nodeId) {
     return Optional.ofNullable(up.get(nodeId));
-  }
-
-  /**
-   * The protocol version of the last link to this member with its present disk; 0: it was never
-   * linked to this process.
-   */
-  int version(Member member) {
-    LastLink last = lastLinks.get(member.id());
-    return last == null || last.incarnation() != member.incarnation() ? 0 : last.version();
-  }
-
-  /** The protocol version of the last link to the node; 0: it was never linked to this process. */
-  public int lastVersion(int nodeId) {
-    LastLink last = lastLinks.get(nodeId);
-    return last == null ? 0 : last.version();
   }
 
   /** Why there is no link to the node, as far as is known. */

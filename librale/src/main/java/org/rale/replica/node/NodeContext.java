@@ -8,6 +8,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.rale.clusterdb.Recovered;
 import org.rale.dstore.DStore;
+import org.rale.dstore.StoreCodec;
+import org.rale.dstore.StoreCommand;
 import org.rale.raft.Event;
 import org.rale.raft.Input;
 import org.rale.raft.Location;
@@ -24,8 +26,6 @@ import org.rale.replica.ReplicaConfig;
 import org.rale.request.ErrorCode;
 import org.rale.request.Response.Failed;
 import org.rale.wire.Identity;
-import org.rale.wire.LinkCodec;
-import org.rale.wire.PeerMessage;
 
 /** What all parts of a node share: configuration, links, disk, consensus, table and time. */
 public final class NodeContext {
@@ -45,6 +45,7 @@ public final class NodeContext {
   public final RivalCluster rival;
   public final Disputes disputes;
   public final Succession succession;
+  public final TableFormat format;
 
   /** Nodes that are asked to join, by an ADD or as founders. */
   private final List<Member> candidates = new ArrayList<>();
@@ -83,6 +84,7 @@ public final class NodeContext {
     this.rival = new RivalCluster(this, recovered.contested());
     this.disputes = new Disputes(this);
     this.succession = new Succession(this, recovered, disputes);
+    this.format = new TableFormat(this);
   }
 
   public long now() {
@@ -207,12 +209,9 @@ public final class NodeContext {
     }
   }
 
-  /** Sends a message, unless the node's release would not understand it. */
-  public void send(int to, PeerMessage message) {
-    int needed = LinkCodec.firstVersionOf(message);
-    if (needed == 0 || links.lastVersion(to) >= needed) {
-      out.send(to, message);
-    }
+  /** Proposes a command that no client has sent. */
+  public void proposeOwn(StoreCommand command) {
+    ask(new Input.Propose(OWN_TOKEN, StoreCodec.encode(command)));
   }
 
   public void note(Event.Level level, String text) {

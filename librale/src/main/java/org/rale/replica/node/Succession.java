@@ -17,7 +17,6 @@ import org.rale.replica.node.OwnHistory.Fit;
 import org.rale.request.ErrorCode;
 import org.rale.request.Response.Failed;
 import org.rale.wire.CompletedMove;
-import org.rale.wire.HandshakeCodec;
 import org.rale.wire.Identity;
 import org.rale.wire.LogSummary;
 import org.rale.wire.PeerMessage;
@@ -95,7 +94,7 @@ public final class Succession {
     moves.store();
   }
 
-  /** Takes the report of a node that runs release 0.6, or is not authenticated. */
+  /** Takes moves that come with a refusal, or from a node that is not authenticated. */
   public void hear(Identity sender, Moves report) {
     Path path = isLinked(sender) ? Path.LINK : Path.ANSWER;
     hear(sender, new History(path, report, null, LogSummary.UNKNOWN, List.of(), false, false));
@@ -354,8 +353,7 @@ public final class Succession {
 
   /**
    * Whether the sender may take part in consensus. A member that has moved must first show, over
-   * its link, that it has the disk that moved; if it has not, this asks it to. Releases before 0.6
-   * can't show that.
+   * its link, that it has the disk that moved; if it has not, this asks it to.
    */
   public boolean admits(Identity sender) {
     int id = sender.nodeId();
@@ -375,9 +373,7 @@ public final class Succession {
       return true;
     }
     History report = reports.get(sender.nodeId());
-    int version = context.links.lastVersion(sender.nodeId());
-    return (report != null && report.report().ownIndex() >= move.index())
-        || (version > 0 && version < HandshakeCodec.MOVES_SINCE);
+    return report != null && report.report().ownIndex() >= move.index();
   }
 
   /** No link to the node is left. The next one may lead to another disk. */
@@ -397,10 +393,7 @@ public final class Succession {
   }
 
   private void send(int peer, boolean wantsReply) {
-    History report = report(wantsReply);
-    context.send(
-        peer,
-        context.links.lastVersion(peer) >= HandshakeCodec.HISTORY_SINCE ? report : report.report());
+    context.out.send(peer, report(wantsReply));
   }
 
   private History report(boolean wantsReply) {

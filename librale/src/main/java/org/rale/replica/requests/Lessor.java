@@ -14,7 +14,7 @@ import org.rale.replica.leases.LeaseRecovery;
 import org.rale.replica.leases.Renewals;
 import org.rale.replica.node.Failures;
 import org.rale.replica.node.NodeContext;
-import org.rale.replica.node.PeerFormats;
+import org.rale.replica.node.TableFormat;
 import org.rale.request.Request;
 import org.rale.request.Response;
 import org.rale.wire.LeaseMessage;
@@ -51,9 +51,10 @@ import org.rale.wire.PeerMessage;
  *   <li><i>A GRANT that is sent again</i> is answered with the outcome of the first one. It also
  *       renews the lease, because its holder may count from the last attempt. If the lease has
  *       ended or is about to end, the answer is LEASE_NOT_FOUND.
- *   <li><i>Members of an older release</i> note nothing. So until the table has format 4, the
- *       leader confirms its term with a read index, or with the entry of the GRANT, and a new
- *       leader learns nothing from others.
+ *   <li><i>A table below format 4</i> comes from leaders whose renewals nobody has noted, so a new
+ *       leader learns nothing from others. It tells them of no renewal until its {@link
+ *       TableFormat} is applied. Before that, a leader of release 0.8 could follow and renew leases
+ *       unnoted, and a later leader would take the outdated summary for complete.
  * </ol>
  *
  * <p>Ending late is safe. The time of leases does not pass without a leader, nor while the leader
@@ -73,7 +74,6 @@ public final class Lessor {
 
   private final NodeContext context;
   private final Operations operations;
-  private final PeerFormats formats;
   private final Renewals renewals;
 
   /** The messages of this turn. */
@@ -90,26 +90,18 @@ public final class Lessor {
   /** Not null while a new leader collects the renewals of former ones. */
   private @Nullable LeaseRecovery recovery;
 
-  public Lessor(NodeContext context, Operations operations, PeerFormats formats) {
+  public Lessor(NodeContext context, Operations operations) {
     this.context = context;
     this.operations = operations;
-    this.formats = formats;
     this.renewals = new Renewals(context.config.tickMs(), context.raft().term());
   }
 
-  /** Proposes {@link StoreCommand.SkipLeaseIds}, once in a term, if all members know it. */
+  /** Proposes {@link StoreCommand.SkipLeaseIds}, once in a term. */
   void skipIds() {
-    if (skippedInTerm != context.raft().term()
-        && context.raft().refusal() == null
-        && formats.allows(StoreCodec.LEASE_IDS_FORMAT)) {
+    if (skippedInTerm != context.raft().term() && context.raft().refusal() == null) {
       skippedInTerm = context.raft().term();
-      formats.proposeOwn(new StoreCommand.SkipLeaseIds(context.random.nextLong() >>> 1));
+      context.proposeOwn(new StoreCommand.SkipLeaseIds(context.random.nextLong() >>> 1));
     }
-  }
-
-  /** Whether all members note renewals, in this term and in all later ones. */
-  private boolean sharesRenewals() {
-    return context.store().format() >= StoreCodec.LEASE_IDS_FORMAT;
   }
 
   /** An entry was applied. It may be the first one of a term that this node leads. */
@@ -139,7 +131,7 @@ public final class Lessor {
             new Announcements(context, renewals));
     tenure = open;
     recovery = new LeaseRecovery(context, renewals);
-    if (!sharesRenewals()) {
+    if (context.store().format() < StoreCodec.LEASE_IDS_FORMAT) {
       recovery.giveUp();
       recollected(open);
     }
@@ -160,11 +152,12 @@ public final class Lessor {
   /**
    * Takes a KEEPALIVE at the leader, and answers it when a majority has noted the renewal.
    *
-   * @return false if the request needs a read index instead, see {@link #keepAlive}
+   * @return false if the lease seems to be gone, which a read index must confirm; see {@link
+   *     #keepAlive}
    */
   public boolean renew(Operation operation, long lease) {
     Tenure open = open();
-    if (open == null || !sharesRenewals() || open.deadlines().alive(lease) == null) {
+    if (open == null || open.deadlines().alive(lease) == null) {
       return false;
     }
     operation.asked();
@@ -183,15 +176,7 @@ public final class Lessor {
     if (open == null || confirmedTerm != open.term()) {
       return null;
     }
-    LeaseItem item = open.deadlines().alive(lease);
-    if (item == null) {
-      return Failures.leaseNotFound(lease);
-    }
-    if (sharesRenewals()) {
-      return null;
-    }
-    renewHere(open, lease);
-    return new Response.LeaseKept(lease, item.ttlMs());
+    return open.deadlines().alive(lease) == null ? Failures.leaseNotFound(lease) : null;
   }
 
   /**
@@ -218,10 +203,8 @@ public final class Lessor {
     Tenure open = open();
     if (open == null || open.term() != operation.term()) {
       operations.park(operation, true);
-    } else if (sharesRenewals()) {
-      next.add(new Waiting(operation, lease));
     } else {
-      answer(open, new Waiting(operation, lease));
+      next.add(new Waiting(operation, lease));
     }
   }
 
@@ -261,13 +244,10 @@ public final class Lessor {
 
   /** Ends a turn: handles its messages, announces its renewals, and answers what was noted. */
   public void advance() {
-    if (context.store().format() >= StoreCodec.FORMAT_5) {
-      renewals.allowLongAges();
-    }
     Tenure open = open();
     received.forEach(each -> handle(open, each.from(), each.message()));
     received.clear();
-    if (open == null || !sharesRenewals()) {
+    if (open == null || !context.format.isCurrent()) {
       return;
     }
     if (recovery != null && recovery.advance()) {
@@ -290,7 +270,9 @@ public final class Lessor {
       return;
     }
     if (!context.leads()) {
-      renewals.hear(message).forEach(answer -> context.send(from, new PeerMessage.Leases(answer)));
+      renewals
+          .hear(message)
+          .forEach(answer -> context.out.send(from, new PeerMessage.Leases(answer)));
     } else if (open != null && message instanceof LeaseMessage.Noted noted) {
       open.announcements().hear(from, noted);
     } else if (recovery != null && message instanceof LeaseMessage.Report report) {
@@ -323,10 +305,10 @@ public final class Lessor {
       return;
     }
     next.removeIf(waiting -> waiting.operation().isDone());
-    if (!sharesRenewals() && context.store().leaseCount() > 0) {
-      skipIds();
+    // No lease ends while its renewal has to wait.
+    if (context.format.isCurrent()) {
+      open.deadlines().expire(lease -> context.proposeOwn(new StoreCommand.LeaseExpire(lease)));
     }
-    open.deadlines().expire(lease -> formats.proposeOwn(new StoreCommand.LeaseExpire(lease)));
   }
 
   /**
@@ -345,12 +327,7 @@ public final class Lessor {
     if (open == null) {
       return Long.MAX_VALUE;
     }
-    if (!sharesRenewals()) {
-      boolean skips =
-          context.store().leaseCount() > 0 && formats.allows(StoreCodec.LEASE_IDS_FORMAT);
-      return skips ? 0 : open.deadlines().idleTicks();
-    }
-    return recovery != null
+    return recovery != null || !context.format.isCurrent()
         ? 0
         : Math.min(open.deadlines().idleTicks(), open.announcements().idleTicks());
   }

@@ -14,7 +14,6 @@ import org.rale.raft.Input;
 import org.rale.raft.Refusal;
 import org.rale.replica.node.Failures;
 import org.rale.replica.node.NodeContext;
-import org.rale.replica.node.PeerFormats;
 import org.rale.request.Request;
 import org.rale.request.Response;
 
@@ -32,7 +31,6 @@ import org.rale.request.Response;
 public final class Proposals {
   private final NodeContext context;
   private final Operations operations;
-  private final PeerFormats formats;
   private final Lessor lessor;
   private final PendingReads reads;
   private final SizeLimit sizeLimit;
@@ -41,15 +39,9 @@ public final class Proposals {
   /** The requests whose changes are in the log and not applied yet, by index. */
   private final Map<Long, Operation> appended = new HashMap<>();
 
-  public Proposals(
-      NodeContext context,
-      Operations operations,
-      PeerFormats formats,
-      Lessor lessor,
-      PendingReads reads) {
+  public Proposals(NodeContext context, Operations operations, Lessor lessor, PendingReads reads) {
     this.context = context;
     this.operations = operations;
-    this.formats = formats;
     this.lessor = lessor;
     this.reads = reads;
     this.sizeLimit = new SizeLimit(context);
@@ -61,18 +53,16 @@ public final class Proposals {
       operations.park(operation, false);
       return;
     }
-    Response refusal = formats.refusal(change);
-    if (refusal == null) {
-      refusal = sizeLimit.refusal(change.command());
-    }
+    Response refusal = sizeLimit.refusal(change.command());
     if (refusal != null) {
       operations.answer(operation, refusal);
       return;
     }
+    // The node may have been elected in this very turn.
+    context.format.raise();
     if (change.command() instanceof StoreCommand.LeaseGrant) {
       lessor.skipIds();
     }
-    formats.raiseLimitsFor(change);
     Refusal busy = context.raft().refusal();
     if (busy == null && sizeLimit.isLogFull(change.bytes())) {
       busy = Refusal.OVERLOADED;
@@ -86,7 +76,6 @@ public final class Proposals {
       return;
     }
     operation.asked();
-    formats.proposes(change.command());
     context.ask(new Input.Propose(operation.id, StoreCodec.encode(change.command())));
     sizeLimit.appended(change.command());
   }
@@ -153,8 +142,7 @@ public final class Proposals {
                 && change.command() instanceof StoreCommand.NestedTxn nested
             ? context.store().recall(nested, applied)
             : outcome;
-    Response former = formats.explain(operation.request(), whole);
-    return former == null ? Responses.of(operation.request(), whole) : former;
+    return Responses.of(operation.request(), whole);
   }
 
   /**

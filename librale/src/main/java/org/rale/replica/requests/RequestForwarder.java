@@ -36,8 +36,8 @@ public final class RequestForwarder {
   private final Deque<Operation> waiting = new ArrayDeque<>();
   private long bytes;
 
-  /** The leader whose protocol version was checked for the waiting requests. */
-  private int checkedLeader;
+  /** The leader for which the waiting requests are meant. */
+  private int meantLeader;
 
   public RequestForwarder(NodeContext context, Operations operations) {
     this.context = context;
@@ -47,7 +47,7 @@ public final class RequestForwarder {
   public void send(Operation operation) {
     operation.toForward();
     if (waiting.isEmpty()) {
-      checkedLeader = context.raft().leaderId();
+      meantLeader = context.raft().leaderId();
     }
     waiting.add(operation);
     advance();
@@ -60,7 +60,7 @@ public final class RequestForwarder {
    */
   public void advance() {
     int leader = context.raft().leaderId();
-    boolean open = leader == checkedLeader && context.links.isUp(leader);
+    boolean open = leader == meantLeader && context.links.isUp(leader);
     while (open
         && !waiting.isEmpty()
         && (underWay.isEmpty() || bytes + waiting.peek().bytes <= WINDOW_BYTES)) {

@@ -24,7 +24,6 @@ import org.rale.raft.Payload;
 import org.rale.raft.RaftStatus;
 import org.rale.raft.SnapshotMeta;
 import org.rale.replica.node.NodeContext;
-import org.rale.replica.node.PeerFormats;
 import org.rale.wire.PeerMessage;
 
 /**
@@ -48,7 +47,6 @@ public final class Snapshots {
   private static final long LONGEST_REST_MS = 600_000;
 
   private final NodeContext context;
-  private final PeerFormats formats;
   private final Map<Integer, SnapshotSender> senders = new TreeMap<>();
 
   /** Peers that need a snapshot. It is begun when the table and Raft are at the same index. */
@@ -79,9 +77,8 @@ public final class Snapshots {
   /**
    * @param index the log index of the snapshot in the file
    */
-  public Snapshots(NodeContext context, PeerFormats formats, long index, Recovered.FileUse use) {
+  public Snapshots(NodeContext context, long index, Recovered.FileUse use) {
     this.context = context;
-    this.formats = formats;
     this.snapshotIndex = index;
     this.snapshotBytes = use.snapshotBytes();
     this.logBytes = use.logBytes();
@@ -111,7 +108,7 @@ public final class Snapshots {
         context.identity(),
         new HardState(raft.term(), raft.votedFor()),
         context.meta(),
-        context.store().freeze(formats.storesHistory()),
+        context.store().freeze(/* withHistory= */ true),
         context.raft().unappliedEntries());
   }
 
@@ -164,7 +161,7 @@ public final class Snapshots {
     logBytes = 0;
     snapshotBytes = live;
     SnapshotMeta meta = context.meta();
-    var frozen = context.store().freeze(formats.storesHistory());
+    var frozen = context.store().freeze(/* withHistory= */ true);
     context.disk.order(
         sequence -> new DiskTask.Compact(sequence, meta, frozen), () -> compacted(meta));
     context.heap.frozeForRewrite(() -> compacting);
@@ -198,7 +195,7 @@ public final class Snapshots {
   }
 
   private void begin(int peer) {
-    FrozenStore frozen = context.store().freeze(formats.readsHistory(peer));
+    FrozenStore frozen = context.store().freeze(/* withHistory= */ true);
     SnapshotSender sender =
         new SnapshotSender(context.meta(), frozen, context.config.pieceBytes(), context.now());
     senders.put(peer, sender);
@@ -333,7 +330,7 @@ public final class Snapshots {
       throw new IllegalStateException(
           "cannot install a snapshot that was not received: " + effect.meta());
     }
-    FrozenStore frozen = store.freeze(formats.storesHistory());
+    FrozenStore frozen = store.freeze(/* withHistory= */ true);
     context.disk.order(
         sequence -> new DiskTask.Install(sequence, effect.meta(), frozen, effect.hardState()),
         () -> installed(effect.meta(), store));

@@ -115,11 +115,7 @@ record UserAdministration(
     } else {
       Edit edit =
           Edit.of(before, change.request, change.password, change.caller.equals(Caller.OWNER));
-      if (edit instanceof Edit.Made made
-          && UsersFormat.isFirstVersion(before)
-          && !UsersFormat.isFirstVersion(made.users())) {
-        onceAllMembersCanRead(change, () -> store(change, revision, made, tries));
-      } else if (edit instanceof Edit.Made made) {
+      if (edit instanceof Edit.Made made) {
         store(change, revision, made, tries);
       } else if (edit instanceof Edit.Refused refused) {
         change.reply.accept(new Refused(refused.failure()));
@@ -127,20 +123,6 @@ record UserAdministration(
         throw new IllegalStateException("unexpected " + edit.getClass());
       }
     }
-  }
-
-  /** An older member could not read the document, and would lose all its users. */
-  private void onceAllMembersCanRead(Change change, Runnable store) {
-    node.submit(
-        new Request.Change(new StoreCommand.Advance(Origin.NONE, 0)),
-        change.leftMs(),
-        response -> {
-          if (response instanceof Failed failed) {
-            change.reply.accept(new Refused(failed));
-          } else {
-            store.run();
-          }
-        });
   }
 
   private void store(Change change, long revision, Edit.Made made, int tries) {

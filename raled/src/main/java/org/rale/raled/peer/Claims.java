@@ -2,11 +2,8 @@ package org.rale.raled.peer;
 
 import io.netty.channel.Channel;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 import org.rale.raled.security.SecuritySettings;
 import org.rale.replica.ClusterView;
-import org.rale.wire.Datagram;
 import org.rale.wire.Handshake.Hello;
 import org.rale.wire.Handshake.Refusal;
 import org.rale.wire.Handshake.Refused;
@@ -18,17 +15,10 @@ import org.rale.wire.PeerMessage.Parting;
  * Finds out whether a caller from another cluster has this node as a member, or only tries to ADD
  * it (S-22). Confined to the peer event loop.
  *
- * <p>The caller says so in its reply to the refusal. Releases before 0.5 don't reply, but give two
- * other signs: only members are sent datagrams, and only they are dialled by more than one node.
+ * <p>The caller says so in its reply to the refusal.
  */
 final class Claims {
-  private static final long RECENT_NANOS = TimeUnit.MILLISECONDS.toNanos(Backoff.LAST_MS * 3 / 2);
-
-  private record Sign(Identity sender, long nanos) {}
-
   private final PeerTable peers;
-  private @Nullable Sign lastDatagram;
-  private @Nullable Sign lastSilentCall;
 
   Claims(PeerTable peers) {
     this.peers = peers;
@@ -87,38 +77,10 @@ final class Claims {
   }
 
   private void report(Identity caller, boolean credible, Optional<Parting> reply) {
-    if (peers.isClosed()) {
-      return;
-    }
-    if (reply.isEmpty()) {
-      peers.events().claimed(caller, credible && showsMembership(caller));
-      if (credible) {
-        lastSilentCall = new Sign(caller, peers.nanos());
-      }
-    } else if (reply.get().refusal() == Refusal.OTHER_INCARNATION) {
+    if (!peers.isClosed()
+        && reply.isPresent()
+        && reply.get().refusal() == Refusal.OTHER_INCARNATION) {
       peers.events().claimed(caller, credible);
-    }
-  }
-
-  private boolean showsMembership(Identity caller) {
-    return recent(lastDatagram).filter(caller::equals).isPresent()
-        || recent(lastSilentCall)
-            .filter(other -> !other.isForeign(caller) && other.nodeId() != caller.nodeId())
-            .isPresent();
-  }
-
-  private Optional<Identity> recent(@Nullable Sign sign) {
-    return Optional.ofNullable(sign)
-        .filter(it -> peers.nanos() - it.nanos() <= RECENT_NANOS)
-        .map(Sign::sender);
-  }
-
-  /** Takes note of a dropped datagram. On a secured node it proves nothing. */
-  void dropped(Datagram datagram) {
-    if (peers.isStarted()
-        && peers.layers.security().settings().isOpen()
-        && datagram.target() == peers.view().self().nodeId()) {
-      lastDatagram = new Sign(datagram.sender(), peers.nanos());
     }
   }
 }

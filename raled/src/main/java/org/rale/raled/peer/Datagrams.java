@@ -29,7 +29,7 @@ final class Datagrams implements DatagramPort.Listener {
 
   /**
    * What followers send each other, so that a firewall between them shows before an election needs
-   * the path. No leader has term 0, so a release without probes ignores it.
+   * the path. No leader has term 0, so it is no answer to a heartbeat.
    */
   private static final Message PROBE =
       new Message.HeartbeatResponse(0, 0, Message.HeartbeatResponse.LOSS_UNKNOWN);
@@ -166,7 +166,6 @@ final class Datagrams implements DatagramPort.Listener {
     Peer peer = sender(datagram);
     if (peer == null || !comesFrom(peer, datagram, opener)) {
       peers.counters.count(Drop.FOREIGN_DATAGRAM);
-      peers.claims.dropped(datagram);
     } else if (!peer.replayWindow.accept(datagram.sequence())) {
       peers.counters.count(Drop.REPLAYED_DATAGRAM);
     } else if (datagram.message().term() == 0

@@ -6,7 +6,6 @@ import org.rale.clusterdb.Founding;
 import org.rale.raled.peer.udp.TransportCounters.Drop;
 import org.rale.wire.Handshake;
 import org.rale.wire.Handshake.Refused;
-import org.rale.wire.HandshakeCodec;
 import org.rale.wire.Identity;
 import org.rale.wire.PeerMessage.History;
 import org.slf4j.Logger;
@@ -43,7 +42,7 @@ final class InboundHandshake extends LinkHandshake {
     // The caller takes this for the word of the node that it has dialled.
     boolean tells = isProtected && hello.target() == peers.view().self().nodeId();
     Optional<History> history = peers.view().historyFor(sender, History.Path.ANSWER);
-    if (tells && history.isPresent() && hello.version() >= HandshakeCodec.HISTORY_SINCE) {
+    if (tells && history.isPresent()) {
       handler.tell(history.get());
     } else if (tells && (hasTwin || refused.isPresent())) {
       peers.view().moveOf(sender).ifPresent(handler::tell);

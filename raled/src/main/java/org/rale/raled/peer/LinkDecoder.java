@@ -33,12 +33,6 @@ final class LinkDecoder extends ChannelInboundHandlerAdapter {
 
   private boolean handshakeDone;
   private boolean malformed;
-  private int version;
-
-  /** The protocol version that both nodes speak; 0 before the handshake. */
-  int version() {
-    return version;
-  }
 
   @Override
   public void channelRead(ChannelHandlerContext ctx, Object message) {
@@ -80,7 +74,6 @@ final class LinkDecoder extends ChannelInboundHandlerAdapter {
     } else {
       message = HandshakeCodec.decode(buffer, start, needed);
       handshakeDone = true;
-      version = HandshakeCodec.commonVersion(buffer, start);
     }
     start += needed;
     ctx.fireChannelRead(message);

@@ -25,7 +25,6 @@ import org.rale.raled.io.ChannelTimers;
 import org.rale.raled.io.FatalErrors;
 import org.rale.raled.security.Layers;
 import org.rale.wire.Handshake;
-import org.rale.wire.LinkCodec;
 import org.rale.wire.PeerMessage;
 import org.rale.wire.PeerMessage.KeepAlive;
 import org.rale.wire.PeerMessage.Parting;
@@ -142,14 +141,11 @@ final class LinkHandler extends ChannelDuplexHandler {
         });
   }
 
-  /**
-   * Sends a message of the transport's own, unless the other node's release lacks it. Any thread
-   * may call this.
-   */
+  /** Sends a message of the transport's own. Any thread may call this. */
   void tell(PeerMessage message) {
     runInLoop(
         () -> {
-          if (state != State.CLOSED && decoder.version() >= LinkCodec.firstVersionOf(message)) {
+          if (state != State.CLOSED) {
             context().writeAndFlush(writer.encode(context().alloc(), message));
           }
         });

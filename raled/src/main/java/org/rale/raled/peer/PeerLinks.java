@@ -26,7 +26,6 @@ import org.rale.replica.Admission;
 import org.rale.replica.ClusterView;
 import org.rale.wire.Handshake;
 import org.rale.wire.Handshake.Refused;
-import org.rale.wire.HandshakeCodec;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -153,12 +152,6 @@ final class PeerLinks implements Dialer.Environment {
     Peer peer = peers.getOrAdd(link.peer.nodeId());
     reports.opened(peer, link);
     reports.watchForClose(peer, link);
-    if (!link.dialled && link.version < HandshakeCodec.LOCATIONS_SINCE) {
-      ClusterView view = peers.view();
-      view.membership()
-          .member(view.self().nodeId())
-          .ifPresent(self -> peers.events().reached(self.id(), self.location()));
-    }
     Dialer dialer = peer.dialer();
     if (dialer != null) {
       // The peer is reachable again, so dial it now instead of waiting for the timer.

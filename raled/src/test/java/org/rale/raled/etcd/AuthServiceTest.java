@@ -26,7 +26,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.rale.bytes.Bytes;
-import org.rale.dstore.StoreCommand;
 import org.rale.raled.auth.Access;
 import org.rale.raled.auth.Caller;
 import org.rale.raled.auth.CheapHashes;
@@ -61,9 +60,6 @@ import org.rale.raled.io.RequestHandler;
 import org.rale.request.AccessRequest;
 import org.rale.request.AccessResponse;
 import org.rale.request.AccessRight;
-import org.rale.request.ErrorCode;
-import org.rale.request.Request;
-import org.rale.request.Response.Failed;
 
 /** Users, roles and tokens, as clients of etcd know them. */
 @ExtendWith(CheapHashes.class)
@@ -279,19 +275,6 @@ class AuthServiceTest {
     var call = WatchGrpc.newBlockingV2Stub(channel).watch();
     call.write(request);
     return call.read();
-  }
-
-  @Test
-  void singleKeyPermissionIsRefusedWhileAMemberRunsAnOlderRelease() {
-    node.divert(
-        request ->
-            request instanceof Request.Change change
-                && change.command() instanceof StoreCommand.Advance,
-        (request, ms, reply) -> reply.accept(Failed.of(ErrorCode.NOT_SUPPORTED, "too old")));
-
-    permit("app", "a", "b");
-    assertThatThrownBy(() -> permit("app", "x", "")).hasMessageContaining("not capable");
-    isDenied(() -> put(as("bob", "b1"), "x"));
   }
 
   @Test

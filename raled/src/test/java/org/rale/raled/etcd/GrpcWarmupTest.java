@@ -36,8 +36,7 @@ final class GrpcWarmupTest {
             () -> 0,
             /* required= */ true,
             "")) {
-      // The change of format precedes the first put.
-      assertThat(GrpcWarmup.run(access, loops.next(), urls)).isEqualTo(GrpcWarmup.CALLS + 1);
+      assertThat(GrpcWarmup.run(access, loops.next(), urls)).isEqualTo(GrpcWarmup.CALLS);
     } finally {
       loops.shutdownGracefully(0, 1, TimeUnit.SECONDS).syncUninterruptibly();
     }

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.rale.dstore.StoreCommand;
 import org.rale.raled.etcd.proto.CompactionRequest;
 import org.rale.raled.etcd.proto.Compare;
 import org.rale.raled.etcd.proto.DeleteRangeRequest;
@@ -90,19 +89,6 @@ class RevisionsTest extends LiveNodeFixture {
         .hasMessageContaining("future revision");
     assertThatThrownBy(() -> kv.compact(CompactionRequest.newBuilder().setRevision(next).build()))
         .hasMessageContaining("future revision");
-  }
-
-  @Test
-  void revisionIsTheLogIndexWhileAMemberRunsAnOldRelease() {
-    node.divert(
-        request ->
-            request instanceof Request.Change change
-                && change.command() instanceof StoreCommand.Advance,
-        (request, ms, reply) -> reply.accept(Failed.of(ErrorCode.NOT_SUPPORTED, "too old")));
-    long revision = put("k", "v");
-    assertThat(kv.deleteRange(delete("none")).getHeader().getRevision())
-        .isEqualTo(revision + 1)
-        .isEqualTo(revision());
   }
 
   /** The scripted node has applied index 17, and the leader has answered for index 20. */

@@ -21,7 +21,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.rale.dstore.StoreCommand;
 import org.rale.raft.Member;
 import org.rale.raft.Membership;
 import org.rale.raled.auth.Access;
@@ -33,8 +32,6 @@ import org.rale.raled.security.SecuritySettings;
 import org.rale.raled.session.SessionFactory;
 import org.rale.raled.session.TestSessions;
 import org.rale.replica.ClusterView;
-import org.rale.request.Request;
-import org.rale.request.Response;
 import org.rale.wire.Identity;
 
 /** The server on a free port, in front of a node that answers as the test says. */
@@ -58,7 +55,7 @@ final class ScriptedServer implements AutoCloseable {
    * @param requests what the node does with a request
    */
   ScriptedServer(RequestHandler requests) {
-    this(advancing(requests), null, () -> 17, () -> 17);
+    this(requests, null, () -> 17, () -> 17);
   }
 
   /**
@@ -103,18 +100,6 @@ final class ScriptedServer implements AutoCloseable {
             .bind(InetAddress.getLoopbackAddress(), 0)
             .syncUninterruptibly()
             .channel();
-  }
-
-  /** Answers the change of format, so that a script sees the requests of its clients alone. */
-  private static RequestHandler advancing(RequestHandler requests) {
-    return (request, timeoutMs, reply) -> {
-      if (request instanceof Request.Change change
-          && change.command() instanceof StoreCommand.Advance) {
-        reply.accept(new Response.Txn(true, 17, List.of()));
-      } else {
-        requests.submit(request, timeoutMs, reply);
-      }
-    };
   }
 
   /** One member, whose dstore_port nobody listens on. */

@@ -9,7 +9,6 @@ import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.rale.raft.Member;
 import org.rale.raft.Membership;
 import org.rale.raled.peer.TestNode.Claimed;
 import org.rale.raled.peer.TestNode.RefusedLink;
@@ -17,7 +16,6 @@ import org.rale.raled.security.SecurityContext;
 import org.rale.raled.security.SecuritySettings;
 import org.rale.raled.security.SharedSecret;
 import org.rale.replica.ClusterView;
-import org.rale.wire.Handshake;
 import org.rale.wire.Identity;
 import org.rale.wire.PeerMessage;
 
@@ -55,17 +53,6 @@ final class ClaimsTest {
       throws Exception {
     TestNode node = node(self, settings);
     return node.start(rebuilt.member(rebuilt.ralePort(), 11), node.member());
-  }
-
-  /** Calls as release 0.4 does, and returns whether that proves a claim. */
-  private static boolean callSilently(TestNode node, Identity caller) {
-    try (RawPeer peer = new RawPeer(node.dstorePort())) {
-      assertThat(peer.greet(new Handshake.Hello(caller, 1, 1, 1)))
-          .isInstanceOf(Handshake.Refused.class);
-    } catch (Exception e) {
-      throw new AssertionError(e);
-    }
-    return node.await(Claimed.class).proven();
   }
 
   @Test
@@ -121,30 +108,5 @@ final class ClaimsTest {
     assertThat(node.all())
         .filteredOn(TestNode.Called.class::isInstance)
         .containsOnly(new TestNode.Called(TWO, PeerMessage.Call.Purpose.MEMBER_OF_WORKING_CLUSTER));
-  }
-
-  @Test
-  void membershipClaimOfOlderReleaseIsTrustedOnceASecondPeerConnects() throws Exception {
-    TestNode node = rebuilt(SecuritySettings.OFF);
-    assertThat(callSilently(node, TWO)).isFalse();
-    assertThat(callSilently(node, TWO)).isFalse();
-    TestNode.until(
-        "the claim is proven", () -> callSilently(node, THREE) || callSilently(node, TWO));
-  }
-
-  @Test
-  void membershipClaimOfOlderReleaseIsTrustedOnceItsDatagramsArrive() throws Exception {
-    TestNode node = rebuilt(SecuritySettings.OFF);
-    TestNode sender = node(TWO, SecuritySettings.OFF);
-    // Its own calls lead back to itself, so that only its datagrams arrive.
-    sender.start(
-        new Member(1, "n1", "127.0.0.1", node.ralePort(), sender.dstorePort(), 11, true),
-        sender.member());
-    TestNode.until(
-        "the claim is proven",
-        () -> {
-          sender.heartbeat(1, 1);
-          return callSilently(node, TWO);
-        });
   }
 }

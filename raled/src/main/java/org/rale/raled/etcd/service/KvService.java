@@ -48,7 +48,7 @@ public final class KvService extends KVGrpc.KVImplBase {
                         node.header(done.revision()))));
   }
 
-  /** Plain changes are sent as such: every release of this program knows them. */
+  /** A plain change is sent as such, because it is shorter than a transaction. */
   @Override
   public void put(PutRequest request, StreamObserver<PutResponse> call) {
     EtcdError.guard(

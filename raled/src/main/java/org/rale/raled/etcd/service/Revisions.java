@@ -23,11 +23,6 @@ import org.rale.request.Response.Failed;
  * a change that the node has discarded.
  */
 final class Revisions {
-  private static final Request ADVANCE = advance(0);
-
-  /** The pause between two attempts to change the format while a member is too old for it. */
-  private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
-
   private static final Failed UNCONFIRMED =
       Failed.of(ErrorCode.UNKNOWN_OUTCOME, "this node has not caught up with the change in time");
 
@@ -35,11 +30,6 @@ final class Revisions {
   private final LongSupplier appliedIndex;
   private final LongSupplier stored;
   private final LongAccumulator reported = new LongAccumulator(Math::max, 0);
-
-  /** Whether the table is known to be in a format that keeps its revision. */
-  private volatile boolean advanced;
-
-  private volatile long nextAttemptNanos = System.nanoTime();
 
   /**
    * @param stored see {@link org.rale.Rale#revision}
@@ -80,27 +70,8 @@ final class Revisions {
    * Submits a change for the current call. The index in its response is fit for {@link #report}.
    */
   void change(Request.Change change, Consumer<Response> reply) {
-    long now = System.nanoTime();
-    long end = now + TimeUnit.MILLISECONDS.toNanos(EtcdNode.timeLeftMs());
-    Runnable submit =
-        () -> node.submit(change, leftMs(end), response -> changed(response, end, reply));
-    // A change that will be refused must not cost the cluster its way back to an older release.
-    if (advanced || now - nextAttemptNanos < 0 || node.refusal(change) != null) {
-      submit.run();
-      return;
-    }
-    node.submit(
-        Caller.NODE,
-        ADVANCE,
-        leftMs(end),
-        response -> {
-          if (!(response instanceof Failed failed)) {
-            advanced = true;
-          } else if (failed.code() == ErrorCode.NOT_SUPPORTED) {
-            nextAttemptNanos = System.nanoTime() + RETRY_NANOS;
-          }
-          submit.run();
-        });
+    long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(EtcdNode.timeLeftMs());
+    node.submit(change, leftMs(end), response -> changed(response, end, reply));
   }
 
   /** If no key has changed, only the table knows the revision, and a follower's may be behind. */
@@ -144,21 +115,18 @@ final class Revisions {
   void raiseAbove(long revision, Runnable then) {
     node.submit(
         Caller.NODE,
-        advance(revision + 1),
+        new Request.Change(new StoreCommand.Advance(Origin.NONE, revision + 1)),
         Freshness.LIMIT_MS,
         response -> {
           if (response instanceof Failed failed && failed.code() == ErrorCode.NOT_SUPPORTED) {
-            // In the older formats, every log entry is a revision.
+            // BESIDE-0.8: its leader keeps an older format while a member is down. There, every
+            // log entry is a revision.
             Request nothing = EtcdNode.change(new Step.Branch(List.of()));
             node.submit(Caller.NODE, nothing, Freshness.LIMIT_MS, done -> then.run());
           } else {
             then.run();
           }
         });
-  }
-
-  private static Request advance(long revision) {
-    return new Request.Change(new StoreCommand.Advance(Origin.NONE, revision));
   }
 
   private static int leftMs(long endNanos) {
