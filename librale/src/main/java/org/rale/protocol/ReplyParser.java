@@ -308,7 +308,7 @@ public final class ReplyParser {
   }
 
   private static Response keys(JsonObject fields) throws MalformedException {
-    // Older servers don't return the revision at which they read the keys.
+    // A revision of 0 is left out.
     return new Response.KeyList(
         keyList(fields),
         fields.flag("truncated"),

@@ -61,17 +61,10 @@ public record ExaminedNode(
             && number("dstore_port") == member.dstorePort());
   }
 
-  /** Whether its release reports versions, links, disk and security settings. */
-  public boolean isRecent() {
-    return status.containsKey("version");
-  }
-
-  /** Describes the programs of a node that {@link #isRecent}. */
+  /** Describes its programs. */
   public String build() {
-    // Of the three releases with this version, only the last reports it in STATUS.
-    String release = text("version").equals("0.1.0-SNAPSHOT") ? "0.3" : text("version");
     String commit = text("commit").isEmpty() ? "" : " commit " + text("commit");
-    return "RALE %s%s on Java %s".formatted(release, commit, text("java_version"));
+    return "RALE %s%s on Java %s".formatted(text("version"), commit, text("java_version"));
   }
 
   /** Returns a field of STATUS; empty if it is missing. */

@@ -95,7 +95,7 @@ record MembershipAdvice(Cluster cluster) {
   }
 
   private Enrollment enrollment() {
-    // One member without TLS, or with a release from before tokens, makes all others refuse.
+    // One member without TLS makes all others refuse.
     if (!cluster.serving(node -> node.text("certificate_renewal").isEmpty()).isEmpty()) {
       return Enrollment.BY_HAND;
     }

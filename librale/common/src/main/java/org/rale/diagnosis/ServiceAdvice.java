@@ -35,7 +35,6 @@ record ServiceAdvice(
     return of(cluster.nodes().stream().filter(ExaminedNode::answers).toList());
   }
 
-  /** Releases before 0.8 don't say how they were started, and count as the package's service. */
   private static ServiceAdvice of(List<ExaminedNode> nodes) {
     return !nodes.isEmpty() && nodes.stream().allMatch(node -> node.text("systemd").equals("false"))
         ? BY_HAND

@@ -137,9 +137,8 @@ final class AddedNodeCheck {
       // The address means another node on this machine than on the leader's.
       return doubts;
     }
-    // Earlier releases don't report the port.
     long port = status.number("rale_port");
-    if (port > 0 && port != added.ralePort()) {
+    if (port != added.ralePort()) {
       doubts.add(
           "node %d was added with rale_port %d, but listens on %d"
               .formatted(added.id(), added.ralePort(), port));

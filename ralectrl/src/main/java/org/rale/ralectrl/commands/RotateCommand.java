@@ -6,14 +6,12 @@ import org.rale.ralectrl.client.AccessClient;
 import org.rale.ralectrl.client.ClusterClient;
 import org.rale.ralectrl.client.ConnectionSecurity;
 import org.rale.ralectrl.client.ServerAddress;
-import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.syntax.Option;
 import org.rale.ralectrl.syntax.ParsedArguments;
 import org.rale.ralectrl.syntax.Syntax;
 import org.rale.request.AccessRequest;
 import org.rale.request.AccessResponse;
-import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response;
 
@@ -38,19 +36,8 @@ final class RotateCommand implements Subcommand {
 
   @Override
   public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
-    AccessClient.Reply reply;
-    try {
-      reply = rotate(context, context.servers(), context.access(), arguments.has(FORCE));
-    } catch (Failure e) {
-      throw e.code() == ErrorCode.UNKNOWN_COMMAND
-          ? Failure.of(
-              ExitCode.FAILED,
-              ErrorCode.NOT_SUPPORTED,
-              "the server runs a release without ROTATE",
-              List.of(),
-              "Upgrade all members first.")
-          : e;
-    }
+    AccessClient.Reply reply =
+        rotate(context, context.servers(), context.access(), arguments.has(FORCE));
     context.output().line(context.output().isJson() ? reply.json() : message(reply));
   }
 

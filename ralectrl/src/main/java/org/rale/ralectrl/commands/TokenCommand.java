@@ -8,7 +8,6 @@ import org.rale.protocol.JsonLine;
 import org.rale.ralectrl.client.AccessClient;
 import org.rale.ralectrl.client.ConnectionSecurity;
 import org.rale.ralectrl.client.ServerAddress;
-import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.output.Output;
 import org.rale.ralectrl.syntax.Option;
@@ -17,7 +16,6 @@ import org.rale.ralectrl.syntax.Syntax;
 import org.rale.ralectrl.syntax.ValueParser;
 import org.rale.request.AccessRequest;
 import org.rale.request.AccessResponse;
-import org.rale.request.ErrorCode;
 
 final class TokenCommand implements Subcommand {
   static final Option TTL =
@@ -72,21 +70,9 @@ final class TokenCommand implements Subcommand {
   static AccessResponse.Token create(
       List<ServerAddress> servers, ConnectionSecurity access, Duration timeout, long ttlMs)
       throws Failure {
-    try {
-      return (AccessResponse.Token)
-          new AccessClient(servers, access, timeout)
-              .ask(new AccessRequest.CreateToken(ttlMs))
-              .response();
-    } catch (Failure e) {
-      if (e.code() == ErrorCode.UNKNOWN_COMMAND) {
-        throw Failure.of(
-            ExitCode.FAILED,
-            ErrorCode.NOT_SUPPORTED,
-            "the server runs a release without TOKEN and JOIN",
-            List.of(),
-            "Update all members first, or add the node with ADD.");
-      }
-      throw e;
-    }
+    return (AccessResponse.Token)
+        new AccessClient(servers, access, timeout)
+            .ask(new AccessRequest.CreateToken(ttlMs))
+            .response();
   }
 }

@@ -66,31 +66,17 @@ final class NetworkCheck {
     datagrams(other, one);
   }
 
-  /** An earlier release says only whether it has any path to the other node. */
   private static boolean connects(ExaminedNode from, ExaminedNode to) {
-    if (from.isRecent()) {
-      return Set.of("both", "out").contains(from.text("peer_" + to.id() + "_links"));
-    }
-    return to.isRecent()
-        ? Set.of("both", "in").contains(to.text("peer_" + from.id() + "_links"))
-        : path(from, to).use() != PathInfo.Use.NONE;
+    return Set.of("both", "out").contains(from.text("peer_" + to.id() + "_links"));
   }
 
   private void datagrams(ExaminedNode from, ExaminedNode to) {
-    boolean withLeader = from.id() == leaderId || to.id() == leaderId;
-    boolean bothRecent = from.isRecent() && to.isRecent();
-    if (leaderId < 0
-        || !sendsDatagrams(from)
-        || !sendsDatagrams(to)
-        || !(withLeader || bothRecent)) {
+    if (leaderId < 0 || !sendsDatagrams(from) || !sendsDatagrams(to)) {
       allDatagramsSeen = false;
       return;
     }
     long silentMs = to.number("peer_" + from.id() + "_last_datagram_ms");
-    boolean arrive =
-        to.isRecent()
-            ? silentMs >= 0 && silentMs < DATAGRAM_SILENCE_MS
-            : path(to, from).use() == PathInfo.Use.UDP;
+    boolean arrive = silentMs >= 0 && silentMs < DATAGRAM_SILENCE_MS;
     int loss = path(to, from).lossPermille();
     if (!arrive) {
       check.warning(
@@ -106,10 +92,7 @@ final class NetworkCheck {
     }
   }
 
-  /**
-   * With TLS, only the secret can protect datagrams. An earlier release does not say whether it has
-   * one.
-   */
+  /** With TLS, only the secret can protect datagrams. */
   private static boolean sendsDatagrams(ExaminedNode node) {
     return node.is("has_secret") || node.text("certificate_expires").isEmpty();
   }

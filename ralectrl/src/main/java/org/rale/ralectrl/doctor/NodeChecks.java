@@ -27,21 +27,15 @@ final class NodeChecks {
 
   static List<Finding> versions(Cluster cluster) {
     Check check = new Check("versions");
-    String upgrade = "Install the same package on all machines; it restarts the nodes one by one.";
-    check.warning(
-        cluster.serving(node -> !node.isRecent()),
-        "an earlier release runs on %s, which reports no version, disk, sync times or security"
-            + " settings",
-        upgrade);
     Map<String, List<ExaminedNode>> byVersion =
-        cluster.serving(ExaminedNode::isRecent).stream()
+        cluster.serving().stream()
             .collect(Collectors.groupingBy(ExaminedNode::build, TreeMap::new, Collectors.toList()));
     if (byVersion.size() > 1) {
       check.warning(
           byVersion.entrySet().stream()
               .map(each -> each.getKey() + " (" + ExaminedNode.names(each.getValue()) + ")")
               .collect(Collectors.joining("; ", "the versions differ: ", "")),
-          upgrade);
+          "Install the same package on all machines; it restarts the nodes one by one.");
     }
     return check.orOk(String.join("", byVersion.keySet()));
   }

@@ -26,11 +26,11 @@ final class SecurityChecks {
         "TLS is off on %s, so keys and passwords travel in plain text",
         "Set enable_tls." + MANUAL);
     check.warning(
-        cluster.serving(node -> node.isRecent() && !node.is("has_secret")),
+        cluster.serving(node -> !node.is("has_secret")),
         "there is no shared secret on %s, so another machine could pass for a node",
         "Set shared_secret_file." + MANUAL);
     check.warning(
-        cluster.serving(node -> node.isRecent() && !node.is("require_auth")),
+        cluster.serving(node -> !node.is("require_auth")),
         "no login is required on %s, so any client at a trusted address controls the cluster",
         "Create users, and set require_auth." + MANUAL);
     check.warning(
@@ -52,11 +52,11 @@ final class SecurityChecks {
           "a machine that is no longer a member has valid keys of the cluster",
           "Run: ralectrl ROTATE");
     }
-    List<ExaminedNode> recent = cluster.serving(ExaminedNode::isRecent);
-    return recent.isEmpty()
+    List<ExaminedNode> serving = cluster.serving();
+    return serving.isEmpty()
         ? check.findings()
         : check.orOk(
-            "TLS, the shared secret and logins are required on " + ExaminedNode.names(recent));
+            "TLS, the shared secret and logins are required on " + ExaminedNode.names(serving));
   }
 
   static List<Finding> certificates(Cluster cluster, Instant now) {
@@ -138,8 +138,6 @@ final class SecurityChecks {
         check.warning(
             "%s serves clients without TLS: %s".formatted(node.name(), node.text("hosts_plain")),
             "Give these clients the authority's certificate, and turn TLS on there.");
-      } else if (servesPlain && !node.isRecent()) {
-        check.warning(node.name() + " has clients without TLS", "Turn TLS on in all clients.");
       }
       if (!node.text("hosts_without_login").isEmpty()) {
         check.warning(

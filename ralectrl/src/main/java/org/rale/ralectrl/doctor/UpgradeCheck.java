@@ -24,6 +24,9 @@ import org.rale.settings.IpNetwork;
  * Whether a restart with this release would refuse a client that release 0.8 serves. A Patroni or
  * an agent that loses its store stops its primary.
  *
+ * <p>BESIDE-0.8: later nodes refuse such clients already. This goes with DOCTOR's {@code
+ * --upgrade}.
+ *
  * @param exitCode {@link ExitCode#UNAVAILABLE} if the only obstacles are silent members
  * @param obstacles what speaks against the restart, without full stops
  * @param refused the hosts that the setting must name

@@ -3,8 +3,7 @@
  *
  * <p>{@link org.rale.ralectrl.doctor.Doctor} asks every member for STATUS and LIST, and gives the
  * answers to the checks, which do no I/O. Only the check of PostgreSQL reads keys. Nothing is
- * written. A node of an earlier release lacks some fields, and the checks then say what they could
- * not see.
+ * written.
  */
 @NullMarked
 package org.rale.ralectrl.doctor;

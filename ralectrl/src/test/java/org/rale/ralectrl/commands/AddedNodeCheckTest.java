@@ -36,9 +36,4 @@ class AddedNodeCheckTest {
         .asString()
         .contains("loopback");
   }
-
-  @Test
-  void portIsNotCheckedIfAnOlderNodeOmitsIt() {
-    assertThat(discrepancies("b", "10.0.0.2", 7040, STATUS.subList(0, 2))).isEmpty();
-  }
 }

@@ -27,11 +27,9 @@ import org.rale.request.PathInfo;
 
 class ChecksTest {
   private static final Instant NOW = Instant.parse("2030-01-01T00:00:00Z");
-  private static final String EARLIER_RELEASE =
-      "state=ok term=2 leader_id=1 voters=3 live_bytes=900 memory_bytes=2000"
-          + " memory_limit_bytes=9000000";
   private static final String WELL =
-      EARLIER_RELEASE
+      "state=ok term=2 leader_id=1 voters=3 live_bytes=900 memory_bytes=2000"
+          + " memory_limit_bytes=9000000"
           + " version=1.0 java_version=17.0.9 sync_ms=1.500 max_size_bytes=0"
           + " disk_free_bytes=9000000000 disk_reserve_bytes=400000000 enable_tls=true"
           + " has_secret=true require_auth=true allow_plain=false clients_plain=0"
@@ -121,7 +119,6 @@ class ChecksTest {
         "peer_2_last_datagram_ms=never|warning: datagrams from n2 do not reach n3",
         "java_version=17.0.8|warning: the versions differ: RALE 1.0 on Java 17.0.8 (n3); RALE 1.0"
             + " on Java 17.0.9 (n1, n2)",
-        "version=0.1.0-SNAPSHOT|warning: the versions differ: RALE 0.3 on Java 17.0.9 (n3);",
         "commit=0123abcd|warning: the versions differ: RALE 1.0 commit 0123abcd on Java 17.0.9"
             + " (n3);",
         "sync_ms=250.000|warning: a sync takes 250.0 ms on n3",
@@ -185,15 +182,6 @@ class ChecksTest {
     offline.add(3);
     assertThat(complaints(examine(WELL, WELL, "")))
         .containsExactly("problem: n3 does not answer: connection refused");
-  }
-
-  @Test
-  void olderNodeWithMissingStatusFieldsGetsOnlyAVersionWarning() {
-    String earlier = EARLIER_RELEASE + " certificate_expires=2031-01-01T00:00:00Z";
-    assertThat(complaints(examine(WELL, WELL + " peer_3_last_datagram_ms=never", earlier)))
-        .singleElement()
-        .asString()
-        .startsWith("warning: an earlier release runs on n3");
   }
 
   @Test
@@ -274,12 +262,13 @@ class ChecksTest {
   }
 
   @Test
-  void tokenIsAdvisedOnANodeWithTheKeyUnlessAMemberIsTooOld() {
+  void tokenIsAdvisedOnANodeWithTheKeyUnlessAMemberLacksTls() {
     offline.add(3);
     assertThat(new DoctorReport(examine(WELL, WELL, "")).text()).contains("TOKEN here");
     assertThat(new DoctorReport(examine(WELL + " certificate_renewal=manual", WELL, "")).text())
         .contains("TOKEN on n2");
-    assertThat(new DoctorReport(examine(WELL, EARLIER_RELEASE, "")).text()).doesNotContain("TOKEN");
+    String plain = WELL.replace(" certificate_renewal=automatic", "");
+    assertThat(new DoctorReport(examine(WELL, plain, "")).text()).doesNotContain("TOKEN");
   }
 
   private DoctorReport withoutThirdMachine(String... keys) {

@@ -219,7 +219,7 @@ public final class Joins implements KeyHandler, AutoCloseable {
 
   private Survey survey() throws Refusal {
     Survey survey = cluster.survey();
-    survey.requireCurrentRelease();
+    survey.requireTls();
     return survey;
   }
 

@@ -335,8 +335,8 @@ public final class Rotations implements KeyHandler, AutoCloseable {
       } else if (report.text(FIELD).isEmpty()) {
         throw new Refusal(
             ErrorCode.MEMBERSHIP_REFUSED,
-            member.name() + " runs an earlier release, or lacks the settings of INIT or JOIN",
-            "upgrade it, and run ralectrl ROTATE");
+            member.name() + " lacks the settings of INIT or JOIN",
+            "give it those settings, and run ralectrl ROTATE");
       }
     }
     return survey.members().stream().sorted(Comparator.comparingInt(NodeInfo::id)).toList();

@@ -74,9 +74,9 @@ record Survey(List<NodeInfo> members, Map<Integer, NodeReport> reports) {
     return members.stream().mapToInt(NodeInfo::id).max().orElse(0);
   }
 
-  /** An earlier release would drop the tokens when it changes a user. */
-  void requireCurrentRelease() throws Refusal {
-    List<String> older =
+  /** Refuses if a member that answers has no certificate to renew. */
+  void requireTls() throws Refusal {
+    List<String> plain =
         members.stream()
             .filter(
                 member ->
@@ -85,12 +85,11 @@ record Survey(List<NodeInfo> members, Map<Integer, NodeReport> reports) {
                         .isPresent())
             .map(NodeInfo::name)
             .toList();
-    if (!older.isEmpty()) {
+    if (!plain.isEmpty()) {
       throw new Refusal(
           ErrorCode.MEMBERSHIP_REFUSED,
-          "these members run a release without TOKEN and JOIN, or without TLS: "
-              + String.join(", ", older),
-          "update them first, or add the node with ADD");
+          "these members run without TLS: " + String.join(", ", plain),
+          "enable TLS there first, or add the node with ADD");
     }
   }
 }

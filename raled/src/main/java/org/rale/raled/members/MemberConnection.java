@@ -63,9 +63,7 @@ public final class MemberConnection implements AutoCloseable {
             new Replies());
   }
 
-  /**
-   * A refused login is not an error: the server may need none, or be of a release without users.
-   */
+  /** A refused login is not an error: the server may need none. */
   void greet(
       Optional<AccessRequest.Login> login,
       int timeoutMs,

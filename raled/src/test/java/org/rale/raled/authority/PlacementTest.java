@@ -104,9 +104,9 @@ class PlacementTest {
   }
 
   @Test
-  void releaseCheckFailsAndNamesMembersRunningAnOlderRelease() throws Exception {
-    survey.requireCurrentRelease();
+  void membersWithoutTlsAreNamed() throws Exception {
+    survey.requireTls();
     survey = new Survey(MEMBERS, Map.of(1, CURRENT, 2, new NodeReport(Map.of(), MEMBERS)));
-    assertThatThrownBy(survey::requireCurrentRelease).hasMessageEndingWith(": pg2");
+    assertThatThrownBy(survey::requireTls).hasMessageEndingWith(": pg2");
   }
 }

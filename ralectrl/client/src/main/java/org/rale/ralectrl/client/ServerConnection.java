@@ -166,8 +166,8 @@ public final class ServerConnection implements Closeable {
   }
 
   /**
-   * A server that has no secret, or runs an older release, refuses the proof and accepts the
-   * certificate alone. Any other server explains the problem when it refuses the request.
+   * A server that has no secret refuses the proof and accepts the certificate alone. Any other
+   * server explains the problem when it refuses the request.
    */
   private void proveSecret(TlsChannel encrypted, List<String> secrets, Deadline deadline)
       throws IOException {

@@ -25,7 +25,7 @@ final class PinnedCheck extends ChainCheck {
     if (pinned.isEmpty()) {
       throw new ServerCheck.Refused(
           "the server does not present the certificate authority that the token names: it belongs"
-              + " to another cluster, runs an older release, or lacks tls_ca_key_file",
+              + " to another cluster, or lacks tls_ca_key_file",
           new CertificateException("unknown authority"));
     }
     new ServerCheck(new Authorities(pinned), "the token").checkServer(chain, host);

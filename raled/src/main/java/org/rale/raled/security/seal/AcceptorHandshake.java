@@ -33,9 +33,7 @@ final class AcceptorHandshake implements SealHandshake {
 
   @Override
   public int wanted(byte first) {
-    return greeting.length == 0
-        ? GREETING_BYTES
-        : PROOFS_BYTES + SealHandshake.bindingBytes(answer);
+    return greeting.length == 0 ? GREETING_BYTES : PROOFS_BYTES + BINDING_BYTES;
   }
 
   @Override
@@ -45,10 +43,13 @@ final class AcceptorHandshake implements SealHandshake {
 
   private Step answer(byte[] message) throws SealException {
     greeting = message;
-    if (!SealHandshake.hasMagic(greeting) || SealHandshake.version(greeting) == 0) {
+    if (!SealHandshake.hasMagic(greeting)) {
       throw new SealException("it did not send a RALE handshake");
     }
-    SealHandshake.writeHead(answer, Math.min(VERSION, SealHandshake.version(greeting)));
+    if (SealHandshake.version(greeting) < VERSION) {
+      throw SealHandshake.otherVersion(SealHandshake.version(greeting));
+    }
+    SealHandshake.writeHead(answer, VERSION);
     if (secrets.isEmpty()) {
       answer[REFUSAL_AT] = NO_SECRET_HERE;
       SealException refusal =

@@ -62,16 +62,13 @@ final class DialerHandshake implements SealHandshake {
     }
     checkRefusal(answer[REFUSAL_AT]);
     int version = SealHandshake.version(answer);
-    if (version < 1 || version > VERSION) {
-      throw new SealException(
-          "it speaks version %d of the sealed channel, and this program version %d: update the"
-                  .formatted(version, VERSION)
-              + " older one");
+    if (version != VERSION) {
+      throw SealHandshake.otherVersion(version);
     }
     byte[] shared = keys.agree(Arrays.copyOfRange(answer, ANSWER_KEY_AT, ANSWER_BYTES));
     Bytes offered = binding.get();
-    byte[] own = Arrays.copyOf(offered.toByteArray(), SealHandshake.bindingBytes(answer));
-    offersBinding = own.length > 0 && !offered.isEmpty();
+    byte[] own = Arrays.copyOf(offered.toByteArray(), BINDING_BYTES);
+    offersBinding = !offered.isEmpty();
     byte[] proofs = new byte[PROOFS_BYTES + own.length];
     System.arraycopy(own, 0, proofs, PROOFS_BYTES, own.length);
     for (int index = 0; index < secrets.size(); index++) {

@@ -14,7 +14,7 @@ import org.rale.bytes.Bytes;
  * 1 dialling    8F 52 53 (0x8F "RS"), version u8, public key (32 bytes), 0A
  * 2 accepting   8F 52 53, version u8, refusal u8, public key (32 bytes)
  * 3 dialling    8 proofs (32 bytes each), one for each secret that it has, then zeros;
- *               from version 2 its channel binding (32 bytes), or zeros
+ *               its channel binding (32 bytes), or zeros
  * 4 accepting   refusal u8, chosen u8 (from 0), proof (32 bytes)
  * </pre>
  *
@@ -38,7 +38,6 @@ sealed interface SealHandshake permits DialerHandshake, AcceptorHandshake {
   byte FIRST_BYTE = (byte) 0x8f;
   int MAGIC = 0x8f_52_53;
   int VERSION = 2;
-  int FIRST_VERSION_THAT_BINDS = 2;
   int VERSION_AT = 3;
 
   int GREETING_KEY_AT = VERSION_AT + 1;
@@ -92,9 +91,12 @@ sealed interface SealHandshake permits DialerHandshake, AcceptorHandshake {
     return Byte.toUnsignedInt(message[VERSION_AT]);
   }
 
-  /** The length of the channel binding in the third message. */
-  static int bindingBytes(byte[] answer) {
-    return version(answer) < FIRST_VERSION_THAT_BINDS ? 0 : BINDING_BYTES;
+  /** The failure if the other side has no version in common with this one. */
+  static SealException otherVersion(int version) {
+    return new SealException(
+        "it speaks version %d of the sealed channel, and this program version %d: update the"
+                .formatted(version, VERSION)
+            + " older one");
   }
 
   /**

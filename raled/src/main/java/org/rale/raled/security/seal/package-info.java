@@ -31,10 +31,10 @@
  *
  * <p>The binding is the SHA-256 of the dialling side's certificate followed by the accepting
  * side's. It is zeros without TLS 1.3, if both sides have the same key, or if the dialling side
- * wants frames; version 1 has none. If the accepting side sees the same certificates, it sends its
- * {@code bound proof} and no frames follow: the TLS session is known to end at two nodes with the
- * secret, and carries the link as it is. A proxy that terminates TLS in between gets frames, unless
- * it has the private keys of both nodes.
+ * wants frames. If the accepting side sees the same certificates, it sends its {@code bound proof}
+ * and no frames follow: the TLS session is known to end at two nodes with the secret, and carries
+ * the link as it is. A proxy that terminates TLS in between gets frames, unless it has the private
+ * keys of both nodes.
  *
  * <p>An attacker who records a connection can't read it later, even with the secret, and can't test
  * guesses of the secret. An attacker at a node's address can test guesses, which is hopeless

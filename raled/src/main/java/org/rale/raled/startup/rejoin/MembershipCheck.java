@@ -188,9 +188,6 @@ record MembershipCheck(
               + " is online there: another process runs under this id, or the cluster has not yet"
               + " noticed that this node stopped");
     }
-    if (known.incarnation() == 0) {
-      throw new IOException("it does not report incarnations: it runs an older release");
-    }
     return known.incarnation();
   }
 

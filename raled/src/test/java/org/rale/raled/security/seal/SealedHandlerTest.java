@@ -376,6 +376,15 @@ final class SealedHandlerTest {
   }
 
   @Test
+  void greetingOfVersion1IsRefused() {
+    connect(secrets(SECRET), secrets(SECRET));
+    ByteBuf greeting = dialling.readOutbound();
+    accepting.writeInbound(greeting.setByte(SealHandshake.VERSION_AT, 1));
+    assertThat(failure(accepting)).hasMessageContaining("version 1 of the sealed channel");
+    assertThat(accepting.isOpen()).isFalse();
+  }
+
+  @Test
   void extraByteAfterTheHandshakeGreetingClosesTheConnection() {
     connect(secrets(SECRET), secrets(SECRET));
     ByteBuf greeting = dialling.readOutbound();
