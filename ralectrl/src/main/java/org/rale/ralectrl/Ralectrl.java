@@ -140,12 +140,9 @@ public final class Ralectrl {
       throw Failure.usage("no command specified", "Commands: " + Catalog.names() + ".");
     }
     String apiKey = options.apiKey();
-    if (apiKey != null && !apiKey.startsWith("@")) {
+    if (apiKey != null && !apiKey.startsWith("@") && apiKey.indexOf(':') > 0) {
       output.warning(
-          apiKey.indexOf(':') > 0
-              ? "other users can see the password in --api-key; use @FILE or RALE_API_KEY"
-                  + " instead"
-              : "--api-key has no effect because it is not of the form USER:PASSWORD");
+          "other users can see the password in --api-key; use @FILE or RALE_API_KEY instead");
     }
     CommandContext.of(options, environment, in, output, terminal)
         .run(command, invocation.arguments());

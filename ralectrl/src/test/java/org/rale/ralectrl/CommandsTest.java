@@ -279,16 +279,14 @@ class CommandsTest {
   }
 
   @Test
-  void apiKeyWithoutUserIsIgnoredWithAWarning() throws IOException {
+  void apiKeyWithoutUserIsRefused() throws IOException {
     try (FakeServer server = FakeServer.tcp(FakeServer.replying("{\"status\":\"ok\"}"))) {
       Program.Run run = run(server, List.of("PING", "-k", "secret"));
-      assertThat(run.out()).isEqualTo("PONG\n");
       assertThat(run.err())
-          .isEqualTo(
-              "ralectrl: warning: --api-key has no effect because it is not of the form"
-                  + " USER:PASSWORD\n");
-      assertThat(run.exit()).isZero();
-      assertThat(server.requests().toString()).doesNotContain("secret");
+          .contains("--api-key does not contain a login", "USER:PASSWORD")
+          .doesNotContain("secret");
+      assertThat(run.exit()).isEqualTo(2);
+      assertThat(server.requests()).isEmpty();
     }
   }
 

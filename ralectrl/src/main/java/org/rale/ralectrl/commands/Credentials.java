@@ -203,8 +203,7 @@ final class Credentials implements ConnectionSecurity {
       Path file = ValueParser.path("--api-key", option.substring(1));
       return login(file.toString(), Passwords.in(file));
     }
-    // A key without a colon is not a login. It is ignored rather than refused, for compatibility.
-    return option.indexOf(':') > 0 ? login("--api-key", option) : null;
+    return login("--api-key", option);
   }
 
   private static AccessRequest.Login login(String source, String text) throws Failure {

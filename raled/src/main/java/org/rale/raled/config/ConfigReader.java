@@ -316,12 +316,7 @@ public final class ConfigReader {
           text.isEmpty()
               ? key.name() + " has no value"
               : "invalid value for " + key.name() + (key.isSecret() ? "" : ": " + quote(text));
-      if (key.equals(ConfigKeys.EXTERNAL_IP) || key.equals(ConfigKeys.BOOTSTRAP_CLUSTER)) {
-        // Releases before 0.5 accept any text here, and an upgraded node must start.
-        problems.add(Problem.warning(place, message + ", so it has no effect", detail));
-      } else {
-        fail(place, message, detail, null);
-      }
+      fail(place, message, detail, null);
     }
   }
 

@@ -39,11 +39,14 @@ class OriginalKeysTest {
   }
 
   @Test
-  void invalidExternalIpOrBootstrapClusterIsIgnoredWithAWarning() {
+  void invalidExternalIpOrBootstrapClusterIsAnError() {
     Loaded loaded = read("node_id = 1\nexternal_ip = 0.0.0.0\nbootstrap_cluster = maybe");
-    assertThat(loaded.problems()).hasSize(2);
-    assertThat(loaded.config().orElseThrow().raleConfig())
-        .isEqualTo(read("").config().orElseThrow().raleConfig());
+    assertThat(loaded.config()).isEmpty();
+    assertThat(loaded.problems())
+        .map(Problem::message)
+        .containsExactly(
+            "invalid value for external_ip: \"0.0.0.0\"",
+            "invalid value for bootstrap_cluster: \"maybe\"");
   }
 
   @Test

@@ -35,7 +35,7 @@ class JsonReadingTest {
           {"keys_only":true,"count_only":"true"}|keys_only: true count_only: true
           {"sort_order":"DESCEND","sort_target":3}|sort_order: DESCEND sort_target: MOD
           {"key":null,"limit":1,"new":[{"x":1}]}|limit: 1
-          {key:'YQ=='} ignored|key: "a"
+          {"key":"YQ=="} ignored|key: "a"
           """)
   void parsesRequestsAccordingToTheProtobufJsonMapping(String json, String expected)
       throws Exception {
@@ -50,6 +50,10 @@ class JsonReadingTest {
       textBlock =
           """
           []|invalid value for RangeRequest
+          {key:"YQ=="}|Unexpected character
+          {"key":'YQ=='}|Unexpected character
+          {/* none */}|Unexpected character
+          {"limit":01}|Invalid numeric value
           null|invalid value null for RangeRequest
           {"key":"Y"}|invalid value "Y" for key
           {"key":"YQ==YQ=="}|for key
@@ -78,9 +82,10 @@ class JsonReadingTest {
 
   @Test
   void transactionWithAmbiguousNullOrNonArrayOperationsIsRefused() {
-    assertRefused("{'success':[{'request_put':{},'request_range':{}}]}", TXN, "exclude each other");
-    assertRefused("{'success':{'request_put':{}}}", TXN, "success must be an array");
-    assertRefused("{'success':[null]}", TXN, "invalid value null");
+    assertRefused(
+        "{\"success\":[{\"request_put\":{},\"request_range\":{}}]}", TXN, "exclude each other");
+    assertRefused("{\"success\":{\"request_put\":{}}}", TXN, "success must be an array");
+    assertRefused("{\"success\":[null]}", TXN, "invalid value null");
   }
 
   @ParameterizedTest
@@ -88,7 +93,7 @@ class JsonReadingTest {
   void base64IsDecodedCorrectlyAtAndBeyondTheBlockSize(int length) throws Exception {
     byte[] key = new byte[length];
     new Random(length).nextBytes(key);
-    String json = "\uFEFF{'key':'" + Base64.getUrlEncoder().encodeToString(key) + "'}";
+    String json = "\uFEFF{\"key\":\"" + Base64.getUrlEncoder().encodeToString(key) + "\"}";
     RangeRequest read = (RangeRequest) JsonReading.one(new StringReader(json), RANGE);
     assertThat(read.getKey().toByteArray()).isEqualTo(key);
   }
@@ -96,11 +101,11 @@ class JsonReadingTest {
   @Test
   void excessiveStringLengthNestingDepthOrTokenCountIsRefused() {
     assertRefused(
-        "{'name':'" + "n".repeat(65_537) + "'}",
+        "{\"name\":\"" + "n".repeat(65_537) + "\"}",
         AuthenticateRequest.getDefaultInstance(),
         "invalid value for name");
-    assertRefused("{'success':[{'request_txn':".repeat(10_000), TXN, "nesting depth");
-    assertRefused("{'new':[" + "1,".repeat(300_000) + "1]}", TXN, "Token count");
+    assertRefused("{\"success\":[{\"request_txn\":".repeat(10_000), TXN, "nesting depth");
+    assertRefused("{\"new\":[" + "1,".repeat(300_000) + "1]}", TXN, "Token count");
   }
 
   private static void assertRefused(String json, Message prototype, String reason) {
