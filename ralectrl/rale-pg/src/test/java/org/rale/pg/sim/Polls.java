@@ -320,7 +320,9 @@ final class Polls {
   private boolean examine(Server server) {
     if (server.answers() && examining != machine.postgres) {
       examining = machine.postgres;
-      examinationEndsAt = world.now() + 50 + world.now() % 300;
+      // Where the verdict matters, it may come after the server is ready to take the lock.
+      long longestMs = examining.sortsDifferently() ? world.plan.ttlMs() / 2 : 300;
+      examinationEndsAt = world.now() + 50 + world.now() % longestMs;
       examining.hasBeenExaminable = true;
     }
     return examining != null && examining == machine.postgres && world.now() >= examinationEndsAt;
