@@ -186,10 +186,8 @@ reports() { grep -e "$2" <<<"$(at "$1" rale-pg check 2>&1)"; }
 
 stays_out() { grep 'the other site was promoted after' <<<"$(at "$1" rale-pg status 2>&1)"; }
 
-bring_first_site_back() {
-  local machine kept
-  say 'the first site boots'
-  boot "${machines[@]}"
+demote_first_site() {
+  local machine
   for machine in pg1 pg2; do within 120 stays_out $machine; done
   capture pg1 rale-pg list
   ! (servers=(pg1 pg2) && primary) || fail 'the lost site has elected a primary'
@@ -197,6 +195,13 @@ bring_first_site_back() {
   site_page 'The lost site returns'
   has_ledger pg1 pg2
   capture pg1 rale-pg list
+}
+
+bring_first_site_back() {
+  local machine kept
+  say 'the first site boots'
+  boot "${machines[@]}"
+  demote_first_site
 
   for machine in pg1 pg2; do
     kept=$(at $machine sh -c "ls -d $data_directory.kept-*") || fail "$machine has not kept its data"
@@ -226,13 +231,17 @@ drill() {
   [[ $(http_status dr1 /read-only) == 503 && $(http_status dr2 /read-only) == 503 ]] || fail 'the drill passes a health check'
   capture pg1 rale-pg check
   inserts_go_on
+  end_drill
+  [[ $(start_time "$(primary)") == "$started" ]] || fail "the drill has restarted the first site's primary"
+}
+
+end_drill() {
   place["a server of the drill's site"]=dr1
   site_page 'A drill' 2
   has_ledger dr1 dr2
   answers dr1 "select to_regclass('drill') is null" t || fail "dr1 still has the drill's table"
   run_script 'dr1 and dr2' "rm -rf $data_directory.kept-*"
   both_sites_healthy
-  [[ $(start_time "$(primary)") == "$started" ]] || fail "the drill has restarted the first site's primary"
 }
 
 take_demotion_back() {
