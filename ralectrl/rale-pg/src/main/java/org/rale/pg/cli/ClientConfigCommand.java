@@ -33,8 +33,12 @@ final class ClientConfigCommand extends ClusterCommand {
           "Required for pgbouncer: session, or transaction if your applications keep no state in"
               + " their sessions.",
           "--pool-mode");
+  static final Option BOTH_SITES =
+      Option.flag(
+          "For libpq, jdbc and haproxy: name the servers of the other site too.", "--both-sites");
 
-  private static final List<Option> ALL = List.of(DATABASE, VIA, CA_FILE, LISTEN, POOL_MODE);
+  private static final List<Option> ALL =
+      List.of(DATABASE, VIA, CA_FILE, LISTEN, POOL_MODE, BOTH_SITES);
 
   private static final List<String> POOL_MODES =
       List.of(
@@ -48,9 +52,9 @@ final class ClientConfigCommand extends ClusterCommand {
   /** The options that have an effect on each client's file. */
   private static final Map<String, List<Option>> OPTIONS =
       Map.of(
-          "libpq", List.of(DATABASE, VIA, CA_FILE),
-          "jdbc", List.of(DATABASE, VIA, CA_FILE),
-          "haproxy", List.of(LISTEN),
+          "libpq", List.of(DATABASE, VIA, CA_FILE, BOTH_SITES),
+          "jdbc", List.of(DATABASE, VIA, CA_FILE, BOTH_SITES),
+          "haproxy", List.of(LISTEN, BOTH_SITES),
           "pgbouncer", List.of(LISTEN, VIA, POOL_MODE),
           "prometheus", List.of(CA_FILE));
 

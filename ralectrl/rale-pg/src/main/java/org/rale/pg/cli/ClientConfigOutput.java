@@ -16,6 +16,7 @@ import org.rale.pg.clients.Servers;
 import org.rale.pg.config.ClientSettings;
 import org.rale.pg.config.Settings;
 import org.rale.postgres.Address;
+import org.rale.postgres.ClusterState;
 import org.rale.postgres.Text;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.syntax.Option;
@@ -42,7 +43,7 @@ record ClientConfigOutput(Arguments arguments, Terminal terminal, ClientSettings
     String database = database();
     Address listen = listen();
     Settings local = settings.ofServer();
-    Servers servers = Servers.of(local, admin.state());
+    Servers servers = servers(client, local, admin.state());
     Connection connection =
         new Connection(servers, via, given != null ? given : Connection.authority(local));
     return switch (client) {
@@ -51,6 +52,22 @@ record ClientConfigOutput(Arguments arguments, Terminal terminal, ClientSettings
       case "haproxy" -> haproxy(servers, listen);
       default -> pgbouncer(servers, local, listen, via);
     };
+  }
+
+  private Servers servers(String client, Settings local, ClusterState state) throws Failure {
+    Servers own = Servers.of(local, state);
+    boolean known = state.site().isPaired() && !state.otherSite().servers().isEmpty();
+    if (!arguments.has(ClientConfigCommand.BOTH_SITES)) {
+      if (known && !client.equals("pgbouncer") && !arguments.has(VIA)) {
+        terminal.note("this names only the servers of this site: to name both, add --both-sites");
+      }
+      return own;
+    } else if (!known) {
+      throw Failure.failed(
+          "no server of another site is known",
+          "Set one up as SECOND_SITE.md says, and try again.");
+    }
+    return own.withOtherSite(local, state.otherSite());
   }
 
   private String pgbouncer(Servers servers, Settings local, Address listen, @Nullable Address via)
@@ -69,7 +86,9 @@ record ClientConfigOutput(Arguments arguments, Terminal terminal, ClientSettings
   private String haproxy(Servers servers, Address listen) throws Failure {
     String text = Proxies.haproxy(servers, listen);
     for (Servers.Server server : servers.all()) {
-      if (!server.running()) {
+      if (servers.remote().contains(server)) {
+        warn("the http_port of " + server.name() + " is a guess, and HAProxy must reach it");
+      } else if (!server.running()) {
         warn("the agent of " + server.name() + " is not running, so its http_port is a guess");
       }
     }

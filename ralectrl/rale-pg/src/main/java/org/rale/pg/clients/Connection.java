@@ -94,7 +94,12 @@ public record Connection(Servers servers, @Nullable Address via, @Nullable Path 
   }
 
   private String caNote() {
-    return caFile == null ? "" : "# The client needs the cluster's authority in " + caFile + ".\n";
+    String needed =
+        servers.remote().isEmpty()
+            ? "the cluster's authority in " + caFile
+            : "the authorities of both sites in %s. Join their ca.crt on the client, never on a server"
+                .formatted(caFile);
+    return caFile == null ? "" : "# The client needs " + needed + ".\n";
   }
 
   /** Returns a pg_service.conf. */

@@ -63,7 +63,7 @@ public final class Proxies {
           option httpchk GET /replica?lag=16MB
           http-check expect status 200
           default-server %7$s rise 1 on-marked-down shutdown-sessions
-      %3$s
+      %9$s
       """;
 
   private static final String LOGINS =
@@ -153,19 +153,11 @@ public final class Proxies {
             "Set http_port = 8008 in each server's rale-pg.conf, and run rale-pg reload --all.");
       }
     }
-    // HAProxy takes the last colon for that of the port, also in an IPv6 address.
-    String lines =
-        servers.all().stream()
-            .map(
-                server ->
-                    "    server %s %s check port %d"
-                        .formatted(server.name(), server.address(), server.healthPort()))
-            .collect(Collectors.joining("\n"));
     long extra = servers.extraSeconds();
     return HAPROXY.formatted(
         listen.port(),
         listen.port() + 1,
-        lines,
+        serverLines(servers, ""),
         listen.host(),
         // A failover takes half as long again as the pause that is tolerated.
         8 + extra * 1500 / CONNECT_MS,
@@ -173,7 +165,23 @@ public final class Proxies {
             ? "inter 100ms fall 5"
             : "inter 250ms downinter 100ms " + patientChecks(extra, 250),
         extra == 0 ? "inter 1s fall 3" : "inter 1s " + patientChecks(extra + 2, 2000),
-        1 + extra);
+        1 + extra,
+        // Reads cross the line between the sites only if no standby is left at this one.
+        serverLines(servers, " backup"));
+  }
+
+  /** HAProxy takes the last colon for that of the port, also in an IPv6 address. */
+  private static String serverLines(Servers servers, String ifRemote) {
+    return servers.all().stream()
+        .map(
+            server ->
+                "    server %s %s check port %d%s"
+                    .formatted(
+                        server.name(),
+                        server.address(),
+                        server.healthPort(),
+                        servers.remote().contains(server) ? ifRemote : ""))
+        .collect(Collectors.joining("\n"));
   }
 
   /**

@@ -3,19 +3,24 @@ package org.rale.pg.clients;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.rale.pg.config.Settings;
 import org.rale.pg.rules.Policy;
 import org.rale.postgres.Address;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.KnownServer;
 import org.rale.postgres.Member;
+import org.rale.postgres.OtherSite;
+import org.rale.postgres.Pairing;
 
 /**
  * The database servers of a cluster, including those that are down, ordered by name.
  *
  * @param pauseToleranceMs the longest pause_tolerance among those that run
+ * @param remote those of them that belong to the other site. They come last
  */
-public record Servers(String cluster, List<Server> all, long pauseToleranceMs) {
+public record Servers(
+    String cluster, List<Server> all, long pauseToleranceMs, List<Server> remote) {
   /**
    * @param healthPort its agent's http_port; 0 if it has none
    * @param running if false, {@code healthPort} is assumed to be as on the local server
@@ -29,8 +34,7 @@ public record Servers(String cluster, List<Server> all, long pauseToleranceMs) {
     for (KnownServer server : state.servers()) {
       Address address = server.address();
       if (address != null) {
-        int assumed = localPort == 0 ? 0 : localPort - local.address().port() + address.port();
-        servers.put(server.name(), new Server(server.name(), address, assumed, false));
+        servers.put(server.name(), assumed(server.name(), address, local));
       }
     }
     for (Member member : state.members()) {
@@ -45,7 +49,23 @@ public record Servers(String cluster, List<Server> all, long pauseToleranceMs) {
         state.members().stream()
             .mapToLong(member -> member.traits().pauseToleranceMs())
             .reduce(local.policy().pauseToleranceMs(), Math::max);
-    return new Servers(local.cluster(), List.copyOf(servers.values()), toleranceMs);
+    return new Servers(local.cluster(), List.copyOf(servers.values()), toleranceMs, List.of());
+  }
+
+  /** Adds the servers of the other site, under names that no server of this one can have. */
+  public Servers withOtherSite(Settings local, OtherSite other) {
+    List<Server> added =
+        other.servers().entrySet().stream()
+            .map(each -> assumed(Pairing.receiverName(each.getKey()), each.getValue(), local))
+            .toList();
+    return new Servers(
+        cluster, Stream.concat(all.stream(), added.stream()).toList(), pauseToleranceMs, added);
+  }
+
+  private static Server assumed(String name, Address address, Settings local) {
+    int localPort = local.httpPort().number();
+    int port = localPort == 0 ? 0 : localPort - local.address().port() + address.port();
+    return new Server(name, address, port, false);
   }
 
   /** Returns what to add to a timeout that suits the default tolerance. */

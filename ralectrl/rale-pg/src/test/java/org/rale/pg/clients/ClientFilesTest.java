@@ -19,6 +19,7 @@ import org.rale.pg.store.MemberStatus;
 import org.rale.postgres.Address;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Entry;
+import org.rale.postgres.OtherSite;
 import org.rale.ralectrl.output.Failure;
 import org.rale.request.NodeInfo;
 import org.rale.request.Response.Field;
@@ -93,6 +94,23 @@ class ClientFilesTest {
             member(3, "10.0.0.3", status));
     assertExample("prometheus.yml", Scraping.of(members, warnings::add).file(null));
     assertThat(warnings).isEmpty();
+  }
+
+  @Test
+  void bothSitesAreNamedWithBothAuthoritiesEvenIfTheirServersHaveTheSameNames() throws Exception {
+    OtherSite other = OtherSite.NONE.withServers(Map.of("pg1", new Address("10.0.1.1", 5433)));
+    Servers servers = servers(Map.of()).withOtherSite(local(), other);
+    Connection connection = new Connection(servers, null, Path.of("/etc/ca.crt"));
+
+    assertThat(connection.serviceFile("app"))
+        .contains("host=10.0.0.1,10.0.1.1", "port=5432,5433", "authorities of both sites");
+    assertThat(connection.hikariFile("app")).contains("//10.0.0.1:5432,10.0.1.1:5433/app?");
+    assertThat(Proxies.haproxy(servers, HAPROXY))
+        .containsSubsequence(
+            "server pg1 10.0.0.1:5432",
+            "server site.pg1 10.0.1.1:5433 check port 8009\n",
+            "listen standbys",
+            "server site.pg1 10.0.1.1:5433 check port 8009 backup");
   }
 
   @Test
