@@ -259,6 +259,8 @@ public enum ProblemCode {
   AGENT_SETTING_DIFFERS,
   /** The sites have different values of a limit that replay depends on. */
   SITE_LIMITS_DIFFER,
+  /** The following site would take over with other settings or access rules. */
+  SITE_CONFIGURATION_DIFFERS,
   /** Applications would fail on the target. */
   SWITCHOVER_TARGET_NOT_READY,
 
@@ -337,6 +339,7 @@ public enum ProblemCode {
           MINOR_VERSION_OLDER,
           SLOT_LOST_AT_FAILOVER,
           AGENT_SETTING_DIFFERS,
+          SITE_CONFIGURATION_DIFFERS,
           SITE_NOT_FOLLOWING,
           COMMITS_IN_ONE_ZONE ->
           true;

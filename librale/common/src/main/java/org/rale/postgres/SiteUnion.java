@@ -10,13 +10,9 @@ public final class SiteUnion {
   private SiteUnion() {}
 
   public static boolean exists(ClusterState state) {
-    return state.site().isPaired() && existed(state);
-  }
-
-  /** Like {@link #exists}, but also after the last pairing has ended. */
-  public static boolean existed(ClusterState state) {
     Map<String, String> fields = Text.fields(state.get(Key.UNITED).value());
-    return "1".equals(fields.get("version"))
+    return state.site().isPaired()
+        && "1".equals(fields.get("version"))
         && state.site().pairing().id().equals(fields.get("pairing"));
   }
 

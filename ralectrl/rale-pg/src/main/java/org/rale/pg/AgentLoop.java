@@ -104,7 +104,11 @@ final class AgentLoop {
     roster = new RosterFile(settings.dataDirectory(), log);
     shared =
         new ConfigurationWatcher(
-            settings, server.sharedFiles(), new OrderWatcher(server.host()), log);
+            settings,
+            server.sharedFiles(),
+            new OrderWatcher(server.host()),
+            server.newSiteSharing(),
+            log);
     health = new HealthPort(Uptime::now, server::frozen, log);
     Agent.Inheritance inheritance = relieves ? server.inheritance() : null;
     inheritedStatus =

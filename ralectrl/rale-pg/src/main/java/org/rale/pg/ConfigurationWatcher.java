@@ -3,12 +3,15 @@ package org.rale.pg;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
 import org.rale.pg.config.Settings;
 import org.rale.pg.config.StoreSettings;
+import org.rale.pg.host.RemoteSite;
 import org.rale.pg.server.configuration.SharedFiles;
+import org.rale.pg.server.site.SiteSharing;
 import org.rale.pg.store.ClusterStore;
 import org.rale.pg.store.ConfigurationStore;
 import org.rale.pg.store.StoreChannel;
@@ -43,6 +46,7 @@ final class ConfigurationWatcher {
 
   private final SharedFiles files;
   private final OrderWatcher orders;
+  private final SiteSharing sites;
   private final Logger log;
   private final Semaphore reconfigured = new Semaphore(0);
   private volatile Settings settings;
@@ -58,7 +62,9 @@ final class ConfigurationWatcher {
 
   private record Connection(StoreSettings settings, StoreChannel channel, StoreWatch watch) {}
 
-  ConfigurationWatcher(Settings settings, SharedFiles files, OrderWatcher orders, Logger log) {
+  ConfigurationWatcher(
+      Settings settings, SharedFiles files, OrderWatcher orders, SiteSharing sites, Logger log) {
+    this.sites = sites;
     this.orders = orders;
     this.settings = settings;
     this.files = files;
@@ -82,7 +88,7 @@ final class ConfigurationWatcher {
   }
 
   List<Problem> warnings() {
-    return Stream.concat(warnings.stream(), orders.warnings().stream()).toList();
+    return Stream.of(warnings, orders.warnings(), sites.warnings()).flatMap(List::stream).toList();
   }
 
   private void round() throws InterruptedException {
@@ -90,7 +96,10 @@ final class ConfigurationWatcher {
     if (!now.sharedConfiguration() && reported.isEmpty()) {
       warnings = List.of();
       orders.stop();
-      reconfigured.acquire();
+      if (sites.isDue()) {
+        compareSites(now);
+      }
+      var unused = reconfigured.tryAcquire(INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
       return;
     }
     Connection open = connect(now);
@@ -100,7 +109,7 @@ final class ConfigurationWatcher {
       long held = lease;
       String report =
           now.sharedConfiguration()
-              ? follow(new ConfigurationStore(open.channel(), now.cluster())).encode()
+              ? follow(cluster, new ConfigurationStore(open.channel(), now.cluster())).encode()
               : "";
       if (!report.equals(reported) || held != reportedOn) {
         cluster.write(
@@ -121,6 +130,18 @@ final class ConfigurationWatcher {
     open.watch().await(INTERVAL);
   }
 
+  /** A server that obeys no shared configuration could take over too. */
+  private void compareSites(Settings now) throws InterruptedException {
+    try {
+      ClusterStore cluster = new ClusterStore(connect(now).channel(), now.cluster());
+      sites.observe(cluster);
+      var unused = sites.fetch();
+      sites.publish(cluster, SiteSharing.Progress.NONE, null);
+    } catch (Failure e) {
+      // The agent reports an unreachable store by itself.
+    }
+  }
+
   private Connection connect(Settings now) {
     StoreSettings wanted = now.storeWithMembers();
     if (connection != null && !connection.settings().equals(wanted)) {
@@ -139,24 +160,36 @@ final class ConfigurationWatcher {
     return connection;
   }
 
-  private ConfigurationReport follow(ConfigurationStore store) {
+  private ConfigurationReport follow(ClusterStore cluster, ConfigurationStore store)
+      throws InterruptedException {
     SharedConfiguration version = SharedConfiguration.NONE;
     // Between retries, the last failure stands.
     boolean failed = true;
     try {
-      ConfigurationStore.Stored stored = store.current();
+      sites.observe(cluster);
+      ConfigurationStore.Stored stored = sites.receive(cluster, store);
       version = stored.version();
       if (stored.revision() != current.revision()) {
         failures = 0;
       }
       if (stored.revision() == 0) {
-        files.disown();
+        // The block of a new clone is about to be replaced.
+        if (!sites.receives()) {
+          files.disown();
+        }
         current = Result.NONE;
         failed = false;
       } else if (failures <= TOLERATED_FAILURES || failures % ROUNDS_PER_RETRY == 0) {
-        SharedFiles.Outcome outcome = files.apply(version);
+        SharedFiles.Outcome outcome = files.apply(new RemoteSite.Shared(version, stored.seal()));
         current = new Result(stored.revision(), outcome.reason());
         failed = outcome instanceof SharedFiles.Outcome.Failed;
+      }
+      if (sites.isDue()) {
+        String lasting = failed && failures >= TOLERATED_FAILURES ? current.error() : "";
+        sites.publish(
+            cluster,
+            new SiteSharing.Progress(version, current.error().isEmpty(), lasting),
+            store.instructions().policy());
       }
       ConfigurationStore.Stored proposed = store.proposal();
       if (proposed.revision() != 0 && proposed.revision() != proposal.revision()) {
@@ -179,13 +212,21 @@ final class ConfigurationWatcher {
                 Problem.of(
                     ProblemCode.SHARED_CONFIGURATION_NOT_APPLIED,
                     "the shared configuration is not applied here (" + current.error() + ")",
-                    current.revision() == 0
-                        ? "if raled refuses the agent, let its role read "
-                            + ConfigurationStore.prefix(settings.cluster())
-                        : "correct the cause, or run rale-pg config rollback"));
+                    remedy()));
     if (warnings.isEmpty()) {
       found.forEach(problem -> log.warn(problem.text()));
     }
     warnings = found;
+  }
+
+  private String remedy() {
+    if (current.revision() == 0) {
+      return "if raled refuses the agent, let its role read "
+          + ConfigurationStore.prefix(settings.cluster());
+    }
+    return sites.receives()
+        ? "correct the cause, override the setting with rale-pg config set --this-site, or undo the"
+            + " change at the writing site"
+        : "correct the cause, or run rale-pg config rollback";
   }
 }

@@ -28,6 +28,7 @@ import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Progress;
 import org.rale.postgres.Severity;
+import org.rale.postgres.SiteUnion;
 import org.rale.postgres.StoreNodes;
 import org.rale.postgres.Update;
 import org.rale.postgres.Zones;
@@ -127,6 +128,15 @@ public final class ClusterAdmin implements AutoCloseable {
 
   public ConfigurationStore configuration() {
     return new ConfigurationStore(requests, settings.cluster());
+  }
+
+  /** Records that the two sites have one configuration, unless the store has that. */
+  public void unite() throws Failure {
+    ClusterState state = state();
+    if (!SiteUnion.exists(state)) {
+      // An agent may record the same meanwhile, so there is no condition.
+      write(SiteUnion.addTo(Update.NONE, state.site().pairing()));
+    }
   }
 
   /** Returns, for each zone in use, why its loss would not be survived; empty if it would. */

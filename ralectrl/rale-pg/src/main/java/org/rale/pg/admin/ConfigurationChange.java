@@ -51,6 +51,9 @@ public final class ConfigurationChange {
   /** The servers whose agents are of release 0.4. */
   private final Set<String> outdated = new TreeSet<>();
 
+  /** The oldest of the latest formats that the servers read. */
+  private long format;
+
   /**
    * @param force whether to leave out the servers that don't obey the shared configuration
    * @param cipher null unless this machine has the database
@@ -79,10 +82,12 @@ public final class ConfigurationChange {
       state = admin.next();
     }
     outdated.clear();
+    format = SharedConfiguration.VERSION;
     admin
         .configurationReports(state)
         .forEach(
             (server, report) -> {
+              format = Math.min(format, report.format());
               if (report.format() < SharedConfiguration.WITH_SECRETS) {
                 outdated.add(server);
               }
@@ -112,6 +117,12 @@ public final class ConfigurationChange {
     // The user may have spent a long time in the editor.
     findServers();
     SharedConfiguration next = protect(base.version(), wanted);
+    // BESIDE-0.8: its agents would reject the version.
+    if (next.format() == SharedConfiguration.VERSION && format < next.format()) {
+      throw Failure.failed(
+          "an older rale-pg at this site knows no overrides for a site",
+          "Upgrade RALE on all its servers first.");
+    }
     if (base.version().rules().isEmpty()
         && SharedBlock.restrictsReplication(wanted, replicationUser)) {
       requireUpgraded("would move a rule for replication above one that restricts it");

@@ -3,7 +3,7 @@ package org.rale.pg.admin;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
@@ -12,11 +12,13 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import org.rale.pg.config.Settings;
 import org.rale.pg.managers.ServerConfiguration;
 import org.rale.pg.server.configuration.ArchiveCommand;
 import org.rale.pg.server.configuration.SharedBlock;
 import org.rale.postgres.SharedConfiguration;
+import org.rale.postgres.SiteOverrides;
 import org.rale.ralectrl.output.Failure;
 import org.rale.settings.EditorText;
 import org.rale.settings.Problem;
@@ -25,6 +27,9 @@ import org.rale.settings.Problem;
 public final class ConfigurationText {
   private static final String SETTINGS = "[postgresql.conf]";
   private static final String RULES = "[pg_hba.conf]";
+  private static final String OWN_SETTINGS = "[postgresql.conf of this site]";
+  private static final String OWN_RULES = "[pg_hba.conf of this site]";
+  private static final List<String> SECTIONS = List.of(SETTINGS, RULES, OWN_SETTINGS, OWN_RULES);
   private static final Pattern SETTING =
       Pattern.compile(
           "([\\w.]+)(?:\\s*=\\s*|\\s+)(?:'((?:[^'\\\\]|''|\\\\.)*+)'|([^\\s#'=]+))\\s*(?:#.*)?");
@@ -32,7 +37,24 @@ public final class ConfigurationText {
   private ConfigurationText() {}
 
   public static String format(SharedConfiguration shared) {
-    List<String> lines = new ArrayList<>(List.of(SETTINGS));
+    return format(shared, /* paired= */ false);
+  }
+
+  /**
+   * @param paired whether to show where overrides go, even if there are none
+   */
+  public static String format(SharedConfiguration shared, boolean paired) {
+    List<String> lines = new ArrayList<>();
+    SharedConfiguration own = shared.own();
+    // They come first, as their rules do, and so a line that a script appends is a shared rule.
+    if (paired || !own.equals(SharedConfiguration.NONE)) {
+      lines.add(OWN_SETTINGS);
+      lines.addAll(own.settingLines());
+      lines.addAll(List.of("", OWN_RULES));
+      lines.addAll(own.rules());
+      lines.add("");
+    }
+    lines.add(SETTINGS);
     lines.addAll(shared.settingLines());
     lines.addAll(List.of("", RULES));
     lines.addAll(
@@ -50,27 +72,31 @@ public final class ConfigurationText {
    */
   public static SharedConfiguration parse(String source, String text, SharedConfiguration base)
       throws Failure {
-    Map<String, String> settings = new TreeMap<>();
-    StringBuilder rules = new StringBuilder();
-    Set<String> sections = new HashSet<>();
+    Map<String, Map<String, String>> settings = new HashMap<>();
+    Map<String, StringBuilder> rules = new HashMap<>();
     String section = SETTINGS;
     int number = 0;
     for (String raw : text.replace("\uFEFF", "").lines().toList()) {
       String line = raw.strip();
       number++;
       Matcher setting = SETTING.matcher(line);
-      if (line.equalsIgnoreCase(SETTINGS) || line.equalsIgnoreCase(RULES)) {
+      if (SECTIONS.contains(line.toLowerCase(Locale.ROOT))) {
         section = line.toLowerCase(Locale.ROOT);
-        sections.add(section);
-      } else if (section.equals(RULES)) {
-        rules.append(raw).append('\n');
+        if (section.equals(RULES) || section.equals(OWN_RULES)) {
+          rules.putIfAbsent(section, new StringBuilder());
+        } else {
+          settings.putIfAbsent(section, new TreeMap<>());
+        }
+      } else if (rules.containsKey(section)) {
+        rules.get(section).append(raw).append('\n');
       } else if (setting.matches()) {
-        settings.put(
-            setting.group(1).toLowerCase(Locale.ROOT),
-            setting.group(2) == null
-                ? setting.group(3)
-                : ServerConfiguration.unescape(setting.group(2)));
-        sections.add(SETTINGS);
+        settings
+            .computeIfAbsent(section, unused -> new TreeMap<>())
+            .put(
+                setting.group(1).toLowerCase(Locale.ROOT),
+                setting.group(2) == null
+                    ? setting.group(3)
+                    : ServerConfiguration.unescape(setting.group(2)));
       } else if (!line.isEmpty() && !line.startsWith("#")) {
         throw Failure.usage(
             source + ":" + number + ": expected NAME = VALUE",
@@ -79,14 +105,23 @@ public final class ConfigurationText {
                 + ".");
       }
     }
-    if (sections.isEmpty()) {
+    if (settings.isEmpty() && rules.isEmpty()) {
       throw Failure.usage(
           source + " contains neither settings nor access rules",
           "To remove all settings, write only " + SETTINGS + ".");
     }
+    SiteOverrides own = base.overrides();
     return base.with(
-        sections.contains(SETTINGS) ? settings : base.settings(),
-        sections.contains(RULES) ? SharedBlock.rules(rules.toString()) : base.rules());
+            settings.getOrDefault(SETTINGS, base.settings()),
+            rulesOr(rules.get(RULES), base.rules()))
+        .with(
+            own.with(
+                settings.getOrDefault(OWN_SETTINGS, own.settings()),
+                rulesOr(rules.get(OWN_RULES), own.rules())));
+  }
+
+  private static List<String> rulesOr(@Nullable StringBuilder text, List<String> otherwise) {
+    return text == null ? otherwise : SharedBlock.rules(text.toString());
   }
 
   /** Returns the value of an argument NAME=VALUE, which may have quotes as in a file. */
@@ -121,7 +156,20 @@ public final class ConfigurationText {
       }
     }
     settings.computeIfPresent("archive_command", (name, value) -> ArchiveCommand.shared(value));
-    return base.with(settings, SharedBlock.rulesToShare(rules, local.replicationUser()));
+    return withoutOverrides(
+        settings, SharedBlock.rulesToShare(rules, local.replicationUser()), base);
+  }
+
+  /** The files have this site's overrides too, which must not reach the other site. */
+  static SharedConfiguration withoutOverrides(
+      Map<String, String> inFiles, List<String> rulesInFile, SharedConfiguration base) {
+    Map<String, String> settings = new TreeMap<>(inFiles);
+    for (String name : base.overrides().settings().keySet()) {
+      settings.compute(name, (unused, value) -> base.settings().get(name));
+    }
+    List<String> rules = new ArrayList<>(rulesInFile);
+    rules.removeIf(rule -> base.overrides().rules().contains(rule) && !base.rules().contains(rule));
+    return base.with(settings, rules);
   }
 
   /**
@@ -129,6 +177,16 @@ public final class ConfigurationText {
    * contents.
    */
   public static List<String> difference(SharedConfiguration before, SharedConfiguration after) {
+    List<String> lines = differenceOfPart(before, after);
+    differenceOfPart(before.own(), after.own()).forEach(line -> lines.add(line + "  # this site"));
+    List<String> inherited = new ArrayList<>(after.overrides().inherited());
+    inherited.removeAll(before.overrides().inherited());
+    inherited.forEach(name -> lines.add("- " + name + "  # the line from the first clone"));
+    return lines;
+  }
+
+  private static List<String> differenceOfPart(
+      SharedConfiguration before, SharedConfiguration after) {
     List<String> lines = new ArrayList<>();
     Set<String> was = new LinkedHashSet<>(before.settingLines());
     Set<String> is = new LinkedHashSet<>(after.settingLines());

@@ -24,6 +24,7 @@ import org.rale.postgres.KnownServer;
 import org.rale.postgres.Member;
 import org.rale.postgres.OtherSite;
 import org.rale.postgres.Pairing;
+import org.rale.postgres.SiteUnion;
 import org.rale.postgres.Text;
 import org.rale.ralectrl.client.Deadline;
 import org.rale.ralectrl.output.Failure;
@@ -191,7 +192,9 @@ public record SitePairingChange(ClusterAdmin admin, Consumer<String> warn) {
         state.system(),
         (int) (primary.version() / 10_000),
         state.otherSite().state(),
-        "strict".equals(primary.settings().get("synchronous_mode")));
+        "strict".equals(primary.settings().get("synchronous_mode")),
+        primary.settings(),
+        SiteUnion.isPossible(state) && "on".equals(primary.settings().get("shared_configuration")));
   }
 
   /** Ends the pairing unless it has ended, and waits until every running server rejects it. */

@@ -2,8 +2,12 @@ package org.rale.pg.admin;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.zip.CRC32;
 import org.rale.postgres.OtherSite;
 import org.rale.postgres.Pairing;
@@ -20,6 +24,8 @@ import org.rale.ralectrl.output.Failure;
  * @param version PostgreSQL's major version
  * @param follower the last state that the issuer has known of the other side
  * @param strict whether the issuer has synchronous_mode = strict
+ * @param settings those of the issuer's rale-pg.conf that are among {@link #TAKEN_OVER}
+ * @param unites whether the issuer can share its configuration
  */
 public record SiteToken(
     Pairing pairing,
@@ -28,7 +34,12 @@ public record SiteToken(
     String system,
     int version,
     SiteState follower,
-    boolean strict) {
+    boolean strict,
+    Map<String, String> settings,
+    boolean unites) {
+
+  /** How long a pause a site tolerates. The allowed tolerance depends on the other two. */
+  public static final List<String> TAKEN_OVER = List.of("ttl", "pause_tolerance", "fence_margin");
 
   /** {@link OtherSite#MAX_SERVERS} servers with the longest names and host names fit. */
   public static final int MAX_CHARS = 16 << 10;
@@ -38,23 +49,34 @@ public record SiteToken(
   private static final String HINT =
       "Run rale-pg site add at the writing site, and copy the whole line that it prints.";
 
+  public SiteToken {
+    Map<String, String> taken = new TreeMap<>(settings);
+    taken.keySet().retainAll(TAKEN_OVER);
+    taken.values().removeIf(value -> !value.matches("[0-9]{1,9}(m?s)?"));
+    settings = Collections.unmodifiableMap(taken);
+  }
+
   /** Returns one word of letters, digits, dots, hyphens and underscores. */
   public String encode() {
     String fields =
         String.join(
-            " ",
-            "pairing=" + pairing.id(),
-            "side=" + (pairing.first() ? "first" : "second"),
-            "paired-on=" + pairing.timeline(),
-            "salt=" + pairing.salt(),
-            "password=" + password,
-            issuer.state().encode(),
-            "servers=" + OtherSite.encodeServers(issuer.servers()),
-            "system=" + system,
-            "postgresql=" + version,
-            "other-role=" + follower.role().word(),
-            "other-number=" + follower.number(),
-            "strict=" + (strict ? 1 : 0));
+                " ",
+                "pairing=" + pairing.id(),
+                "side=" + (pairing.first() ? "first" : "second"),
+                "paired-on=" + pairing.timeline(),
+                "salt=" + pairing.salt(),
+                "password=" + password,
+                issuer.state().encode(),
+                "servers=" + OtherSite.encodeServers(issuer.servers()),
+                "system=" + system,
+                "postgresql=" + version,
+                "other-role=" + follower.role().word(),
+                "other-number=" + follower.number(),
+                "strict=" + (strict ? 1 : 0))
+            + (unites ? " unites=1" : "")
+            + settings.entrySet().stream()
+                .map(each -> " " + each.getKey() + "=" + each.getValue())
+                .collect(Collectors.joining());
     return withChecksum(
         PREFIX
             + Base64.getUrlEncoder()
@@ -119,7 +141,9 @@ public record SiteToken(
         (int) version,
         SiteState.parse(
             Map.of("role", name(fields, "other-role"), "number", name(fields, "other-number"))),
-        "1".equals(fields.get("strict")));
+        "1".equals(fields.get("strict")),
+        fields,
+        "1".equals(fields.get("unites")));
   }
 
   private static String name(Map<String, String> fields, String field) throws Failure {

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.admin.ChangeReview;
@@ -43,7 +44,7 @@ import org.rale.settings.Problem;
 /** Carries out the actions of the {@link ConfigCommand}. */
 final class ConfigActions {
   private static final List<String> ACTIONS =
-      List.of("show", "set", "reset", "edit", "apply", "import", "history", "rollback");
+      List.of("show", "set", "reset", "edit", "apply", "import", "history", "rollback", "unite");
 
   private final Arguments arguments;
   private final Terminal terminal;
@@ -148,6 +149,11 @@ final class ConfigActions {
     if (!expected.isEmpty()) {
       throw arguments.usage("config " + action + " takes " + expected);
     }
+    if (arguments.has(ConfigCommand.THIS_SITE)
+        && !action.equals("set")
+        && !action.equals("reset")) {
+      throw arguments.usage("--this-site is only for config set and config reset");
+    }
     for (Option option :
         List.of(ConfigCommand.RESTART, CommonOptions.DRY_RUN, CommonOptions.FORCE)) {
       if (!changes() && arguments.has(option)) {
@@ -160,39 +166,63 @@ final class ConfigActions {
     ConfigurationStore store = admin.configuration();
     cipher = LocalCipher.find(settings.file(), admin.state().system());
     if (action.equals("history")) {
-      output.history(store.history().stream().map(this::decrypted).toList());
+      output.history(versions(store).stream().map(this::decrypted).toList());
     } else if (action.equals("show")) {
       SharedConfiguration stored =
           operands.isEmpty()
               ? store.current().version()
-              : version(store, Text.number(operands.get(0)));
+              : version(versions(store), Text.number(operands.get(0)));
       warnIfExposed(stored);
       output.show(decrypted(stored));
     } else {
-      change(admin, store.current());
+      TwoSiteConfig sites = new TwoSiteConfig(admin, settings, output, cipher);
+      ConfigurationStore.Stored base = sites.base(/* imports= */ action.equals("import"));
+      if (!action.equals("unite")) {
+        change(admin, base, sites, wanted(admin, decrypted(base.version()), sites));
+      } else if (!sites.writes()) {
+        change(admin, base, sites, sites.united(decrypted(base.version())));
+      } else {
+        sites.uniteAtWritingSite(decrypted(base.version()), arguments);
+      }
       deleteEdited();
     }
   }
 
-  private void change(ClusterAdmin admin, ConfigurationStore.Stored base)
+  /** Returns the history, and a current version that came from the other site. */
+  private static List<SharedConfiguration> versions(ConfigurationStore store) throws Failure {
+    List<SharedConfiguration> versions = new ArrayList<>(store.history());
+    ConfigurationStore.Stored current = store.current();
+    if (current.seal() != null) {
+      versions.add(current.version());
+    }
+    return versions;
+  }
+
+  private void change(
+      ClusterAdmin admin,
+      ConfigurationStore.Stored base,
+      TwoSiteConfig sites,
+      SharedConfiguration requested)
       throws Failure, InterruptedException {
     ConfigurationChange change = new ConfigurationChange(admin, arguments.force(), cipher);
     SharedConfiguration present = decrypted(base.version());
-    SharedConfiguration wanted = decrypted(wanted(admin, present));
+    SharedConfiguration wanted = decrypted(requested);
     String user = System.getenv().getOrDefault("SUDO_USER", System.getProperty("user.name"));
     SharedConfiguration next =
-        new SharedConfiguration(
-            base.version().number() + 1,
+        wanted.as(
+            base.nextNumber(),
             System.currentTimeMillis(),
             Text.isName(user)
                 ? user + (settings.node().isEmpty() ? "" : "@" + settings.node())
-                : "unknown",
-            wanted.settings(),
-            wanted.rules());
+                : "unknown");
     Optional<String> fault = next.fault();
     if (fault.isPresent()) {
       throw Failure.usage(
           fault.get(), "Leave it out. POSTGRESQL.md says where such settings belong.");
+    }
+    boolean unites = action.equals("unite");
+    if (!unites) {
+      sites.check(present, next);
     }
     List<String> difference = ConfigurationText.difference(present, next);
     output.difference(difference);
@@ -200,7 +230,7 @@ final class ConfigActions {
         SettingsFile.read(settings.file()).values().getOrDefault("replication_user", "");
     boolean concernsRules = !action.equals("set") && !action.equals("reset");
     if (concernsRules) {
-      warnOfRules(present, next, replicationUser);
+      warnOfRules(present.effective(), next.effective(), replicationUser);
     }
     boolean dryRun = arguments.has(CommonOptions.DRY_RUN);
     if (!difference.isEmpty()) {
@@ -212,6 +242,11 @@ final class ConfigActions {
         terminal.confirm("Apply this to all servers?");
       }
       change.submit(base, next, replicationUser, dryRun);
+    }
+    if (unites && !dryRun) {
+      sites.recordUnion();
+    } else if (!dryRun) {
+      sites.noteOtherSite(present, next);
     }
     if (dryRun || (difference.isEmpty() && base.revision() == 0)) {
       output.unchanged(base.version(), difference);
@@ -243,8 +278,8 @@ final class ConfigActions {
 
   private static Map<String, String> changed(
       SharedConfiguration present, SharedConfiguration next) {
-    Map<String, String> changed = new TreeMap<>(next.settings());
-    changed.entrySet().removeAll(present.settings().entrySet());
+    Map<String, String> changed = new TreeMap<>(next.effective().settings());
+    changed.entrySet().removeAll(present.effective().settings().entrySet());
     return changed;
   }
 
@@ -288,40 +323,57 @@ final class ConfigActions {
     }
   }
 
-  private SharedConfiguration wanted(ClusterAdmin admin, SharedConfiguration base)
+  private SharedConfiguration wanted(
+      ClusterAdmin admin, SharedConfiguration base, TwoSiteConfig sites)
       throws Failure, InterruptedException {
-    Map<String, String> values = new TreeMap<>(base.settings());
+    Map<String, String> shared = new TreeMap<>(base.settings());
+    Map<String, String> own = new TreeMap<>(base.overrides().settings());
+    // What belongs to a site has no shared value to override.
+    Function<String, Map<String, String>> placeOf =
+        name ->
+            arguments.has(ConfigCommand.THIS_SITE) && !SharedConfiguration.belongsToSite(name)
+                ? own
+                : shared;
     switch (action) {
-      case "set" ->
-          operands.stream()
-              .map(word -> word.split("=", 2))
-              .forEach(
-                  pair ->
-                      values.put(
-                          pair[0].strip().toLowerCase(Locale.ROOT),
-                          ConfigurationText.value(pair[1])));
+      case "set" -> {
+        for (String word : operands) {
+          String[] pair = word.split("=", 2);
+          String name = pair[0].strip().toLowerCase(Locale.ROOT);
+          placeOf.apply(name).put(name, ConfigurationText.value(pair[1]));
+        }
+      }
       case "reset" -> {
-        for (String name : operands) {
-          if (values.remove(name.toLowerCase(Locale.ROOT)) == null) {
-            terminal.note(name + " is not among the shared settings");
+        for (String word : operands) {
+          String name = word.toLowerCase(Locale.ROOT);
+          if (placeOf.apply(name).remove(name) == null) {
+            terminal.note(
+                word
+                    + (arguments.has(ConfigCommand.THIS_SITE)
+                        ? " is not among this site's own settings"
+                        : " is not among the shared settings"));
           }
         }
       }
       case "rollback" -> {
-        return version(
-            admin.configuration(),
-            operands.isEmpty() ? base.number() - 1 : Text.number(operands.get(0)));
+        long number = operands.isEmpty() ? base.number() - 1 : Text.number(operands.get(0));
+        List<SharedConfiguration> known = new ArrayList<>(admin.configuration().history());
+        known.add(base);
+        return sites.rolledBack(base, version(known, number));
       }
       case "import" -> {
         requireAlike(admin);
         return ConfigurationText.ofServer(Settings.read(settings.serverFile()), base);
       }
       default -> {
-        String file = action.equals("edit") ? edit(base).toString() : operands.get(0);
+        String file =
+            action.equals("edit")
+                ? edit(base, admin.state().site().isPaired()).toString()
+                : operands.get(0);
         return ConfigurationText.parse(file, read(file), base);
       }
     }
-    return base.with(values, base.rules());
+    return base.with(shared, base.rules())
+        .with(base.overrides().with(own, base.overrides().rules()));
   }
 
   /** An import would silently replace what the other servers have. */
@@ -335,10 +387,11 @@ final class ConfigActions {
     }
   }
 
-  private static SharedConfiguration version(ConfigurationStore store, long number) throws Failure {
+  private static SharedConfiguration version(List<SharedConfiguration> known, long number)
+      throws Failure {
     return number == 0
         ? SharedConfiguration.NONE
-        : store.history().stream()
+        : known.stream()
             .filter(version -> version.number() == number)
             .findAny()
             .orElseThrow(
@@ -358,10 +411,10 @@ final class ConfigActions {
     }
   }
 
-  private Path edit(SharedConfiguration base) throws Failure, InterruptedException {
+  private Path edit(SharedConfiguration base, boolean paired) throws Failure, InterruptedException {
     try {
       Path file = Files.createTempFile("rale-pg-", ".conf");
-      Files.writeString(file, ConfigurationText.format(base));
+      Files.writeString(file, ConfigurationText.format(base, paired));
       edited = file;
       ProcessBuilder editor =
           new ProcessBuilder(

@@ -19,6 +19,9 @@ final class ConfigCommand extends ClusterCommand {
   static final Option RESTART =
       Option.flag("Restart the servers one by one if a setting needs that.", "--restart");
 
+  static final Option THIS_SITE =
+      Option.flag("For set and reset: override the value at this one of two sites.", "--this-site");
+
   @Override
   public Syntax syntax() {
     return new Syntax(
@@ -28,12 +31,14 @@ final class ConfigCommand extends ClusterCommand {
         List.of(
             "Show or change the PostgreSQL settings and access rules that all servers share."
                 + " A change is shown first, and made only if every running server could"
-                + " start with it. It needs an administrator: run it as root on a node."),
+                + " start with it. It needs an administrator: run it as root on a node."
+                + " Of two sites, the following one takes what the writing one shares, once"
+                + " unite or setup --follow has given them one configuration."),
         new Syntax.Positions(
             "ACTION",
             "show [VERSION], set NAME=VALUE..., reset NAME..., edit, apply FILE|-, import,"
-                + " history, or rollback [VERSION]."),
-        List.of(YES, DRY_RUN, RESTART, SWITCHOVER, FORCE, OUTPUT, RALED_CONFIG));
+                + " history, rollback [VERSION], or unite."),
+        List.of(YES, DRY_RUN, THIS_SITE, RESTART, SWITCHOVER, FORCE, OUTPUT, RALED_CONFIG));
   }
 
   @Override

@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import org.rale.pg.admin.ClusterAdmin;
+import org.rale.pg.admin.OtherSiteProfile;
 import org.rale.pg.admin.PlannedLosses;
 import org.rale.pg.admin.SitePairingChange;
 import org.rale.pg.admin.SiteRoleChange;
@@ -189,6 +190,9 @@ final class SiteCommand extends ChangeCommand {
     SiteDialog questions =
         new SiteDialog(
             dialog, kind, dialog.terminal.isInteractive(), () -> PlannedLosses.survey(admin));
+    if (kind == Kind.DEMOTE) {
+      new OtherSiteProfile(admin, password).awaitReceipt(state);
+    }
     try (SiteRoleChange change =
         new SiteRoleChange(admin, kind, state.site().pairing(), password)) {
       questions.report(change.run(questions));

@@ -35,6 +35,7 @@ import org.rale.pg.server.fencing.RoleHooks;
 import org.rale.pg.server.poolers.PgBouncers;
 import org.rale.pg.server.reload.SettingsReload;
 import org.rale.pg.server.site.SiteDirectory;
+import org.rale.pg.server.site.SiteSharing;
 import org.rale.pg.server.site.SiteWork;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
@@ -340,6 +341,11 @@ public final class LocalServer implements AutoCloseable {
   /** Returns the files that hold the shared configuration. Their methods block. */
   public SharedFiles sharedFiles() {
     return sharedFiles;
+  }
+
+  /** Returns the exchange of the configuration with the other site. Its methods block. */
+  public SiteSharing newSiteSharing() {
+    return new SiteSharing(host, sites::read, sharedFiles);
   }
 
   public Host host() {

@@ -8,9 +8,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.host.Disk;
@@ -27,6 +25,7 @@ import org.rale.pg.server.session.LocalLogin;
 import org.rale.pg.server.session.Logins;
 import org.rale.pg.server.session.Source;
 import org.rale.pg.server.session.SqlSession;
+import org.rale.pg.server.site.SiteLimits;
 import org.rale.postgres.Address;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Member;
@@ -131,6 +130,7 @@ final class ReadinessCheck {
             areProgramsReplaced(postmaster),
             catalog,
             host.roles(),
+            cluster.site().state(),
             host.data().file("postgresql.conf").toFile().lastModified(),
             Disk.list(host.data().file("pg_tblspc")),
             RewindObstacles.unreadable(host.data().path(), 1));
@@ -149,8 +149,9 @@ final class ReadinessCheck {
     boolean complete = tryPeers(peers, found) && ran;
     found.addAll(Logins.risks(host, cluster));
     checkFiles(postmaster, cluster.servers().size() > 1 || cluster.site().isPaired(), found);
+    new SiteLimits(host).compare(cluster).ifPresent(found::add);
     if (cluster.site().state().follows()) {
-      compareLimits().ifPresent(found::add);
+      new ArchiveCheck(host).runBeforePromotion().ifPresent(found::add);
     } else if (cluster.site().keepsBackups()) {
       new ArchiveCheck(host).run().ifPresent(found::add);
     }
@@ -163,30 +164,6 @@ final class ReadinessCheck {
             + (complete && findings().isEmpty() && !databases.hasSkipped()
                 ? INTERVAL_MS
                 : REPEAT_MS);
-  }
-
-  /** The sites share no configuration, but replay has left the primary's limits in pg_control. */
-  private Optional<Problem> compareLimits() throws IOException {
-    List<String> differences = new ArrayList<>();
-    try {
-      for (Map.Entry<String, Long> there :
-          new TreeMap<>(host.data().control().required()).entrySet()) {
-        long here = Text.number(host.configured(there.getKey()));
-        if (here != there.getValue()) {
-          differences.add(
-              "%s is %d there and %d here".formatted(there.getKey(), there.getValue(), here));
-        }
-      }
-    } catch (OperationException e) {
-      // A configuration that can't be read is reported elsewhere.
-    }
-    return differences.isEmpty()
-        ? Optional.empty()
-        : Optional.of(
-            Problem.of(
-                ProblemCode.SITE_LIMITS_DIFFER,
-                "the other site has other limits: " + String.join(", ", differences),
-                "give both sites the same values with rale-pg config, and restart their servers"));
   }
 
   private void tryStandIn(List<Problem> found) {

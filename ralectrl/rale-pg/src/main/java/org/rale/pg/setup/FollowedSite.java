@@ -24,6 +24,7 @@ import org.rale.postgres.OtherSite;
 import org.rale.postgres.Pairing;
 import org.rale.postgres.SetupClaim;
 import org.rale.postgres.SiteState;
+import org.rale.postgres.SiteUnion;
 import org.rale.postgres.Update;
 import org.rale.ralectrl.client.Deadline;
 import org.rale.ralectrl.output.Failure;
@@ -153,7 +154,24 @@ record FollowedSite(SiteToken token, OtherSite live) {
     SiteState earlier = live.raisedTo(token.follower()).state();
     Update follow =
         SitePairing.follow(state, token.pairing().opposite(), live, earlier, token.system());
+    // A site that has had a configuration of its own keeps it until an administrator gives it up.
+    if (token.unites() && (!state.site().isPaired() || SiteUnion.exists(state))) {
+      follow = SiteUnion.addTo(follow, token.pairing());
+    }
     return state.site().isPaired() ? follow : claim.addTo(follow);
+  }
+
+  /** Gives a new rale-pg.conf the other site's tolerance for pauses. */
+  InheritedSettings handDown(DraftSettings draft) throws Failure {
+    String source = "the other site";
+    Map<String, String> taken = draft.settings().ofCluster().toTakeFrom(token.settings());
+    try {
+      draft.setAll(taken);
+      return new InheritedSettings(source, taken, List.of());
+    } catch (Failure e) {
+      return new InheritedSettings(
+          source, Map.of(), List.of(InheritedSettings.notCopied(source, e)));
+    }
   }
 
   /** Fails unless this machine can clone the other site's database, with TLS. */

@@ -39,9 +39,7 @@ record InheritedSettings(String source, Map<String, String> taken, List<String> 
     try {
       draft.setAll(taken);
     } catch (Failure e) {
-      warnings.add(
-          "the settings of %s were not copied (%s): compare the two rale-pg.conf"
-              .formatted(source.name(), e.sentence()));
+      warnings.add(notCopied(source.name(), e));
       taken.clear();
     }
     Settings own = draft.settings();
@@ -68,6 +66,11 @@ record InheritedSettings(String source, Map<String, String> taken, List<String> 
               .formatted(own.pgbouncerUser(), draft.file));
     }
     return new InheritedSettings(source.name(), taken, warnings);
+  }
+
+  static String notCopied(String source, Failure reason) {
+    return "the settings of %s were not copied (%s): compare the two rale-pg.conf"
+        .formatted(source, reason.sentence());
   }
 
   private static @Nullable Member source(ClusterState state) {

@@ -247,6 +247,9 @@ public final class Setup {
                 + founder.node()
                 + ": change it in rale-pg.conf if the others no longer have it");
       }
+      if (followed != null && draft.fresh && inherited == null) {
+        inherited = followed.handDown(draft);
+      }
       AdoptionReview review =
           adoption == null
               ? null

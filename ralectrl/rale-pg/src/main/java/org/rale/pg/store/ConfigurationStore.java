@@ -12,6 +12,7 @@ import org.rale.postgres.Entry;
 import org.rale.postgres.Order;
 import org.rale.postgres.SharedConfiguration;
 import org.rale.postgres.SharedNames;
+import org.rale.postgres.Text;
 import org.rale.postgres.Update;
 import org.rale.ralectrl.output.Failure;
 
@@ -23,16 +24,44 @@ public final class ConfigurationStore {
   private static final String TURN = "turn/";
   private static final String TURN_VERSION = "1";
 
+  /** Whatever another user of the store writes, later numbers fit into the servers' files. */
+  private static final long MAX_NUMBER = 1L << 40;
+
+  /**
+   * The key below {@code pg/CLUSTER/} with the last version that came from the other site, since an
+   * agent may not write the others. Its first line has fields, and the second the version. It is
+   * current until an administrator stores another version than the one on which it was based.
+   */
+  private static final String RECEIVED = "received-configuration";
+
   private final ClusterStore keys;
+  private final ClusterStore agentsKeys;
   private final String cluster;
 
   /**
    * @param revision that of its key; 0 for {@link SharedConfiguration#NONE}
+   * @param seal null unless it came from the other site. Only a database server can check it
    */
-  public record Stored(long revision, SharedConfiguration version) {}
+  public record Stored(
+      long revision, SharedConfiguration version, @Nullable String seal, Basis basis) {
+    /** Returns a number that no server has in its files. */
+    public long nextNumber() {
+      return Math.max(version.number(), basis.receivedNumber) + 1;
+    }
+  }
+
+  /**
+   * The two keys that can hold the current version, as they were read.
+   *
+   * @param committed the revision of the administrators' key
+   * @param committedAt the {@link SharedConfiguration#epochMs} in that key
+   * @param received the revision of the agents' key
+   */
+  public record Basis(long committed, long committedAt, long received, long receivedNumber) {}
 
   public ConfigurationStore(ClusterStore.Channel channel, String cluster) {
     this.keys = new ClusterStore(channel, SharedConfiguration.ROOT, cluster);
+    this.agentsKeys = new ClusterStore(channel, cluster);
     this.cluster = cluster;
   }
 
@@ -42,7 +71,42 @@ public final class ConfigurationStore {
   }
 
   public Stored current() throws Failure {
-    return read(SharedConfiguration.CURRENT);
+    return current(/* withReceived= */ true);
+  }
+
+  /** Returns the last version of an administrator, even if the other site has sent a later one. */
+  public Stored committed() throws Failure {
+    return current(/* withReceived= */ false);
+  }
+
+  private Stored current(boolean withReceived) throws Failure {
+    // In this order, a commit between the two reads can't bring an earlier version back.
+    Entry entry = agentsKeys.getExact(List.of(RECEIVED)).getOrDefault(RECEIVED, Entry.ABSENT);
+    Stored own = read(SharedConfiguration.CURRENT);
+    String[] lines = entry.value().split("\n", 2);
+    Map<String, String> fields = Text.fields(lines[0]);
+    SharedConfiguration received = SharedConfiguration.NONE;
+    try {
+      if (lines.length == 2 && "1".equals(fields.get("version"))) {
+        received = SharedConfiguration.parse(lines[1]);
+      }
+    } catch (MalformedException e) {
+      // The agents replace it. Until then, the servers keep the later version in their files.
+    }
+    long madeAt = own.version().epochMs();
+    long number = Math.min(received.number(), MAX_NUMBER);
+    Basis basis = new Basis(own.revision(), madeAt, entry.revision(), number);
+    return withReceived && number > 0 && Long.toString(madeAt).equals(fields.get("base"))
+        ? new Stored(entry.revision(), received, fields.getOrDefault("seal", ""), basis)
+        : new Stored(own.revision(), own.version(), null, basis);
+  }
+
+  /** Stores a version from the other site, and returns false if another agent was faster. */
+  public boolean receive(Stored base, SharedConfiguration next, String seal) throws Failure {
+    String fields = "version=1 base=%d seal=%s\n".formatted(base.basis().committedAt(), seal);
+    return agentsKeys.write(
+        new Update(List.of(new Update.Condition(RECEIVED, base.basis().received())), List.of())
+            .put(RECEIVED, fields + next.encode(), 0));
   }
 
   public Stored proposal() throws Failure {
@@ -62,14 +126,21 @@ public final class ConfigurationStore {
 
   /** Stores a proposal, and returns false if there is another, or the base is no longer current. */
   public boolean propose(Stored base, SharedConfiguration next, long lease) throws Failure {
-    return keys.write(unchanged(base, 0).put(SharedConfiguration.PROPOSAL, next.encode(), lease));
+    return current().revision() == base.revision()
+        && keys.write(unchanged(base, 0).put(SharedConfiguration.PROPOSAL, next.encode(), lease));
   }
 
   /** Makes a proposal the current version, and returns false if it has expired. */
   public boolean commit(Stored base, Stored proposal) throws Failure {
     String value = proposal.version().encode();
+    Update update = unchanged(base, proposal.revision());
+    if (base.seal() != null
+        && !base.version().historyPath().equals(proposal.version().historyPath())) {
+      // A rollback must find it.
+      update = update.put(base.version().historyPath(), base.version().encode(), 0);
+    }
     return keys.write(
-        unchanged(base, proposal.revision())
+        update
             .put(SharedConfiguration.CURRENT, value, 0)
             .put(proposal.version().historyPath(), value, 0)
             .delete(SharedConfiguration.PROPOSAL));
@@ -177,21 +248,23 @@ public final class ConfigurationStore {
 
   public void deleteAll() throws Failure {
     keys.deleteAll();
+    agentsKeys.write(Update.NONE.delete(RECEIVED));
   }
 
   private static Update unchanged(Stored base, long proposal) {
     return new Update(
         List.of(
-            new Update.Condition(SharedConfiguration.CURRENT, base.revision()),
+            new Update.Condition(SharedConfiguration.CURRENT, base.basis().committed()),
             new Update.Condition(SharedConfiguration.PROPOSAL, proposal)),
         List.of());
   }
 
   private Stored read(String path) throws Failure {
     Entry entry = keys.getExact(List.of(path)).get(path);
+    Basis none = new Basis(0, 0, 0, 0);
     return entry == null
-        ? new Stored(0, SharedConfiguration.NONE)
-        : new Stored(entry.revision(), parse(path, entry));
+        ? new Stored(0, SharedConfiguration.NONE, null, none)
+        : new Stored(entry.revision(), parse(path, entry), null, none);
   }
 
   private SharedConfiguration parse(String path, Entry entry) throws Failure {

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.rale.postgres.SharedConfiguration;
+import org.rale.postgres.SiteOverrides;
 import org.rale.ralectrl.output.Failure;
 
 class ConfigurationTextTest {
@@ -24,6 +25,32 @@ class ConfigurationTextTest {
     assertThat(
             ConfigurationText.parse("f", ConfigurationText.format(BASE), SharedConfiguration.NONE))
         .isEqualTo(BASE);
+  }
+
+  @Test
+  void overridesHaveTheirOwnSectionsAndSurviveAFileWithoutThem() throws Failure {
+    SharedConfiguration own =
+        parse("[postgresql.conf of this site]\nwork_mem = 1MB\n[pg_hba.conf of this site]\na b c");
+
+    assertThat(own.common()).isEqualTo(BASE);
+    assertThat(ConfigurationText.difference(BASE, own))
+        .containsExactly("+ work_mem = '1MB'  # this site", "+ a b c  # this site");
+    assertThat(parse(ConfigurationText.format(own))).isEqualTo(own);
+    assertThat(ConfigurationText.parse("f", ConfigurationText.format(BASE), own)).isEqualTo(own);
+    assertThat(ConfigurationText.parse("f", ConfigurationText.format(BASE, true), own))
+        .isEqualTo(BASE);
+  }
+
+  @Test
+  void importDoesNotShareTheOverridesInTheFiles() {
+    SharedConfiguration own =
+        BASE.with(
+            new SiteOverrides(
+                Map.of("work_mem", "1MB", "jit", "off"), List.of("a b c"), List.of()));
+    SharedConfiguration inFiles = own.effective();
+
+    assertThat(ConfigurationText.withoutOverrides(inFiles.settings(), inFiles.rules(), own))
+        .isEqualTo(own);
   }
 
   @Test

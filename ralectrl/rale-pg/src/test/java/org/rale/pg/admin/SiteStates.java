@@ -25,7 +25,9 @@ public final class SiteStates {
           "71",
           15,
           new SiteState(SiteState.Role.FOLLOWING, 0),
-          true);
+          true,
+          Map.of(),
+          false);
 
   private SiteStates() {}
 

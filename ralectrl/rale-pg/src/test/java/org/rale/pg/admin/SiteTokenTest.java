@@ -73,6 +73,17 @@ final class SiteTokenTest {
   }
 
   @Test
+  void onlyTheToleranceForPausesIsHandedDown() throws Failure {
+    SiteToken token =
+        SiteToken.parse(
+            token(
+                "1", FIELDS + " unites=1 ttl=20 pause_tolerance=3s fence_margin=$x on_promote=1"));
+
+    assertThat(token.unites()).isTrue();
+    assertThat(token.settings()).isEqualTo(Map.of("ttl", "20", "pause_tolerance", "3s"));
+  }
+
+  @Test
   void laterVersionIsNamed() {
     assertRefused(token("2", FIELDS), "later release");
   }
@@ -91,7 +102,9 @@ final class SiteTokenTest {
             "71",
             15,
             TOKEN.follower(),
-            false);
+            false,
+            Map.of("ttl", "600", "pause_tolerance", "100000ms", "fence_margin", "100000ms"),
+            true);
 
     assertThat(SiteToken.parse(large.encode())).isEqualTo(large);
     assertRefused(WORD + " ".repeat(SiteToken.MAX_CHARS), "too long");

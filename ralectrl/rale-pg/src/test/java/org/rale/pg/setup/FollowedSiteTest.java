@@ -12,9 +12,11 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rale.pg.admin.SiteStates;
+import org.rale.pg.admin.SiteToken;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.SetupClaim;
 import org.rale.postgres.SiteState;
+import org.rale.postgres.SiteUnion;
 import org.rale.postgres.States;
 import org.rale.postgres.Update;
 import org.rale.ralectrl.output.Failure;
@@ -45,6 +47,45 @@ final class FollowedSiteTest {
     assertThat(first.system()).isEqualTo("71");
     assertThat(SetupClaim.parse(first.get(SetupClaim.PATH).value())).isEqualTo(CLAIM);
     assertThat(FOLLOWED.update(following(), CLAIM)).isEqualTo(Update.NONE);
+  }
+
+  private static FollowedSite offering(Map<String, String> settings) {
+    return new FollowedSite(
+        new SiteToken(
+            TOKEN.pairing(),
+            "5ecre7",
+            TOKEN.issuer(),
+            "71",
+            15,
+            TOKEN.follower(),
+            true,
+            settings,
+            true),
+        TOKEN.issuer());
+  }
+
+  @Test
+  void onlyASiteWithoutAConfigurationOfItsOwnIsUnitedUnasked() throws Failure {
+    FollowedSite offer = offering(Map.of());
+    ClusterState united = following(FORMER_PAIRING, "united=version=1 pairing=p0");
+
+    assertThat(SiteUnion.exists(States.after(offer.update(ClusterState.EMPTY, CLAIM)))).isTrue();
+    assertThat(SiteUnion.exists(States.after(offer.update(united, CLAIM)))).isTrue();
+    assertThat(SiteUnion.exists(after(ClusterState.EMPTY))).as("a token of 0.8").isFalse();
+    assertThat(offer.update(following(), CLAIM)).isEqualTo(Update.NONE);
+    assertThat(SiteUnion.exists(States.after(offer.update(following(FORMER_PAIRING), CLAIM))))
+        .isFalse();
+  }
+
+  @Test
+  void toleranceForPausesIsTakenOver(@TempDir Path home) throws Failure {
+    NodeInfo raled = new NodeInfo(2, "pg2", "10.0.0.2", 7400, 7401, "follower", true, 1, false);
+    DraftSettings draft =
+        new DraftSettings(home.resolve("pg.conf"), Map.of(), Map.of(), raled, Account.SELF);
+    Map<String, String> settings = Map.of("ttl", "30", "pause_tolerance", "5s");
+
+    assertThat(offering(settings).handDown(draft).warnings()).isEmpty();
+    assertThat(draft.settings().ofCluster().values()).containsAllEntriesOf(settings);
   }
 
   @Test

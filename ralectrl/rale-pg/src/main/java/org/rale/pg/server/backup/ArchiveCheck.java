@@ -15,6 +15,7 @@ import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Runner;
 import org.rale.pg.managers.ServerConfiguration;
 import org.rale.pg.server.session.Tools;
+import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Text;
@@ -59,6 +60,27 @@ public final class ArchiveCheck {
       }
     }
     return Optional.empty();
+  }
+
+  /** Tries what the backups of a following site will need. Its stanza may not exist yet. */
+  public Optional<Problem> runBeforePromotion() throws IOException {
+    BackupPolicy policy = new KnownSchedule(host).recorded();
+    if (policy == null) {
+      return Optional.empty();
+    } else if (!isInstalled("pgbackrest")) {
+      return unusable("archive_command", "the program pgbackrest is not installed", "install it");
+    }
+    Path path = Path.of(policy.path());
+    try {
+      if (policy.location() == BackupPolicy.Location.DIRECTORY) {
+        requireWritable(path);
+      } else if (!Files.isReadable(path)) {
+        return unusable("archive_command", path + " can't be read", "copy it to this server");
+      }
+      return Optional.empty();
+    } catch (OperationException e) {
+      return unusable("archive_command", e.text(), "correct that before a promotion");
+    }
   }
 
   private static Optional<Problem> unusable(String setting, String reason, String remedy) {

@@ -114,13 +114,15 @@ public record AccessRule(
 
   /** Returns whether it concerns only replication, or only a role that standbys use. */
   public boolean isForReplication(String replicationUser) {
-    return databases.equals(List.of(REPLICATION))
-        || users.equals(List.of(NAME + replicationUser))
-        || isForOtherSite();
+    return databases.equals(List.of(REPLICATION)) || isOnlyFor(replicationUser) || isForOtherSite();
   }
 
-  boolean isForOtherSite() {
-    return users.equals(List.of(NAME + Pairing.LOGIN));
+  public boolean isForOtherSite() {
+    return isOnlyFor(Pairing.LOGIN);
+  }
+
+  boolean isOnlyFor(String user) {
+    return users.equals(List.of(NAME + user));
   }
 
   boolean mentionsReplication() {
@@ -161,11 +163,12 @@ public record AccessRule(
 
   /** Returns whether the two differ only in their spelling. */
   boolean isSameAs(AccessRule other) {
-    return method.equals(other.method)
-        && network.equals(other.network)
-        && users.equals(other.users)
-        && databases.equals(other.databases)
-        && transports.equals(other.transports);
+    return meaning().equals(other.meaning());
+  }
+
+  /** Returns all but its spelling. */
+  List<?> meaning() {
+    return List.of(method, network, users, databases, transports);
   }
 
   /** Returns whether the order of the two may decide how a connection is treated. */

@@ -2,7 +2,9 @@ package org.rale.pg.server.configuration;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Map;
@@ -16,6 +18,7 @@ import javax.crypto.Cipher;
 import javax.crypto.Mac;
 import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
+import org.jspecify.annotations.Nullable;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
@@ -61,9 +64,13 @@ public final class SecretCipher {
 
   /** Reads the key of the local database. */
   public static SecretCipher read(Host host, Runner runner) throws IOException, OperationException {
-    Runner.Output control =
-        runner.run(30, host.program("pg_controldata"), "-D", host.data().path().toString());
-    return of(Disk.read(host.data().file(KEPT_KEY)) + String.join("\n", control.lines()))
+    return read(host, runner, host.data().path());
+  }
+
+  static SecretCipher read(Host host, Runner runner, Path data)
+      throws IOException, OperationException {
+    Runner.Output control = runner.run(30, host.program("pg_controldata"), "-D", data.toString());
+    return of(Disk.read(data.resolve(KEPT_KEY)) + String.join("\n", control.lines()))
         .orElseThrow(
             () ->
                 new OperationException(
@@ -77,8 +84,27 @@ public final class SecretCipher {
 
   /** Returns the password with which the two sites of this database log in to each other. */
   public String sitePassword(String salt) {
+    return hex("site password " + salt);
+  }
+
+  /**
+   * Returns the proof that a database server has stored this version. Agents write it where other
+   * users of the store may write too, and settings can run programs.
+   */
+  public String seal(SharedConfiguration version) {
+    return hex("seal " + version.encode());
+  }
+
+  /** Returns whether the seal is that of the version. An administrator's version has none. */
+  public boolean accepts(SharedConfiguration version, @Nullable String seal) {
+    return seal == null
+        || MessageDigest.isEqual(
+            seal.getBytes(StandardCharsets.UTF_8), seal(version).getBytes(StandardCharsets.UTF_8));
+  }
+
+  private String hex(String purpose) {
     try {
-      return HexFormat.of().formatHex(derive("site password " + salt));
+      return HexFormat.of().formatHex(derive(purpose));
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("every Java has HMAC-SHA256", e);
     }

@@ -57,6 +57,19 @@ public final class SharedBlock {
     return file.replaceAll("(?dm)^(" + BEGIN + "|" + END + ")[^\n]*\n?", "");
   }
 
+  /** Returns a postgresql.conf of another store, whose block any version of this one replaces. */
+  public static String withoutVersion(String file) {
+    return STAMP.matcher(file).replaceAll(BEGIN + ":");
+  }
+
+  /** Returns the file with its block, if it has one, after all other lines. */
+  public static String movedToEnd(String file) {
+    Matcher block = BLOCK.matcher(file);
+    return block.find()
+        ? file.substring(0, block.start()) + file.substring(block.end()) + "\n" + block.group()
+        : file;
+  }
+
   /**
    * Returns postgresql.conf with these settings. A new block goes last, so that it takes effect. A
    * setting that is still encrypted keeps the line that the block has for it, if any.
@@ -74,7 +87,8 @@ public final class SharedBlock {
         lines.add(line);
       }
     }
-    return replace(file, file, block(header, lines));
+    String own = InheritedLines.disable(file, shared.overrides().inherited());
+    return replace(own, own, block(header, lines));
   }
 
   private static Stream<String> linesIn(String file) {

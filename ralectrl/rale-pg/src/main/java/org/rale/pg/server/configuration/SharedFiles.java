@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.host.AutoConf;
 import org.rale.pg.host.Disk;
@@ -19,6 +20,7 @@ import org.rale.pg.host.Host;
 import org.rale.pg.host.Interval;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Processes;
+import org.rale.pg.host.RemoteSite;
 import org.rale.pg.host.Runner;
 import org.rale.pg.managers.ServerConfiguration;
 import org.rale.pg.server.session.SqlSession;
@@ -36,6 +38,9 @@ import org.rale.postgres.SharedConfiguration;
  * config import}.
  */
 public final class SharedFiles {
+  public static final String NOT_GENUINE =
+      "the version that is stored as the other site's was not stored by a server of this database";
+
   private static final long RELOAD_MS = 5000;
 
   private final Host host;
@@ -55,6 +60,10 @@ public final class SharedFiles {
 
   private List<String> hiddenRules = List.of();
   private boolean reloadDue;
+
+  /** The last version from the other site whose seal was right. */
+  private RemoteSite.@Nullable Shared genuine;
+
   private SharedEffect effect = SharedEffect.UNKNOWN;
 
   /** Each look at the catalogs costs a login, so it is repeated only while they override. */
@@ -92,11 +101,11 @@ public final class SharedFiles {
   /** Returns why this version would keep the server from starting or committing; empty if not. */
   public String test(SharedConfiguration shared) {
     try {
-      SharedConfiguration plain = decrypt(shared);
+      SharedConfiguration plain = decrypt(shared.effective());
       if (plain.isEncrypted()) {
         return undecrypted(plain);
       }
-      Texts texts = with(read(), plain);
+      Texts texts = with(read(), plain, /* received= */ false);
       return keeper.testChange(bytes(texts.settings()), bytes(texts.rules())).orElse("");
     } catch (IOException e) {
       return OperationException.of(e).text();
@@ -110,17 +119,29 @@ public final class SharedFiles {
    * it is in the files, and makes the outcome a failure.
    */
   public Outcome apply(SharedConfiguration shared) {
+    return apply(new RemoteSite.Shared(shared, null));
+  }
+
+  /** Like {@link #apply(SharedConfiguration)}, for a version that may be from the other site. */
+  public Outcome apply(RemoteSite.Shared stored) {
+    SharedConfiguration shared = stored.version().effective();
     try {
       Texts present = restrictArchiving();
+      if (!isGenuine(stored)) {
+        return failure(NOT_GENUINE);
+      }
       SharedConfiguration plain = decrypt(shared);
-      Texts wanted = with(present, plain);
+      Texts wanted = with(present, plain, /* received= */ stored.seal() != null);
       if (!wanted.equals(present)) {
         if (shared.equals(written) && keeper.hasReverted()) {
           return failure("PostgreSQL did not work with it, so the agent has undone a part of it");
         }
-        // A server that is about to start should get it now. If the start fails, it is reverted.
-        if (Files.exists(host.socket()) || shared.equals(written)) {
-          requireWorking(wanted);
+        if (stored.seal() != null) {
+          // No server of this site has tested it as a proposal.
+          require(keeper.testChange(bytes(wanted.settings()), bytes(wanted.rules())));
+        } else if (Files.exists(host.socket()) || shared.equals(written)) {
+          // A server that is about to start gets it untested. If the start fails, it is reverted.
+          require(keeper.testInstead(bytes(wanted.settings()), bytes(wanted.rules())));
         }
         write(present, wanted);
         host.log().info("wrote version " + shared.number() + " of the shared configuration");
@@ -137,6 +158,43 @@ public final class SharedFiles {
     } catch (OperationException e) {
       return failure(e.text());
     }
+  }
+
+  /** Returns whether an administrator or a server of this database has stored the version. */
+  public boolean isGenuine(RemoteSite.Shared stored) throws IOException, OperationException {
+    if (stored.seal() == null || stored.equals(genuine)) {
+      return true;
+    } else if (!SecretCipher.read(host, new Runner(host))
+        .accepts(stored.version(), stored.seal())) {
+      return false;
+    }
+    genuine = stored;
+    return true;
+  }
+
+  /** See {@link SecretCipher#seal}. */
+  public String seal(SharedConfiguration version) throws IOException, OperationException {
+    return SecretCipher.read(host, new Runner(host)).seal(version);
+  }
+
+  public boolean hasBlock() throws IOException, OperationException {
+    return SharedBlock.isIn(read().settings());
+  }
+
+  /**
+   * Returns what a copy of the other site's primary must have in its blocks before it starts; empty
+   * if this site has no version, or none that the copy's key vouches for.
+   */
+  public static Optional<SharedConfiguration> forCopy(Host host, Runner runner, Path copy)
+      throws IOException, OperationException {
+    RemoteSite.Shared stored = host.remote().shared();
+    if (stored.version().number() == 0 || !host.settings().sharedConfiguration()) {
+      return Optional.empty();
+    }
+    SecretCipher cipher = SecretCipher.read(host, runner, copy);
+    return Optional.of(cipher.decrypt(stored.version().effective()))
+        .filter(plain -> cipher.accepts(stored.version(), stored.seal()))
+        .filter(plain -> !plain.isEncrypted() && plain.fault().isEmpty());
   }
 
   /**
@@ -159,9 +217,10 @@ public final class SharedFiles {
 
   /** Returns the report of an agent with these results. */
   public ConfigurationReport report(
-      SharedConfiguration shared,
+      SharedConfiguration version,
       ConfigurationReport.Result current,
       ConfigurationReport.Result proposal) {
+    SharedConfiguration shared = version.effective();
     Set<String> overrides = new TreeSet<>();
     List<LocalValue> localValues = List.of();
     int localRules = 0;
@@ -294,12 +353,13 @@ public final class SharedFiles {
         .formatted(String.join(", ", lacking));
   }
 
-  private Texts with(Texts present, SharedConfiguration shared)
+  private Texts with(Texts present, SharedConfiguration shared, boolean received)
       throws IOException, OperationException {
     Texts texts =
         switch (SharedBlock.succession(present.settings(), shared)) {
           case FOLLOWS -> present;
-          case UNRELATED -> present.withoutMarkers();
+          // What the other site has sent is complete, whatever this site's store has lost.
+          case UNRELATED -> received ? present : present.withoutMarkers();
           case OUTDATED ->
               throw new OperationException(
                   "the files have a later version than the store, as after its restore; keep that"
@@ -314,8 +374,7 @@ public final class SharedFiles {
             : SharedBlock.withRules(texts.rules(), shared, host.settings().replicationUser()));
   }
 
-  private void requireWorking(Texts texts) throws IOException, OperationException {
-    Optional<String> failure = keeper.testInstead(bytes(texts.settings()), bytes(texts.rules()));
+  private static void require(Optional<String> failure) throws OperationException {
     if (failure.isPresent()) {
       throw new OperationException(failure.get());
     }

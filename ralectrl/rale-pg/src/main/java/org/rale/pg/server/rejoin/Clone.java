@@ -39,6 +39,7 @@ import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Position;
 import org.rale.postgres.Progress;
+import org.rale.postgres.SiteUnion;
 import org.rale.postgres.Text;
 
 /** Carries out a {@link Job.Clone}. */
@@ -213,7 +214,7 @@ public final class Clone {
       baseBackup(target);
     }
     if (source.isAtOtherSite()) {
-      InheritedSettings.adapt(host, target);
+      InheritedSettings.adapt(host, runner, target, SiteUnion.exists(cluster));
       Disk.delete(target.resolve(UnarchivedWal.DIRECTORY));
     }
   }

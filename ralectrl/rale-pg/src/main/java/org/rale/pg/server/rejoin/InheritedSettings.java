@@ -5,21 +5,28 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.rale.pg.config.Settings;
 import org.rale.pg.host.AutoConf;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
+import org.rale.pg.host.OperationException;
+import org.rale.pg.host.Runner;
 import org.rale.pg.managers.ServerConfiguration;
 import org.rale.pg.server.configuration.AccessRule;
+import org.rale.pg.server.configuration.ArchiveCommand;
 import org.rale.pg.server.configuration.SharedBlock;
+import org.rale.pg.server.configuration.SharedFiles;
 import org.rale.pg.server.configuration.SiteRule;
+import org.rale.postgres.SharedConfiguration;
 import org.rale.ralectrl.tls.TlsFiles;
 
 /**
- * Adapts the configuration in a copy of the other site's primary. Ordinary settings and access
- * rules stay, as this server's own. What names that site's archive or slots goes (P-19).
+ * Adapts the configuration in a copy of the other site's primary. What names that site's archive or
+ * slots goes (P-19). The other settings and access rules stay, and this site's version is written
+ * over them, so that the first start has all that needs a restart.
  */
 final class InheritedSettings {
 
@@ -42,7 +49,14 @@ final class InheritedSettings {
 
   private InheritedSettings() {}
 
-  static void adapt(Host host, Path directory) throws IOException {
+  /**
+   * @param united whether the shared lines stay in their blocks, where a later version can remove
+   *     them. Otherwise they become this server's own
+   */
+  static void adapt(Host host, Runner runner, Path directory, boolean united)
+      throws IOException, OperationException {
+    UnaryOperator<String> adopted =
+        united ? SharedBlock::withoutVersion : SharedBlock::withoutMarkers;
     Path copy = Disk.real(directory);
     AutoConf auto = new AutoConf(copy);
     String altered = auto.usersLines();
@@ -50,17 +64,28 @@ final class InheritedSettings {
     boolean includesOthers = false;
     for (Path file : ServerConfiguration.ofData(copy).files()) {
       if (Disk.real(file).startsWith(copy)) {
-        edit(file, text -> SharedBlock.withoutMarkers(text).replaceAll(OF_OTHER_SITE, ""));
+        edit(file, text -> adopted.apply(text).replaceAll(OF_OTHER_SITE, ""));
       } else {
         includesOthers = true;
       }
     }
     if (includesOthers) {
       String library = host.version() >= 15 ? "archive_library = ''\n" : "";
-      edit(copy.resolve("postgresql.conf"), text -> text + OVERRIDES + library);
+      // Below the block, they would override this site's own archive too.
+      edit(
+          copy.resolve("postgresql.conf"),
+          text -> SharedBlock.movedToEnd(text + OVERRIDES + library));
     }
     List<String> own = replicationRules(host.settings());
-    edit(copy.resolve("pg_hba.conf"), text -> withRules(SharedBlock.withoutMarkers(text), own));
+    edit(copy.resolve("pg_hba.conf"), text -> withRules(adopted.apply(text), own));
+    Optional<SharedConfiguration> version = SharedFiles.forCopy(host, runner, copy);
+    if (version.isPresent()) {
+      String user = host.settings().replicationUser();
+      edit(
+          copy.resolve("postgresql.conf"),
+          text -> ArchiveCommand.restrictToAgents(SharedBlock.withSettings(text, version.get())));
+      edit(copy.resolve("pg_hba.conf"), text -> SharedBlock.withRules(text, version.get(), user));
+    }
   }
 
   private static String withRules(String file, List<String> own) {

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.rale.pg.host.RemoteSite;
 import org.rale.pg.host.Runner;
 import org.rale.pg.server.JobTests;
 import org.rale.pg.server.Layout;
@@ -70,6 +71,34 @@ final class SecretsJobIT {
           .contains("archive_cleanup_command=#", "random_page_cost=1.5")
           .doesNotContain("hunter2");
     }
+  }
+
+  @Test
+  void versionOfTheOtherSiteNeedsItsSealAndMustPassTheTest(TestCluster cluster) throws Exception {
+    TestServer server = cluster.primary(Layout.PLAIN);
+    SharedFiles files = filesOf(server);
+    Path settings = server.data().file("postgresql.conf");
+    RemoteSite.Shared first = received(files, 5, 1, "random_page_cost", "1.5");
+    RemoteSite.Shared broken = received(files, 6, 2, "shared_preload_libraries", "only_there");
+
+    assertThat(files.apply(new RemoteSite.Shared(first.version(), broken.seal())).reason())
+        .isEqualTo(SharedFiles.NOT_GENUINE);
+    assertThat(settings).content(UTF_8).doesNotContain("'1.5'");
+    server.await("it is applied", () -> files.apply(first) instanceof SharedFiles.Outcome.Applied);
+    assertThat(files.apply(broken).reason()).contains("only_there");
+    assertThat(settings).content(UTF_8).contains("'1.5'").doesNotContain("only_there");
+
+    // A store that was restored gives a later version a lower number.
+    RemoteSite.Shared later = received(files, 2, 3, "seq_page_cost", "2");
+    server.await("it is applied", () -> files.apply(later) instanceof SharedFiles.Outcome.Applied);
+    assertThat(server.value("show random_page_cost")).isEqualTo("4");
+  }
+
+  private static RemoteSite.Shared received(
+      SharedFiles files, long number, long madeAt, String name, String value) throws Exception {
+    SharedConfiguration version =
+        new SharedConfiguration(number, madeAt, "", Map.of(name, value), List.of());
+    return new RemoteSite.Shared(version, files.seal(version));
   }
 
   private static SharedConfiguration version(
