@@ -10,6 +10,8 @@ import org.rale.pg.host.AutoConf;
 import org.rale.pg.host.DataDirectory;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
+import org.rale.pg.host.Runner;
+import org.rale.pg.server.configuration.AccessRule;
 
 /**
  * Preserves the files that belong to this server and not to the database: its configuration and its
@@ -17,6 +19,8 @@ import org.rale.pg.host.Host;
  */
 public final class ConfigurationFiles {
   private static final Pattern NAME = Pattern.compile(".*\\.(conf|crt|key|pem)|conf\\.d");
+  private static final String OF_ACCESS = "pg_(hba|ident)\\.conf|.*\\.(crt|key|pem)";
+  private static final int PARSE_SECONDS = 30;
 
   private final Host host;
   private final Path saved;
@@ -31,11 +35,26 @@ public final class ConfigurationFiles {
    * cutover has tested them for it.
    */
   public void save(String system) throws IOException {
+    save(system, /* ofSite= */ false);
+  }
+
+  /**
+   * Like {@link #save(String)}, for a clone of the other site. A server that has followed that site
+   * keeps its files even if the database there was upgraded, because they are its own site's.
+   */
+  public void saveForOtherSite(String system) throws IOException {
+    save(
+        system,
+        AccessRule.in(Disk.read(host.data().file("pg_hba.conf"))).stream()
+            .anyMatch(AccessRule::isForOtherSite));
+  }
+
+  private void save(String system, boolean ofSite) throws IOException {
     DataDirectory data = host.data();
     String local = DataDirectory.system(data.path());
     Staging.Plan plan = new Staging(host).plan();
     boolean same = !data.hasOtherVersion() && (local.isEmpty() || local.equals(system));
-    if (!data.hasDatabase() || !(same || (plan != null && plan.ownSettings()))) {
+    if (!data.hasDatabase() || !(same || ofSite || (plan != null && plan.ownSettings()))) {
       // Another database's rules would admit its clients, and its archive_command would write to
       // its archive. Like any new standby, the server starts with the primary's files.
       discard();
@@ -70,6 +89,32 @@ public final class ConfigurationFiles {
             .lines()
             .noneMatch(line -> line.strip().startsWith("restore_command"))) {
       autoConf.set("restore_command", restoreCommand);
+    }
+  }
+
+  /**
+   * Like {@link #restore}, for a database of another major version. If its PostgreSQL rejects the
+   * saved settings, only the access rules and certificates are put there.
+   */
+  public void restoreAfterUpgrade(Path directory, boolean byCommand, Runner runner)
+      throws IOException {
+    if (!Files.exists(saved.resolve("postgresql.conf"))) {
+      return;
+    }
+    // PostgreSQL prints this setting without a look at the data, so the files are enough.
+    Runner.Output parsed =
+        runner.run(PARSE_SECONDS, host.program("postgres"), "-D", saved.toString(), "-C", "port");
+    if (parsed.succeeded()) {
+      restore(directory, byCommand);
+      return;
+    }
+    String reason = "the new PostgreSQL rejects its own: " + String.join(" ", parsed.lines());
+    host.log().warn("this server gets the primary's settings, because " + reason);
+    for (Path file : in(saved)) {
+      if (Disk.name(file).matches(OF_ACCESS)) {
+        Disk.delete(directory.resolve(Disk.name(file)));
+        Disk.copyInto(file, directory);
+      }
     }
   }
 

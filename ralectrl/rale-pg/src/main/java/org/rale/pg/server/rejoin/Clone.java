@@ -61,6 +61,10 @@ public final class Clone {
   private final ConfigurationFiles own;
   private final Consumer<Progress> progress;
   private final boolean requested;
+
+  /** Whether the local data are from before a major upgrade at the other site. */
+  private final boolean followsUpgrade;
+
   private Locations locations;
   private String origin = "the primary";
 
@@ -92,6 +96,7 @@ public final class Clone {
     unarchived = new UnarchivedWal(host, local, cluster);
     own = new ConfigurationFiles(host);
     requested = host.data().has(Sibling.REINIT);
+    followsUpgrade = source.isAtOtherSite() && host.data().hasOtherVersion();
   }
 
   public Job.Result run() throws IOException, OperationException {
@@ -104,7 +109,11 @@ public final class Clone {
     if (fork != null && !job.keep()) {
       divergence.keepCommits(fork);
     }
-    own.save(primary.system());
+    if (source.isAtOtherSite()) {
+      own.saveForOtherSite(primary.system());
+    } else {
+      own.save(primary.system());
+    }
     keptKey = SecretCipher.of(source.smallFile(SecretCipher.KEPT_KEY));
     return isInPlace() ? cloneInPlace(primary, target) : cloneBeside(primary, target);
   }
@@ -165,7 +174,11 @@ public final class Clone {
 
   /** Makes the complete copy the data directory. */
   private Job.Result install(Path target) throws IOException, OperationException {
-    own.restore(target, source.isClonedByCommand());
+    if (followsUpgrade) {
+      own.restoreAfterUpgrade(target, source.isClonedByCommand(), runner);
+    } else {
+      own.restore(target, source.isClonedByCommand());
+    }
     // A clone follows the primary, whatever recovery target its tool has set.
     Disk.unmark(target.resolve("recovery.signal"));
     UnmanagedFiles unmanagedFiles = new UnmanagedFiles(host.data().path());

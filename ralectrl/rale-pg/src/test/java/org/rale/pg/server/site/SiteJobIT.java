@@ -23,6 +23,7 @@ import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 import org.rale.pg.host.DataDirectory;
 import org.rale.pg.host.Disk;
+import org.rale.pg.host.RemoteSite;
 import org.rale.pg.host.Runner;
 import org.rale.pg.managers.ServerConfiguration;
 import org.rale.pg.rules.Command;
@@ -43,6 +44,7 @@ import org.rale.postgres.Member;
 import org.rale.postgres.OtherSite;
 import org.rale.postgres.Pairing;
 import org.rale.postgres.ProblemCode;
+import org.rale.postgres.SharedConfiguration;
 import org.rale.postgres.Site;
 import org.rale.postgres.SiteState;
 
@@ -359,6 +361,41 @@ final class SiteJobIT {
                     ? reply instanceof SiteReply.Answer
                     : reply.toString().contains("signature algorithm"));
       }
+    }
+  }
+
+  @Test
+  void siteKeepsItsRulesAndArchiveAfterANewDiskOrAnUpgrade(TestCluster cluster) throws Exception {
+    TestServer primary = pairedPrimary(cluster, "work_mem = 5MB");
+    TestServer remote = follower(cluster.another(), primary, "shared_configuration = on");
+    Path settings = remote.data().file("postgresql.conf");
+    Path rules = remote.data().file("pg_hba.conf");
+    String rule = "host all only_here all reject";
+    SharedConfiguration own =
+        new SharedConfiguration(
+            1,
+            1,
+            "",
+            Map.of("archive_mode", "on", "archive_command", "true second-site"),
+            List.of(rule, "local all all trust"));
+    remote.host().remote().setShared(new RemoteSite.Shared(own, null));
+
+    remote.complete(remote.cloneOf(primary, /* keep= */ false));
+    remote.follow(primary);
+    assertThat(remote.sql("show archive_mode")).containsExactly("on");
+    assertThat(rules).content().contains(rule);
+
+    remote.stop();
+    Files.writeString(rules, Files.readString(rules) + "host all by_hand all reject\n");
+    for (String line : List.of("work_mem = 6MB", "removed_in_this_version = on")) {
+      Files.writeString(settings, Files.readString(settings) + line + "\n");
+      Files.writeString(remote.data().file("PG_VERSION"), "13\n");
+      remote.complete(remote.cloneOf(primary, /* keep= */ false));
+
+      assertThat(rules).content().contains(rule, "by_hand");
+      assertThat(ServerConfiguration.ofData(remote.data().path()).settings())
+          .containsEntry("archive_mode", "on")
+          .containsEntry("work_mem", line.startsWith("work_mem") ? "6MB" : "5MB");
     }
   }
 
