@@ -8,19 +8,23 @@ import static org.rale.pg.rules.SiteFixture.X;
 import static org.rale.pg.rules.SiteFixture.standby;
 import static org.rale.pg.rules.SiteFixture.writable;
 
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.rale.postgres.Address;
+import org.rale.postgres.AgentStatus;
 import org.rale.postgres.Member;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
 
 /** When a server of a writing site may take the lock (P-20). */
 final class ColdBootTest {
   private static final Address LOCAL = new Address("db1", 5432);
   private static final String SUPERSEDED = "SITE_SUPERSEDED";
   private static final String UNCONFIRMED = "SITE_UNCONFIRMED";
-  private static final String ELECTS = "elects";
+  private static final String ELECTS = "the election may begin";
   private static final String WARM = "site-warm=version=1 servers=pg2/i";
 
   private static String elect(SiteFixture f) {
@@ -195,6 +199,22 @@ final class ColdBootTest {
         .unless("the site follows", f -> f.site(FOLLOWING))
         .unless("the store was restored", f -> f.put("restored=1"))
         .unless("it has just written another key", f -> f.answer("x", "number=5"))
+        .tests();
+  }
+
+  @TestFactory
+  Stream<DynamicTest> confirmationIsNeedlessBesideAPrimaryUnlessAServerWaitsForIt() {
+    AgentStatus waiting =
+        SiteFixture.status("any", Problem.of(ProblemCode.SITE_UNCONFIRMED, "waiting"));
+    return new Guarded(
+            "Unchanged",
+            f -> {
+              f.site(WRITING);
+              f.put("primary=pg1 i 3");
+              f.member("pg1", "state=primary");
+            },
+            f -> new SiteSwitch(f.seen().cluster(), List.of()).confirm())
+        .but("Change[", "a server waits", f -> f.member("pg2", "state=replica", waiting))
         .tests();
   }
 }

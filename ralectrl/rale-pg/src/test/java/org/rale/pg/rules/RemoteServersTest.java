@@ -17,6 +17,7 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.rale.postgres.Address;
+import org.rale.postgres.ClusterState;
 import org.rale.postgres.Pairing;
 import org.rale.postgres.Position;
 import org.rale.postgres.SiteState;
@@ -239,5 +240,31 @@ final class RemoteServersTest {
   })
   void onlyOneOfTwoFollowingSitesMayPromote(SiteState.Role own, SiteState.Role other, boolean may) {
     assertThat(new SiteState(own, 2).mayPromoteBeside(new SiteState(other, 3))).isEqualTo(may);
+  }
+
+  @Test
+  void adviceQuotesNoStoredErrorOnceTheOtherSiteAnswers() {
+    SiteFixture f = new SiteFixture();
+    f.reply(new SiteReply.ErrorReply(X, false, "too many clients"));
+    SiteStatus status = f.sites().status(f.seen(), Position.ZERO);
+    f.member("pg2", "state=replica", SiteFixture.status("any", null, status));
+    ClusterState cluster = f.seen().cluster();
+    assertThat(SiteAdvice.errors(new SiteSwitch(cluster, List.of()))).contains("too many clients");
+    assertThat(SiteAdvice.errors(new SiteSwitch(cluster, List.of(answerOf("x", "", false)))))
+        .isEmpty();
+  }
+
+  @Test
+  void absenceWithoutAnyReplyHasNoReasons() {
+    assertThat(new SiteReplies(List.of()).absence()).endsWith("answers");
+  }
+
+  @Test
+  void primaryOfTheOtherSiteSaysNothingAboutTheLossOfThisOne() {
+    SiteFixture f = new SiteFixture();
+    f.site(WRITING);
+    f.serve();
+    f.answer("x", PRIMARY);
+    assertThat(loss(f)).isEqualTo("-1 s");
   }
 }

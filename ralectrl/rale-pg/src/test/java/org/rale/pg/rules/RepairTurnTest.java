@@ -9,12 +9,10 @@ import static org.rale.pg.rules.SiteFixture.cloneBy;
 import static org.rale.pg.rules.SiteFixture.rewind;
 import static org.rale.pg.rules.SiteFixture.wal;
 
-import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
-import org.rale.postgres.AgentStatus;
 import org.rale.postgres.Position;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
@@ -26,11 +24,11 @@ final class RepairTurnTest {
   private static final String UNANNOUNCED = "UNANNOUNCED";
 
   private static void report(SiteFixture f, String name, String fields, String phase) {
-    f.member(name, fields, new AgentStatus("following-site/" + phase, null, List.of()));
+    f.member(name, fields, SiteFixture.status("following-site/" + phase, null));
   }
 
   private static void report(SiteFixture f, String fields, ProblemCode code) {
-    f.member("pg1", fields, new AgentStatus("any", Problem.of(code, "a problem"), List.of()));
+    f.member("pg1", fields, SiteFixture.status("any", Problem.of(code, "a problem")));
   }
 
   private static Guarded turnOf(Job job, String phase) {
@@ -199,5 +197,22 @@ final class RepairTurnTest {
         new RejoinDecision.Evidence(
             f.seen(), f.seen(), found, false, 0, Position.ZERO, abandonedThere),
         RejoinDecision.Reason.WAL_REMOVED);
+  }
+
+  @Test
+  void cloneInPlaceOfTheLastCopyKeepsWaiting() {
+    SiteFixture f = new SiteFixture();
+    f.put("node/pg1");
+    f.reinit = true;
+    f.consent = new Consent.ToReinit(0, /* discards= */ true);
+    Repair repair = f.parts().repair;
+    Upstream source = Upstream.atOtherSite(answerOf("x", PRIMARY, true));
+    assertThat(repair.step(f.seen(), source)).isFalse();
+    repair.replace(f.seen(), source, RejoinDecision.forOtherDatabase());
+    for (int minute = 0; minute < 2; minute++) {
+      f.now += 60_000;
+      assertThat(repair.step(f.seen(), source)).isTrue();
+      assertThat(repair.activity()).contains("queued");
+    }
   }
 }

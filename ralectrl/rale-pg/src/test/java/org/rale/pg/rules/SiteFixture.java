@@ -7,10 +7,12 @@ import org.jspecify.annotations.Nullable;
 import org.rale.postgres.Address;
 import org.rale.postgres.AgentStatus;
 import org.rale.postgres.ClusterState;
+import org.rale.postgres.Inventory;
 import org.rale.postgres.Member;
 import org.rale.postgres.Position;
 import org.rale.postgres.Problem;
 import org.rale.postgres.Roster;
+import org.rale.postgres.SiteStatus;
 import org.rale.postgres.States;
 import org.rale.postgres.Update;
 
@@ -73,7 +75,7 @@ final class SiteFixture {
   }
 
   void member(String name, String fields) {
-    member(name, fields, new AgentStatus("following-site/connecting", null, List.of()));
+    member(name, fields, status("following-site/connecting", null));
   }
 
   void member(String name, String fields, AgentStatus status) {
@@ -83,6 +85,14 @@ final class SiteFixture {
     States.report(status).changes().stream()
         .filter(each -> each.path().startsWith(ClusterState.DETAIL))
         .forEach(each -> put(ClusterState.DETAIL + "node/" + name + "=" + each.value()));
+  }
+
+  static AgentStatus status(String state, @Nullable Problem problem) {
+    return status(state, problem, SiteStatus.NONE);
+  }
+
+  static AgentStatus status(String state, @Nullable Problem problem, SiteStatus site) {
+    return new AgentStatus(state, problem, List.of(), null, -1, Inventory.NONE, -1, null, site);
   }
 
   private static String change(String fields, String changes) {
