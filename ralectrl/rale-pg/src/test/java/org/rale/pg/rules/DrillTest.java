@@ -1,0 +1,272 @@
+package org.rale.pg.rules;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.rale.pg.rules.SiteFixture.FOLLOWING;
+import static org.rale.pg.rules.SiteFixture.WRITING;
+import static org.rale.pg.rules.SiteFixture.X;
+import static org.rale.pg.rules.SiteFixture.answerOf;
+import static org.rale.pg.rules.SiteFixture.siteText;
+import static org.rale.pg.rules.SiteFixture.standby;
+import static org.rale.pg.rules.SiteFixture.wal;
+
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.rale.postgres.AgentStatus;
+import org.rale.postgres.ChangeCause;
+import org.rale.postgres.Member;
+import org.rale.postgres.Position;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
+import org.rale.postgres.Roster;
+import org.rale.postgres.Site;
+import org.rale.postgres.SiteStatus;
+
+/** The guards that keep a drill from reaching production (P-24). */
+final class DrillTest {
+  private static final String DRILL = "role=drill number=2 drills-from=4";
+  private static final String AFTER = FOLLOWING + " drills-from=4";
+  private static final String CHANGE = "Change[";
+  private static final String UNCHANGED = "Unchanged";
+
+  private static DrillSwitch command(SiteFixture f, SiteReply... replies) {
+    return new SiteSwitch(f.seen().cluster(), List.of(replies)).drills();
+  }
+
+  /** Notes that PostgreSQL was started during a drill, and then gives the site this state. */
+  private static void confine(SiteFixture f, String then) {
+    f.site(DRILL);
+    f.sites().ask(f.seen());
+    assertThat(f.sites().drill.starting(f.seen())).isTrue();
+    f.site(then);
+    f.sites().ask(f.seen());
+  }
+
+  @TestFactory
+  Stream<DynamicTest> drillBeginsOnlyOnARunningCopyOfProduction() {
+    AgentStatus outdated =
+        SiteFixture.status("any", Problem.of(ProblemCode.SITE_DATABASE_REPLACED, "old"));
+    return new Guarded(CHANGE, f -> f.put("node/pg1"), f -> command(f).begin())
+        .but(UNCHANGED, "one is under way", f -> f.site(DRILL))
+        .but(
+            "raled was restored",
+            "the store may be wrong about that",
+            f -> {
+              f.site(DRILL);
+              f.put("restored=1");
+            })
+        .but("this site writes", "it does", f -> f.site(WRITING))
+        .but("knows no drills", "an agent is older", f -> f.member("pg1", "release="))
+        .but("both sites follow", "they do", f -> f.other("role=following number=3"))
+        .evenIf(
+            "the link is cut",
+            f -> {
+              Problem cut = Problem.of(ProblemCode.PRIMARY_UNREACHABLE, "no answer");
+              f.member("pg2", "state=replica", SiteFixture.status("any", cut));
+            })
+        .unless("the site has not followed yet", f -> f.site(FOLLOWING + " followed=0"))
+        .unless("the server may not lead", f -> f.member("pg2", "state=replica lead=off"))
+        .unless("it is stopped", f -> f.member("pg2", "state=dead"))
+        .unless("it has a former database", f -> f.member("pg2", "state=replica", outdated))
+        .unless(
+            "it has the last drill's writes",
+            f -> {
+              f.site(AFTER);
+              f.member("pg2", "state=replica tl=4");
+            })
+        .tests();
+  }
+
+  @TestFactory
+  Stream<DynamicTest> onlyADrillIsEnded() {
+    return new Guarded(CHANGE, f -> f.site(DRILL), f -> command(f).end())
+        .but("its writes are real", "the site writes", f -> f.site(WRITING))
+        .but(UNCHANGED, "it has ended", f -> f.site(FOLLOWING))
+        .but(
+            "raled was restored",
+            "the store may be wrong about that",
+            f -> f.put("site=" + siteText(FOLLOWING), "restored=1"))
+        .tests();
+  }
+
+  @TestFactory
+  Stream<DynamicTest> dataOfADrillRuleOutAPlannedPromotion() {
+    List<SiteReply> local = List.of(answerOf("pg2", "drill=1", false));
+    return new Guarded(
+            "pg2 has the data of a drill",
+            f -> f.other("role=following number=3"),
+            f -> command(f).obstacleToPromotion(local))
+        .but("this site holds a drill", "it does", f -> f.site(DRILL))
+        .unless("production has yet to be demoted", f -> f.other("role=writing number=3"))
+        .tests();
+  }
+
+  @Test
+  void drillAtTheOtherSiteRefusesADemotionAndIsNoWriter() {
+    SiteFixture f = new SiteFixture();
+    f.site(WRITING);
+    f.put("primary=pg2 i 3", "node/pg1", "server/pg1");
+    f.other("role=following number=3");
+    f.member("pg2", "state=primary");
+    SiteReply.Answer drill = answerOf("x", "role=following drill=1", true);
+    assertThat(drill.mayWrite()).isFalse();
+    assertThat(command(f, drill).basis().demote(false).toString()).contains("holds a drill");
+    assertThat(command(f, answerOf("x", "role=following", false)).obstacleToHandover()).isEmpty();
+  }
+
+  @TestFactory
+  Stream<DynamicTest> serverCountsAsADrillsWhileItHasItsDataOrItsSettings() {
+    return new Guarded(
+            "true",
+            f -> {
+              f.site(AFTER);
+              f.wal = wal("2:100,3:500,4:600");
+            },
+            f -> f.sites().drill.covers(f.seen()))
+        .unless("a takeover has made them real", f -> f.site(WRITING + " drills-from=4"))
+        .unless("the site has held no drill", f -> f.site(FOLLOWING))
+        .unless("its timeline is older", f -> f.site(FOLLOWING + " drills-from=6"))
+        .unless("its timeline is production's", f -> f.wal = wal("2:100,3:500,5:600"))
+        .evenIf("it has yet to restart after a takeover", f -> confine(f, WRITING))
+        .unless(
+            "it has stopped after a takeover",
+            f -> {
+              confine(f, WRITING);
+              f.stop();
+            })
+        .tests();
+  }
+
+  @TestFactory
+  Stream<DynamicTest> standbyOfADrillIsNeitherSettledNorStreaming() {
+    return new Guarded(
+            "settled=0 streaming=0",
+            f -> f.server = standby(X, true),
+            f -> {
+              if (f.seen().cluster().site().drillsFrom() == 0) {
+                f.site(DRILL);
+              }
+              return Objects.requireNonNull(Objects.requireNonNull(f.publish()).report()).encode();
+            })
+        .evenIf("the drill has ended, but the server has its settings", f -> confine(f, AFTER))
+        .tests();
+  }
+
+  @Test
+  void primaryOfADrillHasNoTokenAndIsMarkedAsSuch() {
+    SiteFixture f = new SiteFixture();
+    f.mark = SiteMark.of(f.seen().cluster());
+    confine(f, DRILL);
+    f.serve();
+    Action.PublishSite written = Objects.requireNonNull(f.publish(Member.State.PRIMARY, ""));
+    assertThat(written.mark().site().state().isDrill()).isTrue();
+    assertThat(Objects.requireNonNull(written.report()).encode()).contains("token=0", "drill=1");
+  }
+
+  @Test
+  void realPrimaryIsNotMarkedAsADrills() {
+    SiteFixture f = new SiteFixture();
+    f.site("role=writing number=0");
+    f.serve();
+    f.site(DRILL);
+    assertThat(Objects.requireNonNull(f.publish()).mark().site().state().writes()).isTrue();
+  }
+
+  @TestFactory
+  Stream<DynamicTest> serverIsElectedOnlyWithTheRightSettings() {
+    return new Guarded(
+            "true",
+            f -> confine(f, DRILL),
+            f -> f.publish() != null && f.sites().mayElect(f.seen()))
+        .unless(
+            "a takeover has ended the drill",
+            f -> {
+              f.site(WRITING);
+              f.put("other-site=role=following number=0");
+            })
+        .tests();
+  }
+
+  @Test
+  void serverCompetesForADrillOnlyAfterItsRestart() {
+    SiteFixture f = new SiteFixture();
+    f.site(DRILL + " required-tl=0 required-lsn=0");
+    f.put("node/pg1");
+    f.member("pg2", "state=replica revoked=7");
+    SiteElection election = new SiteElection(f.parts());
+    assertThat(f.publish()).isNotNull();
+    election.observe(f.seen());
+    assertThat(f.decide(election::step)).doesNotContain("writes handover");
+    assertThat(f.sites().drill.starting(f.seen())).isTrue();
+    assertThat(f.decide(election::step))
+        .contains("writes handover", "drills-from=4", ChangeCause.SITE_DRILL.encode(0));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"role=writing, true", "role=following, false", "role=drill, false"})
+  void onlyAWritingSiteKeepsBackups(String role, boolean keeps) {
+    assertThat(Site.parse(siteText(role)).keepsBackups()).isEqualTo(keeps);
+  }
+
+  @Test
+  void plainDemotionOnlyEndsADrill() {
+    SiteFixture f = new SiteFixture();
+    f.site(DRILL);
+    SiteSwitch basis = command(f).basis();
+    assertThat(basis.demote(/* force= */ true)).isEqualTo(command(f).end());
+    assertThat(SiteAdvice.withoutConsent(basis, SiteSwitch.Risk.BOTH_WRITE).hint())
+        .contains("demote --drill here");
+  }
+
+  @Test
+  void demotedSiteIsNotToldToPromoteADrill() {
+    SiteFixture f = new SiteFixture();
+    f.other("role=following number=1");
+    f.answer("x", "role=following number=1 drill=1");
+    SiteStatus heard = f.sites().status(f.seen(), Position.ZERO);
+    f.member("pg2", "state=replica", SiteFixture.status("any", null, heard));
+    assertThat(SiteAdvice.afterDemotion(f.seen().cluster())).contains("has the data of a drill");
+  }
+
+  @Test
+  void onlyARunningStandbyIsRestartedForADrill() {
+    SiteFixture f = new SiteFixture();
+    f.site(DRILL);
+    assertThat(f.sites().drill.needsRestart(f.seen())).isTrue();
+    f.stop();
+    assertThat(f.sites().drill.needsRestart(f.seen())).isFalse();
+  }
+
+  @Test
+  void historyTellsTheEndOfADrillFromADemotion() {
+    SiteFixture f = new SiteFixture();
+    confine(f, AFTER);
+    f.put("primary=pg2 i 0");
+    f.stop();
+    assertThat(f.decide(new FollowingSite(f.parts(), f.seen(), null)::step))
+        .contains(ChangeCause.DRILL_ENDED.code().word());
+  }
+
+  @ParameterizedTest
+  @CsvSource({FOLLOWING, DRILL})
+  void pairingEndsOnlyAtASiteThatReallyWrites(String site) {
+    SiteFixture f = new SiteFixture();
+    f.site(site);
+    assertThatIllegalStateException().isThrownBy(() -> SitePairing.end(f.seen().cluster()));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true", "false"})
+  void nextAgentKnowsWhetherTheServerRunsForADrill(boolean drill) {
+    Policy policy = Observations.policy(Policy.Mode.ON);
+    Agent.Inheritance left = new Agent.Inheritance(1, 5000, false, true, drill);
+    assertThat(new Components(policy, left, Roster.NONE).sites.drill.isConfined()).isEqualTo(drill);
+    assertThat(RoleStatus.asReported(null, 0, policy, left).primary()).isEqualTo(!drill);
+  }
+}
