@@ -187,4 +187,22 @@ final class FollowingSiteTest {
     f.site(FORCED);
     assertThat(new FollowingSite(f.parts(), f.seen(), null).phase()).isEqualTo("choosing");
   }
+
+  @Test
+  void standbyKeepsItsQueriesAndItsSourceWhileTheOtherSiteMayWrite() {
+    SiteFixture f = new SiteFixture();
+    f.server = standby(X, false, Server.Replay.BLOCKED, standby(X, false).upstream());
+    assertThat(stepMarked(f)).doesNotContain("EndReaders", "Detach");
+    f.other("role=following number=5");
+    assertThat(stepMarked(f)).contains("EndReaders");
+  }
+
+  @Test
+  void grantIsWithdrawnBeforeTheServerFollows() {
+    SiteFixture f = new SiteFixture();
+    Server.UpstreamLink link = new Server.UpstreamLink(5, 5, -1, true, true, false);
+    f.server = standby(null, false, Server.Replay.IDLE, link);
+    f.answer("x", PRIMARY);
+    assertThat(stepMarked(f)).contains("Grant[term=0]").doesNotContain(FOLLOWS_X);
+  }
 }

@@ -267,4 +267,19 @@ final class RemoteServersTest {
     f.answer("x", PRIMARY);
     assertThat(loss(f)).isEqualTo("-1 s");
   }
+
+  @Test
+  void onlyOneAgentAddsServersWhileAnyAnswers() {
+    SiteFixture f = new SiteFixture();
+    f.answer("x", "servers=x/x:5432,z/z:5432");
+    assertThat(f.sites().other().servers()).containsOnlyKeys("x", "y");
+  }
+
+  @Test
+  void pollDoesNotEraseWhatAFollowingServerKnowsOfItsLoss() {
+    SiteFixture f = new SiteFixture();
+    f.answer("x", PRIMARY + " wal=2:100,3:500");
+    f.sites().observe(f.seen());
+    assertThat(loss(f)).isEqualTo("0 s");
+  }
 }

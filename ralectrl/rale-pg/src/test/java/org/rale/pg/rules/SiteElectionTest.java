@@ -157,4 +157,11 @@ final class SiteElectionTest {
     }
     return table.tests();
   }
+
+  @Test
+  void serverThatMayLeadDoesNotBlameMayLeadBeforeItsReportHasArrived() {
+    SiteFixture f = new SiteFixture();
+    f.site(FORCED);
+    assertThat(step(f, 0)).doesNotContain("MAY_LEAD_OFF");
+  }
 }

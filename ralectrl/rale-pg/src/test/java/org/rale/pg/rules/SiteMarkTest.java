@@ -243,4 +243,20 @@ final class SiteMarkTest {
         .unless("it has known that before", f -> f.other("role=writing number=5"))
         .tests();
   }
+
+  @Test
+  void staleCopyOfTheStoreReplacesNoMark() {
+    SiteFixture f = new SiteFixture();
+    f.mark = mark("role=following number=6 pairing=other", "role=writing number=5");
+    f.fresh = false;
+    assertThat(f.sites().site().state().number()).isEqualTo(6);
+  }
+
+  /** A new revision of the key would void the writes of the other agents, and an election. */
+  @Test
+  void newsOfTheOtherSiteLeavesTheKeyOfThisOneAlone() {
+    SiteFixture f = new SiteFixture();
+    f.answer("x", "number=5");
+    assertThat(record(f)).contains("writes other-site").doesNotContain("writes site=");
+  }
 }
