@@ -257,4 +257,31 @@ final class SiteComparisonTest {
     assertThat(text).hasSizeLessThan(SiteLink.MAX_FILE_BYTES);
     assertThat(SiteProfile.parse(text).orElseThrow().common()).isEqualTo(NEW);
   }
+
+  @Test
+  void differenceThatHasAKnownCauseIsReportedOnce() {
+    InForce large = running("work_mem=8kB", "", "");
+    SiteProfile failed =
+        new SiteProfile("p1", "pg1", 0, UNITED, NONE, false, "a failure", running("", "", ""));
+    assertThat(findings(failed, profile(UNITED, large))).isEmpty();
+    assertThat(findings(running("", "", "work_mem"), large)).doesNotContain("differs from");
+  }
+
+  @Test
+  void primaryReportsNeitherAUnitedFollowerNorItsOwnPendingRestart() {
+    SiteProfile primary = profile(POSSIBLE, running("", "", ""));
+    InForce large = running("work_mem=8kB", "", "");
+    assertThat(new SiteComparison(primary, profile(POSSIBLE, large)).atWritingSite()).isPresent();
+    assertThat(new SiteComparison(primary, profile(UNITED, large)).atWritingSite()).isEmpty();
+    SiteProfile pending = profile(POSSIBLE, running("", "", "work_mem"));
+    assertThat(new SiteComparison(pending, profile(POSSIBLE, large)).atWritingSite()).isEmpty();
+  }
+
+  @Test
+  void remedyDependsOnThisSitesUnionTooAndALongListIsCut() {
+    InForce plain = running("", "", "");
+    SiteProfile there = profile(UNITED, running("a=1 b=1 c=1 d=1 e=1 f=1", "", ""));
+    assertThat(findings(profile(IMPOSSIBLE, plain), there)).contains("shared_configuration = on");
+    assertThat(findings(profile(POSSIBLE, plain), there)).contains("config unite", "and 1 more");
+  }
 }
