@@ -65,10 +65,14 @@ final class EmbeddedNode implements AutoCloseable {
   }
 
   private static int freePort() throws IOException {
-    InetAddress own = InetAddress.getByName(OwnAddress.TEXT);
+    return freePort(OwnAddress.TEXT);
+  }
+
+  static int freePort(String address) throws IOException {
+    InetAddress own = InetAddress.getByName(address);
     try (ServerSocket tcp = new ServerSocket(0, 1, own);
         DatagramSocket udp = new DatagramSocket(tcp.getLocalPort(), own)) {
-      return TAKEN.add(udp.getLocalPort()) ? udp.getLocalPort() : freePort();
+      return TAKEN.add(udp.getLocalPort()) ? udp.getLocalPort() : freePort(address);
     }
   }
 
@@ -147,9 +151,13 @@ final class EmbeddedNode implements AutoCloseable {
     private final BufferedReader in;
 
     Connection(String from, int port) throws IOException {
+      this(from, OwnAddress.TEXT, port);
+    }
+
+    Connection(String from, String to, int port) throws IOException {
       socket.setSoTimeout(PATIENCE_MS);
       socket.bind(new InetSocketAddress(from, 0));
-      socket.connect(new InetSocketAddress(OwnAddress.TEXT, port));
+      socket.connect(new InetSocketAddress(to, port));
       in = new BufferedReader(new InputStreamReader(socket.getInputStream(), UTF_8));
     }
 
