@@ -31,12 +31,12 @@ codename() (. /etc/os-release && echo "$VERSION_CODENAME")
 debian() {
   local root=$1 deb libraries
   apt_sources "$root" || return
-  # netcat is for an older agent that is a shell script. Java comes in all versions that apt knows, to be upgraded.
+  # Java comes in all versions that apt knows, to be upgraded.
   # shellcheck disable=SC2016 # mmdebstrap runs the hooks
   mmdebstrap --quiet --variant=essential --aptopt="$root.conf" --dpkgopt=force-unsafe-io \
     --include='apt,systemd-sysv,procps,tzdata,netbase,ucf,locales,perl,libjson-perl,libreadline8,libpq5' \
     --customize-hook='mkdir -p "$1/srv/debs/partial" && APT_CONFIG=$MMDEBSTRAP_APT_CONFIG apt-get install -q -y \
-      --download-only -o "Dir::Cache::archives=$1/srv/debs" postgresql openssl netcat-openbsd pgbackrest rpm \
+      --download-only -o "Dir::Cache::archives=$1/srv/debs" postgresql openssl pgbackrest rpm \
       patroni python3-etcd python3-idna etcd-server haproxy pgbouncer prometheus python3-apt openssh-server sudo \
       default-jre-headless' \
     --customize-hook='cd "$1/srv/debs" && export APT_CONFIG=$MMDEBSTRAP_APT_CONFIG && java=$(ls openjdk-*) &&

@@ -6,7 +6,7 @@
 install_older() {
   local id=${address[$1]##*.} root=$work/machines/$1
   cp "$cache/$older"/*.deb "$root/root/older.deb"
-  apt_get "$1" install ./older.deb netcat-openbsd
+  apt_get "$1" install ./older.deb
   sed -i -e "s/^node_id =.*/node_id = $id/" -e "s/^node_name =.*/node_name = $1/" \
     -e "s/^node_ip =.*/node_ip = ${address[$1]}/" "$root/etc/rale/raled.conf"
   printf '%s\n' "on_role_change = 'ralectrl --version >/var/lib/rale/hook.out'" "$2" >>"$root/etc/rale/raled.conf"
@@ -72,15 +72,13 @@ older() {
   done
   [[ $(configuration pg1) == "$checksum" ]] || fail 'the upgrade changed the configuration'
   [[ $(start_time pg1) == "$started" ]] || fail 'the upgrade restarted PostgreSQL'
-  current pg1 rale-pg || said pg1 'rale-pg switchover'
+  for machine in pg1 pg2; do within 30 current $machine rale-pg; done
 
-  say 'the agents are replaced: the standby, a switchover, the former primary'
-  logged pg2 sh -c 'systemctl stop rale-pg && systemctl start rale-pg'
+  say 'the new agents switch over'
   synchronous
   within 30 at witness sh -c 'rale-pg status | grep "pg2: sync standby"'
   logged pg1 rale-pg switchover
   inserts_go_on
-  logged pg1 sh -c 'systemctl stop rale-pg && systemctl start rale-pg'
   synchronous
   logged witness rale-pg status
   no_row_lost
@@ -89,13 +87,6 @@ older() {
 install_with_postgresql() {
   cp "$cache/$older"/*.deb "$work/machines/$1/root/older.deb"
   if [[ $1 == witness ]]; then apt_get "$1" install ./older.deb; else apt_get "$1" install ./older.deb postgresql; fi
-}
-
-predates_rotation() { ! git merge-base --is-ancestor ff381c94 "$from"; }
-
-leave_group() {
-  if predates_rotation; then logged "$1" gpasswd -d postgres rale; fi
-  logged "$1" sh -c 'rale-pg setup && systemctl stop rale-pg && systemctl start rale-pg'
 }
 
 set_up_older() {
@@ -110,7 +101,7 @@ set_up_older() {
   copy pg1 /var/lib/rale/tls/ca.crt client /ca.crt
 }
 
-# Release 0.3 leaves a replaced machine with valid keys.
+# The older release has replaced a machine, and this one rotates the keys and replaces another.
 older_setup() {
   set_up_older
   sql pg1 "create role app login password 'secret'; grant create on schema public to app"
@@ -125,17 +116,12 @@ older_setup() {
 
   say 'all three are upgraded at once'
   everywhere apt_get install "$package"
-  # Later releases rotate the keys themselves, and don't put postgres in the group rale.
-  if predates_rotation; then
-    at witness ralectrl DOCTOR | grep -q 'ralectrl ROTATE' || fail 'DOCTOR does not name the command'
-  fi
   logged witness ralectrl ROTATE
   healthy
   kept_keys_open_nothing
-  leave_group pg2
   synchronous
   logged pg1 rale-pg switchover
-  leave_group pg1
+  synchronous
   healthy
   protected
   place['any member']=witness value[name]=pg1

@@ -2,7 +2,6 @@ package org.rale.process.lab.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.time.Duration;
 import java.util.Locale;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
@@ -11,7 +10,6 @@ import org.rale.process.Until;
 import org.rale.process.lab.ClusterTest;
 import org.rale.process.lab.Fault;
 import org.rale.process.lab.Job;
-import org.rale.process.lab.Machine;
 import org.rale.process.lab.PgCluster;
 import org.rale.process.lab.Server;
 import org.rale.process.lab.WithCluster;
@@ -36,7 +34,6 @@ class LargeDatabaseIT {
 
   @ClusterTest
   @WithCluster(
-      olderMachines = "all",
       agentSettings = {
         "http_port = 8008",
         "ttl = " + UpgradeIT.TTL_SECONDS,
@@ -48,27 +45,9 @@ class LargeDatabaseIT {
     cluster.expectDisruption("the load saturates the machine");
     long bytes = fill(cluster.primary());
     Server primary = BackupRestoreIT.enableBackups(cluster, "never");
-    JsonNode times =
-        primary
-            .run("sh", "-c", PGBACKREST + " info --output=json")
-            .json()
-            .at("/0/backup/0/timestamp");
-    double earlier = times.get("stop").asDouble() - times.get("start").asDouble();
-    for (Machine machine : cluster.machines()) {
-      UpgradeIT.upgrade(cluster, machine);
-      if (machine == cluster.machines().get(0)) {
-        assertThat(
-                cluster
-                    .servers()
-                    .get(0)
-                    .ralePg("restore", "--to", "latest", "--in-place", "--yes")
-                    .requireExit(1))
-            .contains("older than release 0.6");
-      }
-    }
     String started = primary.startTime();
     for (int round = 0; round < ROUNDS; round++) {
-      measureBackup(primary, earlier);
+      measureBackup(primary);
       measureCopy(primary);
     }
     assertThat(cluster.primary().startTime()).isEqualTo(started);
@@ -91,7 +70,7 @@ class LargeDatabaseIT {
     return Long.parseLong(primary.sql("select sum(pg_database_size(oid)) from pg_database"));
   }
 
-  private static void measureBackup(Server primary, double earlier) {
+  private static void measureBackup(Server primary) {
     String socket = primary.sql("show unix_socket_directories");
     double byHand =
         seconds(
@@ -104,7 +83,6 @@ class LargeDatabaseIT {
                         + " --pg1-path="
                         + Server.DATA));
     double ours = seconds(() -> primary.ralePg("backup", "take", "--full", "--yes").require());
-    print("a full backup, to the earlier release's (s)", ours, earlier);
     print("a full backup, to pgBackRest by hand (s)", ours, byHand);
   }
 

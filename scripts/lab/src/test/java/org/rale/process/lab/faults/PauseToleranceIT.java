@@ -1,9 +1,7 @@
 package org.rale.process.lab.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
-import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
@@ -65,28 +63,6 @@ class PauseToleranceIT {
     distance.healAfter(Duration.ofSeconds(30));
     Until.holds("the lease is short again", () -> !isExtended(cluster));
     before.assertSamePrimary();
-  }
-
-  @ClusterTest
-  @WithCluster(servers = 2, mode = "on", failover = "fast", olderMachines = "2")
-  void pauseToleranceExtendsTheLeaseOnlyOnceAllAgentsAreUpgraded(PgCluster cluster) {
-    Server newer = cluster.server("m1");
-    Server older = cluster.server("m2");
-    assumeFalse(
-        Files.exists(older.release().root().resolve("docs/BACKUP.md")),
-        "it needs a release before 0.5, which added that page and pause_tolerance");
-    if (!newer.isPrimary()) {
-      cluster.switchOver();
-    }
-    newer.reconfigureAgent("pause_tolerance = 5s");
-    Until.holds(
-        "the setting is reported", () -> cluster.store().get("node/m1").contains("tolerance=5000"));
-    cluster.awaitWritesAfter(PAUSE);
-    assertThat(isExtended(cluster)).isFalse();
-
-    older.install(newer.release());
-    older.restartAgent();
-    Until.holds("the lease is extended", () -> isExtended(cluster));
   }
 
   /** Each pause costs the store its majority, and the lock must be renewed between two of them. */

@@ -9,7 +9,6 @@ import static org.rale.process.lab.faults.SiteProcedures.restoreStore;
 
 import java.util.List;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Assumptions;
 import org.rale.postgres.ProblemCode;
 import org.rale.postgres.SiteState;
 import org.rale.process.Until;
@@ -18,7 +17,6 @@ import org.rale.process.lab.ClusterTest;
 import org.rale.process.lab.Fault;
 import org.rale.process.lab.Job;
 import org.rale.process.lab.PgCluster;
-import org.rale.process.lab.Release;
 import org.rale.process.lab.Server;
 import org.rale.process.lab.TwoSites;
 import org.rale.process.lab.Versions;
@@ -243,42 +241,6 @@ class TwoSitesIT {
     Until.remains("the second site elects nobody", WATCH, () -> hasNoPrimary(sites.second()));
     before.assertUndisturbed();
     sites.giveUp(sites.second());
-  }
-
-  @ClusterTest
-  @WithCluster(
-      servers = 2,
-      olderMachines = "all",
-      agentSettings = {"http_port = 8008", "ttl = " + UpgradeIT.TTL_SECONDS},
-      limitSeconds = 900)
-  void pairingIsRefusedWhileAnOlderAgentRunsAtEitherSite(TwoSites sites) {
-    PgCluster first = sites.first();
-    Server last = first.standby();
-    Release older = last.release();
-    Assumptions.assumeFalse(
-        last.ralePg("--help").require().contains(" site "), "the older release knows sites");
-    UpgradeIT.upgrade(first, first.witness());
-    UpgradeIT.upgrade(first, first.primary());
-    assertThat(first.primary().ralePg("site", "add").requireExit(1))
-        .contains("the agent of " + last + " is older");
-    assertThat(stateOf(first)).isEqualTo(SiteState.NONE);
-    UpgradeIT.upgrade(first, last);
-    String token = TwoSites.tokenIn(last.ralePg("site", "add"));
-
-    PgCluster second = sites.second();
-    second.servers().forEach(server -> sites.setUp(server, token));
-    Server downgraded = second.server("m2");
-    downgraded.install(older);
-    downgraded.restartAgent();
-    Until.holds(
-        "the older agent has reported",
-        () -> second.store().state().member("m2").agent().site() == null);
-    String refusal = "the agent of m2 is older";
-    assertThat(second.server("m1").setupToFollow(token).requireExit(1)).contains(refusal);
-    assertThat(promote(second, "--force", "--both-write").requireExit(1)).contains(refusal);
-    assertThat(hasNoPrimary(second)).isTrue();
-    downgraded.install(Release.CURRENT);
-    downgraded.restartAgent();
   }
 
   private static SiteState stateOf(PgCluster site) {
