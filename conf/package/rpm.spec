@@ -1,4 +1,5 @@
 # scripts/package calls rpmbuild with this, and defines the macros that are not rpm's own.
+# The file "preinst" is conf/package/deb/preinst, with each percent sign doubled.
 Name: rale
 Version: %{rale_version}
 Release: %{rale_release}
@@ -37,6 +38,7 @@ find %{buildroot} -name '*.so' -exec chmod 755 {} +
 %posttrans
 /usr/lib/rale/configure
 
+%pre -f %{preinst}
 %preun
 if [ $1 = 0 ]; then
   /usr/lib/rale/configure --remove
