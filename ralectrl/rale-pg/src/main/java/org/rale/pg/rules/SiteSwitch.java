@@ -226,14 +226,7 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
     Position required = Position.ZERO;
     for (SiteReply.Answer answer : answers()) {
       if (!answer.report().settled()) {
-        return new Refusal(
-            true,
-            "at the other site, "
-                + answer.node()
-                + " has not replayed all its WAL yet, or has a timeline that no agent has promoted",
-            "See rale-pg list there. If that server is not replaying, take the demotion back with"
-                + " rale-pg site promote --force at the other site, and switch again when this site"
-                + " follows.");
+        return unsettled("at the other site, " + answer.node(), "See rale-pg list there.");
       }
       required = answer.wal().end().isAfter(required) ? answer.wal().end() : required;
     }
@@ -260,8 +253,10 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
           "Start that server. If it is gone, run rale-pg forget --node %s."
               .formatted(server.name()));
     }
-    if (own.mayWrite() || !own.report().settled()) {
+    if (own.mayWrite()) {
       return new Refusal(true, server.name() + " does not follow yet", "See rale-pg list.");
+    } else if (!own.report().settled()) {
+      return unsettled(server.name(), "See rale-pg list.");
     }
     for (SiteReply.Answer answer : answers()) {
       if (!own.report().system().equals(answer.report().system())
@@ -275,6 +270,20 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
       }
     }
     return null;
+  }
+
+  /**
+   * A timeline that no agent has promoted is left by a promotion by hand, or by a demotion during a
+   * restore. Only a primary can bring such a server back, so waiting would leave both sites without
+   * one.
+   */
+  private static Refusal unsettled(String subject, String whereToLook) {
+    return new Refusal(
+        true,
+        subject + " has not replayed all its WAL yet, or has a timeline that no agent has promoted",
+        whereToLook
+            + " If that server is not replaying, take the demotion back with rale-pg site promote"
+            + " --force at the other site, and switch again when this site follows.");
   }
 
   /**

@@ -150,6 +150,7 @@ final class Scenario {
       case "second" -> second.execute(words.get(0), words.subList(1, words.size()));
       case "site" -> site(words);
       case "link" -> link(words.get(0));
+      case "follow-hints" -> new SiteTrials(world.sites).settle();
       case "unpair" -> world.store.write(SitePairing.end(world.store.state()));
       case "restored-by-hand" -> {
         world.commits.forced(world.machines.get(0), world.machines.get(0).disk.log);
