@@ -418,6 +418,11 @@ public sealed class PgCluster implements Fixture permits PatroniCluster {
   public void healAll() {
     site.healAll();
     machines.forEach(Machine::boot);
+    awaitStore();
+  }
+
+  /** Unlike {@link #healAll}, leaves a cut between the sites, which is a fault of the first. */
+  public void awaitStore() {
     Until.holds(
         "every raled serves requests",
         RECOVERY,

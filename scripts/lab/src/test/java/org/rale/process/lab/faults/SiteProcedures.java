@@ -57,7 +57,7 @@ record SiteProcedures(TwoSites sites) {
 
     cut = sites.trunk().cut();
     outage.heal();
-    lost.healAll();
+    lost.awaitStore();
     lost.store().awaitProblem(ProblemCode.SITE_UNCONFIRMED);
     assertThat(lost.runningServer().ralePg("check").requireExit(2)).contains("site confirm");
     cut.heal();

@@ -51,7 +51,7 @@ class TwoSitesIT {
     SiteState before = stateOf(first);
     Fault cut = sites.trunk().cut();
     sites.powerOff(first).heal();
-    first.healAll();
+    first.awaitStore();
     first.store().awaitProblem(ProblemCode.SITE_UNCONFIRMED);
     Until.remains("the first site waits", WATCH, () -> hasNoPrimary(first));
 
