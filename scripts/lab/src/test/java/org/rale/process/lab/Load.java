@@ -34,6 +34,12 @@ public final class Load {
   private static final Duration WRITE = Duration.ofMillis(Long.getLong("rale.lab.writeMillis", 50));
   private static final int ENOUGH_POLLS = 25;
   private static final int ENOUGH_COMMITS = 10;
+
+  /** Clients pass the primary of a drill by, but only as long as it is read-only by default. */
+  private static final String WRITABLE =
+      "not pg_is_in_recovery() and (current_setting('rale.drill', true) is distinct from 'on'"
+          + " or current_setting('default_transaction_read_only') = 'off')";
+
   private static final String STARTED = "extract(epoch from pg_postmaster_start_time())::text";
 
   final History history = new History();
@@ -92,7 +98,7 @@ public final class Load {
     long sent = System.nanoTime();
     boolean counts = !excused.contains(server);
     try (PreparedStatement query =
-            connection.prepareStatement("select not pg_is_in_recovery(), " + STARTED);
+            connection.prepareStatement("select " + WRITABLE + ", " + STARTED);
         ResultSet row = query.executeQuery()) {
       row.next();
       if (row.getBoolean(1) && counts) {
