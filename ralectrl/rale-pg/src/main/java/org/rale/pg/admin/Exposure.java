@@ -33,6 +33,10 @@ public record Exposure(Optional<List<String>> subscriptions, Optional<List<Strin
         order by 1
       """;
 
+  boolean isComplete() {
+    return subscriptions.isPresent() && writers.isPresent();
+  }
+
   static Exposure read(SiteSurvey survey, List<SiteReply> local) throws InterruptedException {
     return new Exposure(survey.list(local, SUBSCRIPTIONS), survey.list(local, WRITERS));
   }

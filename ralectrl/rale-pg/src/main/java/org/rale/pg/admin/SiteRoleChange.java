@@ -176,8 +176,18 @@ public final class SiteRoleChange implements AutoCloseable {
       throws InterruptedException {
     boolean beside =
         kind == Kind.BEGIN_DRILL || risk.needsBothWrite() || consent.acceptsBothWrite();
-    Exposure exposure = beside ? Exposure.read(here, reading.local()) : Exposure.UNKNOWN;
+    Exposure exposure = beside ? exposure(reading) : Exposure.UNKNOWN;
     return new Proposal(reading.basis(), reading.local(), risk, exposure);
+  }
+
+  /** On a busy machine, the first login of a process can take several rounds. */
+  private Exposure exposure(Reading reading) throws InterruptedException {
+    List<Address> own = SiteSurvey.running(reading.basis().cluster());
+    Exposure exposure = Exposure.read(here, reading.local());
+    for (int round = 1; round < MAX_SLOW_ROUNDS && !exposure.isComplete(); round++) {
+      exposure = Exposure.read(here, here.begin(own, false).await());
+    }
+    return exposure;
   }
 
   /** A server that is being stopped, or starts as a standby, replies with errors for a moment. */
