@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * What an agent reports about itself.
  *
- * @param state the name of its state, such as "follower/streaming"; empty before release 0.4
+ * @param state the name of its state, such as "follower/streaming"; empty if it is not known
  * @param problem what the agent is waiting for, if anything
  * @param warnings conditions that need attention but do not block the agent. Nine are kept, of as
  *     many kinds as possible
@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  *     primary now; {@link Text#UNKNOWN} if there is no estimate
  * @param unarchivedSeconds for how long the oldest completed WAL segment has waited for the
  *     archiver; {@link Text#UNKNOWN} unless this is a primary that archives
- * @param nearMisses null before release 0.7
- * @param site null before release 0.8
+ * @param nearMisses null if they are not known
+ * @param site null if it is not known; see {@link Member#hasUnsupportedAgent}
  */
 public record AgentStatus(
     String state,
@@ -32,6 +32,9 @@ public record AgentStatus(
     @Nullable NearMisses nearMisses,
     @Nullable SiteStatus site) {
   static final int MAX_WARNINGS = 9;
+
+  /** Stands for details that are missing or can't be read. */
+  static final AgentStatus UNKNOWN = new AgentStatus("", null, List.of());
 
   public AgentStatus {
     warnings = List.copyOf(warnings.size() > MAX_WARNINGS ? select(warnings) : warnings);

@@ -8,7 +8,7 @@ public enum ArchiveRetention {
   LATEST,
   /** It does not archive, or a checkpoint may remove any segment. */
   NONE,
-  /** It has not said so, as before release 0.6. */
+  /** It has not said so yet. */
   UNKNOWN;
 
   /**
@@ -31,8 +31,7 @@ public enum ArchiveRetention {
     if (member.slots().retention() != UNKNOWN) {
       return member.slots().retention();
     }
-    // Release 0.5 keeps a slot for the archive along with its others, but may have just been
-    // cloned.
+    // It keeps a slot for the archive along with its others, but may have just been cloned.
     return member.slots().names().isEmpty() ? NONE : LATEST;
   }
 }

@@ -125,6 +125,12 @@ public final class ClusterState {
     return details.revision() == get(path).revision() ? details.value() : "";
   }
 
+  /** Returns whether a key was written again between its read and that of its details. */
+  public boolean hasLaterDetails() {
+    return entries.entrySet().stream()
+        .anyMatch(each -> get(Details.path(each.getKey())).revision() > each.getValue().revision());
+  }
+
   public Entry get(Key key) {
     return get(key.path());
   }
@@ -193,7 +199,7 @@ public final class ClusterState {
 
   /**
    * Returns whether the keys may be older than the database. That also ends when an administrator
-   * or an agent of release 0.2 has replaced the timeline and the position.
+   * has replaced the timeline and the position.
    */
   public boolean isRestored() {
     long restored = get(Key.RESTORED).revision();

@@ -18,8 +18,7 @@ import org.rale.protocol.JsonObject;
  * @param proposal its result for the latest proposal
  * @param pendingRestart the settings that waited for a restart just after it applied the version
  * @param overrides the shared settings that have another value on this server
- * @param localValues what takes precedence over those, for all sessions. Agents before release 0.6
- *     report none
+ * @param localValues what takes precedence over those, for all sessions
  * @param localRules the number of access rules that are neither shared nor for replication
  * @param hiddenRules warnings of the last rules in its pg_hba.conf that earlier ones hide
  * @param format the latest format of the shared configuration that it reads

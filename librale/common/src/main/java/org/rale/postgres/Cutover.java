@@ -14,7 +14,7 @@ import org.rale.protocol.MessageWord;
  * @param formerSystem the system identifier of the database that is replaced
  * @param target a hash of the command's arguments as they were typed. Releases up to 0.6 recognize
  *     a repetition by this alone
- * @param method release 0.5 knows only {@link Method#BESIDE}
+ * @param method {@link Method#BESIDE} if the key names none
  * @param reason why it was canceled; otherwise empty
  * @param goal null for an upgrade, and once a command or an agent before release 0.7 has written
  *     the key

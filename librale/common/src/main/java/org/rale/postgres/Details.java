@@ -11,8 +11,8 @@ import org.rale.protocol.JsonObject;
 
 /**
  * The JSON in {@code detail/KEY}, which has the codes and exact messages that the format of KEY
- * cannot hold. Both keys are written in one transaction. Older releases write only KEY, so the
- * details count only while the revisions match.
+ * cannot hold. Both keys are written in one transaction. The details count only while the revisions
+ * match, because a large state takes several reads.
  *
  * <p>A later release may add members and codes without changing the version. If the JSON is
  * missing, malformed or of another version, each reader returns its fallback, which comes from KEY.
@@ -292,7 +292,7 @@ final class Details {
         positions,
         json.texts("failover_slots"),
         json.texts("invalid_slots"),
-        json.has("slot_limit") ? json.number("slot_limit") : Inventory.FORMER_MAX_SLOTS,
+        json.has("slot_limit") ? json.number("slot_limit") : Inventory.MAX_SLOTS,
         clients);
   }
 

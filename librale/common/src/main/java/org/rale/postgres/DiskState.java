@@ -2,7 +2,7 @@ package org.rale.postgres;
 
 /** What an agent's probes say about the disks of its server's data and WAL. */
 public enum DiskState {
-  /** No probe has ended yet, or the agent is older than release 0.4. */
+  /** No probe has ended yet. */
   UNKNOWN,
   OK,
   /**

@@ -20,8 +20,8 @@ public record IncidentLog(long count, @Nullable Incident open) {
   }
 
   /**
-   * Returns the open period for display. A primary of release 0.4 does not close it, so it counts
-   * as ongoing only while the store still names no synchronous standby.
+   * Returns the open period for display. It may not have been closed yet, so it counts as ongoing
+   * only while the store still names no synchronous standby.
    */
   public static @Nullable Incident unfinished(ClusterState state) {
     Incident open = of(state).open;

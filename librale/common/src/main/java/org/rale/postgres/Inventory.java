@@ -10,13 +10,13 @@ import org.jspecify.annotations.Nullable;
  * What one server has that another may lack, so that a failover would change it.
  *
  * @param version PostgreSQL's server_version_num. It is 0, and the slots are not known, while the
- *     server does not run, and for an agent before release 0.5
+ *     server does not run
  * @param physicalSlots the physical replication slots of other clients than rale-pg
  * @param logicalSlots the logical slots that the standbys do not synchronize
  * @param settings those of rale-pg.conf that concern the whole cluster, by name, each in one
  *     spelling. A setting that runs a program has the value {@link #COMMAND}, or is empty
- * @param slotStates null while the slots are not known, and for an agent before release 0.6
- * @param unlogged null while the slots are not known, and for an agent before release 0.9
+ * @param slotStates null while the slots are not known
+ * @param unlogged null while the slots are not known, and for an agent of release 0.8
  */
 public record Inventory(
     long version,
@@ -36,9 +36,6 @@ public record Inventory(
   /** A longer list of slots loses the names that sort last. */
   public static final int MAX_SLOTS = 128;
 
-  /** The same for an agent before release 0.7, which cuts what it reads too. */
-  static final int FORMER_MAX_SLOTS = 32;
-
   /**
    * What the slots of other clients are good for.
    *
@@ -47,7 +44,7 @@ public record Inventory(
    *     copies that would survive its promotion
    * @param invalid the slots with that option that PostgreSQL has invalidated
    * @param limit the reporter's {@link #MAX_SLOTS}
-   * @param clients those of the physical slots; empty on a standby, and before release 0.8
+   * @param clients those of the physical slots; empty on a standby
    */
   public record SlotStates(
       Map<String, Long> positions,
@@ -152,8 +149,8 @@ public record Inventory(
         && (slots.size() < slotLimit() || slot.compareTo(slots.get(slots.size() - 1)) < 0);
   }
 
-  long slotLimit() {
-    return slotStates == null ? FORMER_MAX_SLOTS : slotStates.limit();
+  private long slotLimit() {
+    return slotStates == null ? MAX_SLOTS : slotStates.limit();
   }
 
   /** Returns PostgreSQL's version, such as "17.2"; empty if it is not known. */

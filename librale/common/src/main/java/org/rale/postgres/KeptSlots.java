@@ -9,8 +9,8 @@ import java.util.Map;
  *
  * @param names the usable physical slots that the server keeps for the others
  * @param failover whether it has logical slots that standbys should synchronize
- * @param backlog whether its agent maintains the {@link ArchiveBacklog} as the primary. Those
- *     before release 0.5 do not
+ * @param backlog whether its agent maintains the {@link ArchiveBacklog} as the primary. It is false
+ *     until the slots are known
  */
 public record KeptSlots(
     List<String> names, boolean failover, boolean backlog, ArchiveRetention retention) {

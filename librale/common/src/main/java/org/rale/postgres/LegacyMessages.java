@@ -4,15 +4,12 @@ import java.util.List;
 import org.rale.protocol.MessageWord;
 
 /**
- * Translates between codes and the messages of releases 0.2 and 0.3, which have no codes and search
- * messages for certain phrases. No other class may decide by the words of a message.
+ * Translates between codes and the phrases that stand for them where a code is missing, as in the
+ * history of releases 0.2 and 0.3. No other class may decide by the words of a message.
  *
  * <p>A stored message has such a phrase exactly if its code calls for it, however it is worded.
  */
 final class LegacyMessages {
-  private static final String WRITES_WAIT = "writes wait";
-  private static final String ARCHIVE = "archive_command";
-  private static final String UNUSABLE_ENDPOINT = "an address in rale is unusable";
   private static final String NOT_DONE = "nothing was done";
   private static final String REJECTED = "PostgreSQL rejected ";
   private static final List<String> REJECTIONS =
@@ -25,19 +22,7 @@ final class LegacyMessages {
 
   private LegacyMessages() {}
 
-  static Problem problem(String word) {
-    String text = decode(word);
-    ProblemCode code = ProblemCode.UNKNOWN;
-    if (text.contains(WRITES_WAIT)) {
-      code = ProblemCode.WAITING_FOR_SYNC_STANDBY;
-    } else if (text.startsWith(ARCHIVE)) {
-      code = ProblemCode.ARCHIVE_FAILING;
-    } else if (text.startsWith(UNUSABLE_ENDPOINT)) {
-      code = ProblemCode.STORE_ENDPOINT_UNUSABLE;
-    }
-    return Problem.of(code, text);
-  }
-
+  // BESIDE-0.8: reads the phrases that encode(Answer) writes.
   static Answer answer(String word) {
     String text = decode(word);
     if (text.contains(NOT_DONE)) {
@@ -59,16 +44,7 @@ final class LegacyMessages {
     return new ChangeCause(code, text);
   }
 
-  static String encode(Problem problem) {
-    String text = hide(WRITES_WAIT, problem.text());
-    return MessageWord.encode(
-        switch (problem.code()) {
-          case WAITING_FOR_SYNC_STANDBY -> beginWith(WRITES_WAIT, problem.text());
-          case ARCHIVE_FAILING -> beginWith(ARCHIVE, text);
-          default -> text.startsWith(ARCHIVE) ? "note: " + text : text;
-        });
-  }
-
+  // BESIDE-0.8: if its command misses the details, it takes an unmarked refusal for success.
   static String encode(Answer answer) {
     String text = hide(NOT_DONE, answer.message());
     return switch (answer.outcome()) {

@@ -1,6 +1,5 @@
 package org.rale.postgres;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -24,12 +23,10 @@ import org.rale.protocol.MessageWord;
  *     differently from the primary
  * @param yields whether the server has released the lock, and lets the others go first
  * @param fast whether the agent takes part in fast failover
- * @param overwrites whether the agent knows the option --in-place, which came with release 0.6
  * @param revoked the revision of {@link Key#SUSPECT} or {@link Key#RESTORED} for which the standby
  *     has stopped receiving WAL, otherwise 0. The position is then final, and for the former on the
  *     last primary's timeline
- * @param maintenance the revision of the {@link Key#PAUSE} that the agent obeys; 0 if there is
- *     none. It is missing before release 0.5
+ * @param maintenance the revision of the {@link Key#PAUSE} that the agent obeys; 0 if there is none
  * @param delayed whether the standby has recovery_min_apply_delay
  * @param crowding PostgreSQL's processes per processor, rounded down to a multiple of 50
  * @param accessRules a hash of the rules in pg_hba.conf; empty if it is not known
@@ -54,7 +51,6 @@ public record Member(
     boolean barred,
     boolean yields,
     boolean fast,
-    boolean overwrites,
     long revoked,
     long maintenance,
     DiskState disk,
@@ -152,27 +148,16 @@ public record Member(
         "1".equals(fields.get("barred")),
         "1".equals(fields.get("yields")),
         "1".equals(fields.get("fast")),
-        "1".equals(fields.get("overwrites")),
         Math.max(0, Text.number(fields.getOrDefault("revoked", ""))),
         Text.number(fields.getOrDefault("maintenance", "")),
         Text.constant(fields.getOrDefault("disk", ""), DiskState.UNKNOWN),
         "1".equals(fields.get("delayed")),
         Math.max(0, Text.number(fields.getOrDefault("crowding", ""))),
         fields.getOrDefault("hba", ""),
-        known != null ? known : Details.status(details, legacyStatus(fields)),
+        known != null ? known : Details.status(details, AgentStatus.UNKNOWN),
         MessageWord.decode(fields.getOrDefault("risks", "")),
         KeptSlots.parse(fields),
         Traits.parse(fields));
-  }
-
-  private static AgentStatus legacyStatus(Map<String, String> fields) {
-    List<Problem> warnings = new ArrayList<>();
-    while (warnings.size() < AgentStatus.MAX_WARNINGS
-        && fields.containsKey("warn" + warnings.size())) {
-      warnings.add(LegacyMessages.problem(fields.getOrDefault("warn" + warnings.size(), "")));
-    }
-    String says = fields.getOrDefault("says", "");
-    return new AgentStatus("", says.isEmpty() ? null : LegacyMessages.problem(says), warnings);
   }
 
   /** Returns the name of its key below {@code pg/CLUSTER/}. */
@@ -228,21 +213,11 @@ public record Member(
     if (!accessRules.isEmpty()) {
       text.append(" hba=").append(accessRules);
     }
-    if (overwrites) {
-      text.append(" overwrites=1");
-    }
+    // BESIDE-0.8: its commands refuse --in-place unless every agent has this field.
+    text.append(" overwrites=1");
     text.append(slots.encode()).append(traits.encode());
     if (!durabilityRisks.isEmpty()) {
       text.append(" risks=").append(MessageWord.encode(durabilityRisks));
-    }
-    if (agent.problem() != null) {
-      text.append(" says=").append(LegacyMessages.encode(agent.problem()));
-    }
-    for (int index = 0; index < agent.warnings().size(); index++) {
-      text.append(" warn")
-          .append(index)
-          .append('=')
-          .append(LegacyMessages.encode(agent.warnings().get(index)));
     }
     return text.toString();
   }
@@ -266,7 +241,6 @@ public record Member(
         barred,
         yields,
         fast,
-        overwrites,
         revoked,
         maintenance,
         disk,
@@ -277,6 +251,15 @@ public record Member(
         durabilityRisks,
         slots,
         traits);
+  }
+
+  /**
+   * Returns whether its agent is of a release before 0.8. That also seems so while the details are
+   * missing, so one read is no proof.
+   */
+  public boolean hasUnsupportedAgent() {
+    // BESIDE-0.8: its agents report no release, and only their site tells them from earlier ones.
+    return traits.release().isEmpty() && agent.site() == null;
   }
 
   /** Returns whether the agents may choose it as the primary by themselves. */

@@ -8,7 +8,7 @@ import java.util.Map;
  *
  * @param node empty if it is malformed
  * @param certificates whether the standbys log in with certificates instead of a password
- * @param strict whether the database began in mode strict; release 0.4 ignores this
+ * @param strict whether the database began in mode strict
  */
 public record SetupClaim(String node, boolean certificates, boolean strict) {
   /** The name of the key below {@code pg/CLUSTER/}. */

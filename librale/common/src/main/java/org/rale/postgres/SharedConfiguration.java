@@ -54,7 +54,7 @@ public record SharedConfiguration(
   /** The latest format. It is used only if there are overrides; release 0.8 does not read it. */
   public static final int VERSION = 3;
 
-  /** The format of a version in which a text is encrypted; release 0.4 reads only format 1. */
+  /** The format of a version in which a text is encrypted. */
   public static final int WITH_SECRETS = 2;
 
   private static final String NAME = "[a-z_][a-z0-9_]*(\\.[a-z_][a-z0-9_]*)?";

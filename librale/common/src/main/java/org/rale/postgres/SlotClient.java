@@ -25,7 +25,7 @@ public record SlotClient(State state, long lagBytes) {
     /** It was following, and has lacked WAL without progress for {@link SlotClient#PATIENCE}. */
     STALLED,
     INVALIDATED,
-    /** An agent before release 0.8 reports no state. */
+    /** The state is not reported. */
     UNKNOWN;
 
     public String word() {

@@ -38,8 +38,7 @@ public final class SlotRisks {
 
   /**
    * Returns why a switchover to this standby needs --force: it lacks a usable copy of a slot whose
-   * loss is not accepted. An agent before release 0.6 does not report its copies, and is no
-   * obstacle.
+   * loss is not accepted.
    */
   public static Optional<Problem> ofSwitchover(Inventory primary, Member target) {
     Inventory copies = target.agent().inventory();
@@ -134,20 +133,6 @@ public final class SlotRisks {
     for (String slot : primary.failoverSlots()) {
       ofFailoverSlot(state, slot, successors).ifPresent(risk -> risks.put(slot, risk));
     }
-    for (List<String> slots : List.of(primary.physicalSlots(), primary.failoverSlots())) {
-      String older =
-          names(successors, other -> other.version() > 0 && other.slotLimit() < slots.size());
-      if (!older.isEmpty()) {
-        String last = slots.get(slots.size() - 1);
-        risks.putIfAbsent(
-            last,
-            risk(
-                "some slots, such as " + last + ", could be missing after a failover to " + older,
-                "upgrade the agent there, which follows only "
-                    + Inventory.FORMER_MAX_SLOTS
-                    + " of each kind"));
-      }
-    }
     if (primary.slotStates() != null) {
       for (String slot : primary.slotStates().invalid()) {
         risks.put(
@@ -187,13 +172,6 @@ public final class SlotRisks {
     if (!lacking.isEmpty()) {
       return Optional.of(
           risk(subject + " would be missing after a failover to " + lacking, HOW_TO_SYNCHRONIZE));
-    }
-    String older = names(successors, other -> other.version() > 0 && other.slotStates() == null);
-    if (!older.isEmpty()) {
-      return Optional.of(
-          risk(
-              subject + " could be missing after a failover to " + older,
-              "upgrade the agent there, which does not report its copies"));
     }
     // In mode off such a standby can be promoted, although logical clients no longer wait for it.
     return successors.stream()

@@ -1,6 +1,7 @@
 package org.rale.postgres;
 
 import org.jspecify.annotations.Nullable;
+import org.rale.protocol.MessageWord;
 
 /** The keys by which a switchover is requested and refused. */
 public final class SwitchoverRequest {
@@ -41,7 +42,7 @@ public final class SwitchoverRequest {
     return Update.NONE
         .ifUnchanged(state, Key.PRIMARY, Key.SWITCHOVER)
         .delete(Key.SWITCHOVER)
-        .put(path, LegacyMessages.encode(reason), lease)
+        .put(path, MessageWord.encode(reason.text()), lease)
         .put(Details.path(path), Details.encode(reason), lease);
   }
 
@@ -51,6 +52,7 @@ public final class SwitchoverRequest {
     return refusal.revision() <= before.get(Key.SWITCHOVER_REFUSAL).revision()
         ? null
         : Details.problem(
-            after.details(Key.SWITCHOVER_REFUSAL.path()), LegacyMessages.problem(refusal.value()));
+            after.details(Key.SWITCHOVER_REFUSAL.path()),
+            Problem.of(ProblemCode.UNKNOWN, MessageWord.decode(refusal.value())));
   }
 }

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** The encoding of values in the store. Agents of release 0.2 read them with a shell. */
+/** The encoding of values in the store. It is simple enough for a shell. */
 public final class Text {
   /** Stands for a number that is missing or malformed. */
   public static final long UNKNOWN = -1;

@@ -8,14 +8,14 @@ import java.util.Map;
  * @param zone its failure domain; empty if it has none
  * @param priority the higher one is preferred among equally safe candidates
  * @param httpPort its agent's port for health checks; 0 if there is none
- * @param pauseToleranceMs 0 if its agent knows neither that setting nor {@link Key#LEASE_EXTENSION}
+ * @param pauseToleranceMs its agent's pause_tolerance; 0 if it is not known
  * @param release its agent's, such as 0.9.0; empty before that release
  */
 public record Traits(
     String zone, long priority, long httpPort, long pauseToleranceMs, String release) {
   public static final Traits DEFAULT = new Traits("", 1, 0);
 
-  /** Creates the traits of an agent of release 0.4. */
+  /** Creates traits without a tolerance and a release. */
   public Traits(String zone, long priority, long httpPort) {
     this(zone, priority, httpPort, 0, "");
   }

@@ -33,7 +33,7 @@ public sealed interface TypedOrder {
     }
   }
 
-  /** Asks what would be deleted. An agent of release 0.5 only checks the repository instead. */
+  /** Asks what would be deleted. */
   record PlanExpiry(BackupPolicy policy, After after) implements TypedOrder {
     /** The names are stored. */
     public enum After {
@@ -45,12 +45,7 @@ public sealed interface TypedOrder {
       /** The first backup of the new version. */
       UPGRADE,
       /** Likewise, after a differential one as the way back. */
-      UPGRADE_IN_PLACE;
-
-      /** Release 0.6 knows none of these, and is asked about a full backup instead. */
-      public boolean involvesWayBack() {
-        return this == RESTORE_IN_PLACE || this == UPGRADE || this == UPGRADE_IN_PLACE;
-      }
+      UPGRADE_IN_PLACE
     }
 
     @Override
@@ -59,15 +54,7 @@ public sealed interface TypedOrder {
           id,
           Order.Task.CHECK_REPOSITORY,
           servers,
-          after.involvesWayBack()
-              ? Map.of(
-                  "policy",
-                  policy.encode(),
-                  "expiry-after",
-                  Text.word(After.FULL_BACKUP),
-                  "cutover",
-                  Text.word(after))
-              : Map.of("policy", policy.encode(), "expiry-after", Text.word(after)));
+          Map.of("policy", policy.encode(), "expiry-after", Text.word(after)));
     }
   }
 
@@ -252,6 +239,7 @@ public sealed interface TypedOrder {
   }
 
   private static PlanExpiry planExpiry(Order order) throws MalformedException {
+    // BESIDE-0.8: its commands name a restore or an upgrade in the argument cutover.
     String name = order.arguments().containsKey("cutover") ? "cutover" : "expiry-after";
     for (PlanExpiry.After after : PlanExpiry.After.values()) {
       if (Text.word(after).equals(order.argument(name))) {

@@ -69,7 +69,11 @@ class CausesTest {
 
   @Test
   void unknownObstacleOfAnAgentExplainsWhyItsServerIsOutOfService() {
-    assertThat(causes(States.healthy("node/pg2=state=dead says=something~new")))
+    assertThat(
+            causes(
+                States.healthy(
+                    "node/pg2=state=dead",
+                    States.says("pg2", Problem.of(ProblemCode.UNKNOWN, "something new")))))
         .map(Cause::message)
         .containsExactly("pg2: something new");
   }

@@ -39,20 +39,14 @@ class FailoverRisksTest {
   }
 
   @Test
-  void hundredSlotsAreGuardedAndTheShorterListOfRelease06RefusesNoSwitchover() {
+  void hundredSlotsAreGuarded() {
     List<String> slots =
         IntStream.range(100, 200).mapToObj(number -> "x".repeat(60) + number).toList();
     Inventory all = logical(slots, List.of());
     String first32 = report("pg2", logical(slots.subList(0, 32), List.of()));
-    String ofRelease06 = first32.replaceFirst(",\"slot_limit\":\\d+", "");
 
     assertThat(problems(report("pg1", all), report("pg2", all))).isEmpty();
     assertThat(refusesSwitchover(all, first32)).isTrue();
-    assertThat(refusesSwitchover(all, ofRelease06)).isFalse();
-    assertThat(problems(report("pg1", all), ofRelease06))
-        .singleElement()
-        .asString()
-        .contains("some slots");
   }
 
   @Test
@@ -152,16 +146,7 @@ class FailoverRisksTest {
   }
 
   @Test
-  void invalidSlotAndStandbyOfRelease05OnlyCauseWarnings() {
-    Inventory usable = logical(List.of("cdc"), List.of());
-    String older =
-        """
-        detail/node/pg2={"version":1,"state":"any","inventory":{"postgres":180000,\
-        "physical_slots":[],"logical_slots":[],"settings":{"ttl":"10s"}},"warnings":[]}\
-        """;
-    assertThat(problems(report("pg1", usable), older)).singleElement().asString().contains("cdc");
-    assertThat(refusesSwitchover(usable, older)).isFalse();
-
+  void invalidSlotOnlyCausesAWarning() {
     Inventory invalid = logical(List.of(), List.of("cdc"));
     String none = report("pg2", logical(List.of(), List.of()));
     assertThat(problems(report("pg1", invalid), none)).singleElement().asString().contains("cdc");

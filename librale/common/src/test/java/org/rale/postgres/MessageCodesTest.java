@@ -26,25 +26,20 @@ class MessageCodesTest {
           "switchover",
           "x".repeat(800) + " writes wait, nothing was done, PostgreSQL rejected it");
 
-  /** Returns a stored message as releases 0.2 and 0.3 read it. */
-  private static String asOlderRelease(String word) {
+  /** Returns a stored message as a reader without the details sees it. */
+  private static String withoutDetails(String word) {
     return word.replace('~', ' ');
   }
 
   @ParameterizedTest
   @EnumSource(ProblemCode.class)
-  void oldAndNewAgentsClassifyProblemsRegardlessOfWording(ProblemCode code) {
+  void problemsKeepTheirCodesRegardlessOfWording(ProblemCode code) {
     for (String wording : WORDINGS) {
       Problem problem = Problem.of(code, wording, "a hint");
       AgentStatus status = new AgentStatus("primary", problem, List.of(problem));
       ClusterState state = States.after(States.report(status));
-      Map<String, String> fields = Text.fields(state.get("node/pg1").value());
 
       assertThat(state.member("pg1").agent()).isEqualTo(status);
-      assertThat(asOlderRelease(fields.get("says")).contains("writes wait"))
-          .isEqualTo(code == ProblemCode.WAITING_FOR_SYNC_STANDBY);
-      assertThat(fields.get("warn0").startsWith("archive_command"))
-          .isEqualTo(code == ProblemCode.ARCHIVE_FAILING);
       assertThat(
               SwitchoverRequest.refusal(
                   state, States.after(SwitchoverRequest.refuse(state, problem, 3))))
@@ -59,7 +54,7 @@ class MessageCodesTest {
     for (String wording : WORDINGS) {
       Answer answer = new Answer(outcome, wording);
       ClusterState state = States.after(request.answer(States.healthy(), answer));
-      String old = asOlderRelease(state.get(Key.REQUEST).value());
+      String old = withoutDetails(state.get(Key.REQUEST).value());
 
       assertThat(request.answerIn(state)).isEqualTo(answer);
       switch (outcome) {
@@ -79,7 +74,7 @@ class MessageCodesTest {
     for (String wording : WORDINGS) {
       ChangeCause cause = new ChangeCause(code, wording);
       String value = new PrimaryChange(1, 2, "pg1", "pg2", 3, cause).encode();
-      String old = asOlderRelease(Text.fields(value).get("cause"));
+      String old = withoutDetails(Text.fields(value).get("cause"));
 
       assertThat(PrimaryChange.parse(value).cause().code()).isEqualTo(code);
       assertThat(States.of("reason=" + cause.encode(7)).releaseCause(7).code()).isEqualTo(code);
@@ -111,7 +106,7 @@ class MessageCodesTest {
     return new ClusterState(
         Map.of(
             "node/pg1",
-            new Entry(nodeRevision, "says=plain"),
+            new Entry(nodeRevision, "state=primary"),
             "detail/node/pg1",
             Entry.read("detail/node/pg1", 7, json)),
         previous);
@@ -124,7 +119,7 @@ class MessageCodesTest {
   }
 
   @Test
-  void unreadableJsonStatusDetailsFallBackToPlainMessage() {
+  void unreadableDetailsAreIgnored() {
     for (String json :
         List.of(
             "[]",
@@ -134,7 +129,7 @@ class MessageCodesTest {
             DETAILS.replace(":1,", ":2,"),
             DETAILS.replace("[]", "[7]"),
             DETAILS + " ".repeat(64 << 10))) {
-      assertThat(withDetails(json, 7, null).member("pg1").agent().problemText()).isEqualTo("plain");
+      assertThat(withDetails(json, 7, null).member("pg1").agent()).isEqualTo(AgentStatus.UNKNOWN);
     }
   }
 
@@ -142,7 +137,25 @@ class MessageCodesTest {
   void statusDetailsOlderThanTheNodeKeyAreIgnored() {
     ClusterState state = withDetails(DETAILS, 8, withDetails(DETAILS, 7, null));
 
-    assertThat(state.member("pg1").agent().problemText()).isEqualTo("plain");
+    assertThat(state.member("pg1").agent()).isEqualTo(AgentStatus.UNKNOWN);
+  }
+
+  @Test
+  void onlyAnAgentWithNeitherAReleaseNorASiteIsUnsupported() {
+    String withSite =
+        "detail/node/pg2="
+            + DETAILS.strip().replace("\"later\"", "\"site\":{},\"later\"").replace("\n", "");
+
+    assertThat(States.healthy().member("pg2").hasUnsupportedAgent()).isTrue();
+    assertThat(
+            States.healthy(States.says("pg2", Problem.of(ProblemCode.UNKNOWN, "x")))
+                .member("pg2")
+                .hasUnsupportedAgent())
+        .isTrue();
+    assertThat(States.healthy(withSite).member("pg2").hasUnsupportedAgent()).isFalse();
+    assertThat(
+            States.healthy(States.STANDBY + " release=0.9.0").member("pg2").hasUnsupportedAgent())
+        .isFalse();
   }
 
   @Test

@@ -31,21 +31,6 @@ class OlderReleaseTest {
     assertThat(state.releaseCause(16)).isEqualTo(ChangeCause.SWITCHOVER);
     assertThat(PrimaryChange.parse(state.get("history/2").value()).cause().code())
         .isEqualTo(ChangeCause.Code.FIRST_START);
-    for (Member member : state.members()) {
-      assertThat(member.encode()).isEqualTo(state.get(member.path()).value());
-    }
-  }
-
-  @ParameterizedTest
-  @CsvSource({
-    "says=writes~wait~because~no~standby~streams, WAITING_FOR_SYNC_STANDBY",
-    "warn0=archive_command~fails~for~000000030000000000000003, ARCHIVE_FAILING",
-    "says=may_lead~is~off~on~the~primary:~run~rale-pg~switchover, UNKNOWN"
-  })
-  void derivesProblemCodesFromLegacyReports(String field, ProblemCode code) throws IOException {
-    ClusterState state = kept("node/pg-1=state=primary " + field);
-
-    assertThat(Diagnosis.of(state).problems()).extracting(Problem::code).containsExactly(code);
   }
 
   @ParameterizedTest

@@ -47,6 +47,22 @@ public final class States {
     return Details.encode(new AgentStatus("any", null, List.of(), null, -1, inventory));
   }
 
+  /** Returns the key with the details of an agent that waits for this. */
+  public static String says(String server, Problem problem) {
+    return "detail/node/"
+        + server
+        + "="
+        + Details.encode(new AgentStatus("any", problem, List.of()));
+  }
+
+  /** Returns the key with the details of an agent that has this warning. */
+  public static String warns(String server, Problem warning) {
+    return "detail/node/"
+        + server
+        + "="
+        + Details.encode(new AgentStatus("any", null, List.of(warning)));
+  }
+
   /** Returns the update by which the primary reports this status. */
   public static Update report(AgentStatus status) {
     return Update.NONE.put(Member.parse("pg1", PRIMARY.split("=", 2)[1], "", status), 0);

@@ -21,7 +21,7 @@ final class TypedOrderTest {
   private static final String RESTORE =
       "leader=pg1 timeline=3 keep-settings=true micros=1767225600000001";
 
-  /** The arguments are those that release 0.5 writes and reads. */
+  /** The arguments are those that release 0.8 reads too. */
   @Test
   void eachOrderKeepsItsStoredForm() throws MalformedException {
     var restore =
@@ -42,7 +42,7 @@ final class TypedOrderTest {
         "CHECK_REPOSITORY expiry-after=full_backup");
     assertStored(
         new TypedOrder.PlanExpiry(POLICY, TypedOrder.PlanExpiry.After.UPGRADE_IN_PLACE),
-        "CHECK_REPOSITORY expiry-after=full_backup cutover=upgrade_in_place");
+        "CHECK_REPOSITORY expiry-after=upgrade_in_place");
     assertStored(new TypedOrder.ExpireBackups(POLICY), "EXPIRE_BACKUPS");
     assertStored(new TypedOrder.CreateStanza(POLICY), "CREATE_STANZA");
     assertStored(new TypedOrder.CheckStanza(POLICY), "CHECK_STANZA");
@@ -66,8 +66,16 @@ final class TypedOrderTest {
     assertStored(new TypedOrder.FinishUpgrade(Optional.empty()), "FINISH_UPGRADE policy=");
   }
 
+  // BESIDE-0.8: its commands send both arguments.
   @Test
-  void flagsThatRelease05OmitsAreOff() throws MalformedException {
+  void cutoverTakesPrecedenceOverExpiryAfter() throws MalformedException {
+    assertThat(
+            TypedOrder.decode(order("CHECK_REPOSITORY expiry-after=full_backup cutover=upgrade")))
+        .isEqualTo(new TypedOrder.PlanExpiry(POLICY, TypedOrder.PlanExpiry.After.UPGRADE));
+  }
+
+  @Test
+  void omittedFlagsAreOff() throws MalformedException {
     assertThat(TypedOrder.decode(order("TAKE_BACKUP")))
         .isEqualTo(new TypedOrder.TakeBackup(POLICY, false));
     assertThat(TypedOrder.decode(order("VERIFY_BACKUP backup=")))

@@ -32,7 +32,7 @@ import org.slf4j.Logger;
  * and answers health checks from the last report of the agent that has left.
  */
 final class CaretakerLoop {
-  /** An agent of release 0.4 needs the port soon after it has taken the file {@code lock}. */
+  /** The next agent needs the port soon after it has taken the file {@code lock}. */
   private static final long CHECK_MS = 20;
 
   private final Settings settings;

@@ -59,7 +59,7 @@ public final class Main {
     } else if (arguments.verb().equals(CaretakerProcess.VERB)) {
       return CaretakerLoop.run(arguments.config(), terminal);
     } else if (arguments.verb().startsWith("_")) {
-      return ShellAgent.answer(arguments, terminal.out());
+      throw Arguments.unknownCommand(arguments.verb());
     } else if (command instanceof SetupCommand setup) {
       setup.execute(arguments, terminal, AgentLoop.scripts());
     } else if (command instanceof ReleaseCommand release) {

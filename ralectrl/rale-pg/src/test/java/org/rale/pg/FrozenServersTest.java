@@ -205,7 +205,7 @@ final class FrozenServersTest {
     ReinitRequest request = new ReinitRequest(host.settings());
     Replacement replacement = new Replacement(host);
 
-    assertThat(request.poll()).isEqualTo(release >= 5);
+    assertThat(request.isPending()).isEqualTo(release >= 5);
     assertThat(request.consent()).isEqualTo(Consent.NONE);
     assertThat(host.data().beside(Sibling.NEW)).isNotEmptyDirectory();
     replacement.recover();

@@ -20,6 +20,9 @@ import org.rale.diagnosis.ExaminedNode;
 import org.rale.diagnosis.SampleStore;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Entry;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
+import org.rale.postgres.States;
 import org.rale.postgres.StoreNodes;
 import org.rale.ralectrl.doctor.Finding.Level;
 import org.rale.request.NodeInfo;
@@ -286,7 +289,12 @@ class ChecksTest {
             "primary=n1 i 3",
             "server/n1=",
             "server/n3=",
-            "node/n1=state=primary warn0=an~address~in~rale~is~unusable:~10.0.0.3:7401:~timeout");
+            "node/n1=state=primary",
+            States.warns(
+                "n1",
+                Problem.of(
+                    ProblemCode.STORE_ENDPOINT_UNUSABLE,
+                    "an address in rale is unusable: 10.0.0.3:7401: timeout")));
 
     assertThat(report.text())
         .isEqualTo(

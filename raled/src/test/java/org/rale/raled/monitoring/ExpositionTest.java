@@ -170,7 +170,7 @@ class ExpositionTest {
   void exportsPostgresClusterMetrics() throws Exception {
     table
         .put("pg/main/server/pg3", "")
-        .put("pg/main/node/pg1", "state=primary tl=3 lsn=5000 warn0=x warn1=archive_command~fails")
+        .warning(ProblemCode.UNKNOWN, ProblemCode.ARCHIVE_FAILING)
         .put("pg/main/last-backup", "1600000000");
     assertThat(postgres(true))
         .containsExactlyInAnyOrder(

@@ -26,8 +26,6 @@ class PostgresDiagnosisTest {
           node/pg1   | state=primary lsn=900000000               | ''
           node/pg1   | state=busy                                | BROKEN: pg1 is responding slowly
           node/pg1   | state=replica streaming=1                 | BROKEN has no primary
-          node/pg1   | state=primary says=writes~wait~because    | BROKEN: writes wait for a standby
-          node/pg1   | state=primary warn0=archive_command~fails | WARNING: pg1 needs attention
           node/pg2   | state=replica streaming=1 lag=10          | WARNING: pg2 is far behind
           node/pg2   | state=replica streaming=1 lead=off        | WARNING has no standby that could take over
           node/pg2   | state=replica streaming=0                 | WARNING: pg2 does not follow the primary
@@ -44,6 +42,18 @@ class PostgresDiagnosisTest {
                 .map(finding -> finding.what().replace("PostgreSQL main", finding.level().name()))
                 .collect(Collectors.joining(", ")))
         .isEqualTo(findings);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "WAITING_FOR_SYNC_STANDBY, BROKEN: writes wait for a standby",
+    "ARCHIVE_FAILING, WARNING: pg1 needs attention"
+  })
+  void showsAnAgentsProblemAsAFinding(ProblemCode code, String expected) throws Exception {
+    FakeTable table = new FakeTable().healthy().reporting(Problem.of(code, "a problem"));
+    assertThat(PostgresDiagnosis.of(table.cluster(), StoreNodes.UNKNOWN))
+        .map(finding -> finding.what().replace("PostgreSQL main", finding.level().name()))
+        .containsExactly(expected);
   }
 
   @ParameterizedTest

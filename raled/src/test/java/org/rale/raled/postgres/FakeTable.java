@@ -9,6 +9,7 @@ import org.rale.dstore.StoreCodec;
 import org.rale.dstore.StoreCommand;
 import org.rale.dstore.TxnOp;
 import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
 import org.rale.protocol.JsonLine;
 import org.rale.request.Request;
 import org.rale.request.Response;
@@ -57,6 +58,21 @@ public final class FakeTable {
             .close('}')
             .end();
     return reporting(details);
+  }
+
+  /** Writes the report of the primary pg1 with nothing but a warning for each code. */
+  public FakeTable warning(ProblemCode... codes) throws Exception {
+    JsonLine json = JsonLine.object().field("version", 1).field("state", "primary");
+    json.name("warnings").open('[');
+    for (ProblemCode code : codes) {
+      json.open('{')
+          .field("code", code.word())
+          .field("severity", code.severity().word())
+          .field("message", "a warning")
+          .field("hint", "")
+          .close('}');
+    }
+    return reporting(json.close(']').end());
   }
 
   /** Like {@link #reporting(Problem)}, for a primary with the slots of two other clients. */

@@ -47,7 +47,7 @@ class PostgresKeysTest {
     put(
         "pg/" + cluster + "/node/pg2",
         "id=8a2 conn=10.0.0.2:5432 state=replica tl=3 lsn=67398856 after=- streaming=1"
-            + " replay=67398680 paused=asked pending=work_mem lag=4 lead=on says=no~room~left");
+            + " replay=67398680 paused=asked pending=work_mem lag=4 lead=on");
   }
 
   private void patroni(String directory) throws Exception {
@@ -89,7 +89,7 @@ class PostgresKeysTest {
 
     assertThat(cluster.diagnosis().about("pg2"))
         .extracting(Problem::code)
-        .containsExactly(ProblemCode.UNKNOWN, ProblemCode.REPLAY_PAUSED);
+        .containsExactly(ProblemCode.REPLAY_PAUSED);
   }
 
   @Test
@@ -157,7 +157,7 @@ class PostgresKeysTest {
   @Test
   void oversizedServerReportIsSkippedAndCounted() throws Exception {
     ralePg("main");
-    put("pg/main/node/pg3", "state=replica says=" + "x".repeat(64 << 10));
+    put("pg/main/node/pg3", "state=replica x=" + "x".repeat(64 << 10));
     PostgresCluster cluster = find().clusters().get(0);
     assertThat(cluster.servers()).extracting(Server::name).containsExactly("pg1", "pg2");
     assertThat(cluster.leftOut()).isEqualTo(1);

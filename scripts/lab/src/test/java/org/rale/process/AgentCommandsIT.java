@@ -43,6 +43,7 @@ import org.rale.postgres.RestoreGoal;
 import org.rale.postgres.ServerRequest;
 import org.rale.postgres.SharedConfiguration;
 import org.rale.postgres.Text;
+import org.rale.postgres.Update;
 
 /** The commands of rale-pg against a real raled. The test plays the part of the agents. */
 @Timeout(value = 400, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -89,12 +90,17 @@ class AgentCommandsIT {
   void statusCheckPauseAndResumeNeedNoLocalPostgresButRestartAndReinitDo() throws Exception {
     assertThat(run("status").out()).startsWith("cluster " + cluster + ": primary pg1, token ");
     assertThat(run("check").exitCode()).isZero();
-    assertThat(run("pause")).extracting("exitCode", "out").containsExactly(0, "");
+    RalePg pause = start("", "pause");
+    await("pause", "-");
+    try (ClusterAdmin admin = admin()) {
+      confirmMaintenance(admin.state().get(Key.PAUSE).revision());
+    }
+    assertThat(pause.end()).extracting("exitCode", "out").containsExactly(0, "");
     assertThat(run("check").exitCode()).isEqualTo(1);
     assertThat(run("check", "--output", "json").out()).contains("\"code\":\"maintenance\"");
+    confirmMaintenance(0);
     assertThat(run("resume")).extracting("exitCode", "out").containsExactly(0, "");
-    assertThat(json(run("resume", "--yes", "--output", "json")))
-        .contains("\"changed\":false", "\"warnings\":[\"pg1 cannot confirm");
+    assertThat(json(run("resume", "--yes", "--output", "json"))).contains("\"changed\":false");
     assertThat(run("restart").err()).contains("names no node");
     assertThat(run("reinit").exitCode()).isEqualTo(2);
 
@@ -112,6 +118,11 @@ class AgentCommandsIT {
     settings += "rale = unix:%s/none\n".formatted(home);
     assertThat(run("status").exitCode()).isEqualTo(1);
     assertThat(run("check").exitCode()).isEqualTo(2);
+  }
+
+  private void confirmMaintenance(long revision) throws IOException {
+    put("node/pg1", "state=primary tl=2 lsn=9000 maintenance=" + revision);
+    put("node/pg2", "state=replica tl=2 lsn=5000 replay=4000 streaming=1 maintenance=" + revision);
   }
 
   @Test
@@ -163,7 +174,8 @@ class AgentCommandsIT {
   }
 
   @Test
-  void pauseSucceedsButNamesOutdatedOrStoppedAgentsThatCannotConfirm() throws Exception {
+  void pauseSucceedsButNamesStoppedAgentsThatCannotConfirm() throws Exception {
+    delete("node/pg1");
     put("server/pg2", "conn=db2:5432");
     put("node/pg2", "state=replica maintenance=0");
     RalePg command = start("", "pause");
@@ -171,9 +183,7 @@ class AgentCommandsIT {
     delete("node/pg2");
 
     assertThat(command.end().exitCode()).isZero();
-    assertThat(command.end().err())
-        .containsPattern("pg1 cannot confirm .* older than release 0.5")
-        .containsPattern("pg2 cannot confirm .* not running");
+    assertThat(command.end().err()).containsPattern("pg2 cannot confirm .* not running");
   }
 
   @Test
@@ -181,7 +191,12 @@ class AgentCommandsIT {
     RalePg command = start("", "switchover", "--to", "pg2", "--force");
     await("switchover", "to=pg2");
     assertThat(get("switchover-force")).isNotEmpty();
-    put("node/pg1", "state=primary says=waiting~for~pg2");
+    String details =
+        """
+        {"version":1,"state":"leader","warnings":[],"problem":\
+        {"code":"unknown","severity":"warning","message":"waiting for pg2","hint":""}}\
+        """;
+    write(Update.NONE.put("node/pg1", "state=primary", 0).put("detail/node/pg1", details, 0));
     Until.holds("progress", () -> Files.readString(command.err()).contains("pg1: waiting for pg2"));
     try (ClusterAdmin admin = admin()) {
       assertThatThrownBy(() -> PlannedSwitchover.run(admin, "", false))
@@ -297,12 +312,9 @@ class AgentCommandsIT {
       Answer.Outcome outcome, String message, int exitCode) throws Exception {
     RalePg command = start("", "reload", "--node", "pg2");
     await("request", "reload pg2");
-    Path file = Files.writeString(home.resolve(cluster + "-agent.conf"), settings);
-    try (StoreChannel channel =
-        new StoreChannel(ClientSettings.read(file).store(), warning -> {})) {
-      ClusterStore store = new ClusterStore(channel, cluster);
-      ClusterState state = store.read();
-      assertThat(store.write(state.request().answer(state, new Answer(outcome, message)))).isTrue();
+    try (ClusterAdmin admin = admin()) {
+      ClusterState state = admin.state();
+      write(state.request().answer(state, new Answer(outcome, message)));
     }
 
     assertThat(command.end())
@@ -450,7 +462,6 @@ class AgentCommandsIT {
     }
     String restore = "restore --to latest --repository " + home;
 
-    assertThat(obey(restore + " --in-place --dry-run").err()).contains("older than release 0.6");
     assertThat(obey(restore + " --dry-run --yes").out()).contains("Nothing was changed");
     assertThat(obey("upgrade --to 18 --dry-run --yes").out()).contains("Nothing was changed");
     assertThat(obey(restore).err()).contains("no answer");
@@ -465,7 +476,9 @@ class AgentCommandsIT {
   /** Lets every order of a command succeed, and interrupts it if it begins a cutover. */
   private Cli.Ended obey(String line) throws Exception {
     Map<String, String> facts =
-        Text.fields("backup=1F bytes=9 system=71 timeline=2 highest=2 from=15 to=18 seconds=1");
+        Text.fields(
+            "backup=1F bytes=9 system=71 timeline=2 highest=2 history=2 from=15 to=18 seconds=1"
+                + " overwrites=false");
     RalePg command = start("", line.split(" "));
     try (ClusterAdmin admin = admin()) {
       Until.holds(
@@ -534,7 +547,7 @@ class AgentCommandsIT {
 
   @Test
   void reinitLeavesAMarkerOnlyOnAStandby() throws Exception {
-    Path marker = Files.createDirectory(home.resolve("standby.rale")).resolve("reinit");
+    Path marker = home.resolve("standby.reinit");
     settings +=
         "node = pg1\ndata_directory = %s/standby\nbin_directory = %s\n".formatted(home, home);
     assertThat(run("reinit").exitCode()).isEqualTo(1);
@@ -580,6 +593,14 @@ class AgentCommandsIT {
   private String get(String key) throws IOException {
     String reply = client.ask("GET pg/" + cluster + "/" + key);
     return reply.startsWith("ERROR: key not found") ? "" : reply.substring("OK: ".length());
+  }
+
+  private void write(Update update) throws Exception {
+    Path file = Files.writeString(home.resolve(cluster + "-agent.conf"), settings);
+    try (StoreChannel channel =
+        new StoreChannel(ClientSettings.read(file).store(), warning -> {})) {
+      assertThat(new ClusterStore(channel, cluster).write(update)).isTrue();
+    }
   }
 
   private void put(String key, String value) throws IOException {

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
@@ -14,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.rale.protocol.MessageWord;
+import org.rale.protocol.JsonLine;
 
 /** The page of three nodes, in a real browser. */
 @Timeout(value = 400, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -95,7 +97,30 @@ class PageIT {
   @Test
   void messagesAreEscapedAndLoadNothingFromOtherHosts() throws Exception {
     String message = "<img src=http://127.0.0.1:1/x onerror=document.title='run'><script>";
-    cluster.put("pg/main/node/pg1", "state=replica says=" + MessageWord.encode(message));
+    String details =
+        JsonLine.object()
+            .field("version", 1)
+            .field("state", "follower")
+            .strings("warnings", List.of())
+            .name("problem")
+            .open('{')
+            .field("code", "unknown")
+            .field("severity", "warning")
+            .field("message", message)
+            .field("hint", "")
+            .close('}')
+            .end();
+    JsonLine report = JsonLine.object().field("command", "TXN").name("then").open('[');
+    Map.of("pg/main/node/pg1", "state=replica", "pg/main/detail/node/pg1", details)
+        .forEach(
+            (key, value) ->
+                report
+                    .open('{')
+                    .field("command", "PUT")
+                    .field("key", key)
+                    .field("value", value)
+                    .close('}'));
+    assertThat(cluster.leader().ask(report.close(']').end())).contains("\"succeeded\":true");
     Browser.Tab tab = browser.open().go(page(cluster.leader()));
     shows(tab, message);
     assertThat(tab.is("document.images.length === 0 && document.scripts.length === 1")).isTrue();
@@ -105,6 +130,7 @@ class PageIT {
                     + ".every(asked => asked.name.startsWith(location.origin))"))
         .isTrue();
     cluster.leader().ask("DELETE pg/main/node/pg1");
+    cluster.leader().ask("DELETE pg/main/detail/node/pg1");
   }
 
   @Test

@@ -69,7 +69,9 @@ class RootIT {
     try (Daemon raled = new Daemon(home, 1)) {
       found(raled);
       String settings =
-          "node = a\ndata_directory = /none\nrale = unix:"
+          "node = a\ndata_directory = "
+              + service
+              + "/data\nrale = unix:"
               + raled.socket()
               + "\nstate_directory = ";
 
@@ -79,7 +81,7 @@ class RootIT {
       assertThat(RalePg.start(home, settings + service, "", "reinit").end().exitCode()).isZero();
       assertThat(Cli.to(raled, "BACKUP", service + "/backup").exitCode()).isZero();
 
-      assertGiven(service.resolve("reinit"));
+      assertGiven(service.resolve("data.reinit"));
       assertGiven(service.resolve("backup"));
     }
   }

@@ -14,7 +14,6 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.server.configuration.SecretCipher;
 import org.rale.pg.server.configuration.Secrets;
-import org.rale.pg.server.configuration.SharedBlock;
 import org.rale.pg.store.ConfigurationStore;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.ConfigurationReport;
@@ -48,10 +47,7 @@ public final class ConfigurationChange {
   private final @Nullable SecretCipher cipher;
   private final Set<String> servers = new TreeSet<>();
 
-  /** The servers whose agents are of release 0.4. */
-  private final Set<String> outdated = new TreeSet<>();
-
-  /** The oldest of the latest formats that the servers read. */
+  /** BESIDE-0.8: the oldest of the latest formats that the servers read. */
   private long format;
 
   /**
@@ -81,17 +77,10 @@ public final class ConfigurationChange {
       }
       state = admin.next();
     }
-    outdated.clear();
     format = SharedConfiguration.VERSION;
-    admin
-        .configurationReports(state)
-        .forEach(
-            (server, report) -> {
-              format = Math.min(format, report.format());
-              if (report.format() < SharedConfiguration.WITH_SECRETS) {
-                outdated.add(server);
-              }
-            });
+    for (ConfigurationReport report : admin.configurationReports(state).values()) {
+      format = Math.min(format, report.format());
+    }
     for (Member member : state.members()) {
       if (!others.contains(member.name()) && !WITHOUT_FILES.contains(member.state())) {
         servers.add(member.name());
@@ -108,11 +97,7 @@ public final class ConfigurationChange {
   }
 
   /** Has the servers test the version, and makes it the current one unless this is a dry run. */
-  public void submit(
-      ConfigurationStore.Stored base,
-      SharedConfiguration wanted,
-      String replicationUser,
-      boolean dryRun)
+  public void submit(ConfigurationStore.Stored base, SharedConfiguration wanted, boolean dryRun)
       throws Failure, InterruptedException {
     // The user may have spent a long time in the editor.
     findServers();
@@ -122,10 +107,6 @@ public final class ConfigurationChange {
       throw Failure.failed(
           "an older rale-pg at this site knows no overrides for a site",
           "Upgrade RALE on all its servers first.");
-    }
-    if (base.version().rules().isEmpty()
-        && SharedBlock.restrictsReplication(wanted, replicationUser)) {
-      requireUpgraded("would move a rule for replication above one that restricts it");
     }
     try (RequestLease lease = new RequestLease(admin)) {
       if (!store.propose(base, next, lease.id())) {
@@ -158,17 +139,13 @@ public final class ConfigurationChange {
   private SharedConfiguration protect(SharedConfiguration base, SharedConfiguration wanted)
       throws Failure {
     boolean addsSecrets = !Secrets.in(base).containsAll(Secrets.in(wanted));
-    if (addsSecrets || wanted.isEncrypted()) {
-      requireUpgraded("can't decrypt the passwords or keys in this configuration");
-    }
     if (addsSecrets && cipher == null) {
       throw Failure.failed(
           "the change contains a command, a connection string, a password or a key, which only a"
               + " database server can encrypt",
           "Run this on a database server, as root.");
     }
-    SharedConfiguration next =
-        cipher != null && (addsSecrets || outdated.isEmpty()) ? cipher.encrypt(wanted) : wanted;
+    SharedConfiguration next = cipher != null ? cipher.encrypt(wanted) : wanted;
     Optional<String> fault = next.fault();
     if (fault.isPresent()) {
       throw Failure.usage(fault.get(), "Encrypted values take twice the room, so shorten those.");
@@ -176,20 +153,12 @@ public final class ConfigurationChange {
     return next;
   }
 
-  private void requireUpgraded(String otherwise) throws Failure {
-    if (!outdated.isEmpty()) {
-      throw Failure.failed(
-          "the older rale-pg on " + String.join(", ", outdated) + " " + otherwise,
-          "Upgrade RALE there first.");
-    }
-  }
-
   /**
    * Encrypts what an older release has stored readably, if it can, and returns whether there was
    * any.
    */
   public boolean encryptStored() throws Failure {
-    return cipher != null && outdated.isEmpty() && store.rewrite(cipher::encrypt);
+    return cipher != null && store.rewrite(cipher::encrypt);
   }
 
   /**

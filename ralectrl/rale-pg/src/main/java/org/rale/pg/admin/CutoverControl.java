@@ -125,7 +125,6 @@ public final class CutoverControl {
 
   private static void requireSameTerms(
       ClusterState planned, ClusterState state, Cutover.Method method) throws Failure {
-    Reinit.requireOverwriting(state);
     if ((planned.hasPrimary() && !planned.get(Key.LAST).equals(state.get(Key.LAST)))
         || (method == Cutover.Method.IN_PLACE_WITH_STANDBY && !hasSuccessor(state))) {
       throw Failure.failed(

@@ -7,7 +7,6 @@ import java.util.function.Consumer;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
-import org.rale.postgres.Text;
 import org.rale.postgres.Update;
 import org.rale.ralectrl.client.Deadline;
 import org.rale.ralectrl.output.Failure;
@@ -41,12 +40,9 @@ public enum Maintenance {
 
     ClusterState state = awaitAgents(admin, Deadline.in(patience));
     for (String server : state.missing()) {
-      warn.accept(warning(server, "is not running or does not reach raled"));
-    }
-    for (Member member : state.members()) {
-      if (member.maintenance() == Text.UNKNOWN) {
-        warn.accept(warning(member.name(), "is older than release 0.5"));
-      }
+      warn.accept(
+          "%s cannot confirm %s, because its agent is not running or does not reach raled"
+              .formatted(server, command));
     }
     return wasPaused != (this == PAUSE);
   }
@@ -74,12 +70,8 @@ public enum Maintenance {
   private static List<String> unconfirmed(ClusterState state) {
     long revision = state.get(Key.PAUSE).revision();
     return state.members().stream()
-        .filter(member -> member.maintenance() != Text.UNKNOWN && member.maintenance() != revision)
+        .filter(member -> member.maintenance() != revision)
         .map(Member::name)
         .toList();
-  }
-
-  private String warning(String server, String reason) {
-    return "%s cannot confirm %s, because its agent %s".formatted(server, command, reason);
   }
 }

@@ -13,7 +13,6 @@ import org.rale.postgres.ClusterState;
 import org.rale.postgres.ConfigurationReport;
 import org.rale.postgres.Member;
 import org.rale.postgres.Order;
-import org.rale.postgres.SharedConfiguration;
 import org.rale.postgres.TypedOrder;
 import org.rale.ralectrl.client.Deadline;
 import org.rale.ralectrl.output.Failure;
@@ -148,7 +147,6 @@ public final class Orders implements AutoCloseable {
     Deadline deadline = Deadline.in(FIRST_REPORT);
     for (ClusterState state = admin.state(); ; state = next()) {
       Map<String, ConfigurationReport> reports = admin.configurationReports(state);
-      reports.values().removeIf(report -> report.format() < SharedConfiguration.WITH_SECRETS);
       List<String> others =
           servers.stream().filter(server -> !reports.containsKey(server)).toList();
       if (others.isEmpty()) {
@@ -156,7 +154,7 @@ public final class Orders implements AutoCloseable {
       } else if (deadline.isOver()) {
         throw Failure.failed(
             "the agent of " + String.join(", ", others) + " takes no orders",
-            "It needs release 0.5 or later, and shared_configuration = on in rale-pg.conf.");
+            "It needs shared_configuration = on in rale-pg.conf.");
       }
     }
   }

@@ -65,7 +65,7 @@ public record PlannedLosses(Inventory inventory, List<String> tables) {
     return primary == null ? Inventory.NONE : primary.agent().inventory();
   }
 
-  /** Returns whether there is a primary whose agent can name the tables: release 0.9 or later. */
+  /** BESIDE-0.8: returns whether there is a primary whose agent can name the tables. */
   public boolean isCurrent() {
     return isCurrent(inventory);
   }

@@ -3,12 +3,10 @@ package org.rale.pg.admin;
 import java.time.Duration;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
-import org.rale.postgres.KnownServer;
 import org.rale.postgres.Member;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
 import org.rale.postgres.SwitchoverRequest;
-import org.rale.ralectrl.client.Deadline;
 import org.rale.ralectrl.output.Failure;
 
 /** Moves the primary to a standby without losing a commit. */
@@ -106,18 +104,12 @@ public final class PlannedSwitchover {
       admin.write(
           SwitchoverRequest.submit(before, to, force, lease.id())
               .ifUnchanged(before, Key.SWITCHOVER));
-      Deadline patience = Deadline.in(PATIENCE);
       while (true) {
         ClusterState state = admin.next();
         if (!isSameLock(before, state) || !state.has(Key.SWITCHOVER)) {
           return state;
         }
         requireNoMaintenance(state);
-        // A shell agent, which leaves no reporter, never refuses a request.
-        KnownServer reporter = state.reporter();
-        if (patience.isOver() && (reporter == null || !reporter.name().equals(state.holder()))) {
-          throw Failure.failed("no switchover within a minute", "See the primary's log.");
-        }
         admin.progress(state.leader(), "hand over");
         lease.keepAlive();
       }

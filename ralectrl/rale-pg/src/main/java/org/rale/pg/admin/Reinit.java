@@ -59,17 +59,6 @@ public final class Reinit {
     }
   }
 
-  /** Fails unless every running agent knows the option --in-place. */
-  public static void requireOverwriting(ClusterState state) throws Failure {
-    for (Member member : state.members()) {
-      if (!member.overwrites()) {
-        throw Failure.failed(
-            "the agent of " + member.name() + " is older than release 0.6, which --in-place needs",
-            "Upgrade RALE there first.");
-      }
-    }
-  }
-
   /**
    * Fails if a clone beside the data is known to fail.
    *
@@ -125,7 +114,6 @@ public final class Reinit {
    * @param force see {@link ReinitRequest.Terms#force}
    */
   public Plan planInPlace(boolean force) throws Failure {
-    requireOverwriting(state);
     if (state.member(local.node()) == null) {
       throw Failure.failed("the agent of " + local.node() + " is not running", "Start it first.");
     }
@@ -154,7 +142,6 @@ public final class Reinit {
 
   /** Asks for a clone in place, unless the cluster has changed while the plan was read. */
   public void request(Plan plan, ClusterState now) throws Failure {
-    requireOverwriting(now);
     if (plan.consent().allows(now) == Job.Clone.Method.BESIDE
         || !Objects.equals(source(now), source(state))) {
       throw Failure.failed(

@@ -53,7 +53,7 @@ public final class SharedNamesChange {
             throw Failure.failed(
                 "the names are stored, but %s presents no certificate for %s"
                     .formatted(member.name(), name),
-                "Its raled needs release 0.5 and the authority's key: see certificate_renewal in"
+                "Its raled needs the authority's key: see certificate_renewal in"
                     + " its STATUS. A certificate that you have supplied is yours to replace.");
           }
           admin.progress("waiting for the new certificate of " + member.name());

@@ -12,7 +12,7 @@ import org.rale.ralectrl.output.Failure;
 
 /**
  * Keeps commands of several steps from interleaving when a tool runs them on all machines at once.
- * No data depend on it, since each step has its own conditions, and earlier releases take no turns.
+ * No data depend on it, since each step has its own conditions.
  */
 public final class Turn implements AutoCloseable {
   /** How long a command waits for others. */

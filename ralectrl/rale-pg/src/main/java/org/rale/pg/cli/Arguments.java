@@ -40,7 +40,7 @@ public record Arguments(
     String verb, Path config, Map<String, String> options, List<String> operands) {
   /**
    * Parses the words after the program's name. A verb that begins with {@code _} is an internal
-   * call of a shell agent, whose arguments are ignored.
+   * call, whose arguments are ignored.
    *
    * @param defaultConfig the value of RALE_PG_CONFIG
    * @throws Failure with exit code 2

@@ -150,13 +150,7 @@ record BackupActions(
       // The agent's timer waits while there is an order.
       orders.run(new TypedOrder.CheckStanza(policy), primary);
       admin.configuration().setBackupPolicy(policy);
-      // An agent of release 0.5 neither counts the backups nor archives on request.
-      if (checks.stream().allMatch(each -> each.facts().containsKey("backups"))) {
-        requireArchivedSegment(orders, policy);
-      } else if (backedUp) {
-        dialog.warn(
-            "could not test whether WAL reaches the repository: upgrade RALE on all servers");
-      }
+      requireArchivedSegment(orders, policy);
       if (!backedUp) {
         report(
             dialog,
@@ -233,7 +227,6 @@ record BackupActions(
   private List<String> withoutArchiveMode(BackupPolicy policy, List<String> servers)
       throws Failure, InterruptedException {
     try (Orders orders = new Orders(admin, dialog::warn)) {
-      // An agent of release 0.7 does not tell. For the primary, the test with a segment will.
       return orders.run(new TypedOrder.CheckStanza(policy), servers).entrySet().stream()
           .filter(each -> each.getValue().text("archive-mode").equals("off"))
           .map(Map.Entry::getKey)
@@ -255,10 +248,7 @@ record BackupActions(
     }
   }
 
-  /**
-   * A number that nobody chose for this stanza applies only if that is known to be empty. An agent
-   * of release 0.5 does not tell.
-   */
+  /** A number that nobody chose for this stanza applies only if that is known to be empty. */
   static BackupPolicy adopt(BackupPolicy policy, Collection<Order.Reply> checks) {
     long backups = checks.stream().mapToLong(each -> each.number("backups")).max().orElseThrow();
     return backups == 0 ? policy : policy.withKeep(0);
@@ -268,27 +258,8 @@ record BackupActions(
   static List<String> expiry(Dialog dialog, ClusterAdmin admin, PlanExpiry order, String server)
       throws Failure, InterruptedException {
     try (Orders orders = new Orders(admin, dialog::warn)) {
-      Order.Reply reply = orders.run(order, server);
-      if (order.after().involvesWayBack() && !reply.text("keeps-way-back").equals("true")) {
-        dialog.warn(
-            "the agent of %s counts the way back like any other backup, so that or an earlier one may expire at once: upgrade RALE there first, or raise --keep"
-                .formatted(server));
-      }
-      String plan = reply.facts().get("plan");
-      if (plan != null) {
-        return plan.lines().toList();
-      }
+      return orders.run(order, server).text("plan").lines().toList();
     }
-    dialog.warn(
-        "the agent of "
-            + server
-            + " can't tell which backups will expire, and does not spare the last sound one:"
-            + " upgrade RALE there");
-    long keep = order.policy().keep();
-    return List.of(
-        keep == 0
-            ? "Keep the backups as pgBackRest's configuration says, by default all."
-            : "Keep %d full backups, and delete what is older.".formatted(keep));
   }
 
   private void expire(BackupPolicy policy) throws Failure, InterruptedException {

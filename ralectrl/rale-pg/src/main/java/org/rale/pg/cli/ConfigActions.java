@@ -241,7 +241,7 @@ final class ConfigActions {
       if (!arguments.yes() && !dryRun) {
         terminal.confirm("Apply this to all servers?");
       }
-      change.submit(base, next, replicationUser, dryRun);
+      change.submit(base, next, dryRun);
     }
     if (unites && !dryRun) {
       sites.recordUnion();

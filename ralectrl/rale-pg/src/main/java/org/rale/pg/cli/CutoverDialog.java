@@ -10,7 +10,6 @@ import java.util.stream.Stream;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.admin.CutoverControl;
 import org.rale.pg.admin.Orders;
-import org.rale.pg.admin.Reinit;
 import org.rale.pg.admin.SiteRefusal;
 import org.rale.pg.config.ClientSettings;
 import org.rale.pg.config.Settings;
@@ -135,7 +134,7 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
             dialog.value(RestoreCommand.BACKUP, ""),
             keepsSettings,
             dialog.arguments.has(RestoreCommand.FORCE),
-            isInPlace(state)
+            dialog.arguments.has(CommonOptions.IN_PLACE)
                 ? Optional.of(CutoverControl.termsInPlace(state, stored))
                 : Optional.empty());
     RestoreFindings found = RestoreFindings.of(check(restore, servers), leader);
@@ -179,14 +178,6 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
     }
   }
 
-  private boolean isInPlace(ClusterState state) throws Failure {
-    boolean inPlace = dialog.arguments.has(CommonOptions.IN_PLACE);
-    if (inPlace) {
-      Reinit.requireOverwriting(state);
-    }
-    return inPlace;
-  }
-
   void upgrade(ClusterState state) throws Failure, InterruptedException {
     RepeatedCutover repetition = new RepeatedCutover(dialog.arguments, state);
     Optional<Cutover> repeated = repetition.upgradeAwaitingStandbys();
@@ -205,7 +196,7 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
             primary,
             policy,
             Text.number(given) > 0 ? given : dialog.path(CommonOptions.TO),
-            isInPlace(state));
+            dialog.arguments.has(CommonOptions.IN_PLACE));
     dialog.terminal.note(
         "the rehearsal, like pg_upgrade, can run functions of the database's users as the"
             + " superuser");
@@ -238,7 +229,6 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
 
   private boolean agree(String question, String leader, Optional<String> notice, CutoverPlan plan)
       throws Failure, InterruptedException {
-    plan.warnings().forEach(dialog::warn);
     List<String> steps = new ArrayList<>(notice.stream().toList());
     steps.addAll(plan.steps());
     steps.addAll(expiry(leader, plan.expiry()));

@@ -23,8 +23,7 @@ record CutoverPlan(
     boolean pausesPoolers,
     @Nullable RestoreGoal goal,
     After expiry,
-    List<String> steps,
-    List<String> warnings) {
+    List<String> steps) {
   /** The poolers hold their clients for 30 s, which must also cover a shutdown and a start. */
   private static final long LONGEST_PAUSED_UPGRADE_SECONDS = 20;
 
@@ -34,11 +33,6 @@ record CutoverPlan(
   static CutoverPlan of(
       TypedOrder.CheckRestore order, RestoreFindings found, ClusterState state, boolean backedUp)
       throws Failure {
-    if (!order.label().isEmpty() && !order.label().equals(found.backup())) {
-      throw Failure.failed(
-          "the agent of " + order.leader() + " does not know --backup",
-          "Upgrade RALE there, or omit the option.");
-    }
     boolean own = found.system().equals(state.system());
     if (!own && backedUp) {
       throw Failure.failed(
@@ -55,26 +49,19 @@ record CutoverPlan(
             .orElse(Cutover.Method.BESIDE);
     boolean backsUp =
         restore.inPlace().filter(terms -> terms.alone() && terms.archive().isPresent()).isPresent();
-    List<String> warnings = new ArrayList<>();
-    if (found.history().isEmpty()) {
-      warnings.add(
-          "the agent of %s is of release 0.5, which may follow the timeline of a copy, and does not check the result: upgrade RALE there first"
-              .formatted(restore.leader()));
-    }
     return new CutoverPlan(
         Cutover.Kind.RESTORE,
         method,
         /* pausesPoolers= */ false,
         RestoreGoal.of(restore.time(), restore.timeline(), restore.policy()),
         backsUp ? After.RESTORE_IN_PLACE : After.NEXT_BACKUP,
-        withOtherSite(restoreSteps(restore, found, own, state.members().size() > 1), state, ""),
-        warnings);
+        withOtherSite(restoreSteps(restore, found, own, state.members().size() > 1), state, ""));
   }
 
   static CutoverPlan of(
       TypedOrder.CheckUpgrade upgrade, UpgradeFindings found, ClusterState state, boolean force)
       throws Failure {
-    if (found.risk() == UpgradeFindings.ArchiveRisk.COLLISION && !force) {
+    if (found.overwritesArchive() && !force) {
       throw Failure.failed(
           "the new version could overwrite history files in the WAL archive, which the old"
               + " version's backups need",
@@ -83,12 +70,6 @@ record CutoverPlan(
               + " way, add --force.");
     }
 
-    List<String> warnings = new ArrayList<>();
-    if (found.risk() == UpgradeFindings.ArchiveRisk.UNKNOWN) {
-      warnings.add(
-          "an agent of an earlier release has not confirmed that the versions are kept apart in any"
-              + " WAL archive: upgrade RALE first, or see \"The WAL archive\" in UPGRADE.md");
-    }
     boolean pauses = found.seconds() <= LONGEST_PAUSED_UPGRADE_SECONDS;
     List<String> steps =
         List.of(
@@ -109,8 +90,7 @@ record CutoverPlan(
         null,
         upgrade.inPlace() ? After.UPGRADE_IN_PLACE : After.UPGRADE,
         withOtherSite(
-            steps, state, "install PostgreSQL %d, set bin_directory and ".formatted(found.to())),
-        warnings);
+            steps, state, "install PostgreSQL %d, set bin_directory and ".formatted(found.to())));
   }
 
   /** The other site may have the last copy of the former data (P-21). */
@@ -161,15 +141,13 @@ record CutoverPlan(
                 restore.inPlace().isEmpty()
                     ? "The database keeps running."
                     : "THE DATABASE IS STOPPED FOR ALL OF THAT TIME."));
-    if (found.history().isPresent()) {
-      steps.add(
-          "The history is %s. %s"
-              .formatted(
-                  found.history().get(),
-                  found.lastArchived().isEmpty()
-                      ? "It has no commit since the backup."
-                      : "Its commits are archived up to " + found.lastArchived().get() + "."));
-    }
+    steps.add(
+        "The history is %s. %s"
+            .formatted(
+                found.history(),
+                found.lastArchived().isEmpty()
+                    ? "It has no commit since the backup."
+                    : "Its commits are archived up to " + found.lastArchived().get() + "."));
     steps.add(
         (restore.inPlace().isEmpty()
                 ? "Stop the database, and replace it. "

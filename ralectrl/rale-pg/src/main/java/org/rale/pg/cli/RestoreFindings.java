@@ -13,7 +13,7 @@ import org.rale.ralectrl.output.Failure;
  *
  * @param system the identifier of the backup's database
  * @param highest the highest timeline in the archive
- * @param history the timelines that are followed, in words. An agent of release 0.5 does not tell
+ * @param history the timelines that are followed, in words
  * @param lastArchived the time of the last commit; empty if there is none since the backup
  * @param archived whether the present database is known to be restorable from its repository
  * @param slots the clients' replication slots on all servers
@@ -24,7 +24,7 @@ record RestoreFindings(
     String system,
     long timeline,
     long highest,
-    Optional<String> history,
+    String history,
     Optional<String> lastArchived,
     boolean archived,
     List<String> slots) {
@@ -36,7 +36,7 @@ record RestoreFindings(
         found.text("system"),
         found.number("timeline"),
         found.number("highest"),
-        found.optional("history"),
+        found.text("history"),
         found.optional("last-archived"),
         found.optional("archived").equals(Optional.of("true")),
         replies.values().stream()

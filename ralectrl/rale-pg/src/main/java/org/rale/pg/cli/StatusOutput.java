@@ -346,7 +346,9 @@ record StatusOutput(
     return differences;
   }
 
-  /** Release 0.8 reports a short command or URL itself, which can't be compared with its hash. */
+  /**
+   * BESIDE-0.8: it reports a short command or URL itself, which can't be compared with its hash.
+   */
   private static boolean differ(String name, Set<String> values) {
     List<String> readable = values.stream().filter(value -> !value.startsWith("#")).toList();
     boolean secretAndHash =

@@ -193,6 +193,7 @@ record TwoSiteConfig(
     if (!state.site().isPaired()) {
       throw Failure.failed("this cluster has no other site", "To make one, run rale-pg site add.");
     } else if (!SiteUnion.isPossible(state)) {
+      // BESIDE-0.8: its agents would ignore what the other site sends.
       throw Failure.failed(
           "an older rale-pg at this site can't share its configuration with another site",
           "Upgrade RALE on all its servers first.");

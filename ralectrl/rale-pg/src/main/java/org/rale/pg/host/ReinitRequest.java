@@ -15,18 +15,14 @@ import org.rale.postgres.Text;
 
 /**
  * A request of {@code rale-pg reinit}. It is the file DATA.reinit, empty unless it has a {@link
- * Consent} or is the agent's own, which stays until the data have been replaced. Releases up to 0.4
- * know only a file in the state directory, which a reboot removes, so the command also leaves that
- * one, and the agent converts it.
+ * Consent} or is the agent's own, which stays until the data have been replaced.
  */
 public final class ReinitRequest {
   /** It has no version, so that every release takes it for a request without a consent. */
   private static final String FOR_FILE_COPY = "cause=file-copy\n";
 
   private final String node;
-  private final Path data;
-  private final Path durable;
-  private final Path temporary;
+  private final Path file;
 
   /**
    * What the plan of a clone in place has said, besides its {@link Consent}.
@@ -45,44 +41,38 @@ public final class ReinitRequest {
 
   public ReinitRequest(Settings settings) {
     node = settings.node();
-    data = settings.dataDirectory();
-    durable = Sibling.REINIT.of(data);
-    temporary = settings.stateDirectory().resolve("reinit");
+    file = Sibling.REINIT.of(settings.dataDirectory());
   }
 
-  /** Makes the request. If that fails, no new request is left behind. */
+  /** Makes the request. Root may be the caller, so a link is not followed. */
   public void submit() throws IOException {
     if (!consent().equals(Consent.NONE)) {
-      Disk.unmark(durable);
+      Disk.unmark(file);
     }
-    // A server without a data directory is cloned in any case.
-    boolean created = !Files.notExists(data) && create(durable);
     try {
-      create(temporary);
-    } catch (IOException e) {
-      if (created) {
-        Disk.unmark(durable);
-      }
-      throw e;
+      Files.createFile(file);
+    } catch (FileAlreadyExistsException e) {
+      return;
     }
+    Disk.sync(Disk.parent(file));
   }
 
   /** Makes the agent's own request, for data whose recovery would miscopy a database (P-16). */
   public void submitForFileCopy() throws IOException {
-    Disk.replace(durable, FOR_FILE_COPY);
+    Disk.replace(file, FOR_FILE_COPY);
   }
 
   /** Asks for a clone in place. The caller must not be root. */
   public void submit(Consent.ToReinit consent, Terms terms) throws IOException {
     Disk.replace(
-        durable,
+        file,
         "version=1 lock=%s discards=%s source=%s force=%s\n"
             .formatted(consent.lock(), consent.discards(), terms.source(), terms.force()));
   }
 
   /** Returns nothing unless a clone in place is requested. */
   public Optional<Terms> terms() {
-    Map<String, String> fields = Text.fields(Disk.read(durable).strip());
+    Map<String, String> fields = Text.fields(Disk.read(file).strip());
     return "1".equals(fields.get("version"))
         ? Optional.of(
             new Terms(fields.getOrDefault("source", ""), "true".equals(fields.get("force"))))
@@ -92,39 +82,28 @@ public final class ReinitRequest {
   /** Says how to take the request back, which is possible until the data are overwritten. */
   public String withdrawal() {
     return "to withdraw the request and use the old data again, remove %s on %s"
-        .formatted(durable, node);
+        .formatted(file, node);
   }
 
   public Consent consent() {
-    Map<String, String> fields = Text.fields(Disk.read(durable).strip());
+    Map<String, String> fields = Text.fields(Disk.read(file).strip());
     return "1".equals(fields.get("version"))
         ? new Consent.ToReinit(
             Text.number(fields.getOrDefault("lock", "")), "true".equals(fields.get("discards")))
         : Consent.NONE;
   }
 
-  /** Returns whether a request is pending, and makes that of an earlier release durable. */
-  public boolean poll() {
-    if (!temporary.toFile().exists()) {
-      return durable.toFile().exists();
-    }
-    try {
-      Disk.mark(durable);
-      Disk.deleteEntry(temporary);
-    } catch (IOException e) {
-      // The request is still there, and the next poll tries again.
-    }
-    return true;
+  public boolean isPending() {
+    return file.toFile().exists();
   }
 
   /** Leaves a request for a clone beside the data. */
   public void revokeConsent() throws IOException {
-    Disk.replace(durable, "");
+    Disk.replace(file, "");
   }
 
   public void complete() throws IOException {
-    Disk.deleteEntry(temporary);
-    Disk.unmark(durable);
+    Disk.unmark(file);
   }
 
   /**
@@ -141,7 +120,7 @@ public final class ReinitRequest {
           "wait for the clone");
     }
     String remedy = primary ? "run rale-pg switchover" : "wait for the clone";
-    if (Disk.read(durable).equals(FOR_FILE_COPY)) {
+    if (Disk.read(file).equals(FOR_FILE_COPY)) {
       return Problem.of(
           ProblemCode.REINIT_PENDING,
           "this server must be cloned, because it crashed just after a database was copied or"
@@ -151,17 +130,6 @@ public final class ReinitRequest {
     return Problem.of(
         ProblemCode.REINIT_PENDING,
         "rale-pg reinit was run on this server, but its data have not been replaced yet",
-        remedy + ", or remove " + durable + " to keep the data");
-  }
-
-  /** Returns false if the file exists. Root may be the caller, so a link is not followed. */
-  private static boolean create(Path file) throws IOException {
-    try {
-      Files.createFile(file);
-    } catch (FileAlreadyExistsException e) {
-      return false;
-    }
-    Disk.sync(Disk.parent(file));
-    return true;
+        remedy + ", or remove " + file + " to keep the data");
   }
 }

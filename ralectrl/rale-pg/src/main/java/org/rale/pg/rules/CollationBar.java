@@ -118,7 +118,7 @@ final class CollationBar {
     if (leader == null || !leader.traits().release().isEmpty()) {
       return recorded(cluster.server(cluster.lastHolder()));
     }
-    // An agent of release 0.8 keeps no record.
+    // BESIDE-0.8: its agents keep no record.
     return leader.hasChangedCollation() || leader.agent().inventory().accepts(FINDING.word())
         ? Sorting.TOLERATED
         : Sorting.SOUND;

@@ -88,8 +88,9 @@ interface Criterion {
   }
 
   /**
-   * Returns whether an agent of release 0.8 runs. Its orders must then be kept wherever several
-   * agents choose, because two agents that rank differently can each wait for the other.
+   * BESIDE-0.8: returns whether an agent of that release runs. Its orders must then be kept
+   * wherever several agents choose, because two agents that rank differently can each wait for the
+   * other.
    */
   static boolean hasFormerRelease(ClusterState cluster) {
     return cluster.members().stream().anyMatch(member -> member.traits().release().isEmpty());

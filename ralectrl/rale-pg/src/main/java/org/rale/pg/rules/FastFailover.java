@@ -306,6 +306,7 @@ final class FastFailover {
   }
 
   private static Criterion impairments(Observation seen) {
+    // BESIDE-0.8: its agents do not rank by impairments.
     return Criterion.hasFormerRelease(seen.cluster()) ? Criterion.NONE : Criterion.UNIMPAIRED;
   }
 

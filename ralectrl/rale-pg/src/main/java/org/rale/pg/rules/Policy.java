@@ -30,7 +30,7 @@ public record Policy(
     String poolers,
     boolean waitsForOtherSite) {
 
-  /** The default of pause_tolerance, which agents of release 0.4 have built in. */
+  /** The default of pause_tolerance. */
   public static final long SHORTEST_TOLERANCE_MS = 300;
 
   /** The last sign of life may be this old when a pause begins. */

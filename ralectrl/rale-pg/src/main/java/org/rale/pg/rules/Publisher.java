@@ -110,8 +110,6 @@ final class Publisher {
       out.write(seen, update, later -> published(current));
     } else if (lock.held() && archived.isNewTo(cluster)) {
       out.write(seen, archived.addTo(seen.asHolder(), cluster));
-    } else if (isBacklogAbandoned(cluster)) {
-      out.write(seen, Update.NONE.ifUnchanged(cluster, Key.PRIMARY).delete(Key.ARCHIVE_BACKLOG));
     } else if (!settings.equals(seen.report().notes().settings())) {
       String next = seen.report().notes().settings();
       out.write(
@@ -121,15 +119,6 @@ final class Publisher {
     } else {
       register(seen);
     }
-  }
-
-  /** Under a primary of an earlier release, the standbys would retain ever more WAL. */
-  private static boolean isBacklogAbandoned(ClusterState cluster) {
-    Member leader = cluster.leader();
-    return cluster.has(Key.ARCHIVE_BACKLOG)
-        && leader != null
-        && leader.acceptsWrites()
-        && !leader.slots().backlog();
   }
 
   /** Corrects only the state of the disk in the last report. */
@@ -218,7 +207,6 @@ final class Publisher {
   private void register(Observation seen) {
     ClusterState cluster = seen.cluster();
     for (Member member : cluster.members()) {
-      // An agent of release 0.2 does not record itself.
       if (cluster.server(member.name()) == null && member.address() != null) {
         String path = ClusterState.SERVER + member.name();
         KnownServer server =
@@ -287,7 +275,6 @@ final class Publisher {
         CollationBar.bars(seen),
         contest.yields(seen),
         seen.policy().fast(),
-        /* overwrites= */ true,
         revoked,
         seen.cluster().get(Key.PAUSE).revision(),
         disk.state(seen),

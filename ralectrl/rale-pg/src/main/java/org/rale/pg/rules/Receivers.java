@@ -29,8 +29,8 @@ import org.rale.postgres.Text;
  * unconfirmed connection under that name removes it again, and its address is reported.
  *
  * <p>While an impostor keeps returning, commits wait for the other standbys. If there are none, it
- * can still acknowledge some, and a forced failover may lose them. Behind a proxy, or with agents
- * before release 0.4, the real standby may be disconnected first.
+ * can still acknowledge some, and a forced failover may lose them. Behind a proxy, the real standby
+ * may be disconnected first.
  */
 final class Receivers {
   /** How long a standby's agent has to report a new connection. */
@@ -321,9 +321,8 @@ final class Receivers {
   }
 
   /**
-   * A proxy or address translation changes the port, and agents before release 0.4 report none.
-   * Such a standby must have a receiver that is not accounted for, and the WAL that this connection
-   * has acknowledged.
+   * A proxy or address translation changes the port. Such a standby must have a receiver that is
+   * not accounted for, and the WAL that this connection has acknowledged.
    */
   private boolean fitsReport(Observation seen, Connection connection, Member member) {
     Confirmation last = confirmations.get(member.name());

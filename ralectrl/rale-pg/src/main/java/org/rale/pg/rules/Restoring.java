@@ -265,7 +265,7 @@ final class Restoring implements Role {
         continue;
       }
       needed = later(needed, replayed(member));
-      // An agent of release 0.8 would wait for a barred server, which must then say why it can't.
+      // BESIDE-0.8: its agents would wait for a barred server, which must then say why it can't.
       boolean counts =
           Criterion.hasFormerRelease(cluster) ? member.mayLead() : member.mayTakeOver();
       if (counts && (best == null || precedes(seen, member, best))) {

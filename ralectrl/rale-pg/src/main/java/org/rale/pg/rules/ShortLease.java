@@ -6,7 +6,6 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rale.postgres.Address;
-import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
 import org.rale.postgres.KnownServer;
 import org.rale.postgres.Member;
@@ -26,10 +25,7 @@ import org.rale.postgres.Quorum;
 final class ShortLease {
   private static final long RENEWAL_MS = 100;
 
-  /**
-   * How long a new quorum has to grant the lease in advance. An agent before release 0.7 never
-   * does.
-   */
+  /** How long a new quorum has to grant the lease in advance. */
   private static final long FIRST_GRANT_MS = 1000;
 
   private final Outbox out;
@@ -177,7 +173,7 @@ final class ShortLease {
   void publish(Observation seen) {
     active &= lock.held() || lock.armed();
     invited = lock.held() ? invited : Quorum.NONE;
-    extension.choose(seen, wanted(seen) && seen.token() != surrendered && allKnowExtension(seen));
+    extension.choose(seen, wanted(seen) && seen.token() != surrendered);
     Action.ShortLease next = Action.ShortLease.NONE;
     if (active && lock.armed()) {
       if (confirmedUntil == LONG_AGO && told == null) {
@@ -196,13 +192,6 @@ final class ShortLease {
     if (lock.held() && lock.armed() && seen.fresh()) {
       extension.announce(seen);
     }
-  }
-
-  /** An agent of release 0.4 would not wait for it, and an absent agent may return as one. */
-  private boolean allKnowExtension(Observation seen) {
-    ClusterState cluster = seen.cluster();
-    return cluster.members().stream().allMatch(member -> member.traits().pauseToleranceMs() != 0)
-        && cluster.quorum().standbys().stream().allMatch(name -> cluster.member(name) != null);
   }
 
   /** The standbys that can acknowledge a commit can also prevent a failover. */

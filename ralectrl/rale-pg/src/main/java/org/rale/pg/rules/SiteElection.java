@@ -38,7 +38,7 @@ final class SiteElection {
   private static final Comparator<Member> BY_WAL =
       Comparator.comparing(SiteElection::receivedBy).thenComparing(Member::position);
 
-  /** See {@link Criterion#hasFormerRelease}. */
+  /** BESIDE-0.8: its order; see {@link Criterion#hasFormerRelease}. */
   private static final Criterion FORMER_ORDER =
       Criterion.FIT
           .then(Criterion.highest(Comparator.comparingLong(Member::replayed)))

@@ -70,7 +70,7 @@ public final class SitePairing {
   /** Returns a refusal if an agent runs that would ignore the site's state; otherwise null. */
   public static SiteSwitch.@Nullable Refusal olderAgent(ClusterState cluster) {
     for (Member member : cluster.members()) {
-      if (member.agent().site() == null) {
+      if (member.hasUnsupportedAgent()) {
         return new SiteSwitch.Refusal(
             false,
             "the agent of " + member.name() + " is older than release 0.8, and knows no sites",

@@ -208,7 +208,7 @@ final class ServerPoller {
   }
 
   private void pollRequest(ClusterState cluster) {
-    reinit = reinitRequest.poll();
+    reinit = reinitRequest.isPending();
     requested = reinit ? reinitRequest.consent() : Consent.NONE;
     if (requested instanceof Consent.ToReinit given
         && cluster.get(Key.LAST).revision() > given.lock()

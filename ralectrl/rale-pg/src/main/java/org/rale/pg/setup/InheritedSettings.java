@@ -22,7 +22,7 @@ import org.rale.ralectrl.output.Failure;
 record InheritedSettings(String source, Map<String, String> taken, List<String> warnings) {
   /**
    * Gives a new rale-pg.conf the settings of the primary, or else of any server that may lead.
-   * Returns null if no agent reports any, as those before release 0.5 do not.
+   * Returns null if no agent reports any.
    */
   static @Nullable InheritedSettings applyTo(
       DraftSettings draft, ClusterState state, Map<String, String> options) throws Failure {

@@ -34,8 +34,7 @@ import org.rale.request.Request;
 import org.rale.request.Response;
 
 /**
- * Reads and changes the keys of one cluster. It uses only requests that raled has known since
- * release 0.1. It is not thread-safe.
+ * Reads and changes the keys of one cluster. It is not thread-safe.
  *
  * <p>All methods throw {@link Failure} if no raled answers or one refuses. A change may then have
  * been made, or may still be made later.
@@ -43,6 +42,7 @@ import org.rale.request.Response;
 public final class ClusterStore {
   private static final int MAX_STEPS = 128;
   private static final int MAX_KEYS = 10_000;
+  private static final int MAX_READS = 5;
 
   /** The way to raled. */
   public interface Channel {
@@ -98,14 +98,18 @@ public final class ClusterStore {
       return last;
     }
     // The keys of the servers are listed afterwards, to find those that the read did not include.
-    for (int attempt = 0; attempt < 5; attempt++) {
+    for (int attempt = 1; attempt <= MAX_READS; attempt++) {
       Values values = get(ClusterState.paths(listed));
       List<String> asked = listed;
       listed = list(ClusterState.SERVER, ClusterState.NODE);
       if (asked.equals(listed) || new HashSet<>(asked).containsAll(listed)) {
-        last = new ClusterState(values.entries(), last);
-        lastVersion = values.version();
-        return last;
+        ClusterState state = new ClusterState(values.entries(), last);
+        // A report without its details is better than no state, on which the lock depends.
+        if (!state.hasLaterDetails() || attempt == MAX_READS) {
+          last = state;
+          lastVersion = values.version();
+          return last;
+        }
       }
     }
     throw failure("keys keep appearing below " + prefix, "Stop the program that writes them.");

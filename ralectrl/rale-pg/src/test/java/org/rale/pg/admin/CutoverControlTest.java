@@ -17,7 +17,7 @@ import org.rale.postgres.States;
 import org.rale.ralectrl.output.Failure;
 
 final class CutoverControlTest {
-  private static final String STANDBY = States.STANDBY + " overwrites=1";
+  private static final String STANDBY = States.STANDBY;
   private static final String CUTOVER = "cutover=version=1 node=pg1 kind=restore ";
   private static final ClusterState PLANNED = state();
 
@@ -35,11 +35,9 @@ final class CutoverControlTest {
     "RESTORE, BESIDE, system=72, have changed",
     "RESTORE, BESIDE, timeline=4, have changed",
     "UPGRADE, BESIDE, node/pg2=state=replica, does not stream",
-    "RESTORE, IN_PLACE, " + States.STANDBY + ", older than",
     "RESTORE, IN_PLACE_WITH_STANDBY, sync=pg1 -, since the plan",
     "RESTORE, IN_PLACE_WITH_STANDBY, primary, since the plan",
-    "RESTORE, IN_PLACE_WITH_STANDBY, node/pg2=state=replica tl=2 lsn=50331648 overwrites=1, since"
-        + " the plan"
+    "RESTORE, IN_PLACE_WITH_STANDBY, node/pg2=state=replica tl=2 lsn=50331648, since" + " the plan"
   })
   void databaseIsNotStoppedIfTheClusterHasChangedSinceThePlan(
       Cutover.Kind kind, Cutover.Method method, String change, String reason) throws Failure {
@@ -62,7 +60,7 @@ final class CutoverControlTest {
                 "last",
                 new Entry(7, "pg1"),
                 "node/pg1",
-                new Entry(7, "state=primary overwrites=1")));
+                new Entry(7, "state=primary")));
     ClusterState planned = new ClusterState(Map.copyOf(keys), null);
     keys.put("last", new Entry(8, "pg1"));
     var cutover =
@@ -102,7 +100,7 @@ final class CutoverControlTest {
             "last=pg1",
             "system=71",
             "timeline=3",
-            States.PRIMARY + " overwrites=1",
+            States.PRIMARY,
             STANDBY,
             CUTOVER + "id=a phase=committed");
     return States.healthy(Stream.concat(keys, Stream.of(changes)).toArray(String[]::new));

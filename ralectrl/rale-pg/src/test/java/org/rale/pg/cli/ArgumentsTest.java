@@ -27,7 +27,7 @@ class ArgumentsTest {
             new Arguments(
                 "switchover", Path.of("a"), Map.of("--to", "pg2", "--force", "true"), List.of()));
     assertThat(parse("status").config()).isEqualTo(Path.of("default.conf"));
-    assertThat(parse("--config a _clone db1 5432").verb()).isEqualTo("_clone");
+    assertThat(parse("--config a _caretaker").verb()).isEqualTo("_caretaker");
   }
 
   @Test

@@ -40,7 +40,6 @@ final class BackupActionsTest {
         new Terminal(System.in, System.out, System.err));
   }
 
-  /** An agent of release 0.5 reports no number. */
   @ParameterizedTest
   @CsvSource({"0, 0, 2", "0, '', 2", "1, 1, 0", "0, 12, 0", "'', '', 0"})
   void defaultRetentionAppliesOnlyToAnEmptyStanza(String first, String second, long keep) {

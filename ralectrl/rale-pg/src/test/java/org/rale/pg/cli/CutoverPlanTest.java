@@ -52,12 +52,11 @@ final class CutoverPlanTest {
     assertThat(plan.expiry()).isEqualTo(expiry);
     assertThat(String.join(" ", plan.steps()))
         .contains(words, "LOSES EVERY LATER COMMIT", "begin again: client.");
-    assertThat(plan.warnings()).isEmpty();
   }
 
   @ParameterizedTest
   @CsvSource({
-    "backup=2F, does not know --backup",
+    "history=, no valid",
     "system=72, another database",
     "backup=, no valid",
     "system=, no valid",
@@ -69,16 +68,16 @@ final class CutoverPlanTest {
   }
 
   @Test
-  void otherDatabaseAndEarlierAgentAreNamed() throws Failure {
-    CutoverPlan plan = restore("beside", "system=72 history=", false);
+  void otherDatabaseIsNamed() throws Failure {
+    CutoverPlan plan = restore("beside", "system=72", false);
 
     assertThat(plan.steps()).anyMatch(step -> step.contains("ANOTHER DATABASE"));
-    assertThat(plan.warnings()).anyMatch(warning -> warning.contains("release 0.5"));
   }
 
   @ParameterizedTest
   @CsvSource({
-    "overwrites=, overwrites=true, history files",
+    "'', overwrites=true, history files",
+    "'', overwrites=, no valid",
     "'', to=17, different versions",
     "'', from=14, different versions",
     "from= to=, from= to=, no valid",
@@ -89,9 +88,7 @@ final class CutoverPlanTest {
   }
 
   @Test
-  void unknownRiskIsAWarningAndForceAcceptsAKnownOne() throws Failure {
-    assertThat(upgrade("", "", false).warnings()).isEmpty();
-    assertThat(upgrade("", "overwrites=", false).warnings()).hasSize(1);
+  void forceAcceptsTheRiskToTheArchive() throws Failure {
     assertThat(upgrade("", "overwrites=true", true).kind()).isEqualTo(Cutover.Kind.UPGRADE);
   }
 

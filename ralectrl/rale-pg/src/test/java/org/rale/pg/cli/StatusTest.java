@@ -25,7 +25,6 @@ import org.rale.postgres.Progress;
 import org.rale.postgres.Severity;
 import org.rale.postgres.States;
 import org.rale.postgres.Text;
-import org.rale.protocol.MessageWord;
 
 class StatusTest {
   private static CheckOutput check(ClusterState state) {
@@ -140,9 +139,21 @@ class StatusTest {
   @Test
   void warningPreservesSqlTextButReplacesControlCharacters() {
     String statement = "ALTER SUBSCRIPTION \"Zürich ~#0041\" SET (synchronous_commit = on);";
-    ClusterState state = healthy(PRIMARY + " warn0=" + MessageWord.encode(statement + "\n\033"));
+    ClusterState state =
+        healthy(States.warns("pg1", Problem.of(ProblemCode.UNKNOWN, statement + "\n\033")));
 
     assertThat(check(state).lines()).containsExactly("pg1: " + statement + "__");
+  }
+
+  @Test
+  void checkTakesTheSeverityOfAnAgentsProblemFromItsCode() {
+    Problem waiting = Problem.of(ProblemCode.WAITING_FOR_SYNC_STANDBY, "stuck");
+    Problem other = Problem.of(ProblemCode.UNKNOWN, "writes wait");
+
+    assertThat(check(healthy(States.says("pg1", waiting))).text())
+        .startsWith("CRITICAL: cluster main: pg1: stuck");
+    assertThat(check(healthy(States.says("pg1", other))).text())
+        .startsWith("WARNING: cluster main: pg1: writes wait");
   }
 
   @Test
@@ -175,9 +186,6 @@ class StatusTest {
           sync | OK | a primary accepts writes
           primary | CRITICAL | no primary
           node/pg1=state=replica | CRITICAL | pg1: holds the lock
-          node/pg1=state=primary says=writes~wait~because | CRITICAL | pg1: writes wait
-          node/pg1=state=primary says=the~disk~is~full | WARNING | pg1: the disk is full
-          node/pg1=state=primary warn0=archiving~fails | WARNING | pg1: archiving fails
           sync=pg1 - | WARNING | no standby could take over
           node/pg2=state=replica streaming=1 lead=off | WARNING | no standby could take over
           node/pg3=state=replica streaming=0 | WARNING | pg3: does not stream

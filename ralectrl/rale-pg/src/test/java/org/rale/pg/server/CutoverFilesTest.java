@@ -84,7 +84,7 @@ final class CutoverFilesTest {
     staging.beginConversion(ID);
     run(new Job.Install());
     assertThat(data.role(/* written= */ false)).isEqualTo(Data.Role.STANDBY);
-    assertThat(new ReinitRequest(host.settings()).poll()).isFalse();
+    assertThat(new ReinitRequest(host.settings()).isPending()).isFalse();
     assertThat(data.kept().get(0).resolve("notes")).hasContent("mine");
   }
 

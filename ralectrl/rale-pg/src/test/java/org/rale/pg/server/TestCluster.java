@@ -179,7 +179,7 @@ public final class TestCluster {
     }
     put(
         ClusterState.NODE + server.name(),
-        "%s conn=%s tl=%d lsn=%d slots=%s logical=%d overwrites=1"
+        "%s conn=%s tl=%d lsn=%d slots=%s logical=%d"
             .formatted(
                 state,
                 server.address(),

@@ -164,12 +164,6 @@ public final class SharedBlock {
     return shared.stream().map(AccessRule::text).toList();
   }
 
-  /** Returns whether a shared rule for replication must stay below another one. */
-  public static boolean restrictsReplication(SharedConfiguration shared, String replicationUser) {
-    return AccessRule.of(rulesToShare(String.join("\n", shared.rules()), replicationUser)).stream()
-        .anyMatch(rule -> rule.isForReplication(replicationUser));
-  }
-
   /** Returns the text before the block, or the whole file if it has none. */
   static String above(String file) {
     Matcher block = BLOCK.matcher(file);

@@ -26,8 +26,7 @@ import org.rale.proc.Caller;
  *   <li>The next agent starts up, kills the caretaker, and only then writes to {@code lock}.
  * </ol>
  *
- * <p>The caretaker also ends as soon as {@code lock} names anybody else, such as an agent of
- * release 0.4.
+ * <p>The caretaker also ends as soon as {@code lock} names anybody else.
  */
 public final class CaretakerProcess {
   /** The internal command that runs it. */

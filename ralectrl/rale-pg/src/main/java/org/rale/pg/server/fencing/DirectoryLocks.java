@@ -12,7 +12,6 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.stream.Stream;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
@@ -59,7 +58,7 @@ public final class DirectoryLocks {
 
   /**
    * Returns the previous agent's last {@link Action.RememberSync}. The note names its author,
-   * because an older release may have run since and emptied the setting.
+   * because an earlier release may have run since and emptied the setting.
    */
   public boolean wasSyncObeyed() {
     return predecessor > 0 && Disk.readNumber(host.state(SYNC_OBEYED)) == predecessor;
@@ -102,7 +101,7 @@ public final class DirectoryLocks {
       // The previous agent may be about to end, or be waiting for its caretaker.
       long waitMs =
           CaretakerProcess.find(host.settings()) == 0 ? WAIT_MS : CaretakerProcess.LIMIT_MS;
-      if (!Processes.await(waitMs, 50, () -> tryLock(channel, file))) {
+      if (!Processes.await(waitMs, 50, () -> tryLock(channel))) {
         long owner = owner(channel);
         throw new OperationException(
             ("another rale-pg, %s, runs with this %s: stop it, or give this one"
@@ -127,21 +126,12 @@ public final class DirectoryLocks {
     }
   }
 
-  private static boolean tryLock(FileChannel channel, Path file) {
+  private static boolean tryLock(FileChannel channel) {
     try {
-      return !isHeldByShellAgent(owner(channel), file) && channel.tryLock() != null;
+      return channel.tryLock() != null;
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-  }
-
-  /** An agent of release 0.2 holds flock locks on descriptors 8 and 9, which fcntl can't see. */
-  private static boolean isHeldByShellAgent(long owner, Path file) {
-    return owner != SELF
-        && Processes.isProcess(owner)
-        && Stream.of(8, 9)
-            .anyMatch(
-                fd -> Disk.real(Path.of("/proc/" + owner + "/fd/" + fd)).equals(Disk.real(file)));
   }
 
   private static long owner(FileChannel channel) throws IOException {

@@ -115,8 +115,7 @@ public final class Guard {
     }
     CaretakerProcess.stop(host.settings());
     long previous = Disk.readNumber(host.state("guard"));
-    if (isGuard(host.settings(), previous)
-        || Processes.commandLine(previous).contains(host.settings().file() + " _guard")) {
+    if (isGuard(host.settings(), previous)) {
       Processes.kill(previous);
       Processes.killPostgres(host.data().path());
       host.data().leaveStandbySignal();
@@ -335,7 +334,7 @@ public final class Guard {
     isRunning();
   }
 
-  /** A guard that hangs, or one of release 0.3, would keep the standbys from taking over. */
+  /** A guard that hangs would keep the standbys from taking over. */
   private void killCallers() {
     for (long child : Processes.children(pid)) {
       // Reading the postmaster's command line could wait for its disk.

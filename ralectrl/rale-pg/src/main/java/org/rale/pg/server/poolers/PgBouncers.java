@@ -215,10 +215,6 @@ public final class PgBouncers {
   }
 
   private Set<String> toPause(PoolerSurvey survey, Set<String> backends) {
-    // An agent of release 0.4 can resume only a whole pooler.
-    if (cluster.get().members().stream().anyMatch(each -> each.traits().pauseToleranceMs() == 0)) {
-      return Set.of();
-    }
     List<String> named = host.settings().pgbouncerDatabases();
     return named.isEmpty() ? survey.toPause(servers(), backends) : new TreeSet<>(named);
   }

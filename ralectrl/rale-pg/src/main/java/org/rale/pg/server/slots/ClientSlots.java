@@ -94,10 +94,6 @@ public final class ClientSlots {
         known.addAll(member.agent().inventory().physicalSlots());
       }
     }
-    // A primary of release 0.5 made no copies as a standby, so it may never have had the slot.
-    if (originals.slotStates() == null) {
-      known.removeIf(originals::lacksPhysicalSlot);
-    }
     known.retainAll(
         rows.stream()
             .filter(row -> row.physical() && !row.isInternal() && (primary || !row.hasWalSender()))

@@ -254,7 +254,7 @@ final class SlotPlan {
     }
     long from = copy.restart();
     if (primary.version() > 0) {
-      // An agent of release 0.5 reports no position, so only wal_keep_size protects its clients.
+      // Without a position of the original, only wal_keep_size protects the clients.
       from = Math.max(from, original > 0 ? Math.min(original, local.end().lsn()) : local.redo());
     }
     String excess = excess(local, copy, from, limits);

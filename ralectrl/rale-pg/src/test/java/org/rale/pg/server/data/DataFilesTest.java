@@ -61,19 +61,9 @@ class DataFilesTest {
     request.submit();
     Disk.delete(state);
 
-    assertThat(request.poll()).isTrue();
+    assertThat(request.isPending()).isTrue();
     request.complete();
-    assertThat(request.poll()).isFalse();
-  }
-
-  @Test
-  void reinitRequestOfRelease04SurvivesLossOfStateDirectoryOnceItWasPolled() throws Exception {
-    write(host.state("reinit"), "");
-    ReinitRequest request = new ReinitRequest(host.settings());
-    assertThat(request.poll()).isTrue();
-    Disk.delete(host.settings().stateDirectory());
-
-    assertThat(request.poll()).isTrue();
+    assertThat(request.isPending()).isFalse();
   }
 
   @Test
@@ -87,14 +77,6 @@ class DataFilesTest {
     assertThat(request.terms().orElseThrow().force()).isFalse();
     request.submit();
     assertThat(request.consent()).isEqualTo(Consent.NONE);
-  }
-
-  @Test
-  void reinitRequestThatFailsToBeWrittenIsNotLeftPending() {
-    ReinitRequest request = new ReinitRequest(host.settings());
-
-    assertThatThrownBy(request::submit).isInstanceOf(IOException.class);
-    assertThat(request.poll()).isFalse();
   }
 
   @Test

@@ -34,7 +34,6 @@ import org.rale.pg.server.backup.Repository;
 import org.rale.pg.server.data.Replacement;
 import org.rale.pg.server.session.Source;
 import org.rale.postgres.BackupPolicy;
-import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
 import org.rale.postgres.Order;
 import org.rale.postgres.Position;
@@ -227,7 +226,7 @@ final class ReinitJobIT {
         .hasMessageMatching("pg1 .*checksum_failures.* at 2.* UTC.*--force");
     assertThatThrownBy(() -> reinit(standby).request(/* force= */ false))
         .hasMessageContaining("a clone can't succeed");
-    assertThat(request.poll()).isFalse();
+    assertThat(request.isPending()).isFalse();
     assertThat(primary.run(Order.Task.CHECK_UPGRADE, "to=" + primary.host().programs()).warnings())
         .singleElement()
         .asString()
@@ -270,7 +269,7 @@ final class ReinitJobIT {
     warnings.clear();
     reinit(standby).request(/* force= */ false);
     assertThat(String.join("\n", warnings)).contains("checksum_failures", "data.reinit on pg2");
-    assertThat(request.poll()).isTrue();
+    assertThat(request.isPending()).isTrue();
   }
 
   @Test
@@ -287,10 +286,6 @@ final class ReinitJobIT {
     var outdated = new Reinit.Plan(new Consent.ToReinit(0, false), plan.terms());
     assertThatThrownBy(() -> reinit.request(outdated, cluster.state()))
         .hasMessageContaining("the primary has changed");
-    cluster.put(ClusterState.NODE + standby.name(), "state=replica");
-    assertThatThrownBy(() -> plan(standby)).hasMessageContaining("older than release 0.6");
-    assertThatThrownBy(() -> reinit.request(plan, cluster.state()))
-        .hasMessageContaining("older than release 0.6");
     cluster.forget(standby);
     assertThatThrownBy(() -> plan(standby)).hasMessageContaining("is not running");
 
