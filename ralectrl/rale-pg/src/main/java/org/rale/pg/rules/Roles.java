@@ -33,6 +33,7 @@ final class Roles {
   private final SessionHealth sessions;
   private final StateMachine<Role> role;
   private boolean stopRequested;
+  private boolean admitted;
 
   Roles(Components parts) {
     this.parts = parts;
@@ -85,12 +86,23 @@ final class Roles {
     if (role.get() instanceof Leader leader) {
       leader.resignIfFaulty(seen);
     }
-    publisher.publishDisk(seen);
+    if (isAdmitted(seen)) {
+      publisher.publishDisk(seen);
+    }
+  }
+
+  /**
+   * Returns whether the store has once shown no other agent from before release 0.8. One that
+   * starts later does not make this agent stop its server.
+   */
+  private boolean isAdmitted(Observation seen) {
+    admitted = admitted || (seen.fresh() && Joining.unsupportedAgents(seen).isEmpty());
+    return admitted;
   }
 
   void decide(Observation seen, boolean storeUnreachable) {
     observe(seen, storeUnreachable);
-    if (seen.fresh() && !isLeaving()) {
+    if (seen.fresh() && isAdmitted(seen) && !isLeaving()) {
       chooseRole(seen);
     }
     role.get().observe(seen);
@@ -138,6 +150,9 @@ final class Roles {
 
   private void publish(Observation seen) {
     sessions.report(seen);
+    if (!admitted) {
+      return;
+    }
     // With a distant store a report is always due, so the short lease must come first.
     if (!out.hasActed()) {
       shortLease.announce(seen);
@@ -214,7 +229,11 @@ final class Roles {
   private void act(Observation seen) {
     Role current = role.get();
     if (current instanceof Joining joining) {
-      joining.step(seen);
+      if (admitted) {
+        joining.step(seen);
+      } else {
+        joining.awaitUnsupportedAgents(seen);
+      }
       if (joining.hasTimedOut(seen)) {
         leave(1);
       }

@@ -164,6 +164,9 @@ final class Scenario {
       case "clients" -> world.clientsAreBusy = words.get(0).equals("write");
       case "pause" -> world.operator.pause(FOREVER_MS);
       case "switchover-any" -> world.operator.switchover("any");
+      case "old-agent" ->
+          world.store.write(Update.NONE.put(ClusterState.NODE + "old", "id=old state=empty", 0));
+      case "old-agent-ends" -> world.store.write(Update.NONE.delete(ClusterState.NODE + "old"));
       case "in-place" -> world.overwrites.chosen = true;
       case "resume" -> world.operator.resume();
       case "back-up-store" -> backup = world.store.changes();
