@@ -46,4 +46,10 @@ final class InheritedLinesTest {
     assertThat(SharedBlock.rules(SharedBlock.movedToEnd(copy + "jit = on\n")))
         .containsExactly("jit = on", "jit = 'off'");
   }
+
+  @Test
+  void settingThatCannotBeSharedWasNotInherited() {
+    assertThat(InheritedLines.candidates("data_directory = '/data'\njit = 'off'\n"))
+        .containsExactly("jit = 'off'");
+  }
 }
