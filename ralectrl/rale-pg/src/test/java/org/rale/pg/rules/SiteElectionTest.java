@@ -164,4 +164,22 @@ final class SiteElectionTest {
     f.site(FORCED);
     assertThat(step(f, 0)).doesNotContain("MAY_LEAD_OFF");
   }
+
+  @Test
+  void serverThatHasJustEndedItsReadersWaitsForTheNextPoll() {
+    SiteFixture f = new SiteFixture();
+    promote(f);
+    Server.Vitals vitals = new Server.Vitals(0, 0, 0, 0, 0, null, 0);
+    Server.UpstreamLink link = new Server.UpstreamLink(0, 0, -1, false, true, false);
+    String outcome = "";
+    for (long lsn = 400; lsn < 410; lsn++) {
+      f.server =
+          new Server.Standby(vitals, true, lsn, false, 0, Server.Replay.BUSY, false, false, link);
+      outcome = step(f, 0);
+    }
+    assertThat(outcome).contains(OPENS);
+    f.server =
+        new Server.Standby(vitals, true, 410, false, 0, Server.Replay.BLOCKED, false, false, link);
+    assertThat(step(f, 0)).contains("EndReaders").doesNotContain(OPENS);
+  }
 }

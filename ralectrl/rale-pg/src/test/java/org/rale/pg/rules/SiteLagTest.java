@@ -55,4 +55,13 @@ final class SiteLagTest {
     received(5000);
     assertThat(lag.seconds(10_000_000)).isBetween(5000L, 9999L);
   }
+
+  @Test
+  void longOutageKeepsOnlySomeOfItsSamples() {
+    for (long second = 1; second <= 10_000; second++) {
+      written(second, second);
+    }
+    received(100);
+    assertThat(lag.seconds(10_000_000)).isGreaterThan(9900);
+  }
 }

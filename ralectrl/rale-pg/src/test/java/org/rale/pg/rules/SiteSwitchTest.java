@@ -53,6 +53,7 @@ final class SiteSwitchTest {
     boolean streaming = true;
     boolean ready = true;
     boolean ownStore;
+    Map<String, Address> alsoLists = Map.of();
 
     Server(String name, String host, SiteState site) {
       this.name = name;
@@ -63,6 +64,7 @@ final class SiteSwitchTest {
     SiteReply reply(List<Server> all) {
       Map<String, Address> servers = new TreeMap<>();
       (ownStore ? List.of(this) : all).forEach(each -> servers.put(each.name, each.address));
+      servers.putAll(alsoLists);
       SiteReport report =
           new SiteReport(
               "id",
@@ -285,6 +287,9 @@ final class SiteSwitchTest {
         new Case(verb, "y does not answer", s -> s.y.silent = true),
         new Case(verb, "not belong to the same store", s -> s.remote(each -> each.ownStore = true)),
         new Case(verb, NONE, s -> s.y.ownStore = true),
+        new Case(verb, NONE, s -> s.x.alsoLists = Map.of("x", new Address("alias", 5432))),
+        new Case(
+            verb, "z does not answer. ", s -> s.x.alsoLists = Map.of("z", new Address("z", 5432))),
         new Case(verb, "the agent of y does not run", s -> s.y.ageMs = 15_000),
         new Case(verb, "y has another database", s -> s.y.system = "8"),
         new Case(verb, "y does not stream", s -> s.y.streaming = false),
