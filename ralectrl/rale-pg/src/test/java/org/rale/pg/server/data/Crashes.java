@@ -17,7 +17,7 @@ import org.rale.pg.server.TestServer;
 /**
  * Interrupts work on a stopped server at each of its steps, and reads the databases that are left.
  */
-final class Crashes {
+public final class Crashes {
   static final boolean THOROUGH = Boolean.getBoolean("rale.jobs.thorough");
 
   /** A run of pg_basebackup or pg_upgrade is too slow to follow every step in each push. */
@@ -31,7 +31,7 @@ final class Crashes {
   private final CrashingDisk disk;
   private final Map<List<Object>, List<String>> rows = new LinkedHashMap<>();
 
-  Crashes(TestServer server) {
+  public Crashes(TestServer server) {
     this.server = server;
     disk = new CrashingDisk(server.disk(), images);
   }
@@ -52,7 +52,7 @@ final class Crashes {
   }
 
   /** The same with a fourth as many errors and sequels, for those that each recover a backup. */
-  void interruptSlow(Work work, Work judge, Work sequel) throws Exception {
+  public void interruptSlow(Work work, Work judge, Work sequel) throws Exception {
     interrupt(work, judge, sequel, 4 * STRIDE);
   }
 

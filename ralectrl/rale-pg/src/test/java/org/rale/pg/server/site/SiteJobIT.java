@@ -10,6 +10,7 @@ import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.time.Instant;
@@ -21,12 +22,17 @@ import java.util.TimeZone;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.rale.pg.config.Sibling;
+import org.rale.pg.host.CrashingDisk.Work;
 import org.rale.pg.host.DataDirectory;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.RemoteSite;
 import org.rale.pg.host.Runner;
 import org.rale.pg.managers.ServerConfiguration;
 import org.rale.pg.rules.Command;
+import org.rale.pg.rules.Job;
 import org.rale.pg.rules.Report;
 import org.rale.pg.rules.Server;
 import org.rale.pg.rules.SiteMark;
@@ -38,6 +44,7 @@ import org.rale.pg.server.Layout;
 import org.rale.pg.server.TestCluster;
 import org.rale.pg.server.TestServer;
 import org.rale.pg.server.archive.UnarchivedWal;
+import org.rale.pg.server.data.Crashes;
 import org.rale.pg.server.session.Source;
 import org.rale.postgres.Address;
 import org.rale.postgres.Member;
@@ -397,6 +404,49 @@ final class SiteJobIT {
           .containsEntry("archive_mode", "on")
           .containsEntry("work_mem", line.startsWith("work_mem") ? "6MB" : "5MB");
     }
+  }
+
+  @ParameterizedTest(name = "{0}, accepted={1}")
+  @CsvSource({"BESIDE, true", "DISCARDING, false"})
+  void interruptedCloneAfterAnUpgradeKeepsTheServersFiles(
+      Job.Clone.Method method, boolean accepted, TestCluster cluster) throws Exception {
+    TestServer primary = pairedPrimary(cluster, "work_mem = 5MB");
+    TestServer remote = follower(cluster.another(), primary);
+    remote.complete(remote.cloneOf(primary, /* keep= */ false));
+    Path rules = remote.data().file("pg_hba.conf");
+    Path settings = remote.data().file("postgresql.conf");
+    String added = "work_mem = 6MB\n" + (accepted ? "" : "removed_in_this_version = on\n");
+    Files.writeString(rules, "host all by_hand all reject\n", StandardOpenOption.APPEND);
+    Files.writeString(settings, added, StandardOpenOption.APPEND);
+    Files.writeString(remote.data().file("PG_VERSION"), "13\n");
+    Job clone = new Job.Clone(primary.address(), null, method == Job.Clone.Method.BESIDE, method);
+    Work run =
+        () -> {
+          String problem = remote.run(clone).problem();
+          if (!problem.isEmpty()) {
+            throw new IOException(problem);
+          }
+        };
+    Work requireFiles =
+        () -> {
+          assertThat(rules).content().contains("by_hand");
+          assertThat(ServerConfiguration.ofData(remote.data().path()).settings())
+              .containsEntry(
+                  "work_mem", accepted || remote.data().hasOtherVersion() ? "6MB" : "5MB");
+        };
+    Work finish =
+        () -> {
+          if (remote.data().hasOtherVersion() || remote.data().has(Sibling.INCOMPLETE)) {
+            run.run();
+          }
+          assertThat(remote.data().hasOtherVersion()).isFalse();
+          requireFiles.run();
+        };
+
+    new Crashes(remote).interruptSlow(run, requireFiles, finish);
+
+    finish.run();
+    remote.follow(primary);
   }
 
   private static void assertOwnSettings(TestServer server) {
