@@ -48,7 +48,11 @@ class DrillIT {
     assertThat(promote(site).requireExit(1)).contains("holds a drill");
     site.runningServer().ralePg("site", "remove", "--yes").requireExit(1);
     site.runningServer().ralePg("switchover", "--yes").require();
-    primaryOf(site).restartAgent();
+    // In a drill, the health check that restartAgent waits for must fail.
+    Server tested = primaryOf(site);
+    tested.endAgent("USR1");
+    tested.awaitInCharge(tested.startAgent());
+    Until.holds(tested + " has a live agent", () -> tested.httpStatus("/liveness") == 200);
     requireConfined(site);
 
     sites.powerOff(production).heal();
