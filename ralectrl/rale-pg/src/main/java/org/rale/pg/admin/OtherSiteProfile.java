@@ -2,7 +2,6 @@ package org.rale.pg.admin;
 
 import java.time.Duration;
 import java.util.Comparator;
-import java.util.List;
 import java.util.Optional;
 import org.rale.pg.rules.SiteReply;
 import org.rale.pg.server.site.SiteLink;
@@ -83,11 +82,18 @@ public record OtherSiteProfile(ClusterAdmin admin, String password) {
   private Optional<SiteReply.Answer> find(ClusterState state) throws InterruptedException {
     boolean writes = state.site().state().writes();
     try (SiteSurvey survey = new SiteSurvey(password, answering(state))) {
-      List<SiteReply> replies = survey.ask(state.otherSite().servers().values());
-      return SiteSurvey.answers(replies).stream()
-          .filter(each -> each.report().system().equals(state.system()))
-          .filter(each -> SiteProfile.counts(each, writes))
-          .max(Comparator.comparingLong(each -> each.wal().end().timeline()));
+      for (int rounds = 1; ; rounds++) {
+        SiteSurvey.Round round =
+            survey.begin(state.otherSite().servers().values(), /* discovers= */ true);
+        Optional<SiteReply.Answer> found =
+            SiteSurvey.answers(round.await()).stream()
+                .filter(each -> each.report().system().equals(state.system()))
+                .filter(each -> SiteProfile.counts(each, writes))
+                .max(Comparator.comparingLong(each -> each.wal().end().timeline()));
+        if (found.isPresent() || !round.wasSlow() || rounds == SiteSurvey.MAX_SLOW_ROUNDS) {
+          return found;
+        }
+      }
     }
   }
 

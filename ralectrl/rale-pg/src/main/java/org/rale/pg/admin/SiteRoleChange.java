@@ -40,9 +40,6 @@ public final class SiteRoleChange implements AutoCloseable {
   /** Within this time, each agent has asked the other site again, and has reported the result. */
   private static final Duration FOR_AGENTS = Duration.ofMillis(3 * SiteReply.TIMEOUT_MS);
 
-  /** A forced promotion must not wait long for servers of its own site that hang. */
-  private static final int MAX_SLOW_ROUNDS = 4;
-
   /** The limit for waits in which no agent judges the progress. */
   private static final Duration PATIENCE = Duration.ofMinutes(1);
 
@@ -180,11 +177,10 @@ public final class SiteRoleChange implements AutoCloseable {
     return new Proposal(reading.basis(), reading.local(), risk, exposure);
   }
 
-  /** On a busy machine, the first login of a process can take several rounds. */
   private Exposure exposure(Reading reading) throws InterruptedException {
     List<Address> own = SiteSurvey.running(reading.basis().cluster());
     Exposure exposure = Exposure.read(here, reading.local());
-    for (int round = 1; round < MAX_SLOW_ROUNDS && !exposure.isComplete(); round++) {
+    for (int round = 1; round < SiteSurvey.MAX_SLOW_ROUNDS && !exposure.isComplete(); round++) {
       exposure = Exposure.read(here, here.begin(own, false).await());
     }
     return exposure;
@@ -252,7 +248,7 @@ public final class SiteRoleChange implements AutoCloseable {
     // This machine's own delay must not pass for the silence of a site that writes.
     boolean doubtful =
         basis.heard().missing().stream().anyMatch(each -> !lost.contains(each.address()));
-    if (yardstick.wasSlow() && doubtful && rounds < MAX_SLOW_ROUNDS) {
+    if (yardstick.wasSlow() && doubtful && rounds < SiteSurvey.MAX_SLOW_ROUNDS) {
       return read(bothWrite);
     }
     SiteSwitch.Verdict verdict = basis.promoteByForce(bothWrite);

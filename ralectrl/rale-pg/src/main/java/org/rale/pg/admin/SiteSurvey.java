@@ -24,6 +24,12 @@ import org.rale.ralectrl.client.Deadline;
 
 /** Asks the servers of one site at the same time, and keeps the sessions for the next round. */
 public final class SiteSurvey implements AutoCloseable {
+  /**
+   * On a busy machine, the first login of a process can take several rounds. But a forced promotion
+   * must not wait long for servers that hang.
+   */
+  static final int MAX_SLOW_ROUNDS = 4;
+
   private final String password;
   private final Pairing answering;
 
