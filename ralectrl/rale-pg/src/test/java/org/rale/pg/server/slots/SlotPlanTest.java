@@ -241,7 +241,8 @@ class SlotPlanTest {
   void copyIsDroppedOnlyIfThePrimaryIsKnownToLackTheOriginal() {
     assertOnlyDropped(planCopy(idle(4500), original("b", 1)), "no longer");
     assertThat(planCopy(idle(4500), Inventory.NONE)).isEmpty();
-    List<String> earlier = IntStream.range(10, 50).mapToObj(Integer::toString).toList();
+    List<String> earlier =
+        IntStream.range(100, 100 + Inventory.MAX_SLOTS).mapToObj(Integer::toString).toList();
     assertThat(planCopy(idle(4800), new Inventory(180_000, earlier, List.of(), Map.of())))
         .isEmpty();
   }
