@@ -65,7 +65,8 @@ public record OtherSiteProfile(ClusterAdmin admin, String password) {
           throw Failure.failed(
               "nothing was changed: the other site has yet to receive the last change of the"
                   + " shared configuration",
-              "See rale-pg check at both sites, and repeat the command.");
+              "See rale-pg check at both sites, and repeat the command. If this site's store was"
+                  + " restored, run rale-pg config import here first.");
         }
         admin.progress("waiting for the other site to receive the shared configuration");
         Thread.sleep(POLL_MS);

@@ -165,6 +165,10 @@ record TwoSiteConfig(
       throw Failure.failed(
           "nothing was changed: this site writes, so it keeps its configuration",
           "Run rale-pg config unite at the following site, which shows what changes there.");
+    } else if (present.number() == 0 && !commonOf(follower).equals(SharedConfiguration.NONE)) {
+      throw Failure.failed(
+          "nothing was changed: this site's store has lost the shared configuration",
+          "Run rale-pg config import here, and repeat the command.");
     }
     List<String> difference =
         SiteUnion.exists(admin.state())

@@ -17,13 +17,14 @@ record SiteComparison(SiteProfile here, SiteProfile there) {
 
   /**
    * Returns whether this following site replaces its common configuration by the primary's. A
-   * primary whose store has lost the union has lost its configuration too, and must not pass that
-   * loss on. A new pair does not wait for the primary to learn of the union.
+   * primary whose store has lost the union, or all versions, must not pass that loss on. A new pair
+   * does not wait for the primary to learn of the union.
    */
   boolean takes() {
     return here.union() == Union.UNITED
         && there.common() != null
-        && (there.union() == Union.UNITED || SharedConfiguration.NONE.equals(here.common()));
+        && ((there.union() == Union.UNITED && !there.blank())
+            || SharedConfiguration.NONE.equals(here.common()));
   }
 
   /**

@@ -37,6 +37,7 @@ import org.rale.protocol.JsonObject;
  * @param token the fencing token with which a primary has written it; otherwise 0
  * @param common that part of the site's version, with its secrets encrypted. A primary has it only
  *     if its files do, so a store that was restored gives nothing away
+ * @param blank whether its store has no version at all, as after a restore to an early time
  * @param backups whether backups are enabled at its site
  * @param failure why the server does not apply its site's version; otherwise empty
  */
@@ -46,6 +47,7 @@ public record SiteProfile(
     long token,
     Union union,
     @Nullable SharedConfiguration common,
+    boolean blank,
     boolean backups,
     String failure,
     InForce inForce) {
@@ -237,6 +239,7 @@ public record SiteProfile(
                   json.has("common")
                       ? SharedConfiguration.parse(json.text("common")).common()
                       : null,
+                  json.has("blank") && json.flag("blank"),
                   json.flag("backups"),
                   json.text("failure"),
                   new InForce(
@@ -268,6 +271,9 @@ public record SiteProfile(
             .field("unitable", union != Union.IMPOSSIBLE)
             .field("backups", backups)
             .field("failure", failure);
+    if (blank) {
+      json.field("blank", true);
+    }
     if (common != null) {
       json.field("common", common.encode());
     }

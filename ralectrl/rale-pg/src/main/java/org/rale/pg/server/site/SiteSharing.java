@@ -61,7 +61,6 @@ public final class SiteSharing {
   /** At a following site, the primary's. It outlasts the line, as a takeover is then likeliest. */
   private List<SiteProfile> remote = List.of();
 
-  private @Nullable SharedConfiguration applied;
   private volatile List<Problem> warnings = List.of();
 
   /** See {@link SiteWork#read}. */
@@ -138,8 +137,7 @@ public final class SiteSharing {
       Stored stored, boolean due, SiteProfile there, ClusterStore keys, ConfigurationStore store)
       throws Failure, IOException, OperationException {
     SharedConfiguration own = stored.version();
-    SiteComparison pair =
-        new SiteComparison(profile(own.common(), false, "", InForce.UNKNOWN), there);
+    SiteComparison pair = new SiteComparison(profile(own, false, "", InForce.UNKNOWN), there);
     SharedConfiguration offered = there.common();
     if (!writes() && offered != null && pair.takes()) {
       if (due || !offered.equals(own.common())) {
@@ -243,16 +241,14 @@ public final class SiteSharing {
   /** Ends a round: writes the server's profile, and updates the {@link #warnings}. */
   public void publish(ClusterStore keys, Progress progress, @Nullable BackupPolicy policy)
       throws Failure {
-    if (progress.inFiles() || !host.settings().sharedConfiguration()) {
-      applied = progress.inFiles() ? progress.version().common() : null;
-    }
     Member self = cluster.member(host.settings().node());
     if (!cluster.site().isPaired() || self == null || !Files.exists(host.socket())) {
       settle(List.of());
       return;
     }
-    boolean follows = cluster.site().state().follows();
-    // A drill changes settings on purpose.
+    // A drill changes settings on purpose, for as long as the server has its data.
+    boolean follows =
+        cluster.site().state().follows() && !cluster.site().isOfDrill(self.timeline());
     Map<String, String> running =
         follows || writes()
             ? keys.settings(List.of(self)).getOrDefault(self.name(), Map.of())
@@ -261,7 +257,8 @@ public final class SiteSharing {
     try {
       SiteProfile own =
           profile(
-              writes() ? applied : progress.version().common(),
+              // An earlier version would undo a change that the other site has made and applied.
+              writes() && !progress.inFiles() ? null : progress.version(),
               policy != null,
               progress.failure(),
               running.isEmpty()
@@ -294,14 +291,15 @@ public final class SiteSharing {
   }
 
   private SiteProfile profile(
-      @Nullable SharedConfiguration common, boolean backups, String failure, InForce inForce) {
+      @Nullable SharedConfiguration version, boolean backups, String failure, InForce inForce) {
     boolean obeys = host.settings().sharedConfiguration() && SiteUnion.isPossible(cluster);
     return new SiteProfile(
         cluster.site().pairing().id(),
         host.settings().node(),
         token(),
         !obeys ? Union.IMPOSSIBLE : SiteUnion.exists(cluster) ? Union.UNITED : Union.POSSIBLE,
-        common,
+        version == null ? null : version.common(),
+        version != null && version.number() == 0,
         backups,
         failure,
         inForce);

@@ -39,11 +39,11 @@ final class SiteComparisonTest {
   private static final String REJECT = "host all all all reject";
 
   private static SiteProfile profile(Union union, @Nullable SharedConfiguration common) {
-    return new SiteProfile("p1", "pg1", 0, union, common, false, "", InForce.UNKNOWN);
+    return new SiteProfile("p1", "pg1", 0, union, common, false, false, "", InForce.UNKNOWN);
   }
 
   private static SiteProfile profile(Union union, InForce inForce) {
-    return new SiteProfile("p1", "pg1", 0, union, NONE, false, "", inForce);
+    return new SiteProfile("p1", "pg1", 0, union, NONE, false, false, "", inForce);
   }
 
   private static InForce running(String settings, String exempt, String pending) {
@@ -179,8 +179,9 @@ final class SiteComparisonTest {
   @Test
   void failureAndMissingBackupsAreReported() {
     SiteProfile failing =
-        new SiteProfile("p1", "dr1", 0, UNITED, NEW, false, "no x.so", InForce.UNKNOWN);
-    SiteProfile primary = new SiteProfile("p1", "pg1", 9, UNITED, NEW, true, "", InForce.UNKNOWN);
+        new SiteProfile("p1", "dr1", 0, UNITED, NEW, false, false, "no x.so", InForce.UNKNOWN);
+    SiteProfile primary =
+        new SiteProfile("p1", "pg1", 9, UNITED, NEW, false, true, "", InForce.UNKNOWN);
 
     assertThat(new SiteComparison(primary, failing).atWritingSite().orElseThrow().text())
         .contains("dr1", "no x.so");
@@ -252,7 +253,7 @@ final class SiteComparisonTest {
   @Test
   void hugeFilesDoNotKeepWhatIsSharedFromTheOtherSite() {
     InForce huge = rules("east", Collections.nCopies(50_000, ADMIT).toArray(String[]::new));
-    String text = new SiteProfile("p1", "pg1", 0, UNITED, NEW, false, "", huge).encode();
+    String text = new SiteProfile("p1", "pg1", 0, UNITED, NEW, false, false, "", huge).encode();
 
     assertThat(text).hasSizeLessThan(SiteLink.MAX_FILE_BYTES);
     assertThat(SiteProfile.parse(text).orElseThrow().common()).isEqualTo(NEW);
@@ -262,7 +263,8 @@ final class SiteComparisonTest {
   void differenceThatHasAKnownCauseIsReportedOnce() {
     InForce large = running("work_mem=8kB", "", "");
     SiteProfile failed =
-        new SiteProfile("p1", "pg1", 0, UNITED, NONE, false, "a failure", running("", "", ""));
+        new SiteProfile(
+            "p1", "pg1", 0, UNITED, NONE, false, false, "a failure", running("", "", ""));
     assertThat(findings(failed, profile(UNITED, large))).isEmpty();
     assertThat(findings(running("", "", "work_mem"), large)).doesNotContain("differs from");
   }

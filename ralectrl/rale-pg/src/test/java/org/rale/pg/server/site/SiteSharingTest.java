@@ -82,7 +82,8 @@ final class SiteSharingTest {
     host.remote()
         .replied(new SiteReply.Answer(new Address("x", 5432), report, writable, 0, 0, 0, 0, false));
     remoteFile =
-        new SiteProfile("id", "x", report.token(), union, common, false, failure, InForce.UNKNOWN)
+        new SiteProfile(
+                "id", "x", report.token(), union, common, false, false, failure, InForce.UNKNOWN)
             .encode();
   }
 
