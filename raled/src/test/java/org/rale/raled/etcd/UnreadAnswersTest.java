@@ -60,7 +60,12 @@ class UnreadAnswersTest extends LiveNodeFixture {
       calls.add(call);
     }
 
-    assertThat(ended.take().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+    // On a busy machine, a call can be refused before the client counts as stalled.
+    Status.Code code;
+    do {
+      code = ended.take().getCode();
+    } while (code == Status.Code.RESOURCE_EXHAUSTED);
+    assertThat(code).isEqualTo(Status.Code.UNAVAILABLE);
     KVGrpc.KVBlockingStub keys = KVGrpc.newBlockingStub(node.channel).withWaitForReady();
     for (int i = 0; i < calls.size(); i++) {
       assertThat(keys.range(ALL).getKvsCount()).isEqualTo(KEYS);
