@@ -67,12 +67,13 @@ class ScriptCommandsIT {
   @Test
   void listingOfControlCharactersNeedsLittleMemory() throws Exception {
     start(daemon().heap(256));
-    for (int index = 0; index < 14; index++) {
+    for (int index = 0; index < 18; index++) {
       put("zeros/" + index, new byte[1_000_000]);
     }
-    String script = "RALE_JAVA_OPTS=-Xmx64m ralectrl KEYS --values -o json >all && tail -c 60 all";
-    assertThat(sh(0, script)).contains("}],\"count\":14,\"truncated\":false,");
-    assertThat(Files.size(home.resolve("all"))).isGreaterThan(14 * 6_000_000L);
+    // G1 does not move the buffers of 6 to 9 MB, so the heap needs room for gaps between them.
+    String script = "RALE_JAVA_OPTS=-Xmx96m ralectrl KEYS --values -o json >all && tail -c 60 all";
+    assertThat(sh(0, script)).contains("}],\"count\":18,\"truncated\":false,");
+    assertThat(Files.size(home.resolve("all"))).isGreaterThan(18 * 6_000_000L);
   }
 
   @Test
