@@ -47,7 +47,7 @@ final class ReadinessJobIT {
   void standbyIsExaminedAfterEachStartEvenWithoutAPrimary(TestCluster cluster) throws Exception {
     TestServer primary = cluster.primary(Layout.PLAIN);
     TestServer standby = cluster.standbyOf(primary);
-    standby.await("it is examined", () -> standby.poll().examined());
+    standby.awaitBackground("it is examined", () -> standby.poll().examined());
     assertThat(standby.warnings()).doesNotContain(ProblemCode.COLLATION_CHANGED);
     primary.sql("create collation english from \"C\"");
     primary.sql("create table words (word text collate english primary key)");
@@ -59,7 +59,7 @@ final class ReadinessJobIT {
     primary.stop();
 
     assertThat(standby.poll(new Command.Start(null, "", false, false)).examined()).isFalse();
-    standby.await("it is examined again", () -> standby.poll().examined());
+    standby.awaitBackground("it is examined again", () -> standby.poll().examined());
     assertThat(standby.warnings()).contains(ProblemCode.COLLATION_CHANGED);
   }
 
