@@ -69,16 +69,14 @@ class RootIT {
     try (Daemon raled = new Daemon(home, 1)) {
       found(raled);
       String settings =
-          "node = a\ndata_directory = "
-              + service
-              + "/data\nrale = unix:"
-              + raled.socket()
-              + "\nstate_directory = ";
+          "node = a\nrale = unix:%s\nstate_directory = %s\ndata_directory = "
+              .formatted(raled.socket(), service);
 
-      assertThat(RalePg.start(home, settings + link, "", "reinit").end().err())
+      assertThat(RalePg.start(home, settings + link + "/data", "", "reinit").end().err())
           .contains("as user postgres");
       assertThat(Cli.to(raled, "BACKUP", link + "/backup").err()).contains("root acts as");
-      assertThat(RalePg.start(home, settings + service, "", "reinit").end().exitCode()).isZero();
+      assertThat(RalePg.start(home, settings + service + "/data", "", "reinit").end().exitCode())
+          .isZero();
       assertThat(Cli.to(raled, "BACKUP", service + "/backup").exitCode()).isZero();
 
       assertGiven(service.resolve("data.reinit"));

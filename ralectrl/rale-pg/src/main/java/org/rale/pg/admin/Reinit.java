@@ -211,7 +211,7 @@ public final class Reinit {
 
   private static Failure unrecorded(IOException e) {
     return Failure.failed(
-        "could not record the request as user %s (%s): start the agent, check that state_directory belongs to its user, and run this as that user or as root"
+        "could not record the request as user %s (%s): check that the directory above data_directory belongs to the agent's user, and run this as that user or as root"
             .formatted(System.getProperty("user.name"), OperationException.of(e).text()),
         null);
   }
