@@ -52,7 +52,7 @@ final class ReadinessJobIT {
     primary.sql("create collation english from \"C\"");
     primary.sql("create table words (word text collate english primary key)");
     primary.sql(
-        "update pg_collation set collcollate = 'C.UTF-8', collversion = '1' where collname ="
+        "update pg_collation set collcollate = 'en_US', collversion = '1' where collname ="
             + " 'english'");
     standby.catchUp(primary);
     standby.stop();
