@@ -30,12 +30,11 @@ final class CollationBar {
   }
 
   void observe(Observation seen) {
-    // A running server keeps the libraries that it was started with, so its record still holds.
+    // An inherited server counts too: the former agent may have ended before its first verdict.
     boolean outstanding =
         seen.server() instanceof Server.Standby standby
             && standby.hot()
-            && !seen.report().examined()
-            && !health.isInherited();
+            && !seen.report().examined();
     if (outstanding) {
       outstandingSince = Math.min(outstandingSince, seen.now());
     } else if (!seen.running() || seen.report().examined()) {
@@ -56,7 +55,8 @@ final class CollationBar {
   boolean barsReads(Observation seen) {
     // Without a first answer from the store, the agent can't know of its own earlier verdict.
     boolean unjudged = seen.cluster() == ClusterState.EMPTY && hasFinding(seen) && !accepts(seen);
-    return unjudged || bars(seen) || awaitsExamination(seen);
+    // A restart of the agent must not take its server out of the read pool.
+    return unjudged || bars(seen) || (awaitsExamination(seen) && !health.isInherited());
   }
 
   /** Returns the value for {@link Member#barred}. */
