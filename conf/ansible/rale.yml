@@ -1,5 +1,5 @@
 ---
-# Takes the Debian machines of the group "rale" to the cluster of SETUP.md, and can be repeated. See ANSIBLE.md.
+# Takes the Debian machines of the group "rale" to the cluster of start/SETUP.md, and can be repeated. See start/ANSIBLE.md.
 - name: Set up PostgreSQL with RALE
   hosts: rale
   become: true
@@ -77,7 +77,7 @@
         that: >-
           answers | selectattr('rc', 'eq', 0) | map(attribute='stdout') | map('regex_search', 'cluster_id=[^, ]+')
           | unique | length < 2
-        fail_msg: The machines serve different clusters. See "Two clusters claim one node" in OPERATIONS.md.
+        fail_msg: The machines serve different clusters. See "Two clusters claim one node" in operate/OPERATIONS.md.
         quiet: true
 
     - name: Check the new machines

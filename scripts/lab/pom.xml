@@ -146,7 +146,7 @@
               <skip>${test.hint.skip}</skip>
               <target>
                 <echo level="info" message="These were the quick tests. scripts/release-check runs the rest: the static checks," />
-                <echo level="info" message="the slow tests, and those with PostgreSQL. See docs/CONTRIBUTING.md." />
+                <echo level="info" message="the slow tests, and those with PostgreSQL. See docs/dev/CONTRIBUTING.md." />
               </target>
             </configuration>
           </execution>

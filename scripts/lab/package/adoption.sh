@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Follows docs/ADOPTION.md: pg1 has a Debian cluster with data, but pg2 is set up first.
+# Follows docs/start/ADOPTION.md: pg1 has a Debian cluster with data, but pg2 is set up first.
 # shellcheck disable=SC2034,SC2154 # variables of scripts/package-trial
 
 has_every_row() { answers "$1" 'select count(*) from kept' 10000; }
@@ -22,7 +22,7 @@ adoption() {
 
   at pg2 sh -c "echo 'work_mem = 7MB' >>$etc/postgresql.conf"
   place['each other server']=pg2 place['the server with the data']=pg1 value[directory]=$data
-  follow docs/ADOPTION.md 'If another server was set up first'
+  follow docs/start/ADOPTION.md 'If another server was set up first'
   within 90 has_every_row pg2
   within 30 status_says pg2 "$etc/postgresql.conf has no effect"
   debian_spares_the_data

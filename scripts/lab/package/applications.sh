@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Follows docs/APPLICATIONS.md and docs/MONITORING.md after the set-up. The witness is also the application's machine.
+# Follows docs/start/APPLICATIONS.md and docs/operate/MONITORING.md after the set-up. The witness is also the application's machine.
 # shellcheck disable=SC2034,SC2154 # variables of scripts/package-trial
 
 # The job of each open session, by name.
@@ -54,7 +54,7 @@ has_no_caretaker() { ! at "$1" pgrep --full ' _caretaker$'; }
 
 behind_haproxy() {
   local machine before
-  follow docs/APPLICATIONS.md HAProxy
+  follow docs/start/APPLICATIONS.md HAProxy
   open_writer primary ''
   open_session standby 'port=5001 target_session_attrs=standby' 'select 1'
   for machine in pg1 pg2; do
@@ -74,7 +74,7 @@ behind_pgbouncer() {
   for machine in pg1 pg2; do
     echo "${address[$machine]} db.example.com other.example.com" >>"$work/machines/witness/etc/hosts"
   done
-  follow docs/APPLICATIONS.md PgBouncer
+  follow docs/start/APPLICATIONS.md PgBouncer
   within 30 logs_in ''
   refused 'does not match host name' logs_in host=other.example.com
   for machine in pg1 pg2; do open_writer $machine "hostaddr=${address[$machine]}"; done
@@ -92,23 +92,23 @@ behind_pgbouncer() {
 prometheus_finds() { grep "=> $2 @" <<<"$(at witness promtool query instant http://127.0.0.1:9090 "$1")"; }
 
 scraped_by_prometheus() {
-  follow docs/MONITORING.md Metrics
+  follow docs/operate/MONITORING.md Metrics
   # Only a login that may read all keys gets this metric.
   within 120 prometheus_finds 'sum(rale_pg_has_primary)' 3
   say 'Prometheus scrapes all three machines'
 }
 
-# Follows docs/ADOPTION.md. Replication and the way through PgBouncer must outlast RALE, and a reboot.
+# Follows docs/start/ADOPTION.md. Replication and the way through PgBouncer must outlast RALE, and a reboot.
 without_rale() {
   local machine
   assign_roles
   place['each machine with HAProxy']='pg1 pg2'
   value[directory]=/var/lib/postgresql/rale/data value[version]=$(at pg1 ls /usr/lib/postgresql)
-  follow docs/ADOPTION.md 'Leaving rale-pg'
+  follow docs/start/ADOPTION.md 'Leaving rale-pg'
   run_script 'each standby and the primary' 'rale-pg release --yes'
   said pg1 'health checks end'
   everywhere apt_get purge rale
-  follow docs/ADOPTION.md "Returning to Debian's tools"
+  follow docs/start/ADOPTION.md "Returning to Debian's tools"
   power_off "${value[standby]}"
   boot "${value[standby]}"
   within 60 answers "${value[standby]}" 'select status from pg_stat_wal_receiver' streaming

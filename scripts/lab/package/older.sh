@@ -105,7 +105,7 @@ set_up_older() {
 older_setup() {
   set_up_older
   sql pg1 "create role app login password 'secret'; grant create on schema public to app"
-  start_inserts "$(grep -A 2 '^host=' docs/SETUP.md) dbname=postgres"
+  start_inserts "$(grep -A 2 '^host=' docs/start/SETUP.md) dbname=postgres"
   synchronous
   keep_keys pg2
   discard witness

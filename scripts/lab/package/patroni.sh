@@ -74,7 +74,7 @@ leave_patroni() {
   said pg2 'priority = 2'
   said pg2 'clonefrom has no counterpart'
   logged pg2 sh -ec "md5sum -c before; systemctl is-active ${value[unit]}"
-  with_one_primary follow docs/ADOPTION.md 'Taking over from Patroni'
+  with_one_primary follow docs/start/ADOPTION.md 'Taking over from Patroni'
   healthy
   for machine in pg1 pg2; do ! at "$machine" pgrep patroni || fail 'Patroni is still running'; done
   logged pg1 "${setup[@]}" --yes --output json
@@ -98,7 +98,7 @@ return_to_patroni() {
   inserts_go_on
   ! slots | grep . || fail "rale-pg's slots are left"
   assign_roles
-  follow docs/ADOPTION.md 'Returning to Patroni' 1
+  follow docs/start/ADOPTION.md 'Returning to Patroni' 1
   within 60 patroni_lists Leader
   logged pg2 patronictl -c "${value[file]}" resume
   within 60 patroni_lists 'pg1.*Sync Standby'

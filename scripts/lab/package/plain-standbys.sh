@@ -1,8 +1,8 @@
 # shellcheck shell=bash
-# Follows docs/PLAIN_STANDBYS.md: a database moves in from Debian's cluster, and another from rale-pg and back.
+# Follows docs/start/PLAIN_STANDBYS.md: a database moves in from Debian's cluster, and another from rale-pg and back.
 # shellcheck disable=SC2034,SC2154 # variables of scripts/package-trial
 
-plain_page() { follow docs/PLAIN_STANDBYS.md "$@"; }
+plain_page() { follow docs/start/PLAIN_STANDBYS.md "$@"; }
 
 plain_standbys() {
   move_from_debian
@@ -81,7 +81,7 @@ move_from_rale_pg() {
   has_ledger dr1 dr2
 
   cat "$work"/machines/{pg1,dr1}/var/lib/rale/tls/ca.crt >"$work/machines/client/ca.crt"
-  restart_inserts "$(grep -A 2 '^host=' docs/SECOND_SITE.md)"
+  restart_inserts "$(grep -A 2 '^host=' docs/operate/SECOND_SITE.md)"
   run_script 'pg2 and pg1' 'systemctl disable --now rale-pg'
   promote_plain_standby
   writes_at second

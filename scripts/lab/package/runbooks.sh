@@ -1,10 +1,10 @@
 # shellcheck shell=bash
-# Follows the manual's runbooks on the cluster of docs/SETUP.md, while a client inserts rows.
+# Follows the manual's runbooks on the cluster of docs/start/SETUP.md, while a client inserts rows.
 # shellcheck disable=SC2034,SC2154 # variables of scripts/package-trial
 
 runbook() {
-  local book=docs/POSTGRESQL_RUNBOOKS.md
-  grep -qxF -e "## $1" -e "### $1" "$book" || book=docs/OPERATIONS.md
+  local book=docs/operate/POSTGRESQL_RUNBOOKS.md
+  grep -qxF -e "## $1" -e "### $1" "$book" || book=docs/operate/OPERATIONS.md
   follow "$book" "$@"
 }
 

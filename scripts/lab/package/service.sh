@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# What the package and its units promise: upgrade, reload, reboot, stop and removal, on the cluster of docs/SETUP.md.
+# What the package and its units promise: upgrade, reload, reboot, stop and removal, on the cluster of docs/start/SETUP.md.
 # shellcheck disable=SC2154 # variables of scripts/package-trial
 
 # current MACHINE UNIT [DIR]: whether it runs the installed Java, which is in /usr/lib/rale/DIR. The path of a replaced

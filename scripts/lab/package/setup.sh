@@ -1,8 +1,8 @@
 # shellcheck shell=bash
-# Follows docs/SETUP.md, from bare machines to a failover and the replaced machine.
+# Follows docs/start/SETUP.md, from bare machines to a failover and the replaced machine.
 # shellcheck disable=SC2034,SC2154 # variables of scripts/package-trial
 
-page=docs/SETUP.md
+page=docs/start/SETUP.md
 
 # tokens MACHINE: those that the last command there printed.
 tokens() { grep -o 'rale1[a-z0-9]*' "$work/output.$1"; }

@@ -1,10 +1,10 @@
 # shellcheck shell=bash
-# Follows docs/SECOND_SITE.md on six machines, while a client that knows the servers of both sites inserts rows.
+# Follows docs/operate/SECOND_SITE.md on six machines, while a client that knows the servers of both sites inserts rows.
 # shellcheck disable=SC2034,SC2154 # variables of scripts/package-trial
 
 data_directory=/var/lib/postgresql/rale/data
 
-site_page() { follow docs/SECOND_SITE.md "$@"; }
+site_page() { follow docs/operate/SECOND_SITE.md "$@"; }
 
 sites() {
   set_up_first_site
@@ -73,7 +73,7 @@ prepare_clients() {
   place["the application's machine"]=witness
   site_page 'Prepare the clients'
   copy witness /root/ca.crt client /ca.crt
-  restart_inserts "$(grep -A 2 '^host=' docs/SECOND_SITE.md)"
+  restart_inserts "$(grep -A 2 '^host=' docs/operate/SECOND_SITE.md)"
   [[ $(client_with 'host=10.0.1.1 target_session_attrs=standby') == 1 ]] || fail 'the second site serves no reads'
   [[ $(http_status dr1 /primary) == 503 && $(http_status dr1 /replica) == 200 ]] || fail 'dr1 has wrong health checks'
 }
@@ -207,7 +207,7 @@ bring_first_site_back() {
     kept=$(at $machine sh -c "ls -d $data_directory.kept-*") || fail "$machine has not kept its data"
     place['the server with the kept data']=$machine value[kept]=$kept value[table]=load value[database]=app
     value[scratch]=/var/lib/postgresql/scratch
-    follow docs/CLONING.md 'Reading a kept data directory'
+    follow docs/repair/CLONING.md 'Reading a kept data directory'
     at $machine sh -c 'cat ~/kept-rows' >"$work/kept-rows"
     ! grep -vxFf "$work/kept-rows" "$work/given-up" || fail "$kept lacks rows on $machine"
     site_page 'Recover the lost commits'

@@ -1,5 +1,5 @@
 /*
- * The protocol of the lock and of the key sync, for spin. scripts/lab/model checks it, and docs/SAFETY.md says what it
+ * The protocol of the lock and of the key sync, for spin. scripts/lab/model checks it, and docs/dev/SAFETY.md says what it
  * leaves out. The writes are those of the class LockUpdates, and the decisions those of SyncStandby and FastFailover.
  *
  * Property: a promoted server has every acknowledged commit, including those that its predecessor acknowledges later.

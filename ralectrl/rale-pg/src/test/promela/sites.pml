@@ -1,5 +1,5 @@
 /*
- * The protocol between two sites (P-17, P-18 and P-20 of docs/SAFETY.md), for spin. scripts/lab/model checks it.
+ * The protocol between two sites (P-17, P-18 and P-20 of docs/dev/SAFETY.md), for spin. scripts/lab/model checks it.
  * In org.rale.pg.rules, SiteSwitch makes the commands' decisions, and Sites, FollowingSite and SiteElection make the
  * agents'. Nothing proves that they agree with this model. scripts/sim --agent --sites runs them with similar judges.
  *

@@ -21,7 +21,7 @@
  *
  * <h2>Safety rules</h2>
  *
- * <p>These classes enforce the rules of docs/SAFETY.md, and these judges of the simulator check
+ * <p>These classes enforce the rules of docs/dev/SAFETY.md, and these judges of the simulator check
  * them. Others cite a rule by its number.
  *
  * <ul>

@@ -20,9 +20,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The program in docs/LIBRARY.md compiles, runs, and prints what the page says. */
+/** The program in docs/store/LIBRARY.md compiles, runs, and prints what the page says. */
 final class LibraryExampleTest {
-  private static final Path PAGE = Path.of("..", "docs", "LIBRARY.md");
+  private static final Path PAGE = Path.of("..", "docs", "store/LIBRARY.md");
 
   /** Without logback, which is there for tests only, and would print the log among the answers. */
   private static final String CLASS_PATH =

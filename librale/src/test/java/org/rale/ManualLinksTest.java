@@ -50,8 +50,8 @@ class ManualLinksTest {
     Path manual = temporary.resolve("share/doc/rale");
     assertThat(brokenLinks(pagesIn(manual))).isEmpty();
     // Programs print these paths.
-    assertThat(manual.resolve("SETUP.md")).exists();
-    assertThat(manual.resolve("POSTGRESQL.md")).exists();
+    assertThat(manual.resolve("start/SETUP.md")).exists();
+    assertThat(manual.resolve("reference/POSTGRESQL.md")).exists();
   }
 
   @Test

@@ -3,8 +3,8 @@
  * produces ticks. The node itself ({@link org.rale.replica}) depends on none of them.
  *
  * <p>Three bare threads that only pass and sync a write take 0.32 ms on the machine of
- * docs/PERFORMANCE.md. A node also hands each write to the disk thread and back, so that a hung
- * disk cannot stop elections.
+ * docs/reference/PERFORMANCE.md. A node also hands each write to the disk thread and back, so that
+ * a hung disk cannot stop elections.
  */
 @NullMarked
 package org.rale.loop;

@@ -5,7 +5,7 @@
  * and writes the reply with {@link org.rale.protocol.ReplyRenderer}, in the {@link
  * org.rale.protocol.Form} of the request. A client writes its request with {@link
  * org.rale.protocol.RequestWriter} and reads the reply with {@link org.rale.protocol.ReplyParser}.
- * docs/PROTOCOL.md specifies the protocol.
+ * docs/store/PROTOCOL.md specifies the protocol.
  *
  * <p>Only the streaming part of Jackson is used, because a client that sends one request and ends
  * should not load the rest.

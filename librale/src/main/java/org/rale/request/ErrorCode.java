@@ -1,8 +1,8 @@
 package org.rale.request;
 
 /**
- * The errors that a client can tell apart. The names are part of the protocol. docs/PROTOCOL.md
- * says what a client should do about each.
+ * The errors that a client can tell apart. The names are part of the protocol.
+ * docs/store/PROTOCOL.md says what a client should do about each.
  */
 public enum ErrorCode {
   /** The request is malformed. */

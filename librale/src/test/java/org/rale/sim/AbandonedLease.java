@@ -11,7 +11,7 @@ final class AbandonedLease {
   private static final long SALT = 0x6162_616e_646f_6eL;
   private static final long STEP_MICROS = 10_000;
 
-  /** The grace that docs/PROTOCOL.md states. */
+  /** The grace that docs/store/PROTOCOL.md states. */
   private static final long GRACE_MICROS = 1_000_000;
 
   /** The rate of the slowest clock; see {@link Machine}. */

@@ -8,9 +8,9 @@ import org.rale.raft.RaftStatus;
 
 /**
  * Restores an old copy of a node's disk. The design can't make that safe in general
- * (docs/SAFETY.md), so the node can reach only the leader, and is wiped soon after. This checks the
- * one guarantee: a leader that has seen the node acknowledge more in its term never counts it again
- * (S-06).
+ * (docs/dev/SAFETY.md), so the node can reach only the leader, and is wiped soon after. This checks
+ * the one guarantee: a leader that has seen the node acknowledge more in its term never counts it
+ * again (S-06).
  */
 final class StaleDiskCopy {
   private final World world;
@@ -117,7 +117,7 @@ final class StaleDiskCopy {
     Machine now = victim;
     ExpectedLog log = process.expectedLog();
     if (now == process.machine && !leaderLeads()) {
-      // No leader remembers the node's match index now. SAFETY.md documents this limit.
+      // No leader remembers the node's match index now. dev/SAFETY.md documents this limit.
       world.schedule.after(0, this::end);
       return;
     }

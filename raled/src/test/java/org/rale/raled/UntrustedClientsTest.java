@@ -91,7 +91,7 @@ class UntrustedClientsTest {
           "JOIN", ",\"secret\":\"s\",\"machine\":\"m\"",
           "TXN", ",\"then\":[{\"command\":\"GET\",\"key\":\"k\"}]");
 
-  /** What SECURITY.md lists as needing no login. */
+  /** What operate/SECURITY.md lists as needing no login. */
   private static final Set<String> OPEN_COMMANDS = Set.of("PING", "KEEP_ALIVE", "HELP", "QUIT");
 
   private static final Pattern OPEN_PATHS =

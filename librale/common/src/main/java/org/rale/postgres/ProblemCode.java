@@ -2,7 +2,7 @@ package org.rale.postgres;
 
 /**
  * The kinds of {@link Problem}. Their names are stored, and appear in JSON and in metrics, so they
- * never change. docs/PROBLEMS.md lists them.
+ * never change. docs/repair/PROBLEMS.md lists them.
  */
 public enum ProblemCode {
   // Found by the diagnosis.

@@ -17,7 +17,7 @@ record SiteProblems(ClusterState state, SiteSummary site) {
   private static final String CHECK_LINK =
       "run rale-pg list there, and check the network between the sites";
 
-  private static final String IF_LOST = "; if that site is lost, see SECOND_SITE.md";
+  private static final String IF_LOST = "; if that site is lost, see operate/SECOND_SITE.md";
 
   /** Returns what is wrong between the sites. */
   Optional<Problem> find() {

@@ -35,7 +35,7 @@ import java.util.stream.Stream;
 
 /**
  * Which package of librale and rale-common may use which, and what each may use of the JDK and of
- * libraries. docs/ARCHITECTURE.md says why. A new package needs a row in {@link #LAYERS}.
+ * libraries. docs/dev/ARCHITECTURE.md says why. A new package needs a row in {@link #LAYERS}.
  */
 @AnalyzeClasses(packages = "org.rale", importOptions = ImportOption.DoNotIncludeTests.class)
 final class ArchitectureTest {

@@ -160,7 +160,7 @@ class MessageCodesTest {
 
   @Test
   void manualHasSeverityAndRemedyForEveryCode() throws IOException {
-    String manual = Files.readString(Path.of("../../docs/PROBLEMS.md"));
+    String manual = Files.readString(Path.of("../../docs/repair/PROBLEMS.md"));
     List<String> entries = Stream.of(manual.split("(?m)^### ")).skip(1).toList();
 
     assertThat(entries)
@@ -181,11 +181,11 @@ class MessageCodesTest {
 
   @Test
   void manualListsExactlyTheWarningsThatCanBeAccepted() throws IOException {
-    String manual = Files.readString(Path.of("../../docs/DIAGNOSIS.md"));
+    String manual = Files.readString(Path.of("../../docs/repair/DIAGNOSIS.md"));
     String list = manual.split("### Warnings that can be accepted\n\n")[1].split("\n\n")[0];
 
     assertThat(Pattern.compile("`(\\w+)`").matcher(list).results().map(match -> match.group(1)))
-        .as("the warnings that can be accepted, in docs/DIAGNOSIS.md")
+        .as("the warnings that can be accepted, in docs/repair/DIAGNOSIS.md")
         .containsExactlyInAnyOrderElementsOf(
             Stream.of(ProblemCode.values())
                 .filter(ProblemCode::canBeIntended)
@@ -195,7 +195,7 @@ class MessageCodesTest {
 
   @Test
   void manualListsEveryCauseOfPromotion() throws IOException {
-    String manual = Files.readString(Path.of("../../docs/DIAGNOSIS.md"));
+    String manual = Files.readString(Path.of("../../docs/repair/DIAGNOSIS.md"));
 
     assertThat(ChangeCause.Code.values())
         .allMatch(code -> manual.contains("`" + code.word() + "`"));

@@ -81,7 +81,8 @@ final class OrderWatcher {
   boolean step(ConfigurationStore orders, ClusterStore keys, long lease) throws Failure {
     if (run != null && staging.isShortOfRoom() && run.needsRoom()) {
       run.cancel(
-          "the disk is nearly full: free up space, or see --in-place and --into in RESTORE.md");
+          "the disk is nearly full: free up space, or see --in-place and --into in"
+              + " repair/RESTORE.md");
     }
     ConfigurationStore.Instructions wanted = orders.instructions();
     Order order = wanted.order();

@@ -80,8 +80,8 @@ final class AddedNodeCheck {
                 .formatted(add.id(), node.text("cluster_id"), node.number("cluster_size")),
             List.of(),
             "Keep its data while it is a member there. If this cluster was founded by mistake, as"
-                + " on a rebuilt machine, see \"Two clusters claim one node\" in OPERATIONS.md."
-                + " Otherwise REMOVE it there first.",
+                + " on a rebuilt machine, see \"Two clusters claim one node\" in"
+                + " operate/OPERATIONS.md. Otherwise REMOVE it there first.",
             refusal.json());
       }
       if (node.number("node_id") != add.id()

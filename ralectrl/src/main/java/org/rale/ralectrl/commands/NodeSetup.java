@@ -103,7 +103,7 @@ record NodeSetup(
           dataFile() + " already exists, and is not overwritten",
           machine.kind() == Machine.Kind.IMAGE
               ? "Run this command in a container of its own, with a new volume: see \"A witness\""
-                  + " in CONTAINERS.md."
+                  + " in store/CONTAINERS.md."
               : "Put that node's configuration back at "
                   + machine.config()
                   + ". "

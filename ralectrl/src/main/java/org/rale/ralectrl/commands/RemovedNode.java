@@ -45,7 +45,7 @@ final class RemovedNode {
       throw withHint(
           refusal,
           "Its keys are no longer valid, so it needs a token: see \"Remove a node\" in"
-              + " OPERATIONS.md.");
+              + " operate/OPERATIONS.md.");
     }
     List<ServerAddress> known =
         Members.list(context, servers, timeout).stream()

@@ -17,7 +17,7 @@ final class StartOverAdvice {
   /** For a node that may be a member. Only the others know, if it is stopped or cut off. */
   static final String ASK_THE_OTHERS =
       "Keep its data while ralectrl LIST on another member shows this node. For a machine that is"
-          + " no longer listed, see \"Remove a node\" in OPERATIONS.md.";
+          + " no longer listed, see \"Remove a node\" in operate/OPERATIONS.md.";
 
   private StartOverAdvice() {}
 
@@ -56,7 +56,7 @@ final class StartOverAdvice {
         ? "This machine is a member of the working cluster "
             + status.get("cluster_id")
             + ": keep its data. If INIT was repeated on a rebuilt machine, that one must return to"
-            + " its former cluster; see \"Two clusters claim one node\" in OPERATIONS.md."
+            + " its former cluster; see \"Two clusters claim one node\" in operate/OPERATIONS.md."
         : unknown;
   }
 

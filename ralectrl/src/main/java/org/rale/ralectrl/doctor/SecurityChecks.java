@@ -10,7 +10,7 @@ import org.rale.diagnosis.ExaminedNode;
 
 /** Checks the protections, the certificates, and the clients that do without them. */
 final class SecurityChecks {
-  private static final String MANUAL = " SECURITY.md has the steps for a running cluster.";
+  private static final String MANUAL = " operate/SECURITY.md has the steps for a running cluster.";
   private static final String RENEW =
       "Renew it with \"rale-certificates renew\" or at its issuer, and replace the file.";
 
@@ -105,7 +105,7 @@ final class SecurityChecks {
     String hint =
         authority
             ? (node.text("cluster_keys").isEmpty()
-                    ? "Replace it as SECURITY.md describes"
+                    ? "Replace it as operate/SECURITY.md describes"
                     : "Run ralectrl ROTATE")
                 + ", and give the clients the new ca.crt."
             : renews(node)

@@ -105,7 +105,7 @@ public record NodeFile(
         machine.socket().map(path -> "communication_socket = " + quoted(path) + "\n").orElse("");
     String text =
         """
-        # CONFIGURATION.md explains every key.
+        # store/CONFIGURATION.md explains every key.
 
         node_id = %s
         node_name = %s

@@ -250,7 +250,7 @@ public final class Rotations implements KeyHandler, AutoCloseable {
             new Refusal(
                 ErrorCode.NOT_SUPPORTED,
                 "ROTATE needs the files and settings of INIT or JOIN",
-                "SECURITY.md says how to rotate credentials by hand"));
+                "operate/SECURITY.md says how to rotate credentials by hand"));
   }
 
   private String rotate(boolean force) throws Refusal {

@@ -22,7 +22,7 @@ import org.rale.settings.Kinds;
 
 /**
  * The table of all keys. The configuration reader uses it, and tests compare the sample file and
- * docs/CONFIGURATION.md with it.
+ * docs/store/CONFIGURATION.md with it.
  */
 final class ConfigKeys {
   /** The longest value of a command, and of a key that has no effect. */

@@ -14,7 +14,7 @@
  * {@link org.rale.settings.Problem}.
  *
  * <p>To add a key, add it to {@code ConfigKeys}, {@code NodeConfig}, conf/raled.conf.sample and
- * docs/CONFIGURATION.md. A test fails until the last two are done, and says how.
+ * docs/store/CONFIGURATION.md. A test fails until the last two are done, and says how.
  */
 @NullMarked
 package org.rale.raled.config;

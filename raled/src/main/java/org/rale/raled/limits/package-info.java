@@ -11,8 +11,8 @@
  *
  * <h2>What may wait at one node</h2>
  *
- * <p>A share is 2 MiB plus 1/64 of the Java heap, from 3 to 64 MiB. docs/PROTOCOL.md has the limits
- * that a client must observe.
+ * <p>A share is 2 MiB plus 1/64 of the Java heap, from 3 to 64 MiB. docs/store/PROTOCOL.md has the
+ * limits that a client must observe.
  *
  * <ul>
  *   <li>Requests on one connection without a sent reply: 1,024, or 4 MiB of lines. Further ones are

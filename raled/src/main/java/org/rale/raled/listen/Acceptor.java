@@ -68,7 +68,7 @@ final class Acceptor {
       Failed.of(
           ErrorCode.FORBIDDEN,
           PlainHttpRefusal.MESSAGE,
-          "connect with TLS; docs/SECURITY.md says how");
+          "connect with TLS; docs/operate/SECURITY.md says how");
 
   private static final AttributeKey<CountedConnection> COUNTED_CONNECTION =
       AttributeKey.valueOf(Acceptor.class, "counted");
@@ -311,7 +311,7 @@ final class Acceptor {
 
     @Override
     public void refuse(ChannelHandlerContext ctx, boolean json) {
-      // Over the control socket, this refusal is always text (docs/PROTOCOL.md).
+      // Over the control socket, this refusal is always text (docs/store/PROTOCOL.md).
       boolean inJson = json && !isLocal();
       add(ctx.pipeline(), TextConnection.tooManyConnections(gate.served(), inJson));
     }

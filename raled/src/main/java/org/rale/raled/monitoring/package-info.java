@@ -1,7 +1,8 @@
 /**
  * The routes of {@code http_port} for load balancers, monitoring systems and scripts.
  *
- * <p>{@link org.rale.raled.monitoring.Monitoring} knows the paths. docs/MONITORING.md has them all.
+ * <p>{@link org.rale.raled.monitoring.Monitoring} knows the paths. docs/operate/MONITORING.md has
+ * them all.
  */
 @NullMarked
 package org.rale.raled.monitoring;

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class DocumentsTest {
   private static final Path SAMPLE = Path.of("../conf/raled.conf.sample");
-  private static final Path MANUAL = Path.of("../docs/CONFIGURATION.md");
+  private static final Path MANUAL = Path.of("../docs/store/CONFIGURATION.md");
 
   private static void assertContent(Path file, String expected) throws IOException {
     if (Boolean.getBoolean("rale.write")) {

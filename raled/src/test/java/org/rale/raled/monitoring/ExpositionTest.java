@@ -150,7 +150,7 @@ class ExpositionTest {
             .filter(name -> name.startsWith("rale_"))
             .map(name -> name.replaceAll("_(bucket|sum|count)$", ""))
             .collect(Collectors.toCollection(TreeSet::new));
-    Set<String> documented = named(Path.of("../docs/MONITORING.md"));
+    Set<String> documented = named(Path.of("../docs/operate/MONITORING.md"));
     documented.removeIf(name -> !name.startsWith("rale_"));
     // A field of STATUS, not a metric.
     documented.remove("rale_port");

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The examples of docs/EXAMPLES.md, verbatim. They need OpenBSD's nc. */
+/** The examples of docs/store/EXAMPLES.md, verbatim. They need OpenBSD's nc. */
 @Timeout(value = 400, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ShellIT {
   @TempDir static Path home;
@@ -23,14 +23,14 @@ class ShellIT {
   private record Ended(int exitCode, String output) {}
 
   private static String function() throws Exception {
-    String text = Files.readString(Checkout.ROOT.resolve("docs/EXAMPLES.md"));
+    String text = Files.readString(Checkout.ROOT.resolve("docs/store/EXAMPLES.md"));
     int from = text.indexOf("rale_tcp() ");
     return text.substring(from, text.indexOf("\n}\n", from) + 3);
   }
 
   /** The function with its extension for TLS. */
   private static String functionWithTls() throws Exception {
-    String text = Files.readString(Checkout.ROOT.resolve("docs/EXAMPLES.md"));
+    String text = Files.readString(Checkout.ROOT.resolve("docs/store/EXAMPLES.md"));
     int from = text.lastIndexOf("rale_tcp() ");
     return function() + text.substring(from, text.indexOf("\n}\n", from) + 3);
   }
@@ -64,7 +64,7 @@ class ShellIT {
 
   /** Returns the block of code that has this text. */
   private static String example(String text) throws Exception {
-    String page = Files.readString(Checkout.ROOT.resolve("docs/EXAMPLES.md"));
+    String page = Files.readString(Checkout.ROOT.resolve("docs/store/EXAMPLES.md"));
     int at = page.indexOf(text);
     while (page.lastIndexOf("```sh\n", at) < page.lastIndexOf("```\n", at)) {
       at = page.indexOf(text, at + 1);
@@ -81,7 +81,7 @@ class ShellIT {
 
   @Test
   void everyExampleIsTestedHere() throws Exception {
-    String page = Files.readString(Checkout.ROOT.resolve("docs/EXAMPLES.md"));
+    String page = Files.readString(Checkout.ROOT.resolve("docs/store/EXAMPLES.md"));
     assertThat(page.split("```sh\n")).as("test a new example through a restart").hasSize(1 + 8);
   }
 

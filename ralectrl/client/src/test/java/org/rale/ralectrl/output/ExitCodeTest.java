@@ -20,7 +20,7 @@ class ExitCodeTest {
     for (Field constant : ExitCode.class.getFields()) {
       codes.add(Integer.toString(constant.getInt(null)));
     }
-    String manual = Files.readString(Path.of("../../docs/RALECTRL.md"));
+    String manual = Files.readString(Path.of("../../docs/store/RALECTRL.md"));
 
     assertThat(ROW.matcher(manual).results().map(row -> row.group(1)))
         .containsExactlyInAnyOrderElementsOf(codes);

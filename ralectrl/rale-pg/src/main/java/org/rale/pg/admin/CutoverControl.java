@@ -235,8 +235,8 @@ public final class CutoverControl {
     if (cutover == null) {
       throw Failure.failed(
           "the database is not stopped for a restore or an upgrade",
-          "A preparation ends with its command. To go back after the exchange, see RESTORE.md or"
-              + " UPGRADE.md.");
+          "A preparation ends with its command. To go back after the exchange, see"
+              + " repair/RESTORE.md or operate/UPGRADE.md.");
     }
     return cutover;
   }

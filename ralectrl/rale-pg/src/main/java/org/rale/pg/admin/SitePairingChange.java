@@ -138,8 +138,8 @@ public record SitePairingChange(ClusterAdmin admin, Consumer<String> warn) {
       } else if (!"on".equals(own.get("ssl"))) {
         throw Failure.failed(
             "PostgreSQL on " + member.name() + " has no TLS, which the link between sites needs",
-            "Set ssl_cert_file and ssl_key_file in rale-pg.conf on every server, as SECURITY.md"
-                + " describes.");
+            "Set ssl_cert_file and ssl_key_file in rale-pg.conf on every server, as"
+                + " operate/SECURITY.md describes.");
       }
     }
     int servers = state.members().size();

@@ -62,7 +62,7 @@ final class BackupCommand extends OperationCommand {
         List.of(
             "Manage the backups and the WAL archive with pgBackRest. Once they are enabled, the"
                 + " primary's agent takes a backup every day. verify restores one into a scratch"
-                + " directory. See BACKUP.md."
+                + " directory. See operate/BACKUP.md."
                 + ADMINISTRATOR),
         new Syntax.Positions("ACTION", "list, enable, take, verify [LABEL], expire, or disable."),
         options(

@@ -68,7 +68,7 @@ final class ClientConfigCommand extends ClusterCommand {
             "Print a file with this cluster's hosts, ports and TLS. Run it on a database"
                 + " server. Comments that begin with $ are commands for you to run. It is"
                 + " best to run HAProxy on each application's machine, with --listen"
-                + " 127.0.0.1:5000, and to connect --via that address; see APPLICATIONS.md."),
+                + " 127.0.0.1:5000, and to connect --via that address; see start/APPLICATIONS.md."),
         new Syntax.Positions("CLIENT", "libpq, jdbc, haproxy, pgbouncer or prometheus."),
         ALL);
   }

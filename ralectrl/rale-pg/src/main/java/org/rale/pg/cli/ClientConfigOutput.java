@@ -65,7 +65,7 @@ record ClientConfigOutput(Arguments arguments, Terminal terminal, ClientSettings
     } else if (!known) {
       throw Failure.failed(
           "no server of another site is known",
-          "Set one up as SECOND_SITE.md says, and try again.");
+          "Set one up as operate/SECOND_SITE.md says, and try again.");
     }
     return own.withOtherSite(local, state.otherSite());
   }

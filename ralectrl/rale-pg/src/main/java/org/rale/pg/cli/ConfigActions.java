@@ -218,7 +218,7 @@ final class ConfigActions {
     Optional<String> fault = next.fault();
     if (fault.isPresent()) {
       throw Failure.usage(
-          fault.get(), "Leave it out. POSTGRESQL.md says where such settings belong.");
+          fault.get(), "Leave it out. reference/POSTGRESQL.md says where such settings belong.");
     }
     boolean unites = action.equals("unite");
     if (!unites) {

@@ -66,8 +66,8 @@ record CutoverPlan(
           "the new version could overwrite history files in the WAL archive, which the old"
               + " version's backups need",
           "The database was not stopped or changed. Give each version a directory, as in"
-              + " ARCHIVE/$(cat PG_VERSION)/%f; see UPGRADE.md. If you keep them apart in another"
-              + " way, add --force.");
+              + " ARCHIVE/$(cat PG_VERSION)/%f; see operate/UPGRADE.md. If you keep them apart in"
+              + " another way, add --force.");
     }
 
     boolean pauses = found.seconds() <= LONGEST_PAUSED_UPGRADE_SECONDS;

@@ -39,7 +39,7 @@ final class RestoreCommand extends OperationCommand {
                 + " database, which stops only when the target has been reached. Every server keeps"
                 + " its previous data. On new machines, run rale-pg setup first, and name the"
                 + " --repository. With --into, only open a copy, from which you can get a table"
-                + " back. See RESTORE.md."
+                + " back. See repair/RESTORE.md."
                 + ADMINISTRATOR),
         null,
         options(

@@ -64,7 +64,7 @@ final class SiteCommand extends ChangeCommand {
                 + " a site that has booted elect a primary without an answer of the other. remove"
                 + " ends the pairing. Run it on a database server, as root or as the owner of the"
                 + " data. promote --drill begins a rehearsal at the following site, and demote"
-                + " --drill ends it. Each action can be repeated. See SECOND_SITE.md."),
+                + " --drill ends it. Each action can be repeated. See operate/SECOND_SITE.md."),
         new Syntax.Positions("ACTION", "add, confirm, demote, promote, or remove."),
         List.of(NEW_PASSWORD, FORCE, BOTH_WRITE, DRILL, CommonOptions.YES, CommonOptions.OUTPUT));
   }

@@ -21,7 +21,7 @@ final class UpgradeCommand extends OperationCommand {
             "Upgrade PostgreSQL with pg_upgrade. Every server is checked, and the upgrade is"
                 + " rehearsed, while the database runs. If it fails, the old version returns by"
                 + " itself. Even with --dry-run, functions of the database's users can run as the"
-                + " superuser. See UPGRADE.md."
+                + " superuser. See operate/UPGRADE.md."
                 + ADMINISTRATOR),
         null,
         options(

@@ -116,7 +116,7 @@ public record Scraping(List<Address> targets, List<String> closed, boolean tls, 
     } else if (!closed.isEmpty()) {
       text.append(
           """
-          # raled's HTTP port admits only local clients on %s. Enable logins as SECURITY.md
+          # raled's HTTP port admits only local clients on %s. Enable logins as operate/SECURITY.md
           # describes before you change http_ip there, or anyone who reaches the port controls the cluster.
           """
               .formatted(String.join(", ", closed)));

@@ -1,5 +1,5 @@
 /**
- * The files that {@code rale-pg client-config} prints. docs/APPLICATIONS.md explains their
+ * The files that {@code rale-pg client-config} prints. docs/start/APPLICATIONS.md explains their
  * timeouts, and scripts/postgresql/examples has one of each.
  *
  * <p>Names and addresses come from the store, which is not trusted. They arrive as {@link

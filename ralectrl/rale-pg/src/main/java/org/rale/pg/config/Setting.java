@@ -24,7 +24,10 @@ import org.rale.settings.Kinds;
 import org.rale.settings.Unit;
 import org.rale.settings.ValueSyntax;
 
-/** A setting of rale-pg.conf, and the table of all of them. docs/POSTGRESQL.md explains each. */
+/**
+ * A setting of rale-pg.conf, and the table of all of them. docs/reference/POSTGRESQL.md explains
+ * each.
+ */
 public record Setting<T>(String name, Kind<T> kind) {
   private static final Map<String, String> DEFAULTS = new LinkedHashMap<>();
 

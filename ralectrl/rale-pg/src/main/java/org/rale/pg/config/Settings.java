@@ -17,8 +17,8 @@ import org.rale.ralectrl.tls.TlsFiles;
 import org.slf4j.event.Level;
 
 /**
- * All settings of an agent. docs/POSTGRESQL.md explains each. Names and paths are checked to need
- * no quoting; {@code listenText} and the three commands are arbitrary text.
+ * All settings of an agent. docs/reference/POSTGRESQL.md explains each. Names and paths are checked
+ * to need no quoting; {@code listenText} and the three commands are arbitrary text.
  *
  * @param file rale-pg.conf, as it was named
  * @param listenText listen_addresses as written, which is how every release records it in {@link

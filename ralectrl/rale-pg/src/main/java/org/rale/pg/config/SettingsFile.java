@@ -27,7 +27,7 @@ import org.rale.settings.Problem;
  * names the line at fault.
  */
 public final class SettingsFile {
-  private static final String MANUAL = "POSTGRESQL.md lists all settings.";
+  private static final String MANUAL = "reference/POSTGRESQL.md lists all settings.";
 
   private final Path file;
   private final Map<String, String> values = new HashMap<>(Setting.defaults());

@@ -8,7 +8,8 @@ import java.util.Locale;
 
 /**
  * Every name that rale-pg uses beside the data directory. They are stored, so none may change, and
- * docs/FILES.md explains each. One that ends with a hyphen is completed by a time or an OID.
+ * docs/reference/FILES.md explains each. One that ends with a hyphen is completed by a time or an
+ * OID.
  */
 public enum Sibling {
   // Parts of the live database.

@@ -4,7 +4,7 @@ import org.rale.postgres.Address;
 import org.rale.postgres.Traits;
 
 /**
- * The settings that decisions depend on. docs/POSTGRESQL.md explains each.
+ * The settings that decisions depend on. docs/reference/POSTGRESQL.md explains each.
  *
  * @param address where the other servers reach this one
  * @param maximumLag in bytes

@@ -5,8 +5,8 @@ import java.util.Optional;
 import org.slf4j.event.Level;
 
 /**
- * Every transition that an agent can make. The diagram in docs/ARCHITECTURE.md is generated from
- * this table, and each row has a scenario test.
+ * Every transition that an agent can make. The diagram in docs/dev/ARCHITECTURE.md is generated
+ * from this table, and each row has a scenario test.
  */
 final class Transitions {
   /**

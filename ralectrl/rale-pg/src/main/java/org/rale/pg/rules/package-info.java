@@ -18,8 +18,8 @@
  *
  * <h2>The classes</h2>
  *
- * <p>Begin each group with its first class. docs/ARCHITECTURE.md follows a failover, a switchover,
- * a rejoin, a restore and a switch of sites through them.
+ * <p>Begin each group with its first class. docs/dev/ARCHITECTURE.md follows a failover, a
+ * switchover, a rejoin, a restore and a switch of sites through them.
  *
  * <ul>
  *   <li><b>The cycle:</b> {@code Agent}, {@code Caretaker}, {@code Components}, {@code Outbox},
@@ -61,7 +61,7 @@
  *
  * <h2>Safety rules</h2>
  *
- * <p>These classes enforce the rules of docs/SAFETY.md.
+ * <p>These classes enforce the rules of docs/dev/SAFETY.md.
  *
  * <ul>
  *   <li>P-01: {@code PrimaryLock}, {@code Caretaker}

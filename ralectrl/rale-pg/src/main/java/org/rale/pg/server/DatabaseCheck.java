@@ -78,8 +78,8 @@ final class DatabaseCheck {
 
   private static final String COLLATION_REMEDY =
       "install the same C and ICU libraries on all servers (see \"Upgrade the operating system\" in"
-          + " POSTGRESQL_RUNBOOKS.md); if they have changed on the primary, reindex it there and"
-          + " run ";
+          + " operate/POSTGRESQL_RUNBOOKS.md); if they have changed on the primary, reindex it"
+          + " there and run ";
 
   private final Host host;
   private final Map<String, List<Problem>> findings = new TreeMap<>();

@@ -63,7 +63,7 @@ record AccessSetup(
     if (!raled.hasTls()) {
       throw Failure.failed(
           "certificates need an authority, but this machine's raled has no TLS",
-          "Turn it on as SECURITY.md describes.");
+          "Turn it on as operate/SECURITY.md describes.");
     }
     List<String> files =
         identities().stream()
@@ -234,7 +234,7 @@ record AccessSetup(
     } else {
       listener.warn(
           "raled has no TLS, so its traffic and its logins can be read on the network: see"
-              + " SECURITY.md");
+              + " operate/SECURITY.md");
     }
 
     draft.set("rale_login_file", draft.home.resolve("raled_login"));

@@ -223,7 +223,9 @@ record DatabaseAdoption(Database database) {
     cluster.warning(agentSettings).ifPresent(listener::warn);
     for (String unit : cluster.backupUnits()) {
       listener.warn(
-          unit + " no longer works: disable it, and back up as POSTGRESQL_RUNBOOKS.md describes");
+          unit
+              + " no longer works: disable it, and back up as operate/POSTGRESQL_RUNBOOKS.md"
+              + " describes");
     }
   }
 

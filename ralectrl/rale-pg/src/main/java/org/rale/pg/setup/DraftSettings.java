@@ -57,7 +57,7 @@ final class DraftSettings {
   private static final String HEADER =
       """
       # The settings of rale-pg on this machine. "rale-pg setup" wrote this file, and leaves it to you.
-      # POSTGRESQL.md, also in /usr/share/doc/rale, explains each setting. "rale-pg reload" applies changes.
+      # reference/POSTGRESQL.md, also in /usr/share/doc/rale, explains each setting. "rale-pg reload" applies changes.
 
       """;
 

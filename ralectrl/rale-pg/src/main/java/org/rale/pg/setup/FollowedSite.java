@@ -200,7 +200,7 @@ record FollowedSite(SiteToken token, OtherSite live) {
               ? "Set ssl_cert_file and ssl_key_file in " + draft.file + "."
               : raledHasTls
                   ? "Leave out --passfile."
-                  : "Turn on TLS for this site's raled, as SECURITY.md describes.");
+                  : "Turn on TLS for this site's raled, as operate/SECURITY.md describes.");
     }
     if (!draft.get("ssl_cert_file").isEmpty()) {
       requireUsable(draft.path("ssl_cert_file"));

@@ -65,7 +65,7 @@ final class PatroniTakeover {
     directories.addAll(List.of(Disk.parent(file), Path.of("").toAbsolutePath()));
     this.settings = PatroniSettings.of(local, directories, postgres);
     if (!settings.obstacle().isEmpty()) {
-      throw refusal(settings.obstacle(), "ADOPTION.md says how to adopt a database by hand.");
+      throw refusal(settings.obstacle(), "start/ADOPTION.md says how to adopt a database by hand.");
     } else if (!Program.PATRONI.hasUsed(settings.data())) {
       throw refusal(
           "Patroni has not run a database in " + settings.data(),

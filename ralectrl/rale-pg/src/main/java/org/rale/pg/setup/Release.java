@@ -70,7 +70,7 @@ public final class Release {
               role(),
               standby
                   ? "Run rale-pg release on any other standby, and then on the primary."
-                  : "To hand the servers to Patroni or to systemd, see ADOPTION.md.");
+                  : "To hand the servers to Patroni or to systemd, see start/ADOPTION.md.");
     }
   }
 
@@ -117,7 +117,8 @@ public final class Release {
               e.text(),
               e.details(),
               "Only the store can show that no other server will be promoted. If its machines"
-                  + " cannot return, follow \"The majority is lost\" in OPERATIONS.md first.");
+                  + " cannot return, follow \"The majority is lost\" in operate/OPERATIONS.md"
+                  + " first.");
     }
   }
 
@@ -192,7 +193,7 @@ public final class Release {
               + " client to "
               + settings.node()
               + ": give it the primary's address without them, as \"Leaving rale-pg\" in"
-              + " ADOPTION.md shows");
+              + " start/ADOPTION.md shows");
     }
     if (hasBackups()) {
       listener.warn(

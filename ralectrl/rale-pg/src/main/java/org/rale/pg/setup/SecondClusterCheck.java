@@ -51,7 +51,8 @@ final class SecondClusterCheck {
               "this machine may belong to another cluster, where its database would be a second"
                   + " primary",
               "If this machine was rebuilt, return it to its former cluster: see \"Two clusters"
-                  + " claim one node\" in OPERATIONS.md. If the caller has no such database, add "
+                  + " claim one node\" in operate/OPERATIONS.md. If the caller has no such"
+                  + " database, add "
                   + OVERRIDE
                   + ".")
           .with(List.of("raled reports that " + warning + "."));

@@ -32,7 +32,7 @@ public record Summary(Settings settings, ClusterState state, Origin origin) {
       primary is lost, and has every acknowledged commit. While no standby streams, the primary goes on
       alone, and there is no failover until one has caught up. Commits that don't wait for the standby
       (synchronous_commit = local or off) can be lost, and a primary whose machine was suspended can
-      serve stale reads for a moment; see FAILOVER.md.
+      serve stale reads for a moment; see operate/FAILOVER.md.
       """;
 
   private static final String PAUSES =
@@ -40,7 +40,7 @@ public record Summary(Settings settings, ClusterState state, Origin origin) {
 
       If the primary's machine pauses for one second, as a virtual machine can during a snapshot or a
       live migration, a standby replaces the primary. To allow longer pauses, set pause_tolerance in
-      rale-pg.conf on every server, and run rale-pg reload --all. PRODUCTION.md has the full checklist.
+      rale-pg.conf on every server, and run rale-pg reload --all. start/PRODUCTION.md has the full checklist.
       """;
 
   private boolean isPrimary() {
@@ -81,7 +81,7 @@ public record Summary(Settings settings, ClusterState state, Origin origin) {
         policy.mode() == Policy.Mode.ON && state.members().stream().allMatch(Member::fast)
             ? GUARANTEE
             : "The guarantees depend on synchronous_mode and failover of all servers: see"
-                + " POSTGRESQL.md.\n");
+                + " reference/POSTGRESQL.md.\n");
     if (policy.fast() && policy.pauseToleranceMs() == Policy.SHORTEST_TOLERANCE_MS) {
       text.append(PAUSES);
     }
@@ -101,7 +101,7 @@ public record Summary(Settings settings, ClusterState state, Origin origin) {
     This site has no primary, and its servers accept only reads. Replication between the sites is
     asynchronous: rale-pg list shows how many seconds of commits a disaster would lose.
     To move the writes here, run rale-pg site demote at the other site, and then rale-pg site promote
-    here. Nothing does that automatically. SECOND_SITE.md says what to do after a disaster.
+    here. Nothing does that automatically. operate/SECOND_SITE.md says what to do after a disaster.
 
     This server's postgresql.conf and pg_hba.conf are in %s.
     The sites share no configuration, so make later changes at both.

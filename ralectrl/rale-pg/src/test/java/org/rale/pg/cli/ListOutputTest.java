@@ -151,7 +151,7 @@ class ListOutputTest {
   @Test
   void manualShowsTheRealOutput() throws IOException {
     assertThat(Path.of("../../README.md")).content().contains(list(recorded("healthy")));
-    assertThat(Path.of("../../docs/DIAGNOSIS.md"))
+    assertThat(Path.of("../../docs/repair/DIAGNOSIS.md"))
         .content()
         .contains(list(recorded("dead-machine")));
   }

@@ -403,7 +403,7 @@ class SettingsTest {
 
   @Test
   void theManualListsEverySetting() throws IOException {
-    assertThat(Files.readString(Path.of("../../docs/POSTGRESQL.md")))
+    assertThat(Files.readString(Path.of("../../docs/reference/POSTGRESQL.md")))
         .contains(Setting.defaults().keySet().stream().map(key -> "`" + key + "`").toList());
   }
 }

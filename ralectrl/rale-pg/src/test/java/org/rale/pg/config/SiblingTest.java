@@ -14,7 +14,7 @@ final class SiblingTest {
   void manualHasARowForExactlyTheseNames() throws IOException {
     Pattern name = Pattern.compile("`(DATA\\.[a-z.-]+)(TIME|OID)?`");
     Stream<String> documented =
-        Files.readAllLines(Path.of("../../docs/FILES.md")).stream()
+        Files.readAllLines(Path.of("../../docs/reference/FILES.md")).stream()
             .filter(line -> line.startsWith("| "))
             .flatMap(row -> name.matcher(row.split("\\|")[1]).results())
             .map(found -> found.group(1));

@@ -36,7 +36,7 @@ final class TransitionsTest {
       }
       diagram.append("  end\n");
     }
-    assertDocumented("ARCHITECTURE.md", diagram + "```\n");
+    assertDocumented("dev/ARCHITECTURE.md", diagram + "```\n");
   }
 
   @Test

@@ -39,9 +39,9 @@ class SummaryTest {
   void fastFailoverComesWithAdviceOnPauses() throws Failure {
     for (String mode : new String[] {"on", "strict"}) {
       assertThat(summary(Map.of("synchronous_mode", mode)))
-          .contains("pauses for one second", "pause_tolerance", "PRODUCTION.md");
+          .contains("pauses for one second", "pause_tolerance", "start/PRODUCTION.md");
     }
-    assertThat(Path.of("../../docs/PRODUCTION.md")).content().contains("pause_tolerance");
+    assertThat(Path.of("../../docs/start/PRODUCTION.md")).content().contains("pause_tolerance");
   }
 
   @Test

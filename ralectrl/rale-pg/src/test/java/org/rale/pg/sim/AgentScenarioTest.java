@@ -37,7 +37,7 @@ final class AgentScenarioTest {
   void everySafetyRuleHasAScenario() throws IOException {
     List<String> rules =
         Pattern.compile("\\*\\*P-(\\d\\d) ")
-            .matcher(Files.readString(Path.of("../../docs/SAFETY.md")))
+            .matcher(Files.readString(Path.of("../../docs/dev/SAFETY.md")))
             .results()
             .map(rule -> "p" + rule.group(1))
             .toList();

@@ -287,7 +287,7 @@ final class Scenarios {
     }
   }
 
-  /** Restarts each node gracefully, the leader last, as docs/OPERATIONS.md describes. */
+  /** Restarts each node gracefully, the leader last, as docs/operate/OPERATIONS.md describes. */
   void rollingRestart(String name) throws Exception {
     Daemon leader = testbed.cluster.leader();
     testbed.fault("rolling-restart", name + "all restart, the leader " + leader.id + " last");

@@ -139,7 +139,7 @@ record BackupRun(
     if (occasion == Occasion.ARCHIVE_GAP) {
       return backup;
     } else if (isOnProbation(catalog)) {
-      warn.accept("no backup expires, because " + ON_PROBATION + ": see BACKUP.md");
+      warn.accept("no backup expires, because " + ON_PROBATION + ": see operate/BACKUP.md");
       return backup;
     }
     boolean unattended = occasion == Occasion.SCHEDULE || occasion == Occasion.SITE_PROMOTED;

@@ -24,7 +24,7 @@ final class Surroundings {
     if (mixes) {
       run.warn(
           "unless your archiver keeps the versions apart, the new one writes into the old one's WAL"
-              + " archive: see \"The WAL archive\" in UPGRADE.md");
+              + " archive: see \"The WAL archive\" in operate/UPGRADE.md");
     }
     // The segments' numbers go on rising, but the timelines begin again. The first has no file.
     long timeline =

@@ -88,7 +88,8 @@ class DamageIT {
 
     Runbook runbook =
         new Runbook(
-            "POSTGRESQL_RUNBOOKS.md", Map.of("node", upgraded.name(), "database", "postgres"));
+            "operate/POSTGRESQL_RUNBOOKS.md",
+            Map.of("node", upgraded.name(), "database", "postgres"));
     cluster.expectDisruption("switchover");
     assertThat(
             upgraded.shellAsRoot(

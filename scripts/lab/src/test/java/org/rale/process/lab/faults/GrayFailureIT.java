@@ -14,7 +14,10 @@ import org.rale.process.lab.Session;
 import org.rale.process.lab.StandardFault;
 import org.rale.process.lab.WithCluster;
 
-/** Disks and links fail while all processes run, or faults coincide: "Stalls" in FAILOVER.md. */
+/**
+ * Disks and links fail while all processes run, or faults coincide: "Stalls" in
+ * operate/FAILOVER.md.
+ */
 @WithCluster(failover = "fast", mode = "on")
 class GrayFailureIT {
   /** A needless failover takes time to show. */

@@ -14,7 +14,10 @@ import org.rale.process.lab.PgCluster;
 import org.rale.process.lab.Server;
 import org.rale.process.lab.WithCluster;
 
-/** Prints the figures for a large database in PERFORMANCE.md. It judges the rows, and no time. */
+/**
+ * Prints the figures for a large database in reference/PERFORMANCE.md. It judges the rows, and no
+ * time.
+ */
 @EnabledIfSystemProperty(named = "rale.lab.megabytes", matches = "[0-9]+")
 class LargeDatabaseIT {
   private static final int TABLES = 20;

@@ -19,8 +19,8 @@ import org.rale.process.lab.Versions;
 import org.rale.process.lab.WithCluster;
 
 /**
- * Something harmless resembles the evidence for one of the "Actions that can hurt" in FAILOVER.md,
- * and the agent refrains. Other classes have the rest of that table:
+ * Something harmless resembles the evidence for one of the "Actions that can hurt" in
+ * operate/FAILOVER.md, and the agent refrains. Other classes have the rest of that table:
  *
  * <ul>
  *   <li>freeze: {@link ShortLeaseIT#writesContinueWithoutStore}

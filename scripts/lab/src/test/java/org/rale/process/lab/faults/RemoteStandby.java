@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.rale.process.lab.PgCluster;
 
-/** A standby without an agent, as PLAIN_STANDBYS.md builds and repairs it. */
+/** A standby without an agent, as start/PLAIN_STANDBYS.md builds and repairs it. */
 final class RemoteStandby extends ReplicationClient {
   RemoteStandby(PgCluster cluster, int number, String name) {
     super(cluster, number, name);

@@ -14,7 +14,8 @@ import org.rale.process.lab.Server;
 abstract sealed class ReplicationClient permits RemoteStandby, Subscriber, WalReceiver {
   static final String DATA = Machine.HOME + "/remote";
   static final Runbook RUNBOOK =
-      new Runbook("PLAIN_STANDBYS.md", Map.of("password", "secret", "network", "10.0.0.0/24"));
+      new Runbook(
+          "start/PLAIN_STANDBYS.md", Map.of("password", "secret", "network", "10.0.0.0/24"));
 
   final PgCluster cluster;
   final Machine machine;

@@ -12,8 +12,8 @@ import org.rale.process.lab.Server;
 import org.rale.process.lab.WithCluster;
 
 /**
- * Runs the commands of PLAIN_STANDBYS.md, apart from those for systemd. With failover = lease, a
- * primary outlives a cut for a while.
+ * Runs the commands of start/PLAIN_STANDBYS.md, apart from those for systemd. With failover =
+ * lease, a primary outlives a cut for a while.
  */
 @WithCluster(
     failover = "lease",

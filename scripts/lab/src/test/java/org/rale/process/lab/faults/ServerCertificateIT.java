@@ -46,7 +46,7 @@ class ServerCertificateIT {
     login(primary, primary.name(), ClientFile.CA).require();
   }
 
-  /** These are the steps of docs/APPLICATIONS.md. */
+  /** These are the steps of docs/start/APPLICATIONS.md. */
   @ClusterTest
   void replicationAndClientsWorkWithServerCertificatesFromAnExternalCa(PgCluster cluster) {
     String company = Machine.SHARED + "/company";

@@ -15,7 +15,10 @@ import org.rale.process.lab.Release;
 import org.rale.process.lab.Server;
 import org.rale.process.lab.WithCluster;
 
-/** A running cluster that an earlier release has set up is upgraded, as OPERATIONS.md describes. */
+/**
+ * A running cluster that an earlier release has set up is upgraded, as operate/OPERATIONS.md
+ * describes.
+ */
 class UpgradeIT {
   /** On a busy machine, an agent can take longer to restart than the default allows. */
   static final int TTL_SECONDS = 30;
