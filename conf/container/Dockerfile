@@ -1,5 +1,5 @@
 # The image of raled and ralectrl. scripts/packaging/image prepares the context and builds it;
-# docs/store/CONTAINERS.md is its manual.
+# store/CONTAINERS.md is its manual.
 
 # The base needs a shell, libstdc++, zlib, and a C library at least as new as the building machine's.
 ARG BASE=debian:12-slim

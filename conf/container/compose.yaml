@@ -1,4 +1,4 @@
-# Three nodes on one machine; see docs/store/CONTAINERS.md.
+# Three nodes on one machine; see store/CONTAINERS.md.
 #
 #   scripts/packaging/image
 #   docker compose -f conf/container/compose.yaml up --wait

@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. They expect the nodes under the job "rale"; docs/operate/MONITORING.md has the rest.
+# Alert rules for Prometheus. They expect the nodes under the job "rale"; operate/MONITORING.md has the rest.
 groups:
   - name: rale
     rules:
@@ -29,7 +29,7 @@ groups:
           severity: critical
         annotations:
           summary: "one more failure stops the cluster of {{ $labels.instance }}"
-          runbook: "ralectrl LIST --pretty shows which node is offline: start it again, or replace it as docs/operate/OPERATIONS.md says."
+          runbook: "ralectrl LIST --pretty shows which node is offline: start it again, or replace it as operate/OPERATIONS.md says."
 
       - alert: RaleMemberAway
         expr: up{job="rale"} == 0
@@ -38,7 +38,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} does not answer"
-          runbook: "Read the log of raled on that machine, and start it; if its disk is gone, replace the node as docs/operate/OPERATIONS.md says."
+          runbook: "Read the log of raled on that machine, and start it; if its disk is gone, replace the node as operate/OPERATIONS.md says."
 
       - alert: RaleNodeBroken
         expr: rale_state{state=~"contested|diverged|disk_full|heap_full|no_link|removed|reverted|superseded|two_clusters"} == 1
@@ -47,7 +47,7 @@ groups:
           severity: critical
         annotations:
           summary: "the state of {{ $labels.instance }} is {{ $labels.state }}"
-          runbook: "GET /ready on that node says what to do; docs/operate/MONITORING.md explains each state."
+          runbook: "GET /ready on that node says what to do; operate/MONITORING.md explains each state."
 
       - alert: RaleTwoClusters
         expr: rale_cluster_warning == 1
@@ -56,7 +56,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.instance }} reports a second cluster, so clients may get different answers"
-          runbook: "Read cluster_warning in that node's STATUS, and choose one cluster as docs/operate/OPERATIONS.md says; empty no data directory before that."
+          runbook: "Read cluster_warning in that node's STATUS, and choose one cluster as operate/OPERATIONS.md says; empty no data directory before that."
 
       - alert: RaleDiskSlow
         expr: histogram_quantile(0.99, rate(rale_sync_duration_seconds_bucket[5m])) > 0.1
@@ -91,7 +91,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} has seen {{ $value | humanize }} changes of leader in 15 minutes"
-          runbook: "Compare round trips, loss and syncs of the nodes for a bad network, a slow disk or an overloaded host; docs/store/ELECTIONS.md explains when to raise the timeouts."
+          runbook: "Compare round trips, loss and syncs of the nodes for a bad network, a slow disk or an overloaded host; store/ELECTIONS.md explains when to raise the timeouts."
 
       - alert: RaleCertificateExpires
         expr: rale_certificate_expiry_timestamp_seconds - time() < 30 * 86400
@@ -195,7 +195,7 @@ groups:
         for: 15m
         annotations:
           summary: "server {{ $labels.server }} of PostgreSQL {{ $labels.pg_cluster }} has the problem {{ $labels.code }}"
-          runbook: "The page of any node has the message and what to do; docs/repair/PROBLEMS.md explains the code."
+          runbook: "The page of any node has the message and what to do; repair/PROBLEMS.md explains the code."
 
       - alert: RalePgFailover
         # The timeline needs no synchronised clocks, and every agent reports it.
@@ -219,4 +219,4 @@ groups:
           severity: warning
         annotations:
           summary: "the alerts may miss PostgreSQL clusters: the view is {{ $labels.state }}"
-          runbook: "forbidden: grant Prometheus's user read on all keys, or remove this rule if there is no PostgreSQL. partial: see the limits in docs/operate/MONITORING.md."
+          runbook: "forbidden: grant Prometheus's user read on all keys, or remove this rule if there is no PostgreSQL. partial: see the limits in operate/MONITORING.md."

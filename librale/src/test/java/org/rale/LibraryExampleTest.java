@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The program in docs/store/LIBRARY.md compiles, runs, and prints what the page says. */
 final class LibraryExampleTest {
-  private static final Path PAGE = Path.of("..", "docs", "store/LIBRARY.md");
+  private static final Path PAGE = Path.of("../docs/store/LIBRARY.md");
 
   /** Without logback, which is there for tests only, and would print the log among the answers. */
   private static final String CLASS_PATH =

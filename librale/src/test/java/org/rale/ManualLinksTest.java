@@ -1,6 +1,8 @@
 package org.rale;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -9,29 +11,44 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Every link of the manual leads to a file and a heading, in a checkout and in an installation. */
+/**
+ * Every link of the manual leads to a file and a heading, in a checkout and in an installation. So
+ * does every citation in a program, script, alert or configuration file. A citation is the page's
+ * path from the top of the manual, such as {@code "Add a node" in operate/OPERATIONS.md}.
+ */
 class ManualLinksTest {
   private static final Path CHECKOUT = Path.of("..").toAbsolutePath().normalize();
+  private static final Path MANUAL = CHECKOUT.resolve("docs");
   private static final Pattern CODE_BLOCK = Pattern.compile("(?ms)^ *```.*?^ *```");
   private static final Pattern LINK = Pattern.compile("(?:]\\(|src=\")(?!https?:)([^)\"\\s]+)");
   private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)");
   private static final Pattern EXPLICIT_ANCHOR = Pattern.compile("<a id=\"([^\"]+)\">");
 
+  /** The heading follows the page only in a package trial's call of {@code follow}. */
+  private static final Pattern CITATION =
+      Pattern.compile(
+          "(?:\"([^\"]+)\" in )?(?<!\\w)(?:docs/)?((?:[a-z]+/)?(?!README|OVERVIEW)[A-Z_]{3,}\\.md)"
+              + "(?: (['\"])([A-Z].*?)\\3)?");
+
+  private static final Pattern JAVA_COMMENT = Pattern.compile("(?m)^ *(/\\*|\\*|//).*");
+
+  /** What joins two parts of a string, or two lines of a command. */
+  private static final Pattern CONTINUATION = Pattern.compile("\"\\s*\\+ \"|\\\\\n *");
+
+  private static final Pattern LINE_BREAK = Pattern.compile("\n *(?:(?:\\*|//|#) )?");
+
   @TempDir Path temporary;
 
   @Test
   void linksWorkInCheckout() throws IOException {
-    List<Path> pages = new ArrayList<>();
-    for (String directory : List.of("", "docs", "scripts", "librale/src/test")) {
-      pages.addAll(pagesIn(CHECKOUT.resolve(directory)));
-    }
-
-    assertThat(brokenLinks(pages)).isEmpty();
+    assertThat(brokenLinks(pagesIn(CHECKOUT))).isEmpty();
   }
 
   @Test
@@ -49,20 +66,43 @@ class ManualLinksTest {
 
     Path manual = temporary.resolve("share/doc/rale");
     assertThat(brokenLinks(pagesIn(manual))).isEmpty();
-    // Programs print these paths.
-    assertThat(manual.resolve("start/SETUP.md")).exists();
-    assertThat(manual.resolve("reference/POSTGRESQL.md")).exists();
+    assertThat(brokenCitations(sources(), manual)).isEmpty();
+  }
+
+  @Test
+  void citationsWorkInCheckout() throws IOException {
+    assertThat(brokenCitations(sources(), MANUAL)).isEmpty();
+  }
+
+  /** An installed manual has no directory docs. */
+  @Test
+  void citationsForUsersStartAtTopOfManual() throws IOException {
+    for (Path file : sources()) {
+      if (file.startsWith(CHECKOUT.resolve("conf")) || file.toString().contains("/src/main/")) {
+        String text = JAVA_COMMENT.matcher(textOf(file)).replaceAll("");
+        assertThat(CITATION.matcher(text).results().map(MatchResult::group))
+            .as("%s", file)
+            .noneMatch(citation -> citation.contains("docs/"));
+      }
+    }
+  }
+
+  @Test
+  void pagesStayUnder5000Words() throws IOException {
+    for (Path page : pagesIn(MANUAL)) {
+      assertThat(Files.readString(page).split("\\s+").length).as("%s", page).isLessThan(5000);
+    }
   }
 
   @Test
   void indexListsEveryPage() throws IOException {
-    Path index = CHECKOUT.resolve("docs/README.md");
+    Path index = MANUAL.resolve("README.md");
 
     assertThat(find(LINK, index))
         .containsAll(
-            pagesIn(CHECKOUT.resolve("docs")).stream()
+            pagesIn(MANUAL).stream()
                 .filter(page -> !page.equals(index))
-                .map(page -> page.getFileName().toString())
+                .map(page -> MANUAL.relativize(page).toString())
                 .toList());
   }
 
@@ -83,6 +123,30 @@ class ManualLinksTest {
     assertThat(brokenLinks(List.of(page))).containsExactly("A.md: B.md", "A.md: A.md#comment");
   }
 
+  @Test
+  void wrongCitationsAreReported() throws IOException {
+    Files.createDirectory(temporary.resolve("repair"));
+    Files.writeString(temporary.resolve("repair/PAGE.md"), "## A `lost` node\n");
+    Path source =
+        Files.writeString(
+            temporary.resolve("source"),
+            """
+            hint("see \\"A lost node\\" in repair/PAGE.md, and PAGE.md");
+            hint("see \\"A lost"
+                + " disk\\" in repair/PAGE.md");
+            # See "A lost
+            # key" in docs/repair/PAGE.md.
+            follow docs/repair/PAGE.md 'A lost site'
+            """);
+
+    assertThat(brokenCitations(List.of(source), temporary))
+        .containsExactly(
+            "source: PAGE.md",
+            "source: \"A lost disk\" in repair/PAGE.md",
+            "source: \"A lost key\" in docs/repair/PAGE.md",
+            "source: docs/repair/PAGE.md 'A lost site'");
+  }
+
   private void copy(String source, String installed) throws IOException {
     Path directory = Files.createDirectories(temporary.resolve(installed));
     try (Stream<Path> files = Files.list(CHECKOUT.resolve(source))) {
@@ -93,9 +157,60 @@ class ManualLinksTest {
   }
 
   private static List<Path> pagesIn(Path directory) throws IOException {
-    try (Stream<Path> files = Files.list(directory)) {
-      return files.filter(file -> file.toString().endsWith(".md")).sorted().toList();
+    return filesIn(directory).stream().filter(file -> file.toString().endsWith(".md")).toList();
+  }
+
+  /** Returns the files that can cite a page. This class has wrong citations on purpose. */
+  private static List<Path> sources() throws IOException {
+    List<Path> sources = new ArrayList<>();
+    for (Path file : filesIn(CHECKOUT)) {
+      if (!file.toString().endsWith(".md")
+          && !file.endsWith("ManualLinksTest.java")
+          && textOf(file).contains(".md")) {
+        sources.add(file);
+      }
     }
+    return sources;
+  }
+
+  private static List<Path> filesIn(Path directory) throws IOException {
+    List<Path> found = new ArrayList<>();
+    try (Stream<Path> entries = Files.list(directory)) {
+      for (Path entry : entries.sorted().toList()) {
+        if (Files.isRegularFile(entry, NOFOLLOW_LINKS)) {
+          found.add(entry);
+        } else if (Files.isDirectory(entry, NOFOLLOW_LINKS)
+            && !entry.endsWith("target")
+            && !entry.endsWith(".git")) {
+          found.addAll(filesIn(entry));
+        }
+      }
+    }
+    return found;
+  }
+
+  private static String textOf(Path file) throws IOException {
+    return Files.readString(file, ISO_8859_1);
+  }
+
+  private static List<String> brokenCitations(List<Path> sources, Path manual) throws IOException {
+    List<String> broken = new ArrayList<>();
+    for (Path source : sources) {
+      String joined = CONTINUATION.matcher(textOf(source)).replaceAll("").replace("\\\"", "\"");
+      Matcher citation = CITATION.matcher(LINE_BREAK.matcher(joined).replaceAll(" "));
+      while (citation.find()) {
+        Path page = manual.resolve(citation.group(2));
+        String heading = citation.group(1) != null ? citation.group(1) : citation.group(4);
+        if (!Files.exists(page) || (heading != null && !headings(page).contains(heading))) {
+          broken.add(source.getFileName() + ": " + citation.group());
+        }
+      }
+    }
+    return broken;
+  }
+
+  private static List<String> headings(Path page) throws IOException {
+    return find(HEADING, page).stream().map(heading -> heading.replace("`", "")).toList();
   }
 
   private static List<String> brokenLinks(List<Path> pages) throws IOException {

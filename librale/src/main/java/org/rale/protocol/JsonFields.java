@@ -75,7 +75,7 @@ final class JsonFields {
         "unknown member '" + Arguments.shown(name) + "'",
         Nearest.to(name, JsonMember.names())
             .map(known -> "did you mean '" + known + "'?")
-            .orElse("docs/store/PROTOCOL.md lists the members"));
+            .orElse("store/PROTOCOL.md lists the members"));
   }
 
   private @Nullable Object value(JsonMember member, JsonToken token, JsonParser parser)

@@ -11,8 +11,7 @@ record MembershipAdvice(Cluster cluster) {
       "If too few machines can return, see \"The majority is lost\" in operate/OPERATIONS.md.";
 
   private static final String KEY =
-      "put the authority's key (tls_ca_key_file) back on a node, and follow \"%s\" in"
-          + " operate/OPERATIONS.md.";
+      "put the authority's key (tls_ca_key_file) back on a node, and follow %s.";
 
   String add() {
     if (cluster.leaderId() < 0) {
@@ -24,7 +23,7 @@ record MembershipAdvice(Cluster cluster) {
               "ralectrl TOKEN"
                   + where("")
                   + " prints a token for ralectrl JOIN on the new machine.";
-          case KEY_NEEDED -> KEY.formatted("Add a node");
+          case KEY_NEEDED -> KEY.formatted("\"Add a node\" in operate/OPERATIONS.md");
           case BY_HAND -> "configure and start raled on another machine, and run ralectrl ADD.";
         };
   }
@@ -86,7 +85,7 @@ record MembershipAdvice(Cluster cluster) {
                   + where(" here")
                   + ", and on its replacement: "
                   + StoreNodes.joinCommand("TOKEN", " --replace " + lost.name());
-          case KEY_NEEDED -> KEY.formatted("Replace a dead node");
+          case KEY_NEEDED -> KEY.formatted("\"Replace a dead node\" in operate/OPERATIONS.md");
           case BY_HAND ->
               "run ralectrl REMOVE "
                   + lost.id()

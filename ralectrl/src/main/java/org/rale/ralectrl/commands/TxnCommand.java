@@ -35,7 +35,7 @@ final class TxnCommand implements Subcommand {
             "Prints which list ran, and one line for each of its steps. Exits with 0 if all"
                 + " conditions held, and with 9 if \"else\" ran."),
         new Syntax.Positions(
-            "DOCUMENT|FILE|-", "The transaction; docs/store/PROTOCOL.md describes the format."),
+            "DOCUMENT|FILE|-", "The transaction; store/PROTOCOL.md describes the format."),
         List.of());
   }
 

@@ -65,6 +65,10 @@ final class ManPage {
             .filter(other -> !other.name().equals(name))
             .map(other -> other.name() + "(" + section(other) + ")")
             .collect(Collectors.joining(", ")));
+    macro("PP");
+    line(
+        "The manual is in /usr/share/doc/rale, or in share/doc/rale under another installation's"
+            + " prefix. Its index is README.md.");
   }
 
   private void command(CommandSpec command) {

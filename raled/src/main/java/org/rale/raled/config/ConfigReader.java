@@ -204,7 +204,7 @@ public final class ConfigReader {
     String hint =
         nearest
             .map(name -> "Did you mean " + name + "?")
-            .orElse("docs/store/CONFIGURATION.md lists all keys.");
+            .orElse("store/CONFIGURATION.md lists all keys.");
     fail(line.place(), "unknown key " + quote(line.key()), null, hint);
   }
 

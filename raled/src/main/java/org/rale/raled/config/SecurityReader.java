@@ -246,7 +246,7 @@ record SecurityReader(Settings settings, List<Problem> problems) {
               : "anyone who can use a trusted address, such as a member's, can control the cluster",
           "To prevent this, set "
               + String.join(" and ", missing)
-              + " on all nodes (docs/operate/SECURITY.md).");
+              + " on all nodes (operate/SECURITY.md).");
     }
     if (security.requireAuth() && security.tls().isEmpty()) {
       warn(

@@ -68,7 +68,7 @@ final class Acceptor {
       Failed.of(
           ErrorCode.FORBIDDEN,
           PlainHttpRefusal.MESSAGE,
-          "connect with TLS; docs/operate/SECURITY.md says how");
+          "connect with TLS; operate/SECURITY.md says how");
 
   private static final AttributeKey<CountedConnection> COUNTED_CONNECTION =
       AttributeKey.valueOf(Acceptor.class, "counted");

@@ -235,7 +235,7 @@ class ConfigReaderTest {
             n.conf:6: error: invalid value for raled_log_level: "loud"
               detail: Expected one of error, warning, info, debug.
             n.conf:7: error: unknown key "completely_different"
-              hint: docs/store/CONFIGURATION.md lists all keys.
+              hint: store/CONFIGURATION.md lists all keys.
             n.conf:8: error: path has no value
               detail: Expected a path.
             n.conf:9: error: invalid value for max_size: "1 parsec"

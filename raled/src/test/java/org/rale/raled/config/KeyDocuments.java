@@ -40,7 +40,7 @@ final class KeyDocuments {
             """
             # All of raled's keys, commented out and showing their defaults. Relative paths start
             # from raled's working directory. The environment variable RALE_<KEY> overrides this file,
-            # and ${NAME:default} inserts a variable into a value. See docs/store/CONFIGURATION.md.
+            # and ${NAME:default} inserts a variable into a value. See store/CONFIGURATION.md.
             """);
     for (Section section : ConfigKeys.SECTIONS) {
       if (effective(section).isEmpty()) {

@@ -231,7 +231,7 @@ class SecurityReaderTest {
             n.conf:1: warning: anyone who can use a trusted address, such as a member's, can\
              control the cluster
               detail: To prevent this, set require_auth = true and shared_secret_file = FILE\
-             on all nodes (docs/operate/SECURITY.md).\
+             on all nodes (operate/SECURITY.md).\
             """);
     assertThat(problems(parse("node_ip = 10.0.0.1\ntrusted_networks = 0.0.0.0/0, ::/0")))
         .contains("anyone who can reach this node's ports can control the cluster");

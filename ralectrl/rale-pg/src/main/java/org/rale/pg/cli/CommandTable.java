@@ -65,7 +65,7 @@ public final class CommandTable {
 
   private static final String NOTES =
       """
-      docs/reference/POSTGRESQL.md describes the guarantees and each setting. The exit code is 0 on success,
+      The manual describes each setting, in reference/POSTGRESQL.md. The exit code is 0 on success,
       1 on failure, and 2 for bad usage or an invalid setting. For list and status it is 0 if a primary
       answers, 3 if none does, and 1 if no raled answers. For check it is 0 for OK, 1 for WARNING
       and 2 for CRITICAL.
