@@ -25,6 +25,7 @@ open module librale {
   exports org.rale.replica.requests;
   exports org.rale.replica.snapshot;
   exports org.rale.request;
+  exports org.rale.text;
   exports org.rale.typo;
   exports org.rale.wire;
 }

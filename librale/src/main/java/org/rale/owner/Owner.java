@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.rale.text.Shell;
 
 /**
  * A user other than root who can change what a path leads to.
@@ -157,7 +158,7 @@ public record Owner(int uid, String name, Path entry) {
    * @param variables the names of those that are passed on, if they are set
    */
   public String shellCommand(String command, List<String> variables) throws IOException {
-    return "exec env -i %s HOME=\"$(echo ~%s)\" USER=%s LOGNAME=%s setsid --wait %s /bin/sh -c '%s'"
+    return "exec env -i %s HOME=\"$(echo ~%s)\" USER=%s LOGNAME=%s setsid --wait %s /bin/sh -c %s"
         .formatted(
             variables.stream()
                 .map("${%1$s+\"%1$s=$%1$s\"}"::formatted)
@@ -166,7 +167,7 @@ public record Owner(int uid, String name, Path entry) {
             name,
             name,
             String.join(" ", setpriv()),
-            command.replace("'", "'\\''"));
+            Shell.quoted(command));
   }
 
   private boolean passes(String test, Path file) throws IOException {
@@ -180,6 +181,17 @@ public record Owner(int uid, String name, Path entry) {
     return code == 0;
   }
 
+  /**
+   * Returns the words that, before a command, run it as a user who has an account, and without
+   * root's terminal.
+   *
+   * @param group the name or number of the primary group
+   */
+  public static List<String> commandPrefix(String user, String group) {
+    return List.of("setsid", "setpriv", "--reuid=" + user, "--regid=" + group, "--init-groups");
+  }
+
+  /** Lists the groups, because {@code --init-groups} fails for an owner without an account. */
   private List<String> setpriv() throws IOException {
     List<String> groups = groups();
     return List.of(

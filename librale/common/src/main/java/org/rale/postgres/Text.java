@@ -1,9 +1,9 @@
 package org.rale.postgres;
 
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import org.rale.text.Assignments;
 
 /** The encoding of values in the store. It is simple enough for a shell. */
 public final class Text {
@@ -105,14 +105,7 @@ public final class Text {
 
   /** Parses {@code name=value} pairs with blanks between them. The first of a name counts. */
   public static Map<String, String> fields(String value) {
-    Map<String, String> fields = new LinkedHashMap<>();
-    for (String word : value.split(" ")) {
-      int equals = word.indexOf('=');
-      if (equals > 0) {
-        fields.putIfAbsent(word.substring(0, equals), word.substring(equals + 1));
-      }
-    }
-    return fields;
+    return Assignments.firstWins(List.of(value.split(" ")));
   }
 
   /** Formats a size as PostgreSQL's {@code pg_size_pretty} does, such as "312 bytes" or "30 MB". */

@@ -101,8 +101,12 @@ final class ArchitectureTest {
   private static final List<Layer> LAYERS =
       List.of(
           new Layer("org.rale.bytes", Set.of(), PURE),
-          new Layer("org.rale.owner", Set.of(), ANYTHING),
-          new Layer("org.rale.proc", Set.of(), PURE_AND_FILES),
+          new Layer("org.rale.text", Set.of(), PURE),
+          new Layer("org.rale.owner", Set.of("text"), ANYTHING),
+          new Layer(
+              "org.rale.proc",
+              Set.of(),
+              PURE_AND_FILES.or(resideInAnyPackage("java.lang.reflect"))),
           new Layer("org.rale.settings", Set.of("owner"), PURE_AND_FILES_AND_PATTERNS),
           new Layer("org.rale.tls", Set.of("settings"), ANYTHING),
           new Layer(
@@ -112,7 +116,7 @@ final class ArchitectureTest {
           new Layer("org.rale.typo", Set.of(), PURE),
           new Layer(
               "org.rale.postgres",
-              Set.of("protocol", "request", "bytes"),
+              Set.of("protocol", "request", "text", "bytes"),
               PURE_AND_JSON.or(resideInAnyPackage("java.util.regex")).or(TIME_VALUES)),
           new Layer(
               "org.rale.diagnosis",

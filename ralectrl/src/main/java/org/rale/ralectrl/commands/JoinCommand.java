@@ -14,7 +14,6 @@ import org.rale.ralectrl.config.Passwords;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.output.Output;
-import org.rale.ralectrl.output.Shell;
 import org.rale.ralectrl.output.ShutdownAction;
 import org.rale.ralectrl.setup.JoinClient;
 import org.rale.ralectrl.setup.Machine;
@@ -37,6 +36,7 @@ import org.rale.settings.Invisible;
 import org.rale.settings.Place;
 import org.rale.settings.Problem;
 import org.rale.settings.SecretLine;
+import org.rale.text.Shell;
 import org.rale.tls.JoinToken;
 import org.rale.tls.TrustFile;
 

@@ -18,6 +18,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
 import org.rale.proc.Caller;
+import org.rale.text.Assignments;
 
 /**
  * Starts the command in a new session, with the arguments, environment and descriptors that this
@@ -174,14 +175,7 @@ final class CommandStarter {
     for (int part = parts; part > 0; part--) {
       copy.append(System.getenv(COPY + part));
     }
-    Map<String, String> environment = new LinkedHashMap<>();
-    for (String entry : split(Base64.getDecoder().decode(copy.toString()))) {
-      int equals = entry.indexOf('=');
-      if (equals > 0) {
-        environment.putIfAbsent(entry.substring(0, equals), entry.substring(equals + 1));
-      }
-    }
-    return environment;
+    return Assignments.firstWins(split(Base64.getDecoder().decode(copy.toString())));
   }
 
   /** Returns the raw strings, each of which ends with a zero byte. */

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
+import org.rale.text.Shell;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -66,7 +67,10 @@ final class ZshCompletion {
     StringBuilder arguments = new StringBuilder();
     for (CommandLine each : program.subcommands().values()) {
       CommandSpec command = each.getCommandSpec();
-      commands.append("  ").append(quoted(command.name() + ":" + summary(command))).append('\n');
+      commands
+          .append("  ")
+          .append(Shell.quoted(command.name() + ":" + summary(command)))
+          .append('\n');
       arguments.append("      ").append(command.name().toUpperCase(Locale.ROOT)).append(")\n");
       if (Candidates.runsAnother(command)) {
         arguments.append(ANOTHER_COMMAND);
@@ -131,7 +135,7 @@ final class ZshCompletion {
     for (String name : names) {
       String suffix = name.startsWith("--") ? program.parser().separator().strip() : "+";
       words.add(
-          quoted(
+          Shell.quoted(
               "(%s)%s%s%s%s"
                   .formatted(
                       String.join(" ", names),
@@ -152,9 +156,5 @@ final class ZshCompletion {
 
   private static String escaped(String text) {
     return text.replaceAll("([\\[\\]:\\\\])", "\\\\$1");
-  }
-
-  private static String quoted(String text) {
-    return "'" + text.replace("'", "'\\''") + "'";
   }
 }

@@ -2,9 +2,11 @@ package org.rale.ralectrl.setup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.rale.ralectrl.config.NodeProcess;
@@ -61,5 +63,12 @@ class AddressEditTest {
     NodeProcess process = new NodeProcess(Path.of("."), List.of((option + " -c f").split(" ")));
     assertThat(process.option("--pid-file", 'p')).isEqualTo("p");
     assertThat(process.isDetached()).isEqualTo(option.startsWith("-d"));
+  }
+
+  @Test
+  void repeatedVariableHasTheValueThatTheNodeSees(@TempDir Path process) throws Exception {
+    Files.writeString(process.resolve("environ"), "RALE_PORT=1\0RALE_PORT=2\0");
+
+    assertThat(new NodeProcess(process, List.of()).environment()).containsEntry("RALE_PORT", "1");
   }
 }

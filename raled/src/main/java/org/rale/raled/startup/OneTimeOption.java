@@ -13,6 +13,7 @@ import org.rale.clusterdb.FileStorage;
 import org.rale.clusterdb.LostFile;
 import org.rale.owner.Root;
 import org.rale.settings.AtomicFile;
+import org.rale.text.Shell;
 
 /**
  * The option that replaced the node's data, and that every start since then has had. If the next
@@ -87,13 +88,9 @@ public record OneTimeOption(String option, String backup) {
     return option
         + " was carried out at an earlier start, and is not repeated. Remove it from the start"
         + " command. To repeat it on purpose, stop raled and run: raled --config "
-        + shellWord(configFile.toAbsolutePath().toString())
+        + Shell.word(configFile.toAbsolutePath().toString())
         + " "
-        + String.join(" ", again.stream().map(OneTimeOption::shellWord).toList())
+        + String.join(" ", again.stream().map(Shell::word).toList())
         + " --exit-when-done";
-  }
-
-  private static String shellWord(String text) {
-    return text.matches("[A-Za-z0-9_./:,+@-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
   }
 }

@@ -6,10 +6,10 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.rale.text.Assignments;
 
 /**
  * What Linux shows of a running raled, of any release.
@@ -36,14 +36,8 @@ public record NodeProcess(Path directory, List<String> arguments) {
   public @Nullable Map<String, String> environment() {
     try {
       byte[] all = Files.readAllBytes(directory.resolve("environ"));
-      Map<String, String> variables = new HashMap<>();
-      for (String entry : new String(all, StandardCharsets.UTF_8).split("\0", -1)) {
-        int equals = entry.indexOf('=');
-        if (equals > 0) {
-          variables.put(entry.substring(0, equals), entry.substring(equals + 1));
-        }
-      }
-      return variables;
+      return Assignments.firstWins(
+          List.of(new String(all, StandardCharsets.UTF_8).split("\0", -1)));
     } catch (IOException e) {
       return null;
     }

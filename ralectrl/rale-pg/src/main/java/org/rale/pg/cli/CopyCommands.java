@@ -4,7 +4,7 @@ import java.nio.file.Path;
 import org.rale.pg.config.Settings;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
-import org.rale.ralectrl.output.Shell;
+import org.rale.text.Shell;
 
 /**
  * The shell commands for working with the copy of a {@link CopyDialog}. Each starts one process, so

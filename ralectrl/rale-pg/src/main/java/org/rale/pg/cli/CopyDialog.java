@@ -28,6 +28,7 @@ import org.rale.postgres.Text;
 import org.rale.ralectrl.client.Deadline;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.output.Output;
 import org.rale.ralectrl.output.ShutdownAction;
 import org.slf4j.helpers.NOPLogger;
 
@@ -232,13 +233,13 @@ final class CopyDialog {
         .field("remove", commands.remove());
     List.of(
             "The copy is running. To connect to it:",
-            "  " + commands.connect(),
+            "  " + Output.printable(commands.connect()),
             "To copy a table back into the cluster:",
-            "  " + commands.copyTable(),
+            "  " + Output.printable(commands.copyTable()),
             "To compare the number of its rows, including those in partitions:",
-            "  " + commands.compareTable(),
+            "  " + Output.printable(commands.compareTable()),
             "To remove the copy:",
-            "  " + commands.remove())
+            "  " + Output.printable(commands.remove()))
         .forEach(dialog::say);
   }
 }

@@ -20,7 +20,7 @@ import org.rale.postgres.ClusterState;
 import org.rale.postgres.Member;
 import org.rale.postgres.TypedOrder;
 import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.output.Shell;
+import org.rale.text.Shell;
 
 /**
  * What this machine knows of the cluster whose backup a {@link CopyDialog} opens. A spare machine

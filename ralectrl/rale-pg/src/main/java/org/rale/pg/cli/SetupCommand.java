@@ -19,11 +19,11 @@ import org.rale.pg.config.Setting;
 import org.rale.pg.config.Settings;
 import org.rale.pg.setup.Setup;
 import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.output.Shell;
 import org.rale.ralectrl.output.ShutdownAction;
 import org.rale.ralectrl.syntax.Option;
 import org.rale.ralectrl.syntax.Syntax;
 import org.rale.ralectrl.syntax.ValueParser;
+import org.rale.text.Shell;
 
 /** Makes this machine a database server. */
 public final class SetupCommand implements Subcommand {

@@ -7,8 +7,9 @@ import java.util.stream.Collectors;
 import org.rale.pg.config.Settings;
 import org.rale.postgres.Address;
 import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.output.Shell;
+import org.rale.ralectrl.output.Output;
 import org.rale.ralectrl.tls.TlsFiles;
+import org.rale.text.Shell;
 
 /** The configurations of HAProxy and PgBouncer. */
 public final class Proxies {
@@ -233,7 +234,7 @@ public final class Proxies {
         local.pgbouncerUser(),
         passfile,
         poolers,
-        Shell.word(local.file().toAbsolutePath().toString()),
+        Output.printable(Shell.word(local.file().toAbsolutePath().toString())),
         logins);
   }
 

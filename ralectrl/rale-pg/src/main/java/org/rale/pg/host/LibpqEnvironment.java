@@ -1,7 +1,6 @@
 package org.rale.pg.host;
 
 import java.nio.file.Path;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -9,6 +8,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.rale.text.Assignments;
 
 /**
  * Keeps the variables and the connection service that were meant for a user's own psql from
@@ -152,16 +152,14 @@ public final class LibpqEnvironment {
 
   /** As in libpq, the first section of a name and the first value of a parameter count. */
   private static Map<String, String> section(Path file, String name) {
-    Map<String, String> parameters = new HashMap<>();
-    Disk.read(file)
-        .lines()
-        .map(String::strip)
-        .dropWhile(line -> !line.startsWith("[" + name + "]"))
-        .skip(1)
-        .takeWhile(line -> !line.startsWith("["))
-        .filter(line -> line.contains("=") && !line.startsWith("#") && !line.contains("\0"))
-        .map(line -> line.split("=", 2))
-        .forEach(pair -> parameters.putIfAbsent(pair[0], pair[1]));
-    return parameters;
+    return Assignments.firstWins(
+        Disk.read(file)
+            .lines()
+            .map(String::strip)
+            .dropWhile(line -> !line.startsWith("[" + name + "]"))
+            .skip(1)
+            .takeWhile(line -> !line.startsWith("["))
+            .filter(line -> !line.startsWith("#") && !line.contains("\0"))
+            .toList());
   }
 }

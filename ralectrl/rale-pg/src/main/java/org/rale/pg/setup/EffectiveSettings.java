@@ -11,6 +11,7 @@ import java.util.regex.Pattern;
 import org.rale.pg.server.configuration.Secrets;
 import org.rale.pg.server.session.SessionSettings;
 import org.rale.ralectrl.output.Failure;
+import org.rale.text.Assignments;
 
 /**
  * The settings that a server uses, from any source. Names are in lower case, and values in their
@@ -104,10 +105,7 @@ record EffectiveSettings(Map<String, String> values, Set<String> chosen) {
 
   /** Returns what would change if the server were started from its files, with these NAME=VALUE. */
   List<Change> changesAtStart(Database database, List<String> overrides) throws Failure {
-    Map<String, String> options = new TreeMap<>();
-    overrides.stream()
-        .map(each -> each.split("=", 2))
-        .forEach(pair -> options.put(pair[0], pair[1]));
+    Map<String, String> options = Assignments.lastWins(overrides);
     Set<String> inFiles = database.files().settings().keySet();
     Set<String> names = new TreeSet<>(chosen);
     names.addAll(inFiles);

@@ -29,6 +29,7 @@ import org.rale.pg.server.site.SiteDirectory;
 import org.rale.postgres.SharedConfiguration;
 import org.rale.ralectrl.client.Deadline;
 import org.rale.ralectrl.output.Failure;
+import org.rale.text.Assignments;
 import org.slf4j.helpers.NOPLogger;
 
 /** Makes the PostgreSQL of a {@link Release} independent of RALE, once its agent has stopped. */
@@ -197,9 +198,7 @@ final class PlainServer {
     values.put("hot_standby", "on");
     values.put("synchronous_standby_names", "");
     RecoveryTarget.SETTINGS.forEach(name -> values.put(name, ""));
-    settings.sslOptions().stream()
-        .map(option -> option.split("=", 2))
-        .forEach(pair -> values.put(pair[0], pair[1]));
+    Assignments.forEach(settings.sslOptions(), values::put);
     ServerConfiguration present = ServerConfiguration.ofData(data.path());
     values.putAll(outputsToMove());
     values.entrySet().removeIf(each -> present.unescaped(each.getKey()).equals(each.getValue()));

@@ -19,6 +19,7 @@ import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Wal;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Position;
+import org.rale.text.Shell;
 
 /**
  * Controls how recovery uses the WAL archive, through scripts/postgresql/restore. It is
@@ -237,7 +238,8 @@ public final class Archive {
     }
   }
 
+  /** PostgreSQL expands "%" before the shell sees the command, even between quotes. */
   private static String quote(Path path) {
-    return "'" + path.toString().replace("'", "'\\''").replace("%", "%%") + "'";
+    return Shell.quoted(path.toString()).replace("%", "%%");
   }
 }

@@ -21,6 +21,7 @@ import org.rale.pg.server.configuration.AccessRule;
 import org.rale.pg.server.configuration.Isolation;
 import org.rale.pg.server.configuration.SharedBlock;
 import org.rale.pg.server.data.Staging;
+import org.rale.text.Assignments;
 
 /** Chooses the configuration files of a restored database. */
 final class RestoredSettings {
@@ -106,9 +107,7 @@ final class RestoredSettings {
         "max_prepared_transactions",
         Long.toString(100 + control.required().getOrDefault("max_prepared_transactions", 0L)));
     settings.put("unix_socket_directories", host.settings().socketDirectory().toString());
-    Isolation.ofCopy(host.version()).stream()
-        .map(option -> option.split("=", 2))
-        .forEach(pair -> settings.put(pair[0], pair[1]));
+    Assignments.forEach(Isolation.ofCopy(host.version()), settings::put);
     StringBuilder text =
         new StringBuilder(
             "# This is a copy. It must not archive, stream, run workers or listen on the"

@@ -8,6 +8,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 import org.rale.pg.server.session.SqlSession;
+import org.rale.text.Assignments;
 
 /**
  * What the running server has made of the shared settings.
@@ -65,10 +66,8 @@ record SharedEffect(
   /** Splits settings of the form {@code name=value}. */
   static Map<String, String> byName(List<String> assignments) {
     Map<String, String> values = new HashMap<>();
-    for (String assignment : assignments) {
-      String[] parts = assignment.split("=", 2);
-      values.put(parts[0].toLowerCase(Locale.ROOT), parts[1]);
-    }
+    Assignments.forEach(
+        assignments, (name, value) -> values.put(name.toLowerCase(Locale.ROOT), value));
     return values;
   }
 

@@ -148,6 +148,13 @@ final class MissingSegmentsTest {
   }
 
   @Test
+  void restoreCommandHidesAPathFromTheShellAndFromPostgresql() throws Exception {
+    assertThat(new Archive(host, Path.of("/it's 100%p/restore")).wrapper())
+        .contains(" exec bash '/it'\\''s 100%%p/restore' ")
+        .endsWith("' %f %p %r");
+  }
+
+  @Test
   void laggingStandbyDoesNotInheritTheMarkerOfAStartThatFailed() throws Exception {
     Files.createDirectories(host.settings().stateDirectory());
     new Archive(host, Path.of("restore")).beginOnOwnTimeline(true);
