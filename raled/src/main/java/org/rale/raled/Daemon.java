@@ -19,6 +19,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.rale.clusterdb.Lack;
 import org.rale.owner.Owner;
+import org.rale.proc.SignalHandlers;
 import org.rale.raled.config.AuthoredConfig;
 import org.rale.raled.config.CertificateRenewal;
 import org.rale.raled.config.ForeignConfig;
@@ -29,8 +30,8 @@ import org.rale.raled.io.FatalErrors;
 import org.rale.raled.log.Logs;
 import org.rale.raled.process.ExitCode;
 import org.rale.raled.process.PidFile;
+import org.rale.raled.process.QuitSignal;
 import org.rale.raled.process.ServiceManager;
-import org.rale.raled.process.Signals;
 import org.rale.raled.process.StartException;
 import org.rale.raled.startup.Preflight;
 import org.rale.raled.startup.rejoin.Rejoin;
@@ -116,8 +117,10 @@ final class Daemon {
       log.warn("{}; continuing without it", problem);
     }
     try {
-      Signals.install(actions(pidFile.toAbsolutePath().resolve("..").normalize()));
-      Signals.letQuitKill();
+      // The handlers are never closed: a second signal during the exit must not end the process.
+      SignalHandlers signals = new SignalHandlers();
+      actions(pidFile.toAbsolutePath().resolve("..").normalize()).forEach(signals::on);
+      QuitSignal.restoreDefault();
       node.reloadKeysWith(this::reloadKeys);
       watchCertificates();
       out.println(rejoin == null ? node.start(/* mayFound= */ true) : rejoinAndStart(rejoin));

@@ -8,7 +8,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.Item;
-import org.rale.ralectrl.os.SignalHandlers;
+import org.rale.proc.SignalHandlers;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 

@@ -1,4 +1,4 @@
-package org.rale.ralectrl.os;
+package org.rale.proc;
 
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The only API for this is {@code sun.misc.Signal}. The code calls it by reflection, because
  * javac warns at every direct use. A signal that was ignored when this program started, such as HUP
- * under nohup, stays ignored, and the command ignores it too.
+ * under nohup, stays ignored, also in its children.
  */
 public final class SignalHandlers implements AutoCloseable {
   /** The signals that ask a program to end, with their numbers, which are the same everywhere. */
