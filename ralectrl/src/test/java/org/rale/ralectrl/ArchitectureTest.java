@@ -26,8 +26,8 @@ final class ArchitectureTest {
   /** From the bottom up. A package may use only those of earlier lines, so there is no cycle. */
   private static final List<List<String>> LAYERS =
       List.of(
-          List.of("ralectrl.output", "ralectrl.os", "pg.rules"),
-          List.of("ralectrl.tls", "ralectrl.syntax"),
+          List.of("ralectrl.output", "pg.rules"),
+          List.of("ralectrl.os", "ralectrl.tls", "ralectrl.syntax"),
           List.of("ralectrl.client"),
           List.of("ralectrl.config"),
           List.of("pg.config"),

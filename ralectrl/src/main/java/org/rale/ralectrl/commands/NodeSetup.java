@@ -36,6 +36,7 @@ import org.rale.request.ErrorCode;
 import org.rale.request.NodeInfo;
 import org.rale.request.Request;
 import org.rale.request.Response;
+import org.rale.text.Shell;
 import org.rale.tls.Certificates;
 
 /** The steps that INIT, JOIN and MOVE share. Each can be repeated. */
@@ -255,7 +256,7 @@ record NodeSetup(
 
   void stop() throws Failure, IOException {
     if (machine.hasSystemd()) {
-      machine.systemctl("stop", "raled");
+      machine.systemd().require("stop", "raled");
     }
     Optional<LocalNode> node = running();
     if (node.isPresent()) {
@@ -389,11 +390,9 @@ record NodeSetup(
 
   /** The option that commands for this node need, with a leading space; empty if they need none. */
   String configOption() {
-    String path = machine.config().toString();
     return machine.kind() != Machine.Kind.CALLERS
         ? ""
-        : " --config "
-            + (path.matches("[A-Za-z0-9/._-]+") ? path : "'" + path.replace("'", "'\\''") + "'");
+        : " --config " + Shell.word(machine.config().toString());
   }
 
   /** What a new node's user should know, in a cluster with this many members. */

@@ -24,7 +24,7 @@ import org.rale.InstalledFiles;
 import org.rale.owner.Owner;
 import org.rale.owner.Root;
 import org.rale.ralectrl.os.Subprocess;
-import org.rale.ralectrl.os.UnitLinks;
+import org.rale.ralectrl.os.Systemd;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.tls.TlsContext;
@@ -61,8 +61,7 @@ public record Machine(Path config, Path home, Kind kind, Path raled, Duration ti
   /** raled and ralectrl search the home directory, which is the volume, before /etc. */
   private static final Path IMAGE_CONFIG = PACKAGE_HOME.resolve(".config/rale/raled.conf");
 
-  private static final Path DROP_IN =
-      Path.of("/etc/systemd/system/raled.service.d/data-directory.conf");
+  private static final Path DROP_IN = Systemd.UNITS.resolve("raled.service.d/data-directory.conf");
   private static final String USER = "rale";
   private static final int MAX_SOCKET_PATH_BYTES = 107;
 
@@ -152,7 +151,7 @@ public record Machine(Path config, Path home, Kind kind, Path raled, Duration ti
   }
 
   public boolean hasSystemd() {
-    return packaged() && Files.isDirectory(Path.of("/run/systemd/system"));
+    return packaged() && Systemd.isPresent();
   }
 
   /** Fails if a program is missing, before anything is changed. */
@@ -209,7 +208,7 @@ public record Machine(Path config, Path home, Kind kind, Path raled, Duration ti
       String quoted =
           data.toString().replace("\\", "\\\\").replace("\"", "\\\"").replace("%", "%%");
       replace(DROP_IN, "[Service]\nReadWritePaths=\"" + quoted + "\"\n", null);
-      systemctl("daemon-reload");
+      systemd().require("daemon-reload");
     }
   }
 
@@ -314,15 +313,14 @@ public record Machine(Path config, Path home, Kind kind, Path raled, Duration ti
   /** Makes raled start at boot, if it is a service. */
   public void enable() throws Failure, IOException {
     if (hasSystemd()) {
-      systemctl("enable", "raled");
-      UnitLinks.sync();
+      systemd().changeLinks("enable", "raled");
     }
   }
 
   /** Starts raled, and waits until it is ready. */
   public void start() throws Failure, IOException {
     if (hasSystemd()) {
-      systemctl("start", "raled");
+      systemd().require("start", "raled");
       return;
     }
     if (packaged()) {
@@ -357,8 +355,7 @@ public record Machine(Path config, Path home, Kind kind, Path raled, Duration ti
     Path program =
         bin.resolve(Files.exists(bin.resolve("rale-pg")) ? "rale-pg" : "postgresql/rale-pg");
     execute(
-        List.of(program.toString()),
-        List.of(arguments),
+        process(List.of(program.toString()), List.of(arguments)),
         "",
         "rale-pg " + String.join(" ", arguments));
   }
@@ -377,33 +374,37 @@ public record Machine(Path config, Path home, Kind kind, Path raled, Duration ti
     return TlsContext.of(new TlsFiles(tls("ca.crt"), tls("node.crt"), tls("node.key")));
   }
 
-  public void systemctl(String... arguments) throws Failure, IOException {
-    execute(
-        List.of("systemctl"), List.of(arguments), "", "systemctl " + String.join(" ", arguments));
+  public Systemd systemd() {
+    return new Systemd(
+        command -> attempt(process(List.of(), command), "", String.join(" ", command)));
   }
 
   /** Runs a program as raled's user, and returns its standard output. */
   public String run(String input, String... command) throws Failure, IOException {
-    List<String> asUser =
-        packaged()
-            ? List.of("setsid", "setpriv", "--reuid=" + USER, "--regid=" + USER, "--init-groups")
-            : List.of();
+    List<String> asUser = packaged() ? Owner.commandPrefix(USER, USER) : List.of();
     return execute(
-        asUser,
-        List.of(command),
+        process(asUser, List.of(command)),
         input,
         command[0].equals("sh") ? "preparing " + home : command[0]);
   }
 
-  private String execute(List<String> prefix, List<String> command, String input, String what)
-      throws Failure, IOException {
-    ProcessBuilder builder =
-        new ProcessBuilder(Stream.concat(prefix.stream(), command.stream()).toList())
-            .directory(new File("/"));
-    return execute(builder, input, what);
+  private static ProcessBuilder process(List<String> prefix, List<String> command) {
+    return new ProcessBuilder(Stream.concat(prefix.stream(), command.stream()).toList())
+        .directory(new File("/"));
   }
 
   private String execute(ProcessBuilder builder, String input, String what)
+      throws Failure, IOException {
+    Subprocess.Result result = attempt(builder, input, what);
+    if (!result.succeeded()) {
+      throw Failure.failed(what + " failed", "Correct that, and repeat the command.")
+          .with(result.errorLines());
+    }
+    return result.out();
+  }
+
+  /** Fails only if the program does not end in time. */
+  private Subprocess.Result attempt(ProcessBuilder builder, String input, String what)
       throws Failure, IOException {
     // The daemon has no use for this password, and would pass it on to its hooks.
     builder.environment().remove("RALE_API_KEY");
@@ -416,10 +417,6 @@ public record Machine(Path config, Path home, Kind kind, Path raled, Duration ti
           List.of(),
           "Repeat the command, with a longer --timeout.");
     }
-    if (!result.succeeded()) {
-      throw Failure.failed(what + " failed", "Correct that, and repeat the command.")
-          .with(result.errorLines());
-    }
-    return result.out();
+    return result;
   }
 }

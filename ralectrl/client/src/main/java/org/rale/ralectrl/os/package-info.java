@@ -1,4 +1,4 @@
-/** Child processes, signals and start-up, for both ralectrl and rale-pg. */
+/** Child processes, systemd and start-up, for both ralectrl and rale-pg. */
 @NullMarked
 package org.rale.ralectrl.os;
 

@@ -10,13 +10,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.rale.owner.Owner;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.ralectrl.os.Subprocess;
 import org.rale.ralectrl.os.Subprocess.Result;
-import org.rale.ralectrl.os.UnitLinks;
+import org.rale.ralectrl.os.Systemd;
 import org.rale.ralectrl.output.Failure;
 import org.rale.settings.AtomicFile;
 
@@ -28,6 +27,8 @@ import org.rale.settings.AtomicFile;
  */
 record Account(String name, String group, String home) {
   static final Account SELF = new Account(Host.user(), "", System.getProperty("user.home", "/"));
+
+  static final Systemd SYSTEMD = new Systemd(command -> SELF.run(command.toArray(String[]::new)));
 
   /** As long as the unit allows for a shutdown checkpoint, which is the longest step. */
   private static final Duration LIMIT = Duration.ofHours(1);
@@ -65,10 +66,8 @@ record Account(String name, String group, String home) {
 
   /** Prepares a process without a terminal, and without the caller's settings for libpq. */
   ProcessBuilder process(List<String> command) {
-    List<String> words = new ArrayList<>(List.of("setsid"));
-    if (!group.isEmpty()) {
-      words.addAll(List.of("setpriv", "--reuid", name, "--regid", group, "--init-groups"));
-    }
+    List<String> words =
+        new ArrayList<>(group.isEmpty() ? List.of("setsid") : Owner.commandPrefix(name, group));
     words.addAll(command);
     ProcessBuilder builder = new ProcessBuilder(words).directory(new File("/"));
     Map<String, String> environment = builder.environment();
@@ -133,30 +132,15 @@ record Account(String name, String group, String home) {
     change(Disk.parent(file), "rm", "-f", file.toString());
   }
 
-  /** Runs systemctl to enable or disable a unit, and makes that durable. */
-  static void changeUnit(String... arguments) throws Failure {
-    SELF.require(
-        Stream.concat(Stream.of("systemctl"), Stream.of(arguments)).toArray(String[]::new));
-    try {
-      UnitLinks.sync();
-    } catch (IOException e) {
-      throw unsynced("the links of systemd's units", e);
-    }
-  }
-
   /** Syncs a directory and those above it. That reads and changes nothing, so root may do it. */
   static void sync(Path directory) throws Failure {
     try {
       AtomicFile.syncWithParents(directory);
     } catch (IOException e) {
-      throw unsynced(directory.toString(), e);
+      throw Failure.failed(
+          "could not sync " + directory + ": " + e.getMessage(),
+          "Check the disk, and repeat the command.");
     }
-  }
-
-  private static Failure unsynced(String what, IOException cause) {
-    return Failure.failed(
-        "could not sync " + what + ": " + cause.getMessage(),
-        "Check the disk, and repeat the command.");
   }
 
   /** Applies a condition of test(1), such as {@code -r}. */

@@ -239,7 +239,7 @@ record Database(
       units.add(debian.unit());
     }
     for (String unit : units) {
-      Account.changeUnit("disable", unit);
+      Account.SYSTEMD.changeLinks("disable", unit);
       listener.changed("disabled " + unit);
     }
     if (isRunning()) {
@@ -247,7 +247,7 @@ record Database(
       if (Account.isRoot()) {
         // Otherwise systemd would restart the unit, or show it as failed.
         for (String unit : debian == null ? units : List.of(debian.unit())) {
-          var unused = Account.SELF.run("systemctl", "stop", unit);
+          var unused = Account.SYSTEMD.run("stop", unit);
         }
       }
       if (isRunning()) {

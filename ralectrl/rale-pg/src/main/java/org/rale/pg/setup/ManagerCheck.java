@@ -85,12 +85,7 @@ record ManagerCheck(
         Pattern.compile("(?m)/([^/\\n]+\\.service)$").matcher(Processes.read(pid, "cgroup"));
     if (unit.find()
         && !Managers.isPackagedUnit(unit.group(1))
-        && Text.number(
-                Account.SELF
-                    .run("systemctl", "show", "--value", "-p", "MainPID", "--", unit.group(1))
-                    .out()
-                    .strip())
-            == pid) {
+        && Text.number(Account.SYSTEMD.property(unit.group(1), "MainPID")) == pid) {
       throw refusal(
           unit.group(1) + " supervises " + database,
           "Run as root: systemctl disable --now " + unit.group(1));

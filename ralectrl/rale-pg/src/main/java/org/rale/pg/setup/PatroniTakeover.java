@@ -206,8 +206,7 @@ final class PatroniTakeover {
   }
 
   private static boolean endsWithItsChildren(String unit) throws Failure {
-    String mode =
-        Account.SELF.run("systemctl", "show", "--value", "-p", "KillMode", unit).out().strip();
+    String mode = Account.SYSTEMD.property(unit, "KillMode");
     return mode.equals("control-group") || mode.equals("mixed");
   }
 
@@ -308,7 +307,7 @@ final class PatroniTakeover {
   private void stop(DraftSettings draft) throws Failure {
     for (Managers.Manager manager : managers(draft).atBoot()) {
       if (manager.program() == Program.PATRONI) {
-        Account.changeUnit("disable", "--now", manager.source());
+        Account.SYSTEMD.changeLinks("disable", "--now", manager.source());
         listener.changed("stopped and disabled " + manager.source());
       }
     }

@@ -2,7 +2,6 @@ package org.rale.pg.setup;
 
 import java.io.File;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -14,6 +13,7 @@ import org.rale.pg.host.Disk;
 import org.rale.pg.host.Processes;
 import org.rale.postgres.Text;
 import org.rale.ralectrl.os.Subprocess;
+import org.rale.ralectrl.os.Systemd;
 import org.rale.ralectrl.output.Failure;
 
 /** The agent's process: the unit rale-pg, or without systemd a process in the background. */
@@ -39,7 +39,7 @@ final class Service {
     Path standard = Path.of(Settings.DEFAULT_FILE);
     String name = Disk.name(config);
     if (!Account.isRoot()
-        || !Files.isDirectory(Path.of("/run/systemd/system"))
+        || !Systemd.isPresent()
         || !config.equals(standard.resolveSibling(name))
         || !name.matches("[\\w-]+\\.conf")) {
       return Optional.empty();
@@ -55,7 +55,7 @@ final class Service {
     boolean running = agentOf(data, postgres) > 0;
     Optional<String> unit = unitOf(config);
     if (unit.isPresent()) {
-      Account.changeUnit("disable", "--now", unit.get());
+      Account.SYSTEMD.changeLinks("disable", "--now", unit.get());
     }
     long pid = agentOf(data, postgres);
     if (pid > 0) {
@@ -163,29 +163,25 @@ final class Service {
 
   /** Enabling comes last, because it waits for systemd to reload all units. */
   private void startUnit(String unit) throws Failure {
-    Account root = Account.SELF;
-    if (!isRunning() && !unitRuns(unit)) {
-      root.require("systemctl", "restart", unit);
+
+    if (!isRunning() && !Account.SYSTEMD.isActive(unit)) {
+      Account.SYSTEMD.require("restart", unit);
       listener.changed("started " + unit);
     }
-    if (!root.run("systemctl", "is-enabled", unit).out().strip().equals("enabled")) {
-      Account.changeUnit("enable", unit);
+    if (!Account.SYSTEMD.isEnabled(unit)) {
+      Account.SYSTEMD.changeLinks("enable", unit);
       listener.changed("enabled " + unit);
     }
   }
 
   private void addDropIn(String unit, String name, String text) throws Failure {
-    Path file = Path.of("/etc/systemd/system", unit + ".d", name);
+    Path file = Systemd.UNITS.resolve(unit + ".d").resolve(name);
     if (!Disk.exists(file)) {
       Account.SELF.change(Disk.parent(file), "install", "-d", Disk.parent(file).toString());
       Account.SELF.write(file, text, /* secret= */ false);
-      Account.SELF.require("systemctl", "daemon-reload");
+      Account.SYSTEMD.require("daemon-reload");
       listener.changed("wrote " + file);
     }
-  }
-
-  private static boolean unitRuns(String unit) throws Failure {
-    return Account.SELF.run("systemctl", "is-active", "--quiet", unit).succeeded();
   }
 
   /** Fails, with the end of its log, if the agent has ended. */
@@ -193,7 +189,7 @@ final class Service {
     Optional<String> unit = unitOf(draft.file);
     if ((started != null && started.isAlive())
         || isRunning()
-        || (unit.isPresent() && unitRuns(unit.get()))) {
+        || (unit.isPresent() && Account.SYSTEMD.isActive(unit.get()))) {
       return;
     }
     Subprocess.Result log =
