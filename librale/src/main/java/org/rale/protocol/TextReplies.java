@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.StoreCommand;
 import org.rale.request.ErrorCode;
+import org.rale.request.PathInfo;
 import org.rale.request.Request;
 import org.rale.request.Response;
 import org.rale.request.Response.Field;
@@ -93,9 +94,7 @@ final class TextReplies {
   }
 
   private static String seconds(long ms) {
-    return ms % 1000 == 0
-        ? Long.toString(ms / 1000)
-        : String.format(Locale.ROOT, "%d.%03d", ms / 1000, ms % 1000);
+    return ms % 1000 == 0 ? Long.toString(ms / 1000) : PathInfo.thousandths(ms);
   }
 
   /**

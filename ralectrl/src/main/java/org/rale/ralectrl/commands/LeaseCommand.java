@@ -1,7 +1,6 @@
 package org.rale.ralectrl.commands;
 
 import java.io.IOException;
-import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -125,7 +124,9 @@ final class LeaseCommand implements Subcommand {
         reply ->
             context
                 .output()
-                .line("lease %d lasts %s s".formatted(reply.lease(), seconds(reply.ttlMs()))));
+                .line(
+                    "lease %d lasts %s s"
+                        .formatted(reply.lease(), ValueParser.asSeconds(reply.ttlMs()))));
   }
 
   private static void time(long lease, CommandContext context) throws Failure, IOException {
@@ -134,7 +135,8 @@ final class LeaseCommand implements Subcommand {
         Response.LeaseTime.class,
         reply -> {
           StringBuilder text =
-              new StringBuilder("lease %d ends in %s s".formatted(lease, seconds(reply.leftMs())));
+              new StringBuilder(
+                  "lease %d ends in %s s".formatted(lease, ValueParser.asSeconds(reply.leftMs())));
           reply.keys().forEach(key -> text.append('\n').append(Quoted.of(key)));
           context.output().line(text.toString());
         });
@@ -165,12 +167,8 @@ final class LeaseCommand implements Subcommand {
             lease ->
                 List.of(
                     Long.toString(lease.id()),
-                    seconds(lease.ttlMs()),
+                    ValueParser.asSeconds(lease.ttlMs()),
                     Integer.toString(lease.keys())))
         .toList();
-  }
-
-  private static String seconds(long ms) {
-    return BigDecimal.valueOf(ms, 3).stripTrailingZeros().toPlainString();
   }
 }

@@ -142,11 +142,16 @@ public final class ValueParser {
     return seconds(name, text, 0, MAX_LOCK_MS);
   }
 
+  /** Formats milliseconds as the seconds that a user would type, such as "1.5". */
+  public static String asSeconds(long ms) {
+    return BigDecimal.valueOf(ms, 3).stripTrailingZeros().toPlainString();
+  }
+
   private static Duration seconds(String name, String text, long minMs, long maxMs) throws Failure {
     try {
       return Duration.ofMillis(ValueSyntax.amount(text, Unit.SECONDS, minMs, maxMs));
     } catch (BadValueException e) {
-      String min = BigDecimal.valueOf(minMs, 3).stripTrailingZeros().toPlainString();
+      String min = asSeconds(minMs);
       throw invalid(
           name,
           text,
