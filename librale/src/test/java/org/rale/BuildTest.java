@@ -48,7 +48,7 @@ class BuildTest {
   void releaseTableInManualListsCurrentVersion() throws IOException {
     String version = Build.CURRENT.version();
 
-    assertThat(Files.readString(Path.of("../docs/CHANGELOG.md")))
+    assertThat(Files.readString(Path.of("../docs/dev/FORMATS.md")))
         .contains("\n| " + version.substring(0, version.lastIndexOf('.')) + " |");
   }
 }

@@ -20,7 +20,7 @@ public final class Frozen {
   /** Returns the minor numbers of the releases. A new one fails the tests until it is frozen. */
   public static Stream<Integer> releases() throws IOException {
     return RELEASE
-        .matcher(Files.readString(Path.of("../docs/CHANGELOG.md")))
+        .matcher(Files.readString(Path.of("../docs/dev/FORMATS.md")))
         .results()
         .map(row -> Integer.valueOf(row.group(1)));
   }
