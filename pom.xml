@@ -21,6 +21,7 @@
 
   <modules>
     <module>librale</module>
+    <module>librale/agent-keys</module>
     <module>librale/common</module>
     <module>raled</module>
     <module>ralectrl/client</module>
@@ -139,8 +140,19 @@
       </dependency>
       <dependency>
         <groupId>org.rale</groupId>
+        <artifactId>rale-agent-keys</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.rale</groupId>
         <artifactId>rale-common</artifactId>
         <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.rale</groupId>
+        <artifactId>rale-agent-keys</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
       </dependency>
       <dependency>
         <groupId>org.rale</groupId>

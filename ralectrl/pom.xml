@@ -39,7 +39,11 @@
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
     </dependency>
-    <!-- These three are listed late, so that most commands do not open their jars. -->
+    <!-- These four are listed late, so that most commands do not open their jars. -->
+    <dependency>
+      <groupId>org.rale</groupId>
+      <artifactId>rale-agent-keys</artifactId>
+    </dependency>
     <dependency>
       <groupId>org.rale</groupId>
       <artifactId>rale-pg</artifactId>
@@ -63,6 +67,12 @@
     <dependency>
       <groupId>org.rale</groupId>
       <artifactId>librale</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.rale</groupId>
+      <artifactId>rale-agent-keys</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>

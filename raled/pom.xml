@@ -32,6 +32,10 @@
     </dependency>
     <dependency>
       <groupId>org.rale</groupId>
+      <artifactId>rale-agent-keys</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.rale</groupId>
       <artifactId>rale-common</artifactId>
     </dependency>
     <dependency>

@@ -71,7 +71,7 @@ choose_resting() {
   esac
 }
 
-# Prints options that tell org.rale.proc.Caller what Java is about to change: the caller's blocked and ignored
+# Prints options that tell org.rale.proc.CallerEnvironment what Java is about to change: the caller's blocked and ignored
 # signals, and its limit on open files. Each is left out if the program that restores it is missing. Call this
 # before any other program, because dash unblocks all signals when it starts one.
 describe_caller() {

@@ -21,6 +21,10 @@
       <artifactId>librale</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.rale</groupId>
+      <artifactId>rale-agent-keys</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
     </dependency>
@@ -52,7 +56,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
-          <!-- SampleStore and States, for the tests of other modules. -->
+          <!-- SampleStore, for the tests of other modules. -->
           <execution>
             <goals>
               <goal>test-jar</goal>

@@ -22,6 +22,10 @@
     </dependency>
     <dependency>
       <groupId>org.rale</groupId>
+      <artifactId>rale-agent-keys</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.rale</groupId>
       <artifactId>rale-common</artifactId>
     </dependency>
     <dependency>
@@ -73,7 +77,7 @@
     </dependency>
     <dependency>
       <groupId>org.rale</groupId>
-      <artifactId>rale-common</artifactId>
+      <artifactId>rale-agent-keys</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>

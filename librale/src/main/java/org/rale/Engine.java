@@ -21,7 +21,7 @@ import org.rale.loop.Inbox;
 import org.rale.loop.Ticker;
 import org.rale.raft.Event;
 import org.rale.replica.ClusterView;
-import org.rale.replica.Outbox;
+import org.rale.replica.NodeOutbox;
 import org.rale.replica.Replica;
 import org.rale.replica.ReplicaInput;
 import org.rale.request.ErrorCode;
@@ -437,7 +437,7 @@ final class Engine {
   }
 
   /** Passes the replica's output to the transport, the disk thread, the clients and the log. */
-  private final class ReplicaOutbox implements Outbox {
+  private final class ReplicaOutbox implements NodeOutbox {
     @Override
     public void send(int to, PeerMessage message) {
       transport.send(to, message);

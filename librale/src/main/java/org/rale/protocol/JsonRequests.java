@@ -313,7 +313,7 @@ final class JsonRequests {
   private static Origin origin(JsonFields fields) throws RefusedException {
     String clientId = fields.text(JsonMember.CLIENT_ID);
     if (clientId == null) {
-      for (JsonMember member : ClientId.MEMBERS) {
+      for (JsonMember member : ClientIdArgument.MEMBERS) {
         if (fields.has(member)) {
           throw badRequest(
               "'" + member.jsonName() + "' requires 'client_id'",
@@ -326,7 +326,7 @@ final class JsonRequests {
     long acknowledged =
         Arguments.number(
             "acknowledged", fields.number(JsonMember.ACKNOWLEDGED, 0), 0, sequence - 1);
-    ClientId id = ClientId.parse(clientId);
+    ClientIdArgument id = ClientIdArgument.parse(clientId);
     return new Origin(
         id.high(),
         id.low(),

@@ -290,7 +290,8 @@ public final class RequestWriter {
     if (!origin.isPresent()) {
       return;
     }
-    line.field("client_id", new ClientId(origin.clientHigh(), origin.clientLow()).toString())
+    line.field(
+            "client_id", new ClientIdArgument(origin.clientHigh(), origin.clientLow()).toString())
         .field("sequence", origin.sequence())
         .field("acknowledged", origin.acknowledged());
     if (origin.retry()) {

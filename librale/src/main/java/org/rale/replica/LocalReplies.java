@@ -7,8 +7,8 @@ import org.rale.replica.membership.Bootstrap;
 import org.rale.replica.membership.MembershipCoordinator;
 import org.rale.replica.node.CutOff;
 import org.rale.replica.node.Failures;
+import org.rale.replica.node.MissingVoters;
 import org.rale.replica.node.NodeContext;
-import org.rale.replica.node.Quorum;
 import org.rale.replica.requests.KeyWatches;
 import org.rale.replica.requests.LeaderWatches;
 import org.rale.replica.requests.Operation;
@@ -125,7 +125,7 @@ final class LocalReplies {
       return keyWatches.timedOut(operation);
     }
     if (operation.mayHaveHappened()) {
-      return Failures.notConfirmed(Quorum.missing(context));
+      return Failures.notConfirmed(MissingVoters.missing(context));
     }
     if (!context.identity().inCluster()) {
       return bootstrap.notFounded();
@@ -151,6 +151,6 @@ final class LocalReplies {
         .current()
         .filter(current -> MembershipCoordinator.isMembershipRequest(operation.request()))
         .map(Failures::membershipBusy)
-        .orElseGet(() -> Failures.timeRanOut(Quorum.missing(context)));
+        .orElseGet(() -> Failures.timeRanOut(MissingVoters.missing(context)));
   }
 }

@@ -70,7 +70,8 @@ public final class Replica {
   /**
    * @param recovered the contents of cluster.db; the replica owns its table from now on
    */
-  public Replica(ReplicaConfig config, Recovered recovered, RandomGenerator random, Outbox out) {
+  public Replica(
+      ReplicaConfig config, Recovered recovered, RandomGenerator random, NodeOutbox out) {
     operations = new Operations(config, random, out);
     context = new NodeContext(config, recovered, random, out);
     snapshots = new Snapshots(context, recovered.snapshot().index(), recovered.use());
@@ -83,7 +84,7 @@ public final class Replica {
     StateHashes stateHashes = new StateHashes();
     reports =
         new Reports(
-            context, snapshots, stateHashes, new Problem(context, bootstrap, cutOff), moves);
+            context, snapshots, stateHashes, new NodeProblem(context, bootstrap, cutOff), moves);
     coordinator = new MembershipCoordinator(context, operations);
     leases = new Lessor(context, operations);
     requests =

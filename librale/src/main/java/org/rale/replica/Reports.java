@@ -26,14 +26,14 @@ final class Reports {
   private final NodeContext context;
   private final Snapshots snapshots;
   private final StateHashes stateHashes;
-  private final Problem problem;
+  private final NodeProblem problem;
   private final MemberMoves moves;
 
   Reports(
       NodeContext context,
       Snapshots snapshots,
       StateHashes stateHashes,
-      Problem problem,
+      NodeProblem problem,
       MemberMoves moves) {
     this.context = context;
     this.problem = problem;

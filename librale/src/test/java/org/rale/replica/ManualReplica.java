@@ -34,7 +34,7 @@ import org.rale.wire.LeaseMessage;
 import org.rale.wire.PeerMessage;
 
 /** Node 1 of three. The test supplies every input, and decides when disk writes complete. */
-final class ManualReplica implements Outbox {
+final class ManualReplica implements NodeOutbox {
   static final long CLUSTER = 0xc1;
 
   static final long MAX_OPERATION_BYTES = 56 << 20;

@@ -48,7 +48,7 @@ final class ReplicaCluster {
     return new Member(id, "node" + id, "10.0.0." + id, 7400, 7401, incarnation, voter);
   }
 
-  final class Node implements Outbox {
+  final class Node implements NodeOutbox {
     final Replica replica;
     private final Identity identity;
     private final ArrayDeque<ReplicaInput> inbox = new ArrayDeque<>();

@@ -14,7 +14,7 @@ import org.rale.raft.Event;
 import org.rale.raft.Location;
 import org.rale.raft.RaftStatus;
 import org.rale.replica.ClusterView;
-import org.rale.replica.Outbox;
+import org.rale.replica.NodeOutbox;
 import org.rale.replica.Replica;
 import org.rale.replica.ReplicaInput;
 import org.rale.request.PathInfo;
@@ -23,7 +23,7 @@ import org.rale.request.Response;
 import org.rale.wire.PeerMessage;
 
 /** One process of a node, from start to crash. It takes the place of the real engine. */
-final class NodeProcess implements Outbox {
+final class NodeProcess implements NodeOutbox {
   /**
    * @param pausedBefore the machine's total pause time when the request arrived
    * @param appliedBefore the highest index that any node had applied by then

@@ -20,7 +20,7 @@ import org.rale.raft.Member;
 import org.rale.raft.RaftSettings;
 import org.rale.replica.ClusterView;
 import org.rale.replica.HeapLimits;
-import org.rale.replica.Outbox;
+import org.rale.replica.NodeOutbox;
 import org.rale.replica.Replica;
 import org.rale.replica.ReplicaConfig;
 import org.rale.replica.ReplicaInput;
@@ -33,7 +33,7 @@ import org.rale.wire.PeerMessage;
  * A node outside the simulated cluster, which {@link Judges} does not check. The caller supplies
  * its ticks and requests, and its disk has no latency.
  */
-final class StandaloneNode implements Outbox {
+final class StandaloneNode implements NodeOutbox {
   static final int FOUNDING_WAIT_MS = 1_500;
 
   /** Shorter than the founding delay, which must not count against the timeout. */

@@ -5,8 +5,8 @@ import java.io.FileDescriptor;
 import java.io.FileInputStream;
 import java.io.FileOutputStream;
 import org.rale.InstalledFiles;
-import org.rale.ralectrl.os.Preloader;
-import org.rale.ralectrl.output.ShutdownAction;
+import org.rale.client.os.Preloader;
+import org.rale.client.output.ShutdownAction;
 
 /** The main class of ralectrl. */
 public final class Main {
@@ -17,7 +17,7 @@ public final class Main {
 
   /**
    * Runs the program, and ends the process with an exit code of {@link
-   * org.rale.ralectrl.output.ExitCode}.
+   * org.rale.client.output.ExitCode}.
    */
   public static void main(String[] arguments) {
     InstalledFiles.avoidSpawnHelper();

@@ -8,17 +8,17 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.rale.Build;
+import org.rale.client.output.ExitCode;
+import org.rale.client.output.Failure;
+import org.rale.client.output.Output;
+import org.rale.client.output.Output.Format;
+import org.rale.client.syntax.ArgumentReader;
+import org.rale.client.syntax.ParsedArguments;
 import org.rale.ralectrl.commands.Catalog;
 import org.rale.ralectrl.commands.CommandContext;
 import org.rale.ralectrl.commands.GlobalOptions;
 import org.rale.ralectrl.commands.Subcommand;
 import org.rale.ralectrl.commands.Usage;
-import org.rale.ralectrl.output.ExitCode;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.output.Output;
-import org.rale.ralectrl.output.Output.Format;
-import org.rale.ralectrl.syntax.ArgumentReader;
-import org.rale.ralectrl.syntax.ParsedArguments;
 import org.rale.request.ErrorCode;
 
 /**

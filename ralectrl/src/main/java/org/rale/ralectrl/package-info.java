@@ -15,14 +15,10 @@
  *   <li>{@code commands}: reads a command, and prints the result
  *   <li>{@code doctor}, {@code setup}, {@code lock}, {@code keys}, {@code backup}, {@code bench},
  *       {@code db}: operations
- *   <li>{@code config}: configuration files
- *   <li>{@code client}, {@code tls}, {@code syntax}: connections and the loop over servers ({@code
- *       ServerRing}); the option parser
- *   <li>{@code output}, {@code os}: failures and exit codes; processes and signals
  * </ul>
  *
- * <p>Below these, rale-common provides the syntax of values ({@code ValueSyntax}), and librale the
- * JSON writer ({@code JsonLine}).
+ * <p>Below these, {@code org.rale.client} provides connections, options and output, rale-common the
+ * syntax of values ({@code ValueSyntax}), and librale the JSON writer ({@code JsonLine}).
  */
 @NullMarked
 package org.rale.ralectrl;

@@ -16,28 +16,30 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Which package of ralectrl and rale-pg may use which. Each package-info.java says what its package
- * does.
+ * Which package of the client library, ralectrl and rale-pg may use which. Each package-info.java
+ * says what its package does.
  */
 @AnalyzeClasses(
-    packages = {"org.rale.ralectrl", "org.rale.pg"},
+    packages = {"org.rale.client", "org.rale.ralectrl", "org.rale.pg"},
     importOptions = ImportOption.DoNotIncludeTests.class)
 final class ArchitectureTest {
   /** From the bottom up. A package may use only those of earlier lines, so there is no cycle. */
   private static final List<List<String>> LAYERS =
       List.of(
-          List.of("ralectrl.output", "pg.rules"),
-          List.of("ralectrl.os", "ralectrl.tls", "ralectrl.syntax"),
-          List.of("ralectrl.client"),
-          List.of("ralectrl.config"),
+          List.of("client.output", "pg.rules"),
+          List.of("client.os", "client.tls", "client.syntax"),
+          List.of("client.connection"),
+          List.of("client.config"),
           List.of("pg.config"),
           List.of("pg.host", "pg.store"),
           List.of("pg.server.session", "pg.managers"),
           List.of("pg.server.configuration", "pg.server.fencing", "pg.server.poolers"),
-          List.of("pg.server.data", "pg.server.archive", "pg.server.slots", "pg.server.reload"),
-          List.of("pg.server.backup", "pg.server.site"),
-          List.of("pg.server.rejoin", "pg.server.upgrade"),
-          List.of("pg.server"),
+          List.of("pg.server.data", "pg.server.slots", "pg.server.reload"),
+          List.of("pg.archive"),
+          List.of("pg.backup", "pg.site"),
+          List.of("pg.rejoin", "pg.upgrade"),
+          List.of("pg.jobs"),
+          List.of("pg.supervisor"),
           List.of("pg.admin", "pg.clients"),
           List.of("pg.setup", "ralectrl.setup"),
           List.of(
@@ -48,6 +50,7 @@ final class ArchitectureTest {
               "ralectrl.bench",
               "ralectrl.db"),
           List.of("ralectrl.commands", "pg.cli", "pg.health"),
+          List.of("pg.loop"),
           List.of("ralectrl", "pg", "ralectrl.manual"));
 
   @ArchTest
@@ -61,7 +64,7 @@ final class ArchitectureTest {
             .resideInAPackage(name)
             .should()
             .onlyDependOnClassesThat(
-                resideOutsideOfPackages("org.rale.ralectrl..", "org.rale.pg..")
+                resideOutsideOfPackages("org.rale.client..", "org.rale.ralectrl..", "org.rale.pg..")
                     .or(resideInAnyPackage(name))
                     .or(resideInAnyPackage(lower.toArray(String[]::new))))
             .check(classes);
@@ -111,9 +114,9 @@ final class ArchitectureTest {
           .that()
           .resideInAnyPackage(
               "org.rale.pg.server.data",
-              "org.rale.pg.server.rejoin",
-              "org.rale.pg.server.backup",
-              "org.rale.pg.server.upgrade")
+              "org.rale.pg.rejoin",
+              "org.rale.pg.backup",
+              "org.rale.pg.upgrade")
           .or()
           .haveNameMatching(".*\\.(JobRun|CutoverJob|UnarchivedWal)")
           .should()

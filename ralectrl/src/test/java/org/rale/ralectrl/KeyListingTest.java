@@ -22,8 +22,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.rale.bytes.Bytes;
+import org.rale.client.output.Quoted;
 import org.rale.protocol.JsonLine;
-import org.rale.ralectrl.output.Quoted;
 
 /** KEYS with long replies, several pages, broken connections and nodes of release 0.8. */
 @Timeout(120)

@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.rale.ralectrl.client.ServerAddress;
-import org.rale.ralectrl.config.DefaultNode;
+import org.rale.client.config.DefaultNode;
+import org.rale.client.connection.ServerAddress;
 
 /** The ways to select the server, and their precedence. */
 class ServerSelectionTest {

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.rale.postgres.StoreNodes;
+import org.rale.agentkeys.StoreNodes;
 import org.rale.process.Ports;
 import org.rale.ralectrl.setup.Machine;
 import org.rale.ralectrl.setup.NodeFile;

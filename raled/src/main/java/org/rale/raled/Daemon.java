@@ -45,6 +45,12 @@ import org.slf4j.event.Level;
  * Runs the process around its node: the PID file, the signals, the ready line and the exit code.
  */
 final class Daemon {
+  /**
+   * The system property that scripts/raled sets when it has put this process into the background. A
+   * Java process can't fork, so {@code --daemon} is refused without it.
+   */
+  static final String DETACHED_PROPERTY = "rale.detached";
+
   private static final Logger log = LoggerFactory.getLogger(Daemon.class);
 
   /** How often the TLS files are checked for a renewal. */
@@ -55,7 +61,7 @@ final class Daemon {
 
   private final Path file;
   private final Map<String, String> environment;
-  private final Node node;
+  private final NodeLifecycle node;
   private final @Nullable Rejoin rejoin;
   private final Logs logs;
   private final ServiceManager manager;
@@ -87,7 +93,7 @@ final class Daemon {
       @Nullable ForeignConfig foreign,
       Map<String, String> environment,
       NodeConfig config,
-      Node node,
+      NodeLifecycle node,
       @Nullable Rejoin rejoin,
       Logs logs) {
     this.rejoin = rejoin;
@@ -239,7 +245,7 @@ final class Daemon {
   private NodeConfig confined(NodeConfig next, Optional<Owner> author, Consumer<Problem> warnings)
       throws IOException {
     if (foreign == null) {
-      boolean detached = Boolean.getBoolean(Main.DETACHED_PROPERTY);
+      boolean detached = Boolean.getBoolean(DETACHED_PROPERTY);
       foreign = author.map(user -> new ForeignConfig(user, detached)).orElse(null);
     } else if (author.isPresent() && author.get().uid() != foreign.author().uid()) {
       throw new IOException(

@@ -73,7 +73,7 @@ final class HttpServices {
     gate = checks;
     monitoring =
         new Monitoring(
-            new RunningNode(requests, access.counters(), node, net, config, security),
+            new MonitoringAdapter(requests, access.counters(), node, net, config, security),
             answer -> checks.allows(answer, READS_ALL));
     page = new Page(requests, node::view, config, members);
     port = new HttpPort(this::route, names::contains, EtcdServer.JSON_LIMIT, etcd::acceptGrpc);

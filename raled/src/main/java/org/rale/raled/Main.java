@@ -48,22 +48,16 @@ import picocli.CommandLine.ParameterException;
  * a {@link Daemon}.
  *
  * @param environment the environment of the process
- * @param nodeFactory creates the node, which opens nothing before {@link Node#start}
+ * @param nodeFactory creates the node, which opens nothing before {@link NodeLifecycle#start}
  * @param terminal reads the operator's answers, or null if there is no terminal
  */
 public record Main(
     Map<String, String> environment,
     ConfigSearch search,
-    Function<NodeConfig, Node> nodeFactory,
+    Function<NodeConfig, NodeLifecycle> nodeFactory,
     @Nullable BufferedReader terminal,
     PrintStream out,
     PrintStream err) {
-  /**
-   * The system property that scripts/raled sets when it has put this process into the background. A
-   * Java process can't fork, so {@code --daemon} is refused without it.
-   */
-  static final String DETACHED_PROPERTY = "rale.detached";
-
   /**
    * The system property that scripts/raled sets if standard input and standard error are a
    * terminal.
@@ -89,7 +83,7 @@ public record Main(
             : null;
     // After a failed start, there may still be non-daemon threads, which would keep the process
     // alive.
-    System.exit(new Main(environment, search, RaleNode::new, terminal, out, err).run(args));
+    System.exit(new Main(environment, search, DaemonNode::new, terminal, out, err).run(args));
   }
 
   /** Does everything that {@link #main} does, except for the exit. */
@@ -135,7 +129,7 @@ public record Main(
     if (options.daemon
         && !options.check
         && !options.validate
-        && !Boolean.getBoolean(DETACHED_PROPERTY)) {
+        && !Boolean.getBoolean(Daemon.DETACHED_PROPERTY)) {
       return "--daemon needs the launcher: start scripts/raled, not the jar";
     }
     long modes =
@@ -297,7 +291,8 @@ public record Main(
     // Before the logs are opened, because syslog needs Netty.
     NativeCode.chooseDirectory(config.dataDirectory());
     Logs logs =
-        Logs.ofProcess(new Logs.Mode(options.verbose, Boolean.getBoolean(DETACHED_PROPERTY)));
+        Logs.ofProcess(
+            new Logs.Mode(options.verbose, Boolean.getBoolean(Daemon.DETACHED_PROPERTY)));
     try {
       logs.apply(config);
     } catch (IOException e) {
@@ -314,7 +309,7 @@ public record Main(
           options.rejoin
               ? new Rejoin(config.raleConfig(), servers, Rejoin.Timeouts.DEFAULT, config.security())
               : null;
-      Node node = nodeFactory.apply(config);
+      NodeLifecycle node = nodeFactory.apply(config);
       if (rejoin != null && options.replace) {
         allowOtherClusterOnce(rejoin, options, file, config.dataDirectory())
             .ifPresent(warning -> warn(warning, logs));

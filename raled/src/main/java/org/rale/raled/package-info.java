@@ -1,6 +1,6 @@
 /**
  * The daemon. {@link org.rale.raled.Main} reads the options and the configuration, sets up logs,
- * PID file and signals, and starts a {@link org.rale.raled.Node}, which does the work.
+ * PID file and signals, and starts a {@link org.rale.raled.NodeLifecycle}, which does the work.
  *
  * <p>No package may use one from an earlier item of this list. {@code ArchitectureTest} has the
  * exact order.

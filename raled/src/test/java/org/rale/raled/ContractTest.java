@@ -20,6 +20,7 @@ class ContractTest {
   private static final List<String> MODULES =
       List.of(
           "librale",
+          "librale/agent-keys",
           "librale/common",
           "raled",
           "ralectrl",

@@ -44,7 +44,7 @@ final class EmbeddedNode implements AutoCloseable {
   final int httpPort = freePort();
   private final Path home;
   private final Map<String, String> variables = new HashMap<>();
-  private RaleNode node;
+  private DaemonNode node;
 
   EmbeddedNode(Path directory, int id) throws IOException {
     this.id = id;
@@ -90,7 +90,7 @@ final class EmbeddedNode implements AutoCloseable {
   }
 
   EmbeddedNode start() throws Exception {
-    node = new RaleNode(config(), new TrustedHosts(host -> false));
+    node = new DaemonNode(config(), new TrustedHosts(host -> false));
     node.start(/* mayFound= */ true);
     return this;
   }

@@ -11,7 +11,7 @@ import org.rale.raled.process.ExitCode;
 import org.rale.raled.process.StartException;
 
 /** A node that only records the calls to it. */
-public final class FakeNode implements Node {
+public final class FakeNode implements NodeLifecycle {
   final List<String> calls = new CopyOnWriteArrayList<>();
   private final NodeConfig config;
   private final BlockingQueue<Integer> end = new LinkedBlockingQueue<>();

@@ -40,7 +40,7 @@ class FrozenFilesTest {
 
   @TempDir Path home;
   private final Map<String, Integer> ports = new HashMap<>();
-  private final List<RaleNode> running = new ArrayList<>();
+  private final List<DaemonNode> running = new ArrayList<>();
 
   static Stream<Integer> releases() throws IOException {
     return Frozen.releases();
@@ -80,7 +80,7 @@ class FrozenFilesTest {
   @AfterEach
   void stop() throws InterruptedException {
     running.forEach(node -> node.requestStop(/* gracefully= */ false));
-    for (RaleNode node : running) {
+    for (DaemonNode node : running) {
       node.awaitEnd();
     }
     running.clear();
@@ -245,7 +245,7 @@ class FrozenFilesTest {
   }
 
   private void launch(NodeConfig config) throws Exception {
-    RaleNode node = new RaleNode(config);
+    DaemonNode node = new DaemonNode(config);
     running.add(node);
     node.start(/* mayFound= */ true);
   }

@@ -48,7 +48,7 @@ class MainTest {
   }
 
   private int run(ConfigSearch search, String... args) {
-    Function<NodeConfig, Node> ended =
+    Function<NodeConfig, NodeLifecycle> ended =
         config -> {
           if (config.nodeName().equals("buggy")) {
             throw new IllegalStateException("a bug");

@@ -44,7 +44,7 @@ final class ReplyWordingTest {
   void replyMessagesInTheSourceMatchThePinnedList() throws IOException {
     List<String> pinned = Files.readAllLines(PINNED);
     List<String> found = new ArrayList<>();
-    for (String module : List.of("librale", "librale/common", "raled")) {
+    for (String module : List.of("librale", "librale/agent-keys", "librale/common", "raled")) {
       Path root = Path.of("..", module, "src/main/java/org/rale");
       try (Stream<Path> files = Files.walk(root)) {
         for (Path file : files.filter(Files::isRegularFile).sorted().toList()) {

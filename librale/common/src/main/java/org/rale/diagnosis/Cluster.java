@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.LongStream;
-import org.rale.postgres.StoreNodes;
+import org.rale.agentkeys.StoreNodes;
 import org.rale.request.NodeInfo;
 
 /**

@@ -1,8 +1,8 @@
 package org.rale.diagnosis;
 
 import java.util.List;
-import org.rale.postgres.Cause;
-import org.rale.postgres.StoreNodes;
+import org.rale.agentkeys.Cause;
+import org.rale.agentkeys.StoreNodes;
 import org.rale.request.Enrollment;
 
 /** Says how to add or replace a node, in a way that this cluster accepts. */

@@ -12,12 +12,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.Cause;
+import org.rale.agentkeys.Cause.Step;
+import org.rale.agentkeys.Phrases;
+import org.rale.agentkeys.Text;
 import org.rale.diagnosis.StoreFinding.Level;
-import org.rale.postgres.Address;
-import org.rale.postgres.Cause;
-import org.rale.postgres.Cause.Step;
-import org.rale.postgres.Phrases;
-import org.rale.postgres.Text;
 import org.rale.request.NodeInfo;
 import org.rale.request.Room;
 

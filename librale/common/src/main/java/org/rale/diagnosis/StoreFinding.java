@@ -1,7 +1,7 @@
 package org.rale.diagnosis;
 
 import java.util.List;
-import org.rale.postgres.Cause;
+import org.rale.agentkeys.Cause;
 
 /**
  * Something that is wrong with the store.

@@ -34,8 +34,9 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
 /**
- * Which package of librale and rale-common may use which, and what each may use of the JDK and of
- * libraries. docs/dev/ARCHITECTURE.md says why. A new package needs a row in {@link #LAYERS}.
+ * Which package of librale, rale-agent-keys and rale-common may use which, and what each may use of
+ * the JDK and of libraries. docs/dev/ARCHITECTURE.md says why. A new package needs a row in {@link
+ * #LAYERS}.
  */
 @AnalyzeClasses(packages = "org.rale", importOptions = ImportOption.DoNotIncludeTests.class)
 final class ArchitectureTest {
@@ -115,12 +116,12 @@ final class ArchitectureTest {
               PURE.or(resideInAnyPackage("java.util.concurrent.atomic"))),
           new Layer("org.rale.typo", Set.of(), PURE),
           new Layer(
-              "org.rale.postgres",
+              "org.rale.agentkeys",
               Set.of("protocol", "request", "text", "bytes"),
               PURE_AND_JSON.or(resideInAnyPackage("java.util.regex")).or(TIME_VALUES)),
           new Layer(
               "org.rale.diagnosis",
-              Set.of("postgres", "request"),
+              Set.of("agentkeys", "request"),
               PURE.or(resideInAnyPackage("java.util.regex"))),
           new Layer("org.rale.dstore", Set.of("bytes"), PURE),
           new Layer("org.rale.raft", Set.of("bytes"), PURE),
@@ -193,6 +194,15 @@ final class ArchitectureTest {
       slices().matching("org.rale.replica.(*)..").should().beFreeOfCycles();
 
   @ArchTest
+  static final ArchRule keysDoNotUseTheirDiagnosis =
+      noClasses()
+          .that()
+          .resideInAPackage("org.rale.agentkeys")
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage("org.rale.agentkeys.diagnosis");
+
+  @ArchTest
   static final ArchRule noMutableStatics =
       fields()
           .that()
@@ -206,7 +216,7 @@ final class ArchitectureTest {
   static final ArchRule clusterStateReadsNoClock =
       noClasses()
           .that()
-          .resideInAPackage("org.rale.postgres")
+          .resideInAPackage("org.rale.agentkeys..")
           .should()
           .callMethod(Instant.class, "now")
           .orShould()

@@ -12,8 +12,8 @@ import org.rale.raft.Member;
 import org.rale.raft.PeerStatus;
 import org.rale.raft.Refusal;
 import org.rale.replica.node.Failures;
+import org.rale.replica.node.MissingVoters;
 import org.rale.replica.node.NodeContext;
-import org.rale.replica.node.Quorum;
 import org.rale.replica.requests.Operation;
 import org.rale.replica.requests.Operations;
 import org.rale.request.ErrorCode;
@@ -277,7 +277,7 @@ public final class MemberMoves {
               + moved.host());
     }
     Optional<String> noQuorum =
-        context.raft().leaderId() < 0 ? Quorum.missing(context) : Optional.empty();
+        context.raft().leaderId() < 0 ? MissingVoters.missing(context) : Optional.empty();
     if (noQuorum.isPresent()) {
       return notRecorded(
           moved,

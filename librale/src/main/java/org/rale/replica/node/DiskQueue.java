@@ -9,14 +9,14 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 import org.rale.clusterdb.DiskTask;
 import org.rale.clusterdb.Lack;
-import org.rale.replica.Outbox;
+import org.rale.replica.NodeOutbox;
 
 /** Hands tasks to the disk, and runs what has to follow when each one is done. */
 public final class DiskQueue {
   /** How many messages may wait for one task. */
   private static final int MAX_WAITING = 256;
 
-  private final Outbox out;
+  private final NodeOutbox out;
   private final Map<Long, Runnable> consequences = new HashMap<>();
   private long sequence;
 
@@ -29,7 +29,7 @@ public final class DiskQueue {
   /** The actions that wait for each task besides its own callback, in order, by task number. */
   private final Map<Long, List<Runnable>> waiting = new HashMap<>();
 
-  DiskQueue(Outbox out) {
+  DiskQueue(NodeOutbox out) {
     this.out = out;
   }
 

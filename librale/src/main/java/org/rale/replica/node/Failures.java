@@ -333,14 +333,15 @@ public final class Failures {
    * reason.
    */
   public static Failed noLeader(NodeContext context) {
-    Optional<String> missing = Quorum.missing(context);
+    Optional<String> missing = MissingVoters.missing(context);
     return new Failed(
         ErrorCode.NO_LEADER,
         "no leader",
         missing.orElseGet(
             () ->
                 "enough voters are linked"
-                    + Quorum.silent(context).orElse(", and none of them was elected in time")),
+                    + MissingVoters.silent(context)
+                        .orElse(", and none of them was elected in time")),
         missing.isPresent()
             ? "start the others, or check the network between them"
             : "try again in a moment",

@@ -21,7 +21,7 @@ import org.rale.raft.Restored;
 import org.rale.raft.Role;
 import org.rale.raft.SnapshotMeta;
 import org.rale.replica.ClusterView;
-import org.rale.replica.Outbox;
+import org.rale.replica.NodeOutbox;
 import org.rale.replica.ReplicaConfig;
 import org.rale.request.ErrorCode;
 import org.rale.request.Response.Failed;
@@ -36,7 +36,7 @@ public final class NodeContext {
   public static final long OWN_TOKEN = Long.MAX_VALUE;
 
   public final ReplicaConfig config;
-  public final Outbox out;
+  public final NodeOutbox out;
   public final RandomGenerator random;
   public final Links links;
   public final DiskQueue disk;
@@ -60,7 +60,7 @@ public final class NodeContext {
   private boolean viewIsOld = true;
 
   public NodeContext(
-      ReplicaConfig config, Recovered recovered, RandomGenerator random, Outbox out) {
+      ReplicaConfig config, Recovered recovered, RandomGenerator random, NodeOutbox out) {
     this.config = config;
     this.out = out;
     this.random = random;

@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.rale.raft.Refusal;
-import org.rale.replica.Outbox;
+import org.rale.replica.NodeOutbox;
 import org.rale.replica.ReplicaConfig;
 import org.rale.replica.ReplicaInput;
 import org.rale.replica.node.Failures;
@@ -32,7 +32,7 @@ public final class Operations {
   private static final Set<ErrorCode> NOT_TAKEN =
       EnumSet.of(ErrorCode.OVERLOADED, ErrorCode.STORE_FULL, ErrorCode.NOT_SUPPORTED);
 
-  private final Outbox out;
+  private final NodeOutbox out;
   private final Quota quota;
   private final ChangeIds changeIds;
   private final FairScheduler scheduler;
@@ -58,7 +58,7 @@ public final class Operations {
 
   private long now;
 
-  public Operations(ReplicaConfig config, RandomGenerator random, Outbox out) {
+  public Operations(ReplicaConfig config, RandomGenerator random, NodeOutbox out) {
     this.out = out;
     this.scheduler =
         new FairScheduler(config.fairness(), config.ticks(config.fairness().memoryMs()));

@@ -7,19 +7,21 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.rale.Build;
 import org.rale.InstalledFiles;
-import org.rale.pg.cli.Arguments;
+import org.rale.client.os.Preloader;
+import org.rale.client.output.ExitCode;
+import org.rale.client.output.Failure;
+import org.rale.client.output.ShutdownAction;
 import org.rale.pg.cli.ClusterCommand;
 import org.rale.pg.cli.CommandTable;
+import org.rale.pg.cli.ParsedCommand;
 import org.rale.pg.cli.ReleaseCommand;
 import org.rale.pg.cli.RunCommand;
 import org.rale.pg.cli.SetupCommand;
 import org.rale.pg.cli.Subcommand;
 import org.rale.pg.cli.Terminal;
+import org.rale.pg.loop.AgentLoop;
+import org.rale.pg.loop.CaretakerLoop;
 import org.rale.pg.server.fencing.CaretakerProcess;
-import org.rale.ralectrl.os.Preloader;
-import org.rale.ralectrl.output.ExitCode;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.output.ShutdownAction;
 
 /** The main class of rale-pg. */
 public final class Main {
@@ -33,9 +35,9 @@ public final class Main {
   }
 
   private static int run(List<String> words, Terminal terminal) throws InterruptedException {
-    Arguments arguments;
+    ParsedCommand arguments;
     try {
-      arguments = Arguments.parse(words, System.getenv("RALE_PG_CONFIG"));
+      arguments = ParsedCommand.parse(words, System.getenv("RALE_PG_CONFIG"));
     } catch (Failure e) {
       return terminal.reportUsage(e);
     }
@@ -46,7 +48,7 @@ public final class Main {
     }
   }
 
-  private static int run(Arguments arguments, Terminal terminal)
+  private static int run(ParsedCommand arguments, Terminal terminal)
       throws Failure, InterruptedException {
     Subcommand command = CommandTable.find(arguments.verb());
     int code = ExitCode.DONE;
@@ -59,7 +61,7 @@ public final class Main {
     } else if (arguments.verb().equals(CaretakerProcess.VERB)) {
       return CaretakerLoop.run(arguments.config(), terminal);
     } else if (arguments.verb().startsWith("_")) {
-      throw Arguments.unknownCommand(arguments.verb());
+      throw ParsedCommand.unknownCommand(arguments.verb());
     } else if (command instanceof SetupCommand setup) {
       setup.execute(arguments, terminal, AgentLoop.scripts());
     } else if (command instanceof ReleaseCommand release) {

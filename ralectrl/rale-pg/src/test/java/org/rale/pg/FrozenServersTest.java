@@ -15,6 +15,18 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.BackupPolicy;
+import org.rale.agentkeys.ChangeCause;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Cutover;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.KnownServer;
+import org.rale.agentkeys.PrimaryChange;
+import org.rale.agentkeys.Roster;
+import org.rale.agentkeys.SharedConfiguration;
+import org.rale.agentkeys.StoredValue;
+import org.rale.pg.backup.KnownSchedule;
 import org.rale.pg.config.MembersFile;
 import org.rale.pg.config.Settings;
 import org.rale.pg.config.Sibling;
@@ -25,7 +37,6 @@ import org.rale.pg.host.PlainFiles;
 import org.rale.pg.host.ReinitRequest;
 import org.rale.pg.rules.Consent;
 import org.rale.pg.rules.Data;
-import org.rale.pg.server.backup.KnownSchedule;
 import org.rale.pg.server.configuration.LastStart;
 import org.rale.pg.server.configuration.SecretCipher;
 import org.rale.pg.server.data.ConfigurationFiles;
@@ -33,18 +44,7 @@ import org.rale.pg.server.data.Replacement;
 import org.rale.pg.server.data.Staging;
 import org.rale.pg.server.data.UnmanagedFiles;
 import org.rale.pg.server.fencing.InstanceFile;
-import org.rale.pg.server.site.SiteDirectory;
-import org.rale.postgres.Address;
-import org.rale.postgres.BackupPolicy;
-import org.rale.postgres.ChangeCause;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Cutover;
-import org.rale.postgres.Entry;
-import org.rale.postgres.Key;
-import org.rale.postgres.KnownServer;
-import org.rale.postgres.PrimaryChange;
-import org.rale.postgres.Roster;
-import org.rale.postgres.SharedConfiguration;
+import org.rale.pg.site.SiteDirectory;
 import org.rale.protocol.JsonObject;
 import org.slf4j.helpers.NOPLogger;
 
@@ -58,7 +58,7 @@ final class FrozenServersTest {
       Map.of("pg1", new Address("192.0.2.1", 5431), "pg2", new Address("192.0.2.1", 5432));
 
   @TempDir Path home;
-  private final Map<String, Entry> keys = new HashMap<>();
+  private final Map<String, StoredValue> keys = new HashMap<>();
   private ClusterState cluster;
 
   private static Stream<Integer> since(int first) throws IOException {
@@ -348,15 +348,15 @@ final class FrozenServersTest {
   }
 
   private void readKeys() throws Exception {
-    Map<String, Entry> own = new HashMap<>();
+    Map<String, StoredValue> own = new HashMap<>();
     for (String line : Files.readAllLines(home.resolve("contents"))) {
       JsonObject reply = JsonObject.parse(line.getBytes(UTF_8));
       if (reply.members().containsKey("value")) {
         String key = reply.text("key");
         String path = key.replaceFirst("^pg/main/", "");
-        keys.put(key, new Entry(reply.number("revision"), reply.text("value")));
+        keys.put(key, new StoredValue(reply.number("revision"), reply.text("value")));
         if (!path.equals(key)) {
-          own.put(path, Entry.read(path, reply.number("revision"), reply.text("value")));
+          own.put(path, StoredValue.read(path, reply.number("revision"), reply.text("value")));
         }
       }
     }

@@ -1,7 +1,7 @@
 package org.rale.ralectrl.backup;
 
 import java.io.IOException;
-import org.rale.ralectrl.output.Failure;
+import org.rale.client.output.Failure;
 
 /** Where a backup is written. */
 public sealed interface Destination permits FileDestination, SpecialFile, StreamDestination {

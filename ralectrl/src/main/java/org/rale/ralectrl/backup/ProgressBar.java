@@ -2,7 +2,7 @@ package org.rale.ralectrl.backup;
 
 import java.io.IOException;
 import java.util.Locale;
-import org.rale.ralectrl.output.Output;
+import org.rale.client.output.Output;
 
 /** Shows the progress in the last line of a terminal; without a terminal it shows nothing. */
 final class ProgressBar {

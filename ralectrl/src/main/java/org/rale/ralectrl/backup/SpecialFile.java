@@ -9,9 +9,9 @@ import java.nio.file.StandardOpenOption;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.rale.client.output.Failure;
+import org.rale.client.output.Output;
 import org.rale.owner.Root;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.output.Output;
 
 /**
  * A pipe, a character device or an open descriptor, which gets the backup as standard output does.

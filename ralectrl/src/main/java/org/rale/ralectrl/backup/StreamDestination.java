@@ -3,9 +3,9 @@ package org.rale.ralectrl.backup;
 import java.io.IOException;
 import java.security.SecureRandom;
 import org.rale.bytes.Bytes;
+import org.rale.client.output.Failure;
+import org.rale.client.output.Output;
 import org.rale.clusterdb.BackupStream;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.output.Output;
 import org.rale.request.Response.BackupBegun;
 
 /** Standard output. A backup that breaks off lacks its end, so nothing takes it for a whole one. */

@@ -10,11 +10,11 @@ import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
-import org.rale.ralectrl.client.ConnectionSecurity;
-import org.rale.ralectrl.client.ServerAddress;
-import org.rale.ralectrl.output.ExitCode;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.output.Output;
+import org.rale.client.connection.ConnectionSecurity;
+import org.rale.client.connection.ServerAddress;
+import org.rale.client.output.ExitCode;
+import org.rale.client.output.Failure;
+import org.rale.client.output.Output;
 import org.rale.request.ErrorCode;
 
 /** Runs one benchmark: puts missing keys if the operation needs them, warms up, and measures. */

@@ -4,9 +4,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
 import org.HdrHistogram.Histogram;
+import org.rale.client.connection.ServerAddress;
+import org.rale.client.output.Output;
 import org.rale.protocol.JsonLine;
-import org.rale.ralectrl.client.ServerAddress;
-import org.rale.ralectrl.output.Output;
 
 /**
  * The result of a measurement.

@@ -6,12 +6,12 @@ import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.rale.ralectrl.client.ConnectionSecurity;
-import org.rale.ralectrl.client.Deadline;
-import org.rale.ralectrl.client.ServerAddress;
-import org.rale.ralectrl.client.ServerConnection;
-import org.rale.ralectrl.output.ExitCode;
-import org.rale.ralectrl.output.Failure;
+import org.rale.client.connection.ConnectionSecurity;
+import org.rale.client.connection.Deadline;
+import org.rale.client.connection.ServerAddress;
+import org.rale.client.connection.ServerConnection;
+import org.rale.client.output.ExitCode;
+import org.rale.client.output.Failure;
 import org.rale.request.ErrorCode;
 
 /**

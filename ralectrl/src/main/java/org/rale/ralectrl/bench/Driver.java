@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
-import org.rale.ralectrl.output.Failure;
+import org.rale.client.output.Failure;
 
 /** A thread that serves several lanes, each when its connection is ready. */
 final class Driver implements Runnable {

@@ -6,10 +6,10 @@ import java.nio.channels.ByteChannel;
 import java.nio.channels.SelectionKey;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
-import org.rale.ralectrl.client.ServerAddress;
-import org.rale.ralectrl.client.ServerConnection;
-import org.rale.ralectrl.client.ServerConnection.Channels;
-import org.rale.ralectrl.output.Failure;
+import org.rale.client.connection.ServerAddress;
+import org.rale.client.connection.ServerConnection;
+import org.rale.client.connection.ServerConnection.Channels;
+import org.rale.client.output.Failure;
 import org.rale.request.Limits;
 
 /**

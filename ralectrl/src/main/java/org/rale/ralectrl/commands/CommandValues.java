@@ -3,9 +3,9 @@ package org.rale.ralectrl.commands;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.syntax.Option;
-import org.rale.ralectrl.syntax.ParsedArguments;
+import org.rale.client.output.Failure;
+import org.rale.client.syntax.Option;
+import org.rale.client.syntax.ParsedArguments;
 
 /**
  * Collects the values of a command. The user may give them all by position or all by option, but

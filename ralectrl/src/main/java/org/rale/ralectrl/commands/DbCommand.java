@@ -4,14 +4,14 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import org.rale.client.config.Passwords;
+import org.rale.client.output.Failure;
+import org.rale.client.syntax.Option;
+import org.rale.client.syntax.ParsedArguments;
+import org.rale.client.syntax.Syntax;
+import org.rale.client.syntax.ValueParser;
 import org.rale.clusterdb.StandardInput;
-import org.rale.ralectrl.config.Passwords;
 import org.rale.ralectrl.db.Inspector;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.syntax.Option;
-import org.rale.ralectrl.syntax.ParsedArguments;
-import org.rale.ralectrl.syntax.Syntax;
-import org.rale.ralectrl.syntax.ValueParser;
 
 final class DbCommand implements Subcommand {
   private static final Option VALUES =

@@ -5,17 +5,17 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import org.rale.ralectrl.client.ServerAddress;
-import org.rale.ralectrl.config.ConfigFile;
-import org.rale.ralectrl.config.DefaultNode;
+import org.rale.client.config.ConfigFile;
+import org.rale.client.config.DefaultNode;
+import org.rale.client.connection.ServerAddress;
+import org.rale.client.output.ExitCode;
+import org.rale.client.output.Failure;
+import org.rale.client.syntax.Option;
+import org.rale.client.syntax.ParsedArguments;
+import org.rale.client.syntax.Syntax;
 import org.rale.ralectrl.doctor.Doctor;
 import org.rale.ralectrl.doctor.DoctorReport;
 import org.rale.ralectrl.doctor.UpgradeCheck;
-import org.rale.ralectrl.output.ExitCode;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.syntax.Option;
-import org.rale.ralectrl.syntax.ParsedArguments;
-import org.rale.ralectrl.syntax.Syntax;
 
 final class DoctorCommand implements Subcommand {
   /** A TLS handshake and a login take seconds on a busy machine. */

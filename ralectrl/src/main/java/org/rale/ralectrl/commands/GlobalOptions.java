@@ -4,13 +4,13 @@ import java.io.File;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.rale.ralectrl.config.DefaultNode;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.output.Output.Format;
-import org.rale.ralectrl.syntax.Option;
-import org.rale.ralectrl.syntax.ParsedArguments;
-import org.rale.ralectrl.syntax.ProgramSyntax;
-import org.rale.ralectrl.syntax.ValueParser;
+import org.rale.client.config.DefaultNode;
+import org.rale.client.output.Failure;
+import org.rale.client.output.Output.Format;
+import org.rale.client.syntax.Option;
+import org.rale.client.syntax.ParsedArguments;
+import org.rale.client.syntax.ProgramSyntax;
+import org.rale.client.syntax.ValueParser;
 
 /**
  * The options that all commands share. They may appear before or after the command; options after

@@ -2,9 +2,9 @@ package org.rale.ralectrl.commands;
 
 import java.io.IOException;
 import java.util.List;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.syntax.ParsedArguments;
-import org.rale.ralectrl.syntax.Syntax;
+import org.rale.client.output.Failure;
+import org.rale.client.syntax.ParsedArguments;
+import org.rale.client.syntax.Syntax;
 
 final class HelpCommand implements Subcommand {
   @Override

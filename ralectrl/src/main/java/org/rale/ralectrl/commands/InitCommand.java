@@ -5,17 +5,17 @@ import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.rale.postgres.StoreNodes;
+import org.rale.agentkeys.StoreNodes;
+import org.rale.client.connection.ConnectionSecurity;
+import org.rale.client.output.Failure;
+import org.rale.client.syntax.Option;
+import org.rale.client.syntax.ParsedArguments;
+import org.rale.client.syntax.Syntax;
 import org.rale.protocol.JsonLine;
-import org.rale.ralectrl.client.ConnectionSecurity;
-import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.setup.Machine;
 import org.rale.ralectrl.setup.NodeFile;
 import org.rale.ralectrl.setup.SetupProgress;
 import org.rale.ralectrl.setup.SetupProgress.Step;
-import org.rale.ralectrl.syntax.Option;
-import org.rale.ralectrl.syntax.ParsedArguments;
-import org.rale.ralectrl.syntax.Syntax;
 import org.rale.request.AccessResponse;
 
 final class InitCommand implements Subcommand {

@@ -4,17 +4,17 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
+import org.rale.client.connection.RangeCursor;
+import org.rale.client.connection.RangePages;
+import org.rale.client.output.Failure;
+import org.rale.client.syntax.Option;
+import org.rale.client.syntax.ParsedArguments;
+import org.rale.client.syntax.Syntax;
+import org.rale.client.syntax.ValueParser;
 import org.rale.dstore.KeyRange;
-import org.rale.ralectrl.client.RangeCursor;
-import org.rale.ralectrl.client.RangePages;
 import org.rale.ralectrl.keys.KeyListing;
 import org.rale.ralectrl.keys.Spool;
 import org.rale.ralectrl.keys.TemporaryFile;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.syntax.Option;
-import org.rale.ralectrl.syntax.ParsedArguments;
-import org.rale.ralectrl.syntax.Syntax;
-import org.rale.ralectrl.syntax.ValueParser;
 import org.rale.request.Limits;
 
 final class KeysCommand implements Subcommand {

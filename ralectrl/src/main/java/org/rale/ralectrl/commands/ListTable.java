@@ -3,7 +3,7 @@ package org.rale.ralectrl.commands;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import org.rale.ralectrl.output.BoxTable;
+import org.rale.client.output.BoxTable;
 import org.rale.request.NodeInfo;
 import org.rale.request.PathInfo;
 import org.rale.request.Response.Field;

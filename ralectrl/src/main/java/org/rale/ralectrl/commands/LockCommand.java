@@ -10,14 +10,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.rale.InstalledFiles;
-import org.rale.ralectrl.client.ClusterClient;
+import org.rale.client.connection.ClusterClient;
+import org.rale.client.output.ExitCode;
+import org.rale.client.output.Failure;
+import org.rale.client.syntax.Option;
+import org.rale.client.syntax.ParsedArguments;
+import org.rale.client.syntax.Syntax;
+import org.rale.client.syntax.ValueParser;
 import org.rale.ralectrl.lock.LockedRun;
-import org.rale.ralectrl.output.ExitCode;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.syntax.Option;
-import org.rale.ralectrl.syntax.ParsedArguments;
-import org.rale.ralectrl.syntax.Syntax;
-import org.rale.ralectrl.syntax.ValueParser;
 import org.rale.request.ErrorCode;
 
 final class LockCommand implements Subcommand {

@@ -7,10 +7,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.rale.client.connection.ServerAddress;
 import org.rale.clusterdb.ClusterDbException;
 import org.rale.clusterdb.ClusterDbFile;
 import org.rale.clusterdb.Survey;
-import org.rale.ralectrl.client.ServerAddress;
 
 /** Finds the members of a cluster in the file of a node that is down. */
 final class RecordedMembers {

@@ -4,13 +4,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.rale.ralectrl.client.ServerAddress;
-import org.rale.ralectrl.config.ClientDefaults;
-import org.rale.ralectrl.config.DefaultNode;
-import org.rale.ralectrl.config.NodeAddresses;
-import org.rale.ralectrl.output.ExitCode;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.syntax.ValueParser;
+import org.rale.client.config.ClientDefaults;
+import org.rale.client.config.DefaultNode;
+import org.rale.client.config.NodeAddresses;
+import org.rale.client.connection.ServerAddress;
+import org.rale.client.output.ExitCode;
+import org.rale.client.output.Failure;
+import org.rale.client.syntax.ValueParser;
 import org.rale.request.ErrorCode;
 
 /**

@@ -9,12 +9,12 @@ import java.util.List;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
-import org.rale.ralectrl.output.Failure;
+import org.rale.client.output.Failure;
+import org.rale.client.syntax.Option;
+import org.rale.client.syntax.ParsedArguments;
+import org.rale.client.syntax.ValueParser;
 import org.rale.ralectrl.setup.LocalNetwork;
 import org.rale.ralectrl.setup.NodeFile;
-import org.rale.ralectrl.syntax.Option;
-import org.rale.ralectrl.syntax.ParsedArguments;
-import org.rale.ralectrl.syntax.ValueParser;
 
 /** The options that INIT and JOIN share, and the values that are chosen in their absence. */
 record SetupOptions(ParsedArguments arguments) {

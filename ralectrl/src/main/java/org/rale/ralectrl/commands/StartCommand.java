@@ -7,18 +7,18 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.rale.client.config.NodeIdentity;
+import org.rale.client.connection.Deadline;
+import org.rale.client.connection.ServerAddress;
+import org.rale.client.output.ExitCode;
+import org.rale.client.output.Failure;
+import org.rale.client.syntax.Option;
+import org.rale.client.syntax.ParsedArguments;
+import org.rale.client.syntax.Syntax;
+import org.rale.client.syntax.ValueParser;
 import org.rale.owner.Root;
-import org.rale.proc.Caller;
+import org.rale.proc.CallerEnvironment;
 import org.rale.protocol.JsonLine;
-import org.rale.ralectrl.client.Deadline;
-import org.rale.ralectrl.client.ServerAddress;
-import org.rale.ralectrl.config.NodeIdentity;
-import org.rale.ralectrl.output.ExitCode;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.syntax.Option;
-import org.rale.ralectrl.syntax.ParsedArguments;
-import org.rale.ralectrl.syntax.Syntax;
-import org.rale.ralectrl.syntax.ValueParser;
 import org.rale.request.ErrorCode;
 
 final class StartCommand implements Subcommand {
@@ -96,7 +96,7 @@ final class StartCommand implements Subcommand {
         new ProcessBuilder(raled.toString(), "--daemon", "--config", config)
             .redirectInput(new File("/dev/null"))
             .redirectError(Redirect.INHERIT);
-    Caller.restoreLocale(builder.environment());
+    CallerEnvironment.restoreLocale(builder.environment());
     // The daemon has no use for this password, and would pass it on to its hooks.
     builder.environment().remove("RALE_API_KEY");
     try {

@@ -3,13 +3,13 @@ package org.rale.ralectrl.commands;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import org.rale.client.config.DefaultNode;
+import org.rale.client.connection.Deadline;
+import org.rale.client.connection.ServerAddress;
+import org.rale.client.output.Failure;
+import org.rale.client.syntax.ParsedArguments;
+import org.rale.client.syntax.Syntax;
 import org.rale.protocol.JsonLine;
-import org.rale.ralectrl.client.Deadline;
-import org.rale.ralectrl.client.ServerAddress;
-import org.rale.ralectrl.config.DefaultNode;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.syntax.ParsedArguments;
-import org.rale.ralectrl.syntax.Syntax;
 
 final class StopCommand implements Subcommand {
   @Override

@@ -2,10 +2,10 @@ package org.rale.ralectrl.commands;
 
 import java.io.IOException;
 import java.util.List;
-import org.rale.ralectrl.output.ExitCode;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.syntax.ParsedArguments;
-import org.rale.ralectrl.syntax.Syntax;
+import org.rale.client.output.ExitCode;
+import org.rale.client.output.Failure;
+import org.rale.client.syntax.ParsedArguments;
+import org.rale.client.syntax.Syntax;
 
 /** A command of ralectrl, such as PUT. */
 public interface Subcommand {

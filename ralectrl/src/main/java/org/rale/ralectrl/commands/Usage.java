@@ -2,8 +2,8 @@ package org.rale.ralectrl.commands;
 
 import java.util.List;
 import java.util.Objects;
-import org.rale.ralectrl.syntax.Picocli;
-import org.rale.ralectrl.syntax.Syntax;
+import org.rale.client.syntax.Picocli;
+import org.rale.client.syntax.Syntax;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** Writes the help texts. */

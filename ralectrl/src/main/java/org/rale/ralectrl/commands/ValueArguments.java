@@ -2,7 +2,7 @@ package org.rale.ralectrl.commands;
 
 import java.io.IOException;
 import org.rale.bytes.Bytes;
-import org.rale.ralectrl.output.Failure;
+import org.rale.client.output.Failure;
 import org.rale.request.Limits;
 
 /** Reads a value from the command line or from standard input. */

@@ -3,15 +3,15 @@ package org.rale.ralectrl.commands;
 import java.io.IOException;
 import java.util.List;
 import org.rale.InstalledFiles;
-import org.rale.ralectrl.client.LeaderWatcher;
-import org.rale.ralectrl.client.ServerReply;
-import org.rale.ralectrl.output.ExitCode;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.output.ShutdownAction;
-import org.rale.ralectrl.syntax.Option;
-import org.rale.ralectrl.syntax.ParsedArguments;
-import org.rale.ralectrl.syntax.Syntax;
-import org.rale.ralectrl.syntax.ValueParser;
+import org.rale.client.connection.LeaderWatcher;
+import org.rale.client.connection.ServerReply;
+import org.rale.client.output.ExitCode;
+import org.rale.client.output.Failure;
+import org.rale.client.output.ShutdownAction;
+import org.rale.client.syntax.Option;
+import org.rale.client.syntax.ParsedArguments;
+import org.rale.client.syntax.Syntax;
+import org.rale.client.syntax.ValueParser;
 import org.rale.request.Response;
 
 final class WatchLeaderCommand implements Subcommand {

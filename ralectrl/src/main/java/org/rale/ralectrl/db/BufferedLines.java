@@ -1,7 +1,7 @@
 package org.rale.ralectrl.db;
 
 import java.io.IOException;
-import org.rale.ralectrl.output.Output;
+import org.rale.client.output.Output;
 
 /** Writes lines in large blocks, because there may be many. */
 final class BufferedLines {

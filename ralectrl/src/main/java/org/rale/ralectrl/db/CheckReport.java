@@ -4,13 +4,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.OptionalLong;
+import org.rale.client.output.Output;
 import org.rale.clusterdb.ClusterDbException;
 import org.rale.clusterdb.ClusterDbFile;
 import org.rale.clusterdb.Survey;
 import org.rale.protocol.JsonLine;
 import org.rale.raft.Entry;
 import org.rale.raft.Member;
-import org.rale.ralectrl.output.Output;
 
 /**
  * Formats the summary of a file. If the file is damaged, the figures cover the complete batches

@@ -4,12 +4,12 @@ import java.util.List;
 import java.util.Locale;
 import org.rale.bytes.Bytes;
 import org.rale.bytes.MalformedException;
+import org.rale.client.output.Quoted;
 import org.rale.dstore.Origin;
 import org.rale.dstore.Step;
 import org.rale.dstore.StoreCodec;
 import org.rale.dstore.StoreCommand;
 import org.rale.protocol.JsonLine;
-import org.rale.ralectrl.output.Quoted;
 
 /**
  * Formats the changes in log entries.

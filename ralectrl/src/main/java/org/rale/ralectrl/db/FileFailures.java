@@ -5,10 +5,10 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.rale.client.output.ExitCode;
+import org.rale.client.output.Failure;
 import org.rale.clusterdb.ClusterDbException;
 import org.rale.protocol.JsonLine;
-import org.rale.ralectrl.output.ExitCode;
-import org.rale.ralectrl.output.Failure;
 
 /** Converts file errors to ralectrl's failures. */
 final class FileFailures {

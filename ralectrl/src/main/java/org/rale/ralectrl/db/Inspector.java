@@ -9,13 +9,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
+import org.rale.client.output.ExitCode;
+import org.rale.client.output.Failure;
+import org.rale.client.output.Output;
 import org.rale.clusterdb.ClusterDbException;
 import org.rale.clusterdb.ClusterDbFile;
 import org.rale.clusterdb.StandardInput;
 import org.rale.clusterdb.Survey;
-import org.rale.ralectrl.output.ExitCode;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.output.Output;
 import org.rale.request.ErrorCode;
 
 /** Prints the contents of one cluster.db, which it neither changes nor locks. */

@@ -2,11 +2,11 @@ package org.rale.ralectrl.db;
 
 import java.io.IOException;
 import org.rale.bytes.Bytes;
+import org.rale.client.output.Output;
+import org.rale.client.output.Quoted;
 import org.rale.clusterdb.Survey;
 import org.rale.dstore.Item;
 import org.rale.protocol.JsonLine;
-import org.rale.ralectrl.output.Output;
-import org.rale.ralectrl.output.Quoted;
 
 /**
  * Prints a line for each key.

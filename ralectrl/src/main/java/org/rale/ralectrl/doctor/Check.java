@@ -2,9 +2,9 @@ package org.rale.ralectrl.doctor;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.rale.agentkeys.Cause;
 import org.rale.diagnosis.ExaminedNode;
 import org.rale.diagnosis.StoreFinding;
-import org.rale.postgres.Cause;
 import org.rale.ralectrl.doctor.Finding.Level;
 
 /** Collects the findings of one check. */

@@ -5,13 +5,13 @@ import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import org.rale.postgres.Cause;
+import org.rale.agentkeys.Cause;
+import org.rale.client.output.Columns;
+import org.rale.client.output.Output;
 import org.rale.protocol.JsonLine;
 import org.rale.ralectrl.doctor.Finding.InPostgres;
 import org.rale.ralectrl.doctor.Finding.Level;
 import org.rale.ralectrl.doctor.Finding.SilentNode;
-import org.rale.ralectrl.output.Columns;
-import org.rale.ralectrl.output.Output;
 
 /** The findings of all checks, as text or JSON. */
 public final class DoctorReport {

@@ -2,7 +2,7 @@ package org.rale.ralectrl.doctor;
 
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.Cause;
+import org.rale.agentkeys.Cause;
 
 /**
  * One result of a check.

@@ -4,10 +4,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.OptionalLong;
+import org.rale.agentkeys.Text;
 import org.rale.diagnosis.Cluster;
 import org.rale.diagnosis.ExaminedNode;
 import org.rale.diagnosis.StoreDiagnosis;
-import org.rale.postgres.Text;
 
 /** Checks the speed of the disks, and the room in memory, below {@code max_size} and on disk. */
 final class StorageChecks {

@@ -11,13 +11,13 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.rale.client.config.ConfigFile;
+import org.rale.client.output.ExitCode;
+import org.rale.client.output.Failure;
+import org.rale.client.output.Output;
 import org.rale.diagnosis.Cluster;
 import org.rale.diagnosis.ExaminedNode;
 import org.rale.protocol.JsonLine;
-import org.rale.ralectrl.config.ConfigFile;
-import org.rale.ralectrl.output.ExitCode;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.output.Output;
 import org.rale.settings.IpNetwork;
 
 /**

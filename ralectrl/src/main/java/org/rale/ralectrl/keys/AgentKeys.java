@@ -2,14 +2,14 @@ package org.rale.ralectrl.keys;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.SharedConfiguration;
 import org.rale.bytes.Bytes;
+import org.rale.client.connection.ListElement;
+import org.rale.client.connection.RangeCursor;
+import org.rale.client.connection.RangePages;
+import org.rale.client.output.Failure;
 import org.rale.dstore.KeyRange;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.SharedConfiguration;
-import org.rale.ralectrl.client.ListElement;
-import org.rale.ralectrl.client.RangeCursor;
-import org.rale.ralectrl.client.RangePages;
-import org.rale.ralectrl.output.Failure;
 
 /**
  * The keys of rale-pg: those below pg/CLUSTER/ and pg-config/CLUSTER/. They say which server has

@@ -23,8 +23,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rale.access.UsersKey;
 import org.rale.bytes.Bytes;
-import org.rale.ralectrl.output.ExitCode;
-import org.rale.ralectrl.output.Failure;
+import org.rale.client.output.ExitCode;
+import org.rale.client.output.Failure;
 import org.rale.request.ErrorCode;
 import org.rale.request.Limits;
 

@@ -8,14 +8,14 @@ import java.util.ArrayList;
 import java.util.List;
 import org.rale.bytes.ByteWriter;
 import org.rale.bytes.Bytes;
+import org.rale.client.connection.ListElement;
+import org.rale.client.connection.RangeCursor;
+import org.rale.client.output.ExitCode;
+import org.rale.client.output.Failure;
+import org.rale.client.output.Output;
+import org.rale.client.output.Quoted;
 import org.rale.dstore.StepResult.KeyItem;
 import org.rale.protocol.JsonLine;
-import org.rale.ralectrl.client.ListElement;
-import org.rale.ralectrl.client.RangeCursor;
-import org.rale.ralectrl.output.ExitCode;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.output.Output;
-import org.rale.ralectrl.output.Quoted;
 import org.rale.request.ErrorCode;
 
 /** Prints keys while they arrive, as lines of text or as one JSON object. */

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import org.jspecify.annotations.Nullable;
-import org.rale.ralectrl.output.Output;
+import org.rale.client.output.Output;
 
 /**
  * Takes output as fast as the server sends it, however slowly it is read, so that the server can

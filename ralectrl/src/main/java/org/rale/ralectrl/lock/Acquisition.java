@@ -6,11 +6,11 @@ import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
-import org.rale.ralectrl.client.ClusterClient;
-import org.rale.ralectrl.client.Deadline;
+import org.rale.client.connection.ClusterClient;
+import org.rale.client.connection.Deadline;
+import org.rale.client.output.ExitCode;
+import org.rale.client.output.Failure;
 import org.rale.ralectrl.lock.LockStore.State;
-import org.rale.ralectrl.output.ExitCode;
-import org.rale.ralectrl.output.Failure;
 import org.rale.request.ErrorCode;
 
 /**

@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
-import org.rale.proc.Caller;
+import org.rale.proc.CallerEnvironment;
 import org.rale.text.Assignments;
 
 /**
@@ -62,7 +62,7 @@ final class CommandStarter {
    * @throws IOException if an argument can't be passed on
    */
   static CommandStarter of(List<String> command, Consumer<String> warnings) throws IOException {
-    List<String> words = new ArrayList<>(Caller.commandPrefix());
+    List<String> words = new ArrayList<>(CallerEnvironment.commandPrefix());
     // The new process does not lead a process group yet, so setsid does not fork: the pid of this
     // process is that of the command, and the id of its group and its session.
     words.addAll(List.of("setsid", "--"));
@@ -70,7 +70,7 @@ final class CommandStarter {
     Map<String, String> environment = copiedEnvironment();
     boolean wordsAreText = isText(String.join(" ", words));
     boolean environmentIsText = isText(environment.toString());
-    if (wordsAreText && environmentIsText && Caller.descriptors().isEmpty()) {
+    if (wordsAreText && environmentIsText && CallerEnvironment.descriptors().isEmpty()) {
       return new CommandStarter(words, environment, null);
     }
     try {
@@ -79,10 +79,10 @@ final class CommandStarter {
       if (!wordsAreText) {
         throw e;
       }
-      if (!Caller.descriptors().isEmpty()) {
+      if (!CallerEnvironment.descriptors().isEmpty()) {
         warnings.accept(
             "the command does not inherit the descriptors %s: %s"
-                .formatted(Caller.descriptors(), e.getMessage()));
+                .formatted(CallerEnvironment.descriptors(), e.getMessage()));
       }
       return new CommandStarter(words, environmentIsText ? environment : Map.of(), null);
     }
@@ -127,7 +127,7 @@ final class CommandStarter {
       }
       more.putAll(variables);
       more.forEach((name, value) -> environment.put(raw(name), raw(value)));
-      return spawn.start(rawWords, environment, Caller.descriptors(), piped);
+      return spawn.start(rawWords, environment, CallerEnvironment.descriptors(), piped);
     }
     List<String> words = new ArrayList<>();
     for (String word : rawWords) {
@@ -153,7 +153,7 @@ final class CommandStarter {
   /** Without the copy, this program's own environment is the nearest to the caller's. */
   private static void undoLauncher(Map<String, String> environment) {
     environment.keySet().removeIf(name -> name.startsWith(COPY));
-    Caller.restoreLocale(environment);
+    CallerEnvironment.restoreLocale(environment);
   }
 
   /** Java has replaced the bytes that it could not decode, but the kernel still has them. */

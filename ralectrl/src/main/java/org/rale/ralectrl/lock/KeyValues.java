@@ -7,16 +7,16 @@ import java.util.Deque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
+import org.rale.client.connection.ConnectionSecurity;
+import org.rale.client.connection.KeyWatcher;
+import org.rale.client.connection.ListElement;
+import org.rale.client.connection.RangeCursor;
+import org.rale.client.connection.RangePages;
+import org.rale.client.connection.ServerAddress;
+import org.rale.client.output.Failure;
 import org.rale.dstore.Item;
 import org.rale.dstore.KeyChange;
 import org.rale.dstore.KeyRange;
-import org.rale.ralectrl.client.ConnectionSecurity;
-import org.rale.ralectrl.client.KeyWatcher;
-import org.rale.ralectrl.client.ListElement;
-import org.rale.ralectrl.client.RangeCursor;
-import org.rale.ralectrl.client.RangePages;
-import org.rale.ralectrl.client.ServerAddress;
-import org.rale.ralectrl.output.Failure;
 
 /**
  * The values of one key: the present one, and then each later one. Where the changes are no longer

@@ -2,10 +2,10 @@ package org.rale.ralectrl.lock;
 
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
-import org.rale.ralectrl.client.ClusterClient;
-import org.rale.ralectrl.client.Deadline;
-import org.rale.ralectrl.client.ServerReply;
-import org.rale.ralectrl.output.Failure;
+import org.rale.client.connection.ClusterClient;
+import org.rale.client.connection.Deadline;
+import org.rale.client.connection.ServerReply;
+import org.rale.client.output.Failure;
 import org.rale.request.Request;
 import org.rale.request.Response;
 

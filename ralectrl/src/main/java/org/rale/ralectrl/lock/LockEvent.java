@@ -1,6 +1,6 @@
 package org.rale.ralectrl.lock;
 
-import org.rale.ralectrl.output.Failure;
+import org.rale.client.output.Failure;
 
 /** An event that the main thread waits for. */
 sealed interface LockEvent {

@@ -14,11 +14,11 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
+import org.rale.client.connection.ClusterClient;
+import org.rale.client.output.ExitCode;
+import org.rale.client.output.Failure;
+import org.rale.client.output.Output;
 import org.rale.proc.SignalHandlers;
-import org.rale.ralectrl.client.ClusterClient;
-import org.rale.ralectrl.output.ExitCode;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.output.Output;
 import org.rale.request.ErrorCode;
 
 /** Gets a lock, runs a command while it holds the lock, and releases it. */

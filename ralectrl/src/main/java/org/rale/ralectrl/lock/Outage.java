@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.output.Output;
+import org.rale.client.output.Failure;
+import org.rale.client.output.Output;
 
 /** Lets a command that runs for months wait until the cluster answers again. */
 public final class Outage {

@@ -14,8 +14,8 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.rale.client.output.ExitCode;
 import org.rale.owner.NativeDirectory;
-import org.rale.ralectrl.output.ExitCode;
 
 /** Starts a process through the C library, which can pass on descriptors and any bytes. */
 final class PosixSpawn {

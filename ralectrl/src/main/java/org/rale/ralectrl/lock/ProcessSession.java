@@ -16,8 +16,8 @@ import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.rale.client.os.Subprocess;
 import org.rale.proc.ProcessStatus;
-import org.rale.ralectrl.os.Subprocess;
 
 /**
  * The command and all processes that it starts.

@@ -8,8 +8,8 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.rale.ralectrl.output.ExitCode;
-import org.rale.ralectrl.output.Failure;
+import org.rale.client.output.ExitCode;
+import org.rale.client.output.Failure;
 import org.rale.request.ErrorCode;
 
 /**

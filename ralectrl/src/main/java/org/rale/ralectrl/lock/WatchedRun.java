@@ -7,10 +7,10 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.rale.bytes.Bytes;
+import org.rale.client.output.ExitCode;
+import org.rale.client.output.Failure;
 import org.rale.dstore.Item;
 import org.rale.proc.SignalHandlers;
-import org.rale.ralectrl.output.ExitCode;
-import org.rale.ralectrl.output.Failure;
 
 /** Runs a command for each value of a key, one run after the other. */
 public final class WatchedRun {

@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
-import org.rale.ralectrl.config.NodeProcess;
+import org.rale.client.config.NodeProcess;
 
 /**
  * How to run {@code raled --daemon} for a configuration that its user has written, and that may

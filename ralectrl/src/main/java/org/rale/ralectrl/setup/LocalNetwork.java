@@ -14,8 +14,8 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
-import org.rale.ralectrl.output.ExitCode;
-import org.rale.ralectrl.output.Failure;
+import org.rale.client.output.ExitCode;
+import org.rale.client.output.Failure;
 import org.rale.request.ErrorCode;
 import org.rale.request.Limits;
 

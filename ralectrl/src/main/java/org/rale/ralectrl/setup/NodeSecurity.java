@@ -2,9 +2,9 @@ package org.rale.ralectrl.setup;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.rale.ralectrl.client.ConnectionSecurity;
-import org.rale.ralectrl.client.ServerAddress;
-import org.rale.ralectrl.tls.TlsContext;
+import org.rale.client.connection.ConnectionSecurity;
+import org.rale.client.connection.ServerAddress;
+import org.rale.client.tls.TlsContext;
 import org.rale.request.AccessRequest;
 
 /** The credentials with which a node, and not a user, talks to the members. */

@@ -22,8 +22,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.rale.ralectrl.client.ConnectionSecurity;
-import org.rale.ralectrl.client.ServerAddress;
+import org.rale.client.connection.ConnectionSecurity;
+import org.rale.client.connection.ServerAddress;
 
 /** Pipelining, reply matching and failure handling on one benchmark connection. */
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)

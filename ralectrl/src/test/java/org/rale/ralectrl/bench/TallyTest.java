@@ -12,7 +12,7 @@ import org.assertj.core.data.Percentage;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.rale.ralectrl.client.ServerAddress;
+import org.rale.client.connection.ServerAddress;
 
 /** What is counted, and how it is shown. */
 class TallyTest {

@@ -10,10 +10,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.output.Output;
+import org.rale.client.output.Failure;
+import org.rale.client.output.Output;
+import org.rale.client.syntax.ParsedArguments;
 import org.rale.ralectrl.setup.NodeFile;
-import org.rale.ralectrl.syntax.ParsedArguments;
 
 class SetupOptionsTest {
   private static final List<String> TWO = List.of("10.0.0.1", "172.17.0.1");

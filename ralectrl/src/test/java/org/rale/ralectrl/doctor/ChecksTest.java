@@ -15,15 +15,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.States;
+import org.rale.agentkeys.StoreNodes;
+import org.rale.agentkeys.StoredValue;
 import org.rale.diagnosis.Cluster;
 import org.rale.diagnosis.ExaminedNode;
 import org.rale.diagnosis.SampleStore;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Entry;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.States;
-import org.rale.postgres.StoreNodes;
 import org.rale.ralectrl.doctor.Finding.Level;
 import org.rale.request.NodeInfo;
 import org.rale.request.PathInfo;
@@ -209,9 +209,9 @@ class ChecksTest {
   }
 
   private static List<Finding> postgres(StoreNodes nodes, String... keys) {
-    Map<String, Entry> entries = new HashMap<>();
+    Map<String, StoredValue> entries = new HashMap<>();
     for (String key : keys) {
-      entries.put(key.split("=", 2)[0], new Entry(7, key.split("=", 2)[1]));
+      entries.put(key.split("=", 2)[0], new StoredValue(7, key.split("=", 2)[1]));
     }
     return PostgresCheck.ralePg("main", new ClusterState(entries, null), nodes);
   }

@@ -16,10 +16,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.rale.client.config.ConfigFile;
+import org.rale.client.output.ExitCode;
 import org.rale.diagnosis.Cluster;
 import org.rale.diagnosis.ExaminedNode;
-import org.rale.ralectrl.config.ConfigFile;
-import org.rale.ralectrl.output.ExitCode;
 import org.rale.request.NodeInfo;
 import org.rale.settings.IpNetwork;
 

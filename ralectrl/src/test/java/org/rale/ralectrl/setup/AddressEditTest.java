@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.rale.ralectrl.config.NodeProcess;
+import org.rale.client.config.NodeProcess;
 
 class AddressEditTest {
   private static final NodeFile NODE =

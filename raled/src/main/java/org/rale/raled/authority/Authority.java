@@ -22,9 +22,9 @@ import org.rale.tls.Certificates;
  * @param key the text of ca.key
  */
 record Authority(X509Certificate certificate, String pem, Secret key, AuthorityChain lineage) {
-  static Authority read(Path keyFile) throws Refusal {
+  static Authority read(Path keyFile) throws RefusalException {
     if (!Files.exists(keyFile)) {
-      throw new Refusal(
+      throw new RefusalException(
           ErrorCode.NOT_SUPPORTED,
           "the authority's key is not on this node",
           "put it back at "
@@ -50,7 +50,7 @@ record Authority(X509Certificate certificate, String pem, Secret key, AuthorityC
           new Secret(key),
           AuthorityChain.of(certificate, keyFile.resolveSibling("")));
     } catch (AccessDeniedException e) {
-      throw new Refusal(
+      throw new RefusalException(
           ErrorCode.NOT_SUPPORTED,
           "raled may not read " + e.getFile(),
           "make raled's user its owner: chown " + CurrentUser.name() + " " + e.getFile());
@@ -66,8 +66,8 @@ record Authority(X509Certificate certificate, String pem, Secret key, AuthorityC
     return Files.readString(file, StandardCharsets.ISO_8859_1);
   }
 
-  private static Refusal unusable(Path keyFile, @Nullable String reason) {
-    return new Refusal(
+  private static RefusalException unusable(Path keyFile, @Nullable String reason) {
+    return new RefusalException(
         new Response.Failed(
             ErrorCode.NOT_SUPPORTED,
             "the authority's key " + keyFile + " cannot be used",

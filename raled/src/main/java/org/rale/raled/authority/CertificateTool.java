@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.rale.InstalledFiles;
-import org.rale.postgres.SharedNames;
+import org.rale.agentkeys.SharedNames;
 import org.rale.request.ErrorCode;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,17 +27,17 @@ record CertificateTool(Path script) {
   }
 
   /** Replaces a certificate by one from the authority beside it, with as long a life. */
-  String reissue(Path file, X509Certificate present) throws Refusal {
+  String reissue(Path file, X509Certificate present) throws RefusalException {
     return replace("reissue", file, present);
   }
 
   /** Like {@link #reissue}, with these shared names in place of the present ones. */
-  String share(Path file, X509Certificate present, SharedNames shared) throws Refusal {
+  String share(Path file, X509Certificate present, SharedNames shared) throws RefusalException {
     return replace("share", file, present, String.join(",", shared.names()));
   }
 
   private String replace(String command, Path file, X509Certificate present, String... more)
-      throws Refusal {
+      throws RefusalException {
     String name = file.getFileName().toString().replaceFirst("\\.crt$", "");
     return run(
         Map.of("RALE_CERTIFICATE_DAYS", Long.toString(Math.max(1, validity(present).toDays()))),
@@ -56,7 +56,7 @@ record CertificateTool(Path script) {
   }
 
   /** Returns what the script has printed. */
-  String run(Map<String, String> environment, String... arguments) throws Refusal {
+  String run(Map<String, String> environment, String... arguments) throws RefusalException {
     ProcessBuilder builder =
         new ProcessBuilder(
                 Stream.concat(Stream.of(script.toString()), Stream.of(arguments)).toList())
@@ -78,7 +78,8 @@ record CertificateTool(Path script) {
       }
       return output;
     } catch (IOException e) {
-      throw new Refusal(ErrorCode.INTERNAL, script + " failed: " + e.getMessage(), "correct that");
+      throw new RefusalException(
+          ErrorCode.INTERNAL, script + " failed: " + e.getMessage(), "correct that");
     } catch (InterruptedException e) {
       throw new IllegalStateException("raled never interrupts this thread", e);
     }

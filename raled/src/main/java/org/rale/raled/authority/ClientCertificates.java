@@ -8,7 +8,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.rale.access.Users;
-import org.rale.postgres.ClusterState;
+import org.rale.agentkeys.ClusterState;
 import org.rale.request.ErrorCode;
 import org.rale.settings.BadValueException;
 import org.rale.settings.PemFile;
@@ -47,9 +47,10 @@ record ClientCertificates(Set<String> replaced, List<X509Certificate> others) {
   /**
    * Returns the certificates with which users of the store may still log in.
    *
-   * @throws Refusal if a client would be locked out, unless that is forced
+   * @throws RefusalException if a client would be locked out, unless that is forced
    */
-  List<X509Certificate> toKeep(Users users, ClusterReader cluster, boolean force) throws Refusal {
+  List<X509Certificate> toKeep(Users users, ClusterReader cluster, boolean force)
+      throws RefusalException {
     List<X509Certificate> kept = new ArrayList<>();
     Set<String> lockedOut = new TreeSet<>();
     for (X509Certificate each : others) {
@@ -72,7 +73,7 @@ record ClientCertificates(Set<String> replaced, List<X509Certificate> others) {
       }
     }
     if (!lockedOut.isEmpty() && !force) {
-      throw new Refusal(
+      throw new RefusalException(
           ErrorCode.FORBIDDEN,
           "a rotation would invalidate the certificates of " + String.join(", ", lockedOut),
           "run ralectrl ROTATE --force, and issue new ones with rale-certificates");

@@ -5,12 +5,12 @@ import org.rale.access.Invitations;
 import org.rale.access.Users;
 import org.rale.access.UsersFormat;
 import org.rale.access.UsersKey;
+import org.rale.agentkeys.SharedConfiguration;
+import org.rale.agentkeys.SharedNames;
 import org.rale.bytes.Bytes;
 import org.rale.bytes.MalformedException;
 import org.rale.dstore.Origin;
 import org.rale.dstore.StoreCommand;
-import org.rale.postgres.SharedConfiguration;
-import org.rale.postgres.SharedNames;
 import org.rale.raled.io.Blocking;
 import org.rale.raled.io.RequestHandler;
 import org.rale.raled.members.MemberClient;
@@ -31,13 +31,13 @@ record ClusterReader(RequestHandler node, SecurityContext security) {
   static final int CHANGE_MS = 10_000;
   private static final int READ_MS = 5_000;
 
-  Survey survey() throws Refusal {
+  MemberSurvey survey() throws RefusalException {
     try (MemberClient client = MemberClient.standalone(security)) {
-      return Survey.take(ownReport(), client);
+      return MemberSurvey.take(ownReport(), client);
     }
   }
 
-  NodeReport ownReport() throws Refusal {
+  NodeReport ownReport() throws RefusalException {
     return NodeReport.of(ask(new Request.Status(), READ_MS), ask(new Request.ListNodes(), READ_MS))
         .orElseThrow();
   }
@@ -48,18 +48,18 @@ record ClusterReader(RequestHandler node, SecurityContext security) {
   record Document(Users users, long revision) {}
 
   /** The read is linearizable, so the members that this node lists afterwards are current too. */
-  Document read() throws Refusal {
+  Document read() throws RefusalException {
     try {
       Response.Value value =
           (Response.Value) ask(new Request.Get(UsersKey.KEY, /* local= */ false), READ_MS);
       return new Document(UsersFormat.read(value.value()), value.revision());
-    } catch (Refusal e) {
+    } catch (RefusalException e) {
       if (e.failure().code() == ErrorCode.KEY_NOT_FOUND) {
         return new Document(Users.NONE, 0);
       }
       throw e;
     } catch (MalformedException e) {
-      throw new Refusal(
+      throw new RefusalException(
           ErrorCode.NOT_SUPPORTED,
           "the users and tokens cannot be read: " + e.getMessage(),
           "USER LIST says what to do");
@@ -69,9 +69,9 @@ record ClusterReader(RequestHandler node, SecurityContext security) {
   /**
    * Replaces the tokens in the document.
    *
-   * @throws Refusal with REVISION_MISMATCH if the document has changed since it was read
+   * @throws RefusalException with REVISION_MISMATCH if the document has changed since it was read
    */
-  void store(Document document, Invitations invitations) throws Refusal {
+  void store(Document document, Invitations invitations) throws RefusalException {
     Bytes value = UsersFormat.write(document.users().withInvitations(invitations));
     ask(
         new Request.Change(
@@ -79,16 +79,16 @@ record ClusterReader(RequestHandler node, SecurityContext security) {
         CHANGE_MS);
   }
 
-  Response ask(Request request, int timeoutMs) throws Refusal {
+  Response ask(Request request, int timeoutMs) throws RefusalException {
     Response response = Blocking.ask(node, request, timeoutMs);
     if (response == null) {
-      throw new Refusal(
+      throw new RefusalException(
           ErrorCode.TIMEOUT,
           "the cluster did not answer in time",
           "check with STATUS that it has a leader, and try again");
     }
     if (response instanceof Failed failed) {
-      throw new Refusal(failed);
+      throw new RefusalException(failed);
     }
     return response;
   }
@@ -103,12 +103,12 @@ record ClusterReader(RequestHandler node, SecurityContext security) {
       Response.Value value =
           (Response.Value) ask(new Request.Get(key, /* local= */ false), READ_MS);
       return Optional.ofNullable(SharedNames.parse(value.value().toText()));
-    } catch (Refusal e) {
+    } catch (RefusalException e) {
       return Optional.empty();
     }
   }
 
-  boolean hasKeys(String prefix) throws Refusal {
+  boolean hasKeys(String prefix) throws RefusalException {
     return !((Response.KeyList) ask(new Request.Keys(Bytes.utf8(prefix), 1), READ_MS))
         .keys()
         .isEmpty();

@@ -95,7 +95,7 @@ public final class Joins implements KeyHandler, AutoCloseable {
         return request instanceof AccessRequest.Join join
             ? admit(join, from)
             : invite((AccessRequest.CreateToken) request, caller);
-      } catch (Refusal e) {
+      } catch (RefusalException e) {
         if (e.failure().code() != ErrorCode.REVISION_MISMATCH) {
           return new AccessResponse.Refused(e.failure());
         } else if (tries == MAX_TRIES) {
@@ -105,22 +105,23 @@ public final class Joins implements KeyHandler, AutoCloseable {
     }
   }
 
-  private AccessResponse invite(AccessRequest.CreateToken request, Caller caller) throws Refusal {
+  private AccessResponse invite(AccessRequest.CreateToken request, Caller caller)
+      throws RefusalException {
     Authority authority = authority(config);
     ClusterReader.Document document = cluster.read();
     // The users that a cut-off node knows may be old.
     Failed forbidden = Permissions.refusal(caller, new Need.Admin(), document.users());
     if (forbidden != null) {
-      throw new Refusal(forbidden);
+      throw new RefusalException(forbidden);
     }
     Invitations invitations = document.users().invitations().validAt(clock.millis());
     if (invitations.open().size() >= MAX_TOKENS) {
-      throw new Refusal(
+      throw new RefusalException(
           ErrorCode.FORBIDDEN,
           "there are " + MAX_TOKENS + " tokens, which is the maximum",
           "use one of them, or wait until some have expired");
     }
-    Survey survey = survey();
+    MemberSurvey survey = survey();
     List<InetSocketAddress> servers =
         survey.members().stream()
             .sorted(
@@ -141,7 +142,8 @@ public final class Joins implements KeyHandler, AutoCloseable {
     return new AccessResponse.Token(new Secret(token.text()), until);
   }
 
-  private AccessResponse admit(AccessRequest.Join join, SocketAddress from) throws Refusal {
+  private AccessResponse admit(AccessRequest.Join join, SocketAddress from)
+      throws RefusalException {
     ClusterReader.Document document = cluster.read();
     Invitations invitations = document.users().invitations().validAt(clock.millis());
     Invitation invitation =
@@ -149,7 +151,7 @@ public final class Joins implements KeyHandler, AutoCloseable {
             .find(join.secret())
             .orElseThrow(
                 () ->
-                    new Refusal(
+                    new RefusalException(
                         ErrorCode.FORBIDDEN,
                         "the token has expired, or this cluster does not know it",
                         NEW_TOKEN));
@@ -158,7 +160,7 @@ public final class Joins implements KeyHandler, AutoCloseable {
     if (earlier != null
         && (!earlier.machine().equals(machine)
             || cluster.ownReport().member(earlier.nodeId()).isPresent())) {
-      throw new Refusal(
+      throw new RefusalException(
           ErrorCode.FORBIDDEN,
           "the token has already been used, by " + earlier.name() + " at " + earlier.address(),
           NEW_TOKEN);
@@ -196,11 +198,11 @@ public final class Joins implements KeyHandler, AutoCloseable {
   /**
    * Without {@code require_auth}, any client could make itself an administrator and get the key.
    */
-  private static Authority authority(NodeConfig config) throws Refusal {
+  private static Authority authority(NodeConfig config) throws RefusalException {
     if (config.authorityKey().isEmpty()
         || config.security().secrets().isEmpty()
         || !config.security().requireAuth()) {
-      throw new Refusal(
+      throw new RefusalException(
           ErrorCode.NOT_SUPPORTED,
           "TOKEN and JOIN need enable_tls, tls_ca_key_file, a shared secret and require_auth",
           "ralectrl INIT sets all of these; in a cluster that was set up by hand, set them or use"
@@ -209,7 +211,7 @@ public final class Joins implements KeyHandler, AutoCloseable {
     Authority authority = Authority.read(config.authorityKey().get());
     List<X509Certificate> chain = config.security().tls().orElseThrow().chain();
     if (!chain.contains(authority.lineage().newest())) {
-      throw new Refusal(
+      throw new RefusalException(
           ErrorCode.NOT_SUPPORTED,
           "this node's certificate was not issued by the authority in tls_ca_key_file",
           "finish the change of the authority first");
@@ -217,8 +219,8 @@ public final class Joins implements KeyHandler, AutoCloseable {
     return authority;
   }
 
-  private Survey survey() throws Refusal {
-    Survey survey = cluster.survey();
+  private MemberSurvey survey() throws RefusalException {
+    MemberSurvey survey = cluster.survey();
     survey.requireTls();
     return survey;
   }

@@ -49,7 +49,7 @@ record KeyFiles(Path directory, CertificateTool tool) {
   }
 
   /** Returns the valid certificates that were issued here. */
-  ClientCertificates clientCertificates() throws IOException, BadValueException, Refusal {
+  ClientCertificates clientCertificates() throws IOException, BadValueException, RefusalException {
     // Its message says how to put a missing key back.
     if (Files.notExists(file("ca.key"))) {
       var unused = Authority.read(file("ca.key"));
@@ -106,7 +106,7 @@ record KeyFiles(Path directory, CertificateTool tool) {
    * @param force whether to forget the earlier authorities if there are too many
    */
   Keys makeSuccessor(Collection<X509Certificate> kept, long formerMembers, boolean force)
-      throws IOException, BadValueException, Refusal {
+      throws IOException, BadValueException, RefusalException {
     String key = Authority.text(file("ca.key"));
     // After an interruption, the key's certificate may not be the first.
     X509Certificate present =
@@ -116,7 +116,7 @@ record KeyFiles(Path directory, CertificateTool tool) {
     List<X509Certificate> chain =
         new ArrayList<>(AuthorityChain.of(present, directory).certificates());
     if (chain.size() >= AuthorityChain.MAX_CERTIFICATES && !force) {
-      throw new Refusal(
+      throw new RefusalException(
           ErrorCode.FORBIDDEN,
           "after another rotation, clients could verify the servers only with the present ca.crt or"
               + " a later one",
@@ -147,10 +147,10 @@ record KeyFiles(Path directory, CertificateTool tool) {
     }
   }
 
-  void trust(Keys keys) throws IOException, BadValueException, Refusal {
+  void trust(Keys keys) throws IOException, BadValueException, RefusalException {
     List<String> secrets = secretsWithout(keys);
     if (secrets.size() >= Secrets.MAX) {
-      throw new Refusal(
+      throw new RefusalException(
           ErrorCode.FORBIDDEN,
           file("secret") + " is full, because so many rotations were interrupted",
           "on every node, remove the lines that are not the first on any node");
@@ -163,7 +163,7 @@ record KeyFiles(Path directory, CertificateTool tool) {
     writeSecrets(secrets);
   }
 
-  void use(Keys keys) throws IOException, BadValueException, Refusal {
+  void use(Keys keys) throws IOException, BadValueException, RefusalException {
     OwnAuthorities own = OwnAuthorities.read(directory);
     write(AuthorityChain.FILE, keys.chain(), "rw-r--r--");
     write("ca.key", keys.authorityKey().text(), "rw-------");

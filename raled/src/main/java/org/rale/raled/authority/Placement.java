@@ -27,8 +27,8 @@ record Placement(int nodeId, String name, @Nullable NodeInfo replaced) {
       AccessRequest.Join join,
       Invitations.@Nullable Claim earlier,
       Invitations invitations,
-      Survey survey)
-      throws Refusal {
+      MemberSurvey survey)
+      throws RefusalException {
     int id =
         earlier == null
             ? Math.max(invitations.lastNodeId(), survey.highestId()) + 1
@@ -53,7 +53,7 @@ record Placement(int nodeId, String name, @Nullable NodeInfo replaced) {
               + "; otherwise choose another --name or address");
     }
     if (replaced != null && survey.isHeard(replaced)) {
-      throw new Refusal(
+      throw new RefusalException(
           ErrorCode.TIMEOUT,
           describe(replaced) + " does not answer, but other members still hear it",
           "try again when LIST shows it offline on all nodes");
@@ -78,8 +78,8 @@ record Placement(int nodeId, String name, @Nullable NodeInfo replaced) {
         replaced);
   }
 
-  private static @Nullable NodeInfo replaced(AccessRequest.Join join, Survey survey)
-      throws Refusal {
+  private static @Nullable NodeInfo replaced(AccessRequest.Join join, MemberSurvey survey)
+      throws RefusalException {
     List<NodeInfo> found = new ArrayList<>();
     for (NodeInfo member : survey.members()) {
       boolean samePort =
@@ -122,10 +122,10 @@ record Placement(int nodeId, String name, @Nullable NodeInfo replaced) {
   }
 
   private static String describe(NodeInfo member) {
-    return "node %s (%s at %s)".formatted(member.id(), member.name(), Survey.address(member));
+    return "node %s (%s at %s)".formatted(member.id(), member.name(), MemberSurvey.address(member));
   }
 
-  private static Refusal refusal(String message, String hint) {
-    return new Refusal(ErrorCode.MEMBERSHIP_REFUSED, message, hint);
+  private static RefusalException refusal(String message, String hint) {
+    return new RefusalException(ErrorCode.MEMBERSHIP_REFUSED, message, hint);
   }
 }

@@ -18,7 +18,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import org.rale.postgres.SharedNames;
+import org.rale.agentkeys.SharedNames;
 import org.rale.raled.config.NodeConfig;
 import org.rale.raled.io.FatalErrors;
 import org.rale.raled.io.RequestHandler;
@@ -135,7 +135,7 @@ public final class Renewal implements AutoCloseable {
       for (Path file : certificatesBeside(issuer)) {
         try {
           renewIfDue(file, key, authority, wanted, now);
-        } catch (Refusal e) {
+        } catch (RefusalException e) {
           problems.add(file + " is due for renewal, but " + e.failure().text());
         }
       }
@@ -171,7 +171,7 @@ public final class Renewal implements AutoCloseable {
 
   private void renewIfDue(
       Path file, Path key, OwnAuthorities authority, Map<String, SharedNames> wanted, Instant now)
-      throws Refusal {
+      throws RefusalException {
     X509Certificate certificate = read(file).orElse(null);
     if (certificate == null) {
       return;
@@ -196,8 +196,8 @@ public final class Renewal implements AutoCloseable {
             otherNames.isPresent()
                 ? tool.share(file, certificate, otherNames.get())
                 : tool.reissue(file, certificate));
-      } catch (Refusal e) {
-        throw new Refusal(e.failure().code(), e.failure().message(), "raled tries again");
+      } catch (RefusalException e) {
+        throw new RefusalException(e.failure().code(), e.failure().message(), "raled tries again");
       }
     }
   }

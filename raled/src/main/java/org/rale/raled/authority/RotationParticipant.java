@@ -25,7 +25,7 @@ final class RotationParticipant {
   }
 
   /** Returns the reply's message, once the node works with the changed files. */
-  String apply(RotationStep step, KeyFiles own) throws Refusal {
+  String apply(RotationStep step, KeyFiles own) throws RefusalException {
     Keys keys = step.keys();
     synchronized (KeyFiles.LOCK) {
       try {
@@ -35,7 +35,7 @@ final class RotationParticipant {
           own.trust(keys);
           trusted = keys;
         } else if (!keys.equals(trusted)) {
-          throw new Refusal(
+          throw new RefusalException(
               ErrorCode.MEMBERSHIP_REFUSED,
               "it has restarted, or another rotation has begun",
               "wait a moment");
@@ -45,11 +45,11 @@ final class RotationParticipant {
           own.retire(keys);
         }
       } catch (IOException | BadValueException e) {
-        throw Refusal.unusableKeys(e);
+        throw RefusalException.unusableKeys(e);
       }
       Optional<String> problem = reloader.reloadKeys();
       if (problem.isPresent()) {
-        throw new Refusal(ErrorCode.INTERNAL, problem.get(), "correct that");
+        throw new RefusalException(ErrorCode.INTERNAL, problem.get(), "correct that");
       }
       log.info("rotation of the keys: completed the phase {}", step.phase());
       return "done";

@@ -193,7 +193,7 @@ public final class Rotations implements KeyHandler, AutoCloseable {
           .allMatch(report -> report.text(FIELD).equals("exposed"))) {
         var unused = rotate(/* force= */ false);
       }
-    } catch (Refusal e) {
+    } catch (RefusalException e) {
       log.warn("a former member's keys are still valid, because {}", e.failure().text());
     }
     return true;
@@ -227,7 +227,7 @@ public final class Rotations implements KeyHandler, AutoCloseable {
     try {
       if (request instanceof RotationStep step) {
         if (!caller.equals(Caller.NODE)) {
-          throw new Refusal(
+          throw new RefusalException(
               ErrorCode.FORBIDDEN, "only a member may send new keys", "run ralectrl ROTATE");
         }
         return new AccessResponse.Done(participant.apply(step, files()));
@@ -236,33 +236,33 @@ public final class Rotations implements KeyHandler, AutoCloseable {
       // The users that a cut-off node knows may be old.
       Failed forbidden = Permissions.refusal(caller, new Need.Admin(), cluster.read().users());
       if (forbidden != null) {
-        throw new Refusal(forbidden);
+        throw new RefusalException(forbidden);
       }
       return new AccessResponse.Done(rotate(((AccessRequest.Rotate) request).force()));
-    } catch (Refusal e) {
+    } catch (RefusalException e) {
       return new AccessResponse.Refused(e.failure());
     }
   }
 
-  private KeyFiles files() throws Refusal {
+  private KeyFiles files() throws RefusalException {
     return files.orElseThrow(
         () ->
-            new Refusal(
+            new RefusalException(
                 ErrorCode.NOT_SUPPORTED,
                 "ROTATE needs the files and settings of INIT or JOIN",
                 "operate/SECURITY.md says how to rotate credentials by hand"));
   }
 
-  private String rotate(boolean force) throws Refusal {
+  private String rotate(boolean force) throws RefusalException {
     KeyFiles own = files();
     if (security.settings().allowPlain()) {
-      throw new Refusal(
+      throw new RefusalException(
           ErrorCode.FORBIDDEN,
           "with allow_plain, the new keys could be sent in plain text",
           "remove that setting, and run ralectrl ROTATE");
     }
     Users known = cluster.read().users();
-    Survey survey = cluster.survey();
+    MemberSurvey survey = cluster.survey();
     List<NodeInfo> members = requireAll(survey);
     try (MemberClient client = MemberClient.standalone(security)) {
       StringBuilder inventories = new StringBuilder();
@@ -293,7 +293,7 @@ public final class Rotations implements KeyHandler, AutoCloseable {
                   chain.get(chain.size() - 1).getNotAfter().toInstant(), ZoneOffset.UTC),
               own.directory().resolve("ca.crt"));
     } catch (IOException | BadValueException e) {
-      throw Refusal.unusableKeys(e);
+      throw RefusalException.unusableKeys(e);
     }
   }
 
@@ -302,7 +302,7 @@ public final class Rotations implements KeyHandler, AutoCloseable {
    * also return under an ID that this rotation counts as a former member's, and hide the next
    * removal.
    */
-  private void revokeOutsiders(List<NodeInfo> members) throws Refusal {
+  private void revokeOutsiders(List<NodeInfo> members) throws RefusalException {
     ClusterReader.Document document = cluster.read();
     Invitations all = document.users().invitations();
     Invitations kept = all.withoutOutsiders(id -> members.stream().anyMatch(m -> m.id() == id));
@@ -310,17 +310,19 @@ public final class Rotations implements KeyHandler, AutoCloseable {
       if (!kept.equals(all)) {
         cluster.store(document, kept);
       }
-    } catch (Refusal e) {
-      throw e.failure().code() == ErrorCode.REVISION_MISMATCH ? new Refusal(Access.BUSY) : e;
+    } catch (RefusalException e) {
+      throw e.failure().code() == ErrorCode.REVISION_MISMATCH
+          ? new RefusalException(Access.BUSY)
+          : e;
     }
   }
 
   /**
    * Returns the members in the order of their IDs. One that missed a rotation would be locked out.
    */
-  private List<NodeInfo> requireAll(Survey survey) throws Refusal {
+  private List<NodeInfo> requireAll(MemberSurvey survey) throws RefusalException {
     if (survey.members().stream().noneMatch(this::isSelf)) {
-      throw new Refusal(
+      throw new RefusalException(
           ErrorCode.MEMBERSHIP_REFUSED,
           "this node is not a member",
           "run ralectrl ROTATE on a member");
@@ -328,12 +330,12 @@ public final class Rotations implements KeyHandler, AutoCloseable {
     for (NodeInfo member : survey.members()) {
       NodeReport report = survey.reports().get(member.id());
       if (report == null) {
-        throw new Refusal(
+        throw new RefusalException(
             ErrorCode.NODE_UNREACHABLE,
             member.name() + " does not answer, and could not return after a rotation",
             "start it or REMOVE it, and run ralectrl ROTATE");
       } else if (report.text(FIELD).isEmpty()) {
-        throw new Refusal(
+        throw new RefusalException(
             ErrorCode.MEMBERSHIP_REFUSED,
             member.name() + " lacks the settings of INIT or JOIN",
             "give it those settings, and run ralectrl ROTATE");
@@ -342,10 +344,10 @@ public final class Rotations implements KeyHandler, AutoCloseable {
     return survey.members().stream().sorted(Comparator.comparingInt(NodeInfo::id)).toList();
   }
 
-  private void requireUnchanged(List<NodeInfo> before) throws Refusal {
+  private void requireUnchanged(List<NodeInfo> before) throws RefusalException {
     var unused = cluster.read();
     if (!identities(cluster.ownReport().members()).equals(identities(before))) {
-      throw new Refusal(
+      throw new RefusalException(
           ErrorCode.MEMBERSHIP_REFUSED,
           "the members have changed during the rotation",
           "run ralectrl ROTATE again; if a new member does not answer then, let it JOIN with"
@@ -362,27 +364,28 @@ public final class Rotations implements KeyHandler, AutoCloseable {
     return now != null && member.id() == now.self().nodeId();
   }
 
-  private String ask(MemberClient client, NodeInfo member, RotationStep step) throws Refusal {
+  private String ask(MemberClient client, NodeInfo member, RotationStep step)
+      throws RefusalException {
     Failed failure;
     try {
       if (isSelf(member)) {
         return participant.apply(step, files());
       }
       try (MemberConnection connection =
-          MemberConnection.await(client.connect(Survey.address(member), STEP_MS))) {
+          MemberConnection.await(client.connect(MemberSurvey.address(member), STEP_MS))) {
         AccessResponse response = MemberConnection.await(connection.ask(step, STEP_MS));
         if (response instanceof AccessResponse.Done done) {
           return done.message();
         }
         failure = ((AccessResponse.Refused) response).failure();
       }
-    } catch (Refusal e) {
+    } catch (RefusalException e) {
       failure = e.failure();
     } catch (IOException e) {
       failure =
           Failed.of(ErrorCode.NODE_UNREACHABLE, String.valueOf(e.getMessage()), "check that node");
     }
-    throw new Refusal(
+    throw new RefusalException(
         new Failed(
             ErrorCode.MEMBERSHIP_REFUSED,
             "the rotation has stopped at " + member.name() + ": " + failure.message(),

@@ -7,8 +7,8 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
-import org.rale.postgres.SharedNames;
-import org.rale.postgres.Text;
+import org.rale.agentkeys.SharedNames;
+import org.rale.agentkeys.Text;
 
 /**
  * The certificate that rale-pg setup has issued to this machine's PostgreSQL.

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.rale.raled.etcd.service.EtcdNode;
-import org.rale.raled.http.Answer;
+import org.rale.raled.http.HttpResponder;
 import org.rale.raled.http.Route;
 import org.rale.raled.io.RequestHandler;
 import org.rale.replica.ClusterView;
@@ -52,17 +52,17 @@ record HealthRoutes(RequestHandler requests, EtcdNode node) {
     return checks == null ? null : Route.get((request, answer) -> probe(checks, request, answer));
   }
 
-  private void health(FullHttpRequest request, Answer answer) {
+  private void health(FullHttpRequest request, HttpResponder answer) {
     boolean local = parameters(request).getOrDefault("serializable", List.of()).contains("true");
     run(local ? Check.SERIALIZABLE_READ : Check.LINEARIZABLE_READ)
         .thenAccept(
             result -> {
               boolean healthy = result.equals(PASSED);
-              send(answer, healthy, Answer.JSON, "{\"health\":\"" + healthy + "\"}");
+              send(answer, healthy, HttpResponder.JSON, "{\"health\":\"" + healthy + "\"}");
             });
   }
 
-  private void probe(List<Check> all, FullHttpRequest request, Answer answer) {
+  private void probe(List<Check> all, FullHttpRequest request, HttpResponder answer) {
     Map<String, List<String>> parameters = parameters(request);
     List<String> excluded = parameters.getOrDefault("exclude", List.of());
     List<Check> checks =
@@ -84,7 +84,7 @@ record HealthRoutes(RequestHandler requests, EtcdNode node) {
                     .append('\n');
               }
               String details = !passed || parameters.containsKey("verbose") ? lines.toString() : "";
-              send(answer, passed, Answer.TEXT, passed ? details + PASSED + "\n" : details);
+              send(answer, passed, HttpResponder.TEXT, passed ? details + PASSED + "\n" : details);
             });
   }
 
@@ -119,7 +119,7 @@ record HealthRoutes(RequestHandler requests, EtcdNode node) {
     }
   }
 
-  private static void send(Answer answer, boolean good, String type, String text) {
+  private static void send(HttpResponder answer, boolean good, String type, String text) {
     HttpResponseStatus status =
         good ? HttpResponseStatus.OK : HttpResponseStatus.SERVICE_UNAVAILABLE;
     answer.session().execute(() -> answer.whole(status, type, text));

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import org.rale.proc.Caller;
+import org.rale.proc.CallerEnvironment;
 import org.rale.proc.JavaOptions;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,10 +49,10 @@ final class HookRun {
    */
   static HookRun start(String name, String command, Map<String, String> variables)
       throws IOException {
-    List<String> words = new ArrayList<>(Caller.hookPrefix());
+    List<String> words = new ArrayList<>(CallerEnvironment.hookPrefix());
     words.addAll(List.of("/bin/sh", "-c", command));
     ProcessBuilder builder = new ProcessBuilder(words);
-    Caller.restoreLocale(builder.environment());
+    CallerEnvironment.restoreLocale(builder.environment());
     JavaOptions.removeDaemonsOwn(builder.environment());
     builder.environment().putAll(variables);
     // A hook's output is logged, so it must not see the secret.

@@ -29,7 +29,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
   private final HttpPort port;
   private final PartialRequest partial;
   private final Deque<FullHttpRequest> waiting = new ArrayDeque<>();
-  private @Nullable Answer current;
+  private @Nullable HttpResponder current;
   private boolean busy;
   private boolean stopping;
 
@@ -56,28 +56,29 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
 
   private void serve(ChannelHandlerContext ctx, FullHttpRequest request) {
     busy = true;
-    Answer answer = new Answer(ctx, request, () -> next(ctx));
+    HttpResponder answer = new HttpResponder(ctx, request, () -> next(ctx));
     current = answer;
     if (request.decoderResult().isFailure()) {
-      answer.whole(HttpResponseStatus.BAD_REQUEST, Answer.TEXT, "Bad Request\n");
+      answer.whole(HttpResponseStatus.BAD_REQUEST, HttpResponder.TEXT, "Bad Request\n");
       ctx.close();
       return;
     }
     if (CrossSite.asksOtherHost(request, port.isOwnName)) {
-      answer.whole(HttpResponseStatus.FORBIDDEN, Answer.TEXT, CrossSite.OTHER_HOST);
+      answer.whole(HttpResponseStatus.FORBIDDEN, HttpResponder.TEXT, CrossSite.OTHER_HOST);
       return;
     }
     if (CrossSite.changes(request)) {
-      answer.whole(HttpResponseStatus.FORBIDDEN, Answer.TEXT, CrossSite.REFUSAL);
+      answer.whole(HttpResponseStatus.FORBIDDEN, HttpResponder.TEXT, CrossSite.REFUSAL);
       return;
     }
     String uri = request.uri();
     int query = uri.indexOf('?');
     Route route = port.routes.apply(query < 0 ? uri : uri.substring(0, query));
     if (route == null) {
-      answer.whole(HttpResponseStatus.NOT_FOUND, Answer.TEXT, "Not Found\n");
+      answer.whole(HttpResponseStatus.NOT_FOUND, HttpResponder.TEXT, "Not Found\n");
     } else if (!route.takes(request.method())) {
-      answer.whole(HttpResponseStatus.METHOD_NOT_ALLOWED, Answer.TEXT, "Method Not Allowed\n");
+      answer.whole(
+          HttpResponseStatus.METHOD_NOT_ALLOWED, HttpResponder.TEXT, "Method Not Allowed\n");
     } else {
       route.endpoint().serve(request, answer);
     }
@@ -113,8 +114,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     }
   }
 
-  private Answer.@Nullable Listener listener() {
-    Answer answer = current;
+  private HttpResponder.@Nullable Listener listener() {
+    HttpResponder answer = current;
     return answer == null ? null : answer.listener();
   }
 
@@ -130,7 +131,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
 
   /** Closes the connection at once. A request that is under way gets an error first. */
   void drop(ChannelHandlerContext ctx) {
-    Answer answer = current;
+    HttpResponder answer = current;
     if (answer != null && !answer.hasBegun()) {
       answer.unavailable(Unavailable.MAYBE_DONE, Unavailable.json("etcdserver: server stopped"));
     }
@@ -153,14 +154,14 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
 
   /** Answers a request that the client may still be sending, and closes the connection. */
   static void refuseUnread(ChannelHandlerContext ctx, HttpResponseStatus status, String json) {
-    FullHttpResponse response = Answer.response(status, Answer.JSON, json);
+    FullHttpResponse response = HttpResponder.response(status, HttpResponder.JSON, json);
     HttpUtil.setKeepAlive(response, false);
     ctx.writeAndFlush(response).addListener(written -> Linger.begin(ctx.channel()));
   }
 
   @Override
   public void channelWritabilityChanged(ChannelHandlerContext ctx) {
-    Answer.Listener listener = listener();
+    HttpResponder.Listener listener = listener();
     if (listener != null && ctx.channel().isWritable()) {
       listener.writable();
     }
@@ -169,7 +170,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
 
   @Override
   public void channelInactive(ChannelHandlerContext ctx) {
-    Answer.Listener listener = listener();
+    HttpResponder.Listener listener = listener();
     current = null;
     if (listener != null) {
       listener.closed();

@@ -70,17 +70,17 @@ public final class HttpGate {
    * Returns whether the caller has a right that adds to an answer. A lack of it is not counted as a
    * forbidden request.
    */
-  public boolean allows(Answer answer, Need need) {
+  public boolean allows(HttpResponder answer, Need need) {
     return !answer.session().authenticator().isLoginRequired()
         || Permissions.refusal(answer.caller(), need, access.users()) == null;
   }
 
-  private boolean isAdministrator(Answer answer) {
+  private boolean isAdministrator(HttpResponder answer) {
     return answer.session().authenticator().isLoginRequired()
         && Permissions.refusal(answer.caller(), new Need.Admin(), access.users()) == null;
   }
 
-  private void identify(FullHttpRequest request, Answer answer, Route.Endpoint endpoint) {
+  private void identify(FullHttpRequest request, HttpResponder answer, Route.Endpoint endpoint) {
     String header = request.headers().get(HttpHeaderNames.AUTHORIZATION);
     if (header == null) {
       endpoint.serve(request, answer);
@@ -125,7 +125,7 @@ public final class HttpGate {
   }
 
   private static void loggedIn(
-      LoginResult result, FullHttpRequest request, Answer answer, Route.Endpoint endpoint) {
+      LoginResult result, FullHttpRequest request, HttpResponder answer, Route.Endpoint endpoint) {
     try {
       if (!answer.session().channel().isActive()) {
         // Nothing would ever end a watch of a client that has gone.
@@ -142,8 +142,9 @@ public final class HttpGate {
     }
   }
 
-  private static void refuse(Answer answer, Failed refusal) {
-    HttpHeaders headers = new DefaultHttpHeaders().set(HttpHeaderNames.CONTENT_TYPE, Answer.TEXT);
+  private static void refuse(HttpResponder answer, Failed refusal) {
+    HttpHeaders headers =
+        new DefaultHttpHeaders().set(HttpHeaderNames.CONTENT_TYPE, HttpResponder.TEXT);
     HttpResponseStatus status = HttpResponseStatus.FORBIDDEN;
     if (refusal.code() != ErrorCode.FORBIDDEN) {
       status = HttpResponseStatus.SERVICE_UNAVAILABLE;

@@ -22,7 +22,7 @@ public record Route(List<HttpMethod> methods, Endpoint endpoint) {
      * @param request valid during the call
      * @param answer to be completed now, or later on the same event loop
      */
-    void serve(FullHttpRequest request, Answer answer);
+    void serve(FullHttpRequest request, HttpResponder answer);
   }
 
   public static Route get(Endpoint endpoint) {

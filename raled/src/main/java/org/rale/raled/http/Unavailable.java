@@ -58,7 +58,7 @@ public final class Unavailable {
    */
   public static FullHttpResponse response(
       HttpResponseStatus status, String json, boolean toPatroni) {
-    FullHttpResponse response = Answer.response(status, Answer.JSON, json);
+    FullHttpResponse response = HttpResponder.response(status, HttpResponder.JSON, json);
     if (toPatroni) {
       response.headers().set(HttpHeaderNames.CONTENT_ENCODING, HttpHeaderValues.GZIP);
     }

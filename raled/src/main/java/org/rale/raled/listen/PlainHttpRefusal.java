@@ -8,7 +8,7 @@ import io.netty.handler.codec.http.HttpResponseEncoder;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
 import java.nio.charset.StandardCharsets;
-import org.rale.raled.http.Answer;
+import org.rale.raled.http.HttpResponder;
 import org.rale.raled.http.Unavailable;
 import org.rale.raled.io.FatalErrors;
 import org.rale.raled.io.Linger;
@@ -55,7 +55,7 @@ final class PlainHttpRefusal extends ChannelInboundHandlerAdapter {
         movesPatroni
             ? Unavailable.response(
                 Unavailable.NOT_DONE, Unavailable.json(MESSAGE), /* toPatroni= */ true)
-            : Answer.response(
+            : HttpResponder.response(
                 HttpResponseStatus.BAD_REQUEST, "text/plain", MESSAGE + ": use https://\n");
     HttpUtil.setKeepAlive(response, false);
     ctx.pipeline().addLast(new HttpResponseEncoder());

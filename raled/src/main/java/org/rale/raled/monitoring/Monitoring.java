@@ -2,7 +2,7 @@ package org.rale.raled.monitoring;
 
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.rale.raled.http.Answer;
+import org.rale.raled.http.HttpResponder;
 import org.rale.raled.http.Route;
 
 /** The routes of the probes, the metrics and the REST API. */
@@ -15,7 +15,7 @@ public final class Monitoring implements AutoCloseable {
   /**
    * @param readsKeys whether a caller may see the metrics that come from keys in the store
    */
-  public Monitoring(MonitoredNode node, Predicate<Answer> readsKeys) {
+  public Monitoring(MonitoredNode node, Predicate<HttpResponder> readsKeys) {
     this.probes = new Probes(node);
     this.api = new RestApi(node, probes);
     this.scrapes = new Scrapes(node, readsKeys);

@@ -16,13 +16,13 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToLongFunction;
-import org.rale.postgres.Diagnosis;
-import org.rale.postgres.Member;
-import org.rale.postgres.NearMisses;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.SiteSummary;
-import org.rale.postgres.SlotClient;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.NearMisses;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.SlotClient;
+import org.rale.agentkeys.diagnosis.Diagnosis;
+import org.rale.agentkeys.diagnosis.SiteSummary;
 import org.rale.raled.io.CachedValue;
 import org.rale.raled.postgres.PostgresCluster;
 import org.rale.raled.postgres.PostgresCluster.Agent;
@@ -225,7 +225,7 @@ final class PostgresSnapshots {
         number(Gauge.SERVERS_MISSING, labels, cluster.missing().size());
         SlotClient.of(cluster.state())
             .forEach((name, client) -> slot(client, labels.add("slot", name)));
-        for (Member member : cluster.state().members()) {
+        for (AgentReport member : cluster.state().members()) {
           Optional.ofNullable(member.agent().nearMisses())
               .ifPresent(
                   misses -> nearMisses.put(labels.add("server", label(member.name())), misses));

@@ -6,7 +6,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.rale.bytes.Bytes;
-import org.rale.raled.http.Answer;
+import org.rale.raled.http.HttpResponder;
 import org.rale.raled.members.NodeReport;
 import org.rale.raled.session.ClientSession;
 import org.rale.replica.ClusterView;
@@ -67,7 +67,7 @@ record Probes(MonitoredNode node) {
   }
 
   /** Whether this node can serve clients. */
-  void ready(Answer answer) {
+  void ready(HttpResponder answer) {
     ask(
         answer.session(),
         new Request.Status(),
@@ -90,7 +90,7 @@ record Probes(MonitoredNode node) {
    * so it has to prove that a majority still follows it: with a read, after which it is still in
    * the same term.
    */
-  void leader(Answer answer) {
+  void leader(HttpResponder answer) {
     ClusterView before = node.view();
     if (!leads(before)) {
       answer(answer, false, describeLeader(before));
@@ -124,10 +124,10 @@ record Probes(MonitoredNode node) {
     return response instanceof Failed failed ? failed.text() : response.toString();
   }
 
-  static void answer(Answer answer, boolean good, String sentence) {
+  static void answer(HttpResponder answer, boolean good, String sentence) {
     answer.whole(
         good ? HttpResponseStatus.OK : HttpResponseStatus.SERVICE_UNAVAILABLE,
-        Answer.TEXT,
+        HttpResponder.TEXT,
         sentence + "\n");
   }
 }

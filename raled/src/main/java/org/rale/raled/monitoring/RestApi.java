@@ -14,7 +14,7 @@ import org.rale.protocol.CommandParser;
 import org.rale.protocol.Form;
 import org.rale.protocol.ParsedLine;
 import org.rale.protocol.ReplyRenderer;
-import org.rale.raled.http.Answer;
+import org.rale.raled.http.HttpResponder;
 import org.rale.raled.http.JsonInput;
 import org.rale.raled.http.Route;
 import org.rale.request.ErrorCode;
@@ -127,7 +127,7 @@ final class RestApi {
         HttpMethod.POST, command, (request, answer) -> submit(change, CHANGE_TIMEOUT_MS, answer));
   }
 
-  private void nodes(Answer answer, Predicate<NodeInfo> wanted) {
+  private void nodes(HttpResponder answer, Predicate<NodeInfo> wanted) {
     probes.ask(
         answer.session(),
         new Request.ListNodes(),
@@ -150,7 +150,7 @@ final class RestApi {
         });
   }
 
-  private void add(FullHttpRequest request, Answer answer) {
+  private void add(FullHttpRequest request, HttpResponder answer) {
     Optional<ObjectNode> body =
         request.content().readableBytes() > MAX_BODY_BYTES
             ? Optional.empty()
@@ -162,7 +162,7 @@ final class RestApi {
     }
   }
 
-  private void submit(String line, Class<? extends Request> kind, Answer answer) {
+  private void submit(String line, Class<? extends Request> kind, HttpResponder answer) {
     ParsedLine parsed = parser.parse(line.getBytes(StandardCharsets.UTF_8));
     if (parsed instanceof ParsedLine.Parsed change && kind.isInstance(change.request())) {
       submit(change.request(), change.timeoutMs().orElse(CHANGE_TIMEOUT_MS), answer);
@@ -172,12 +172,12 @@ final class RestApi {
     }
   }
 
-  private void submit(Request change, int timeoutMs, Answer answer) {
+  private void submit(Request change, int timeoutMs, HttpResponder answer) {
     node.submit(
         change, timeoutMs, response -> answer.session().execute(() -> reply(answer, response)));
   }
 
-  private static void reply(Answer answer, Response response) {
+  private static void reply(HttpResponder answer, Response response) {
     reply(
         answer,
         response instanceof Failed failed ? status(failed.code()) : HttpResponseStatus.OK,
@@ -192,8 +192,8 @@ final class RestApi {
     };
   }
 
-  private static void reply(Answer answer, HttpResponseStatus status, Response response) {
+  private static void reply(HttpResponder answer, HttpResponseStatus status, Response response) {
     byte[] json = ReplyRenderer.render(new Form.Json(null, null), response);
-    answer.whole(status, Answer.JSON, Unpooled.wrappedBuffer(json, new byte[] {'\n'}));
+    answer.whole(status, HttpResponder.JSON, Unpooled.wrappedBuffer(json, new byte[] {'\n'}));
   }
 }

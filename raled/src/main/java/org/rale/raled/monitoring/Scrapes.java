@@ -9,7 +9,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.rale.NodeMetrics;
-import org.rale.raled.http.Answer;
+import org.rale.raled.http.HttpResponder;
 import org.rale.raled.io.Workers;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,19 +24,19 @@ final class Scrapes implements AutoCloseable {
   private static final int MAX_WAITING = 16;
 
   private final MonitoredNode node;
-  private final Predicate<Answer> readsKeys;
+  private final Predicate<HttpResponder> readsKeys;
 
   private final ThreadPoolExecutor writer = Workers.pool("rale-metrics", 1, MAX_WAITING);
 
   /** Used by the writer's thread alone. */
   private @Nullable Exposition exposition;
 
-  Scrapes(MonitoredNode node, Predicate<Answer> readsKeys) {
+  Scrapes(MonitoredNode node, Predicate<HttpResponder> readsKeys) {
     this.readsKeys = readsKeys;
     this.node = node;
   }
 
-  void serve(FullHttpRequest request, Answer answer) {
+  void serve(FullHttpRequest request, HttpResponder answer) {
     String accept = request.headers().get(HttpHeaderNames.ACCEPT);
     Probes.<Optional<NodeMetrics>>query(
         answer.session(),
@@ -51,7 +51,7 @@ final class Scrapes implements AutoCloseable {
         });
   }
 
-  private void write(NodeMetrics metrics, @Nullable String accept, Answer answer) {
+  private void write(NodeMetrics metrics, @Nullable String accept, HttpResponder answer) {
     boolean withKeys = readsKeys.test(answer);
     try {
       writer.execute(() -> writeNow(metrics, withKeys, accept, answer));
@@ -61,7 +61,7 @@ final class Scrapes implements AutoCloseable {
   }
 
   private void writeNow(
-      NodeMetrics metrics, boolean withKeys, @Nullable String accept, Answer answer) {
+      NodeMetrics metrics, boolean withKeys, @Nullable String accept, HttpResponder answer) {
     Exposition.Page page;
     try {
       if (exposition == null) {

@@ -6,8 +6,8 @@ import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import org.rale.raled.http.Answer;
 import org.rale.raled.http.HttpPort;
+import org.rale.raled.http.HttpResponder;
 import org.rale.raled.http.Route;
 import org.rale.raled.http.Unavailable;
 import org.rale.request.Response.Failed;
@@ -57,7 +57,7 @@ public record StartupRoutes(Supplier<Failed> refusal, BooleanSupplier started) {
               (request, answer) ->
                   answer.whole(
                       HttpResponseStatus.SERVICE_UNAVAILABLE,
-                      Answer.JSON,
+                      HttpResponder.JSON,
                       "{\"health\":\"false\"}"));
       // A liveness probe must not restart a node that reads a large file.
       case "/livez", "/livez/serializable_read" ->

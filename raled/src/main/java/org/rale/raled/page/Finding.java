@@ -2,7 +2,7 @@ package org.rale.raled.page;
 
 import java.util.Comparator;
 import java.util.List;
-import org.rale.postgres.Cause;
+import org.rale.agentkeys.Cause;
 
 /**
  * A problem or hint for the DBA.

@@ -9,9 +9,9 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
-import org.rale.postgres.Incident;
-import org.rale.postgres.Phrases;
-import org.rale.postgres.PrimaryChange;
+import org.rale.agentkeys.Incident;
+import org.rale.agentkeys.Phrases;
+import org.rale.agentkeys.PrimaryChange;
 import org.rale.raled.postgres.PostgresCluster;
 
 /** Renders the latest promotions and incidents of a cluster: a {@link Timeline}, and a table. */

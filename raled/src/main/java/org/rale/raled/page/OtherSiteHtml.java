@@ -1,7 +1,7 @@
 package org.rale.raled.page;
 
-import org.rale.postgres.Phrases;
-import org.rale.postgres.SiteSummary;
+import org.rale.agentkeys.Phrases;
+import org.rale.agentkeys.diagnosis.SiteSummary;
 
 /** The other site of a PostgreSQL cluster, if it has one. */
 record OtherSiteHtml(Html html, SiteSummary site) {

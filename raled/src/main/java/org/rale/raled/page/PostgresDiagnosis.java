@@ -7,14 +7,14 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import org.rale.postgres.Cause;
-import org.rale.postgres.Causes;
-import org.rale.postgres.Diagnosis;
-import org.rale.postgres.Member;
-import org.rale.postgres.Phrases;
-import org.rale.postgres.Problem;
-import org.rale.postgres.Severity;
-import org.rale.postgres.StoreNodes;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.Cause;
+import org.rale.agentkeys.Phrases;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.Severity;
+import org.rale.agentkeys.StoreNodes;
+import org.rale.agentkeys.diagnosis.Causes;
+import org.rale.agentkeys.diagnosis.Diagnosis;
 import org.rale.raled.postgres.PostgresCluster;
 import org.rale.raled.postgres.PostgresCluster.Server;
 import org.rale.raled.postgres.PostgresKeys.Extent;
@@ -44,7 +44,7 @@ final class PostgresDiagnosis {
     Map<String, List<String>> notes = new LinkedHashMap<>();
     Map<List<String>, List<String>> restarts = new LinkedHashMap<>();
     for (Server server : cluster.servers()) {
-      Member member = cluster.state().member(server.name());
+      AgentReport member = cluster.state().member(server.name());
       for (String note : server.notes()) {
         if (member != null && note.equals(member.pendingRestartNote())) {
           restarts

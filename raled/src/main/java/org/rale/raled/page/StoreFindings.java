@@ -4,11 +4,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.rale.agentkeys.Cause;
+import org.rale.agentkeys.Phrases;
 import org.rale.diagnosis.Cluster;
 import org.rale.diagnosis.StoreDiagnosis;
 import org.rale.diagnosis.StoreFinding;
-import org.rale.postgres.Cause;
-import org.rale.postgres.Phrases;
 
 /** Presents the diagnosis of the store as findings of the page. */
 final class StoreFindings {

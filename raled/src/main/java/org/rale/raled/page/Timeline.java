@@ -8,10 +8,10 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import org.rale.postgres.Age;
-import org.rale.postgres.ChangeCause;
-import org.rale.postgres.Incident;
-import org.rale.postgres.PrimaryChange;
+import org.rale.agentkeys.Age;
+import org.rale.agentkeys.ChangeCause;
+import org.rale.agentkeys.Incident;
+import org.rale.agentkeys.PrimaryChange;
 import org.rale.raled.postgres.PostgresCluster;
 
 /**

@@ -20,8 +20,8 @@ import org.rale.raled.security.Layers;
 
 /**
  * Keeps a link to one member: dials it, and dials again when the attempt fails or the link breaks.
- * A member that may have moved has several {@link Route}s, which are tried in turn. Confined to the
- * peer event loop.
+ * A member that may have moved has several {@link PeerRoute}s, which are tried in turn. Confined to
+ * the peer event loop.
  *
  * <pre>
  *   WAITING --timer, wake--> DIALLING --linkOpened--> LINKED --linkLost--> WAITING
@@ -70,10 +70,10 @@ final class Dialer {
   private final Environment environment;
   private final Backoff backoff;
   private Member member;
-  private List<Route> routes;
+  private List<PeerRoute> routes;
 
   /** The route of the link or of the current attempt; while waiting, that of the next attempt. */
-  private Route route;
+  private PeerRoute route;
 
   /** How many attempts in a row have failed on that route. */
   private int failures;
@@ -96,7 +96,7 @@ final class Dialer {
    */
   Dialer(Member member, List<Location> locations, Environment environment, RandomGenerator random) {
     this.member = member;
-    this.routes = locations.stream().map(Route::new).toList();
+    this.routes = locations.stream().map(PeerRoute::new).toList();
     this.route = routes.get(0);
     this.environment = environment;
     this.backoff = new Backoff(random);
@@ -130,7 +130,7 @@ final class Dialer {
     if (!first.equals(routes.get(0).location) && !first.equals(route.location)) {
       return isLinked() && !hasOtherLink;
     }
-    List<Route> before = routes;
+    List<PeerRoute> before = routes;
     routes = locations.stream().map(this::routeTo).toList();
     if (!before.containsAll(routes)) {
       // The member may have started since the attempt began, whose failure would prove nothing.
@@ -141,11 +141,11 @@ final class Dialer {
     return true;
   }
 
-  private Route routeTo(Location location) {
+  private PeerRoute routeTo(Location location) {
     return routes.stream()
         .filter(known -> known.location.equals(location))
         .findFirst()
-        .orElseGet(() -> new Route(location));
+        .orElseGet(() -> new PeerRoute(location));
   }
 
   /** Dials now instead of waiting for the timer. Does nothing unless the dialer is waiting. */
@@ -288,7 +288,7 @@ final class Dialer {
     redialled = redial;
     redial = false;
     int lookup = ++lookups;
-    Route dialled = route;
+    PeerRoute dialled = route;
     environment.resolve(dialled.location.host(), answer -> resolved(dialled, lookup, answer));
     if (isLookingUp(lookup) && dialled.size() > 0) {
       environment.schedule(() -> dialKnown(lookup), LOOKUP_TIMEOUT_MS);
@@ -299,7 +299,7 @@ final class Dialer {
     return state == State.DIALLING && lookup == lookups && attempt == null;
   }
 
-  private void resolved(Route dialled, int lookup, HostResolver.Answer answer) {
+  private void resolved(PeerRoute dialled, int lookup, HostResolver.Answer answer) {
     if (answer instanceof HostResolver.Answer.Found found) {
       dialled.resolved(found.addresses());
     }

@@ -12,15 +12,15 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.ChangeCause;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.PrimaryChange;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.StoredValue;
+import org.rale.agentkeys.Text;
+import org.rale.agentkeys.diagnosis.Diagnosis;
 import org.rale.bytes.MalformedException;
-import org.rale.postgres.ChangeCause;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Diagnosis;
-import org.rale.postgres.Entry;
-import org.rale.postgres.PrimaryChange;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.Text;
 import org.rale.raled.http.JsonInput;
 import org.rale.raled.postgres.PostgresCluster.Agent;
 import org.rale.raled.postgres.PostgresCluster.Server;
@@ -56,7 +56,8 @@ final class Patroni {
    * @param entries by their names without the path of the cluster
    * @param leftOut how many servers are not among them
    */
-  static @Nullable PostgresCluster read(String name, Map<String, Entry> entries, int leftOut) {
+  static @Nullable PostgresCluster read(
+      String name, Map<String, StoredValue> entries, int leftOut) {
     Map<String, String> keys = new HashMap<>();
     entries.forEach((key, entry) -> keys.put(key, entry.value()));
     Map<String, Map<String, String>> members = new TreeMap<>();
@@ -76,9 +77,9 @@ final class Patroni {
     Map<String, String> sync = fields(keys.get("sync"));
     long end =
         Math.max(
-            Numbers.parse(fields(keys.get("status")).get("optime")),
-            Numbers.parse(leader.get("xlog_location")));
-    long timeline = Numbers.parse(leader.get("timeline"));
+            AgentNumbers.parse(fields(keys.get("status")).get("optime")),
+            AgentNumbers.parse(leader.get("xlog_location")));
+    long timeline = AgentNumbers.parse(leader.get("timeline"));
     List<Server> servers = new ArrayList<>();
     members.forEach(
         (member, fields) ->
@@ -159,7 +160,8 @@ final class Patroni {
     boolean synchronous =
         List.of(sync.getOrDefault("sync_standby", "").split(",", -1)).contains(name);
     // xlog_location also counts WAL that was only received. Older versions report nothing else.
-    long position = Numbers.parse(fields.getOrDefault("replay_lsn", fields.get("xlog_location")));
+    long position =
+        AgentNumbers.parse(fields.getOrDefault("replay_lsn", fields.get("xlog_location")));
     List<String> notes = new ArrayList<>();
 
     if ("true".equals(fields.get("pending_restart"))) {
@@ -191,7 +193,7 @@ final class Patroni {
     if (receivesNothing(fields) || role.equals("primary") || role.equals("master")) {
       return "does not stream";
     }
-    long timeline = Numbers.parse(fields.get("timeline"));
+    long timeline = AgentNumbers.parse(fields.get("timeline"));
     return timeline > 0 && leaderTimeline > 0 && timeline != leaderTimeline
         ? "on timeline " + timeline
         : "";
@@ -225,7 +227,7 @@ final class Patroni {
     List<PrimaryChange> history = new ArrayList<>();
     String from = "";
     for (JsonNode line : values.isEmpty() ? values : values.get(0)) {
-      long ended = Numbers.parse(line.path(0).asText());
+      long ended = AgentNumbers.parse(line.path(0).asText());
       String to = line.path(4).asText("");
       if (ended > 0) {
         long epochMs = epochMs(line.path(3).asText());

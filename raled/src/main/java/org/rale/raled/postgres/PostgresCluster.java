@@ -3,10 +3,10 @@ package org.rale.raled.postgres;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Diagnosis;
-import org.rale.postgres.Incident;
-import org.rale.postgres.PrimaryChange;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Incident;
+import org.rale.agentkeys.PrimaryChange;
+import org.rale.agentkeys.diagnosis.Diagnosis;
 
 /**
  * A PostgreSQL cluster, as its agents describe it in the store. The verdicts are those of {@code

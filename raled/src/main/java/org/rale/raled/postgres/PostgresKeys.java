@@ -6,13 +6,13 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.StoredValue;
 import org.rale.bytes.ByteWriter;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.KeyRange;
 import org.rale.dstore.Step;
 import org.rale.dstore.StepResult;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Entry;
 import org.rale.raled.io.Blocking;
 import org.rale.raled.io.RequestHandler;
 import org.rale.request.Request;
@@ -63,7 +63,7 @@ public final class PostgresKeys {
 
   /** Makes a cluster of its keys. Returns null if they are not the keys of one. */
   private interface Agent {
-    @Nullable PostgresCluster read(String name, Map<String, Entry> keys, int leftOut);
+    @Nullable PostgresCluster read(String name, Map<String, StoredValue> keys, int leftOut);
   }
 
   private final RequestHandler requests;
@@ -198,7 +198,7 @@ public final class PostgresKeys {
       steps.add(new Step.Read(KeyRange.startingWith(below(directory, name)), MAX_RECORDS, 0));
     }
     List<StepResult.Found> results = read(steps);
-    Map<String, Entry> keys = new LinkedHashMap<>();
+    Map<String, StoredValue> keys = new LinkedHashMap<>();
     for (int step = 0; step < results.size(); step++) {
       int maxBytes = step >= names.size() + servers.size() ? MAX_RECORD_BYTES : MAX_VALUE_BYTES;
       for (StepResult.KeyItem item : results.get(step).items()) {
@@ -207,7 +207,7 @@ public final class PostgresKeys {
         if (value.length() <= maxBytes) {
           keys.put(
               key.slice(directory.length(), key.length()).toText(),
-              new Entry(item.item().revision(), value.toText()));
+              new StoredValue(item.item().revision(), value.toText()));
           bytesLeft -= key.length() + value.length();
         }
       }

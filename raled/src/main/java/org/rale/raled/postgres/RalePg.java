@@ -6,18 +6,18 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Diagnosis;
-import org.rale.postgres.Entry;
-import org.rale.postgres.Incident;
-import org.rale.postgres.IncidentLog;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
-import org.rale.postgres.PrimaryChange;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.ServerSummary;
-import org.rale.postgres.Successors;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Incident;
+import org.rale.agentkeys.IncidentLog;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.PrimaryChange;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.StoredValue;
+import org.rale.agentkeys.diagnosis.Diagnosis;
+import org.rale.agentkeys.diagnosis.ServerSummary;
+import org.rale.agentkeys.diagnosis.Successors;
 import org.rale.raled.postgres.PostgresCluster.Agent;
 import org.rale.raled.postgres.PostgresCluster.Server;
 
@@ -47,12 +47,13 @@ final class RalePg {
    * @param keys by their names without the path of the cluster
    * @param leftOut how many servers are not among them
    */
-  static @Nullable PostgresCluster read(String name, Map<String, Entry> keys, int leftOut) {
-    Map<String, Entry> entries = new HashMap<>(keys);
-    entries.replaceAll((path, raw) -> Entry.read(path, raw.revision(), raw.value()));
+  static @Nullable PostgresCluster read(String name, Map<String, StoredValue> keys, int leftOut) {
+    Map<String, StoredValue> entries = new HashMap<>(keys);
+    entries.replaceAll((path, raw) -> StoredValue.read(path, raw.revision(), raw.value()));
     ClusterState state = new ClusterState(entries, null);
     if (!state.has(Key.SYSTEM)
-        && state.members().stream().allMatch(member -> member.state() == Member.State.UNKNOWN)) {
+        && state.members().stream()
+            .allMatch(member -> member.state() == AgentReport.State.UNKNOWN)) {
       return null;
     }
     List<String> candidates = Successors.ready(state);
@@ -61,7 +62,7 @@ final class RalePg {
         diagnosis.problems().stream()
             .filter(problem -> leftOut == 0 || !NEED_ALL_SERVERS.contains(problem.code()))
             .toList();
-    Member leader = state.leader();
+    AgentReport leader = state.leader();
     long timeline =
         leader != null && leader.acceptsWrites() ? leader.timeline() : state.position().timeline();
     return new PostgresCluster(
@@ -86,14 +87,14 @@ final class RalePg {
         state);
   }
 
-  private static List<Entry> records(Map<String, Entry> entries, String directory) {
+  private static List<StoredValue> records(Map<String, StoredValue> entries, String directory) {
     return entries.entrySet().stream()
         .filter(each -> each.getKey().startsWith(directory))
         .map(Map.Entry::getValue)
         .toList();
   }
 
-  private static Server server(Member member, ClusterState state, List<String> candidates) {
+  private static Server server(AgentReport member, ClusterState state, List<String> candidates) {
     ServerSummary summary = ServerSummary.of(member, state);
     return new Server(
         member.name(),

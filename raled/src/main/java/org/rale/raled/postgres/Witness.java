@@ -15,14 +15,14 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.KnownServer;
+import org.rale.agentkeys.StoredValue;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.KeyRange;
 import org.rale.dstore.Step;
 import org.rale.dstore.StepResult;
-import org.rale.postgres.Address;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Entry;
-import org.rale.postgres.KnownServer;
 import org.rale.raft.Member;
 import org.rale.raled.io.EventLoops;
 import org.rale.raled.io.GuardedLoop;
@@ -152,12 +152,12 @@ public final class Witness implements AutoCloseable {
     }
 
     private void parse(StepResult.Found keys) {
-      Map<String, Entry> entries = new HashMap<>();
+      Map<String, StoredValue> entries = new HashMap<>();
       for (StepResult.KeyItem each : keys.items()) {
         Bytes value = each.item().value();
         if (value.length() <= MAX_VALUE_BYTES) {
           String path = each.key().toText().substring(request.prefix().length());
-          entries.put(path, Entry.read(path, each.item().revision(), value.toText()));
+          entries.put(path, StoredValue.read(path, each.item().revision(), value.toText()));
         }
       }
       for (KnownServer server : new ClusterState(entries, null).servers()) {

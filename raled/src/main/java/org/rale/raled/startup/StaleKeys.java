@@ -2,6 +2,8 @@ package org.rale.raled.startup;
 
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
 import org.rale.bytes.Bytes;
 import org.rale.bytes.MalformedException;
 import org.rale.clusterdb.NewCluster;
@@ -9,8 +11,6 @@ import org.rale.dstore.DStore;
 import org.rale.dstore.Origin;
 import org.rale.dstore.StoreCodec;
 import org.rale.dstore.StoreCommand;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
 
 /**
  * Tells the agents of rale-pg that their keys may be older than their database, by the key {@code

@@ -20,7 +20,7 @@ class PlacementTest {
   private static final NodeReport CURRENT =
       new NodeReport(Map.of(Renewal.FIELD, "manual"), MEMBERS);
 
-  private Survey survey = new Survey(MEMBERS, Map.of(1, CURRENT, 2, CURRENT));
+  private MemberSurvey survey = new MemberSurvey(MEMBERS, Map.of(1, CURRENT, 2, CURRENT));
   private Invitations invitations = Invitations.NONE;
 
   private static NodeInfo member(int id, boolean online) {
@@ -28,7 +28,7 @@ class PlacementTest {
   }
 
   /** A name that ends in ! was given by the user. */
-  private String place(String name, int host, int port, String replace) throws Refusal {
+  private String place(String name, int host, int port, String replace) throws RefusalException {
     Secret any = new Secret("any");
     Placement place =
         Placement.of(
@@ -79,7 +79,7 @@ class PlacementTest {
     assertThatThrownBy(() -> place("pg2!", 9, 7401, null)).hasMessageContaining("is running");
     assertThatThrownBy(() -> place("new", 2, 7401, null)).hasMessageContaining("is running");
     assertThatThrownBy(() -> place("new", 9, 7401, "pg2")).hasMessageContaining("is running");
-    survey = new Survey(MEMBERS, Map.of(1, CURRENT));
+    survey = new MemberSurvey(MEMBERS, Map.of(1, CURRENT));
     assertThatThrownBy(() -> place("pg2", 9, 7401, "pg2")).hasMessageContaining("still hear it");
   }
 
@@ -106,7 +106,7 @@ class PlacementTest {
   @Test
   void membersWithoutTlsAreNamed() throws Exception {
     survey.requireTls();
-    survey = new Survey(MEMBERS, Map.of(1, CURRENT, 2, new NodeReport(Map.of(), MEMBERS)));
+    survey = new MemberSurvey(MEMBERS, Map.of(1, CURRENT, 2, new NodeReport(Map.of(), MEMBERS)));
     assertThatThrownBy(survey::requireTls).hasMessageEndingWith(": pg2");
   }
 }

@@ -14,7 +14,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.rale.postgres.SharedNames;
+import org.rale.agentkeys.SharedNames;
 import org.rale.raled.security.TestCertificates;
 import org.rale.request.Response;
 import org.rale.tls.Certificates;

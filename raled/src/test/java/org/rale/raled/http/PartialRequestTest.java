@@ -22,7 +22,8 @@ class PartialRequestTest {
   private final HttpPort port =
       new HttpPort(
           path ->
-              Route.post((request, answer) -> answer.whole(HttpResponseStatus.OK, Answer.TEXT, "")),
+              Route.post(
+                  (request, answer) -> answer.whole(HttpResponseStatus.OK, HttpResponder.TEXT, "")),
           new HttpPort.BodyLimit(PIECES * PIECE_BYTES, HttpResponseStatus.BAD_REQUEST, () -> "{}"),
           (connection, received) -> received.release());
 

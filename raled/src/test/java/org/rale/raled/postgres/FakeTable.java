@@ -1,6 +1,8 @@
 package org.rale.raled.postgres;
 
 import java.util.List;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.DStore;
 import org.rale.dstore.Origin;
@@ -8,8 +10,6 @@ import org.rale.dstore.Outcome;
 import org.rale.dstore.StoreCodec;
 import org.rale.dstore.StoreCommand;
 import org.rale.dstore.TxnOp;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
 import org.rale.protocol.JsonLine;
 import org.rale.request.Request;
 import org.rale.request.Response;

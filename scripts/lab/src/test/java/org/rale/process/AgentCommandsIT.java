@@ -24,6 +24,18 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.rale.agentkeys.Answer;
+import org.rale.agentkeys.BackupPolicy;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.ConfigurationReport;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Order;
+import org.rale.agentkeys.Position;
+import org.rale.agentkeys.RestoreGoal;
+import org.rale.agentkeys.ServerRequest;
+import org.rale.agentkeys.SharedConfiguration;
+import org.rale.agentkeys.Text;
+import org.rale.agentkeys.Update;
 import org.rale.pg.admin.AgentRequests;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.admin.Maintenance;
@@ -32,18 +44,6 @@ import org.rale.pg.admin.Turn;
 import org.rale.pg.config.ClientSettings;
 import org.rale.pg.store.ClusterStore;
 import org.rale.pg.store.StoreChannel;
-import org.rale.postgres.Answer;
-import org.rale.postgres.BackupPolicy;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.ConfigurationReport;
-import org.rale.postgres.Key;
-import org.rale.postgres.Order;
-import org.rale.postgres.Position;
-import org.rale.postgres.RestoreGoal;
-import org.rale.postgres.ServerRequest;
-import org.rale.postgres.SharedConfiguration;
-import org.rale.postgres.Text;
-import org.rale.postgres.Update;
 
 /** The commands of rale-pg against a real raled. The test plays the part of the agents. */
 @Timeout(value = 400, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)

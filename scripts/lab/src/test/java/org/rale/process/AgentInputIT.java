@@ -14,14 +14,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Position;
 import org.rale.pg.config.StoreSettings;
 import org.rale.pg.store.ClusterStore;
 import org.rale.pg.store.StoreChannel;
-import org.rale.postgres.Address;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
-import org.rale.postgres.Position;
 
 /** rale-pg never executes text from the store, and unusual keys don't hide other keys from it. */
 @Timeout(value = 400, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -113,7 +113,7 @@ class AgentInputIT {
       assertThat(state.get(Key.ARCHIVED).number()).isZero();
       assertThat(state.position()).isEqualTo(Position.ZERO);
       assertThat(state.members())
-          .extracting(Member::address)
+          .extracting(AgentReport::address)
           .containsExactly(new Address("db.example", 5432), null, null, null);
     }
   }

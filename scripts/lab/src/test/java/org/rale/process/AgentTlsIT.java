@@ -18,10 +18,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.rale.client.output.Failure;
+import org.rale.client.tls.TlsFiles;
 import org.rale.pg.config.StoreSettings;
 import org.rale.pg.store.StoreChannel;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.tls.TlsFiles;
 import org.rale.request.Request;
 import org.rale.request.Response;
 

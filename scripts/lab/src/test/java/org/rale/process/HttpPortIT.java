@@ -207,7 +207,7 @@ class HttpPortIT {
     try (Daemon node = new Daemon(home, 1).option("-Xlog:class+load:file=" + classes).start()) {
       assertThat(node.ask("PING")).isEqualTo("OK: PONG");
       assertThat(Files.readString(classes))
-          .contains("org.rale.raled.RaleNode")
+          .contains("org.rale.raled.DaemonNode")
           .doesNotContain("io.grpc.")
           .doesNotContain("com.google.protobuf.")
           .doesNotContain("org.rale.raled.etcd.");

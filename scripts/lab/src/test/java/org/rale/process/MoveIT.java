@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.rale.ralectrl.tls.TlsContext;
+import org.rale.client.tls.TlsContext;
 
 /** Members get other addresses, with real daemons. */
 @Tag("release")

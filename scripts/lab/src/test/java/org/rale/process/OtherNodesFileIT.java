@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.rale.ralectrl.config.NodeConfiguration;
+import org.rale.client.config.NodeConfiguration;
 
 /** Commands whose configuration names the socket, port or data directory of another node. */
 @Timeout(value = 400, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)

@@ -6,13 +6,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Predicate;
-import org.rale.postgres.Answer;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
-import org.rale.postgres.ServerRequest;
-import org.rale.ralectrl.client.Deadline;
-import org.rale.ralectrl.output.Failure;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.Answer;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.ServerRequest;
+import org.rale.client.connection.Deadline;
+import org.rale.client.output.Failure;
 
 /** Restarts and reloads, which ask one agent at a time through {@link Key#REQUEST}. */
 public final class AgentRequests {
@@ -30,7 +30,7 @@ public final class AgentRequests {
   /** Returns the running servers in the order in which to ask them: the primary last. */
   public static List<String> order(ClusterState state) {
     List<String> servers = new ArrayList<>();
-    for (Member member : state.members()) {
+    for (AgentReport member : state.members()) {
       if (!member.name().equals(state.holder())) {
         servers.add(member.name());
       }
@@ -48,18 +48,19 @@ public final class AgentRequests {
   public static List<String> standbysToRestartAgain(ClusterAdmin admin)
       throws Failure, InterruptedException {
     ClusterState state = admin.store.read();
-    Member primary = state.leader();
+    AgentReport primary = state.leader();
     if (primary == null) {
       return List.of();
     }
-    Predicate<Member> pending =
+    Predicate<AgentReport> pending =
         member -> !member.name().equals(primary.name()) && !member.pendingRestart().isEmpty();
-    Predicate<Member> caughtUp = member -> member.streaming() && member.replayed() >= primary.lsn();
+    Predicate<AgentReport> caughtUp =
+        member -> member.streaming() && member.replayed() >= primary.lsn();
     Deadline deadline = Deadline.in(CATCH_UP);
     while (!state.members().stream().filter(pending).allMatch(caughtUp) && !deadline.isOver()) {
       state = admin.next();
     }
-    return state.members().stream().filter(pending.and(caughtUp)).map(Member::name).toList();
+    return state.members().stream().filter(pending.and(caughtUp)).map(AgentReport::name).toList();
   }
 
   /** Waits until a server streams again. It gives up when that has made no progress for a while. */
@@ -68,7 +69,7 @@ public final class AgentRequests {
     Deadline deadline = Deadline.in(RETURN);
     long replayed = 0;
     for (ClusterState state = admin.store.read(); ; state = admin.next()) {
-      Member member = state.member(node);
+      AgentReport member = state.member(node);
       if (member != null && member.streaming()) {
         return;
       } else if (member != null && member.replayed() > replayed) {

@@ -4,12 +4,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Inventory;
+import org.rale.agentkeys.Text;
+import org.rale.client.output.Failure;
 import org.rale.pg.managers.ServerConfiguration;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Inventory;
-import org.rale.postgres.Member;
-import org.rale.postgres.Text;
-import org.rale.ralectrl.output.Failure;
 
 /**
  * Finds what a change of the shared settings does to this cluster. The servers' own tests can't,
@@ -66,7 +66,7 @@ public record ChangeReview(ClusterState state, Map<String, String> running) {
   }
 
   private int otherClients() {
-    Member primary = state.leader();
+    AgentReport primary = state.leader();
     if (primary == null) {
       return 0;
     }
@@ -75,12 +75,12 @@ public record ChangeReview(ClusterState state, Map<String, String> running) {
   }
 
   private void requireReplay() throws Failure {
-    List<Member> awaited =
+    List<AgentReport> awaited =
         state.members().stream().filter(each -> state.quorum().contains(each.name())).toList();
     List<String> held =
         awaited.stream()
-            .filter(each -> each.delayed() || each.pause() != Member.Pause.NONE)
-            .map(Member::name)
+            .filter(each -> each.delayed() || each.pause() != AgentReport.Pause.NONE)
+            .map(AgentReport::name)
             .toList();
     if (!held.isEmpty() && awaited.size() - held.size() < state.quorum().required()) {
       throw Failure.failed(

@@ -8,6 +8,23 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.ConfigurationReport;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.KnownServer;
+import org.rale.agentkeys.PrimaryChange;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.Severity;
+import org.rale.agentkeys.SiteUnion;
+import org.rale.agentkeys.StoreNodes;
+import org.rale.agentkeys.TaskProgress;
+import org.rale.agentkeys.Update;
+import org.rale.agentkeys.diagnosis.Diagnosis;
+import org.rale.agentkeys.diagnosis.Zones;
+import org.rale.client.connection.Deadline;
+import org.rale.client.output.Failure;
 import org.rale.pg.config.ClientSettings;
 import org.rale.pg.store.ClusterStore;
 import org.rale.pg.store.ConfigurationStore;
@@ -17,23 +34,6 @@ import org.rale.pg.store.PatientChannel;
 import org.rale.pg.store.StoreChannel;
 import org.rale.pg.store.StoreWatch;
 import org.rale.pg.store.VoterZones;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.ConfigurationReport;
-import org.rale.postgres.Diagnosis;
-import org.rale.postgres.Key;
-import org.rale.postgres.KnownServer;
-import org.rale.postgres.Member;
-import org.rale.postgres.PrimaryChange;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.Progress;
-import org.rale.postgres.Severity;
-import org.rale.postgres.SiteUnion;
-import org.rale.postgres.StoreNodes;
-import org.rale.postgres.Update;
-import org.rale.postgres.Zones;
-import org.rale.ralectrl.client.Deadline;
-import org.rale.ralectrl.output.Failure;
 import org.rale.request.ErrorCode;
 
 /**
@@ -263,11 +263,11 @@ public final class ClusterAdmin implements AutoCloseable {
    *
    * @param goal what the server is to do, such as "restart PostgreSQL"; shown after a silence
    */
-  void progress(@Nullable Member member, String goal) {
+  void progress(@Nullable AgentReport member, String goal) {
     if (member != null && !obstacle(member).isEmpty()) {
       progress(obstacle(member));
     } else if (member != null && silence.isOver()) {
-      Progress work = member.agent().progress();
+      TaskProgress work = member.agent().progress();
       progress(
           "waiting for "
               + member.name()
@@ -277,13 +277,13 @@ public final class ClusterAdmin implements AutoCloseable {
     }
   }
 
-  private static String obstacle(Member member) {
+  private static String obstacle(AgentReport member) {
     Problem problem = member.agent().problem();
     return problem == null ? "" : problem.about(member.name()).summary();
   }
 
   /** Keeps {@link #progress} from showing a problem that the command has just solved. */
-  void hide(Member member) {
+  void hide(AgentReport member) {
     progress = obstacle(member);
   }
 

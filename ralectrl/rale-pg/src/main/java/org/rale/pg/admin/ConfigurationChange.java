@@ -12,15 +12,15 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.ConfigurationReport;
+import org.rale.agentkeys.SharedConfiguration;
+import org.rale.client.connection.Deadline;
+import org.rale.client.output.Failure;
 import org.rale.pg.server.configuration.SecretCipher;
 import org.rale.pg.server.configuration.Secrets;
 import org.rale.pg.store.ConfigurationStore;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.ConfigurationReport;
-import org.rale.postgres.Member;
-import org.rale.postgres.SharedConfiguration;
-import org.rale.ralectrl.client.Deadline;
-import org.rale.ralectrl.output.Failure;
 
 /** Has all running servers test a new version of the shared configuration, and then apply it. */
 public final class ConfigurationChange {
@@ -33,13 +33,13 @@ public final class ConfigurationChange {
   /** An agent repeats a failed step after 5 s, as when PostgreSQL was starting. */
   private static final Duration SECOND_ATTEMPT = Duration.ofSeconds(8);
 
-  private static final Set<Member.State> WITHOUT_FILES =
+  private static final Set<AgentReport.State> WITHOUT_FILES =
       EnumSet.of(
-          Member.State.EMPTY,
-          Member.State.FOREIGN,
-          Member.State.INITDB,
-          Member.State.CLONE,
-          Member.State.REWIND);
+          AgentReport.State.EMPTY,
+          AgentReport.State.FOREIGN,
+          AgentReport.State.INITDB,
+          AgentReport.State.CLONE,
+          AgentReport.State.REWIND);
 
   private final ClusterAdmin admin;
   private final ConfigurationStore store;
@@ -70,7 +70,7 @@ public final class ConfigurationChange {
     ClusterState state = admin.state();
     Set<String> others;
     while (true) {
-      others = new TreeSet<>(state.members().stream().map(Member::name).toList());
+      others = new TreeSet<>(state.members().stream().map(AgentReport::name).toList());
       others.removeAll(admin.configurationReports(state).keySet());
       if (others.isEmpty() || deadline.isOver()) {
         break;
@@ -81,7 +81,7 @@ public final class ConfigurationChange {
     for (ConfigurationReport report : admin.configurationReports(state).values()) {
       format = Math.min(format, report.format());
     }
-    for (Member member : state.members()) {
+    for (AgentReport member : state.members()) {
       if (!others.contains(member.name()) && !WITHOUT_FILES.contains(member.state())) {
         servers.add(member.name());
       }

@@ -13,13 +13,13 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.SharedConfiguration;
+import org.rale.agentkeys.SiteOverrides;
+import org.rale.client.output.Failure;
 import org.rale.pg.config.Settings;
 import org.rale.pg.managers.ServerConfiguration;
 import org.rale.pg.server.configuration.ArchiveCommand;
 import org.rale.pg.server.configuration.SharedBlock;
-import org.rale.postgres.SharedConfiguration;
-import org.rale.postgres.SiteOverrides;
-import org.rale.ralectrl.output.Failure;
 import org.rale.settings.EditorText;
 import org.rale.settings.Problem;
 

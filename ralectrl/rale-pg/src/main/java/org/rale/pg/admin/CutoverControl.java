@@ -6,20 +6,20 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.BackupPolicy;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Cutover;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.TaskProgress;
+import org.rale.agentkeys.TypedOrder;
+import org.rale.agentkeys.Update;
+import org.rale.agentkeys.diagnosis.Successors;
+import org.rale.client.connection.Deadline;
+import org.rale.client.output.Failure;
 import org.rale.pg.rules.LockUpdates;
-import org.rale.postgres.BackupPolicy;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Cutover;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.Progress;
-import org.rale.postgres.Successors;
-import org.rale.postgres.TypedOrder;
-import org.rale.postgres.Update;
-import org.rale.ralectrl.client.Deadline;
-import org.rale.ralectrl.output.Failure;
 
 /**
  * Begins a {@link Cutover} that the servers have prepared, and sees it through. The agents don't
@@ -64,7 +64,7 @@ public final class CutoverControl {
    */
   public static void requireStreaming(ClusterState state) throws Failure {
     String primary = Orders.primary(state);
-    for (Member member : state.members()) {
+    for (AgentReport member : state.members()) {
       if (!member.streaming() && !member.name().equals(primary)) {
         throw Failure.failed(
             member.name() + " does not stream, so the database was not stopped",
@@ -78,7 +78,7 @@ public final class CutoverControl {
       throws Failure {
     if (state.hasPrimary()
         && state.members().size() > 1
-        && state.members().stream().noneMatch(Member::streaming)) {
+        && state.members().stream().noneMatch(AgentReport::streaming)) {
       throw Failure.failed(
           "no standby streams, so none would keep the present database",
           "Repair one, or stop their agents and drop them with rale-pg forget.");
@@ -175,9 +175,9 @@ public final class CutoverControl {
     Deadline nextNote = Deadline.in(Duration.ZERO);
     for (Cutover now; (now = Cutover.underWay(state)) != null; state = orders.next()) {
       orders.ifInterrupted(goesOn(now));
-      Member member = state.member(now.node());
-      Progress progress = member == null ? null : member.agent().progress();
-      if (progress == null || progress.task() == Progress.Task.CHECKPOINT) {
+      AgentReport member = state.member(now.node());
+      TaskProgress progress = member == null ? null : member.agent().progress();
+      if (progress == null || progress.task() == TaskProgress.Task.CHECKPOINT) {
         admin.progress(now.node() + ": " + activity(now));
       } else if (nextNote.isOver()) {
         admin.progress(now.node() + ": " + progress.text());
@@ -246,7 +246,7 @@ public final class CutoverControl {
     return await(
             outcome + ", but the former database has no primary",
             state -> {
-              Member leader = state.leader();
+              AgentReport leader = state.leader();
               return leader != null
                   && leader.acceptsWrites()
                   && leader.agent().state().startsWith("leader");
@@ -266,8 +266,9 @@ public final class CutoverControl {
 
   /** Returns whether {@link #finish} would have nothing to wait for. */
   public static boolean isWhole(ClusterState state) {
-    Member leader = state.leader();
-    List<Member> standbys = state.members().stream().filter(each -> !each.equals(leader)).toList();
+    AgentReport leader = state.leader();
+    List<AgentReport> standbys =
+        state.members().stream().filter(each -> !each.equals(leader)).toList();
     return leader != null
         && leader.acceptsWrites()
         && state.missing().isEmpty()
@@ -286,7 +287,7 @@ public final class CutoverControl {
         return state;
       }
       List<String> activities = new ArrayList<>();
-      for (Member member : state.members()) {
+      for (AgentReport member : state.members()) {
         for (Problem warning : member.agent().warnings()) {
           if (warning.code() == ProblemCode.RESTORE_NOT_UNDONE
               && !state.has(Key.PRIMARY)
@@ -295,7 +296,7 @@ public final class CutoverControl {
                 .with(List.of(warning.about(member.name()).text()));
           }
         }
-        Progress progress = member.agent().progress();
+        TaskProgress progress = member.agent().progress();
         if (progress != null) {
           deadline = Deadline.in(PATIENCE);
           activities.add(member.name() + ": " + progress.text());

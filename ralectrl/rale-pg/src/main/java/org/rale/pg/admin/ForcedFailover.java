@@ -2,25 +2,25 @@ package org.rale.pg.admin;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ArchiveBacklog;
+import org.rale.agentkeys.Cause;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.KnownServer;
+import org.rale.agentkeys.Position;
+import org.rale.agentkeys.Text;
+import org.rale.agentkeys.Update;
+import org.rale.agentkeys.diagnosis.Successors;
+import org.rale.client.output.Failure;
 import org.rale.pg.rules.LockUpdates;
-import org.rale.postgres.ArchiveBacklog;
-import org.rale.postgres.Cause;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.postgres.KnownServer;
-import org.rale.postgres.Member;
-import org.rale.postgres.Position;
-import org.rale.postgres.Successors;
-import org.rale.postgres.Text;
-import org.rale.postgres.Update;
-import org.rale.ralectrl.output.Failure;
 
 /**
  * The promotion of a standby that may lack commits.
  *
  * @param state the state on which the administrator's decision is based
  */
-public record ForcedFailover(ClusterState state, Member target) {
+public record ForcedFailover(ClusterState state, AgentReport target) {
   private static final long HANDOVER_MS = 30_000;
 
   /** Checks that this standby could be promoted. Nothing is changed yet. */
@@ -45,7 +45,7 @@ public record ForcedFailover(ClusterState state, Member target) {
     return !primary.isEmpty();
   }
 
-  private static Member requireStandby(ClusterState state, String name) throws Failure {
+  private static AgentReport requireStandby(ClusterState state, String name) throws Failure {
     if (!state.isRestored()) {
       SiteRefusal.requireOwnPrimary(state);
     }
@@ -55,9 +55,9 @@ public record ForcedFailover(ClusterState state, Member target) {
           state.holder() + " holds the lock", "Use rale-pg switchover, which loses nothing.");
     }
     PlannedSwitchover.requireNoMaintenance(state);
-    Member target = state.member(name);
+    AgentReport target = state.member(name);
     if (target == null
-        || target.state() != Member.State.REPLICA
+        || target.state() != AgentReport.State.REPLICA
         || target.timeline() <= 0
         || Math.min(target.lsn(), target.replayed()) <= 0) {
       throw Failure.failed(name + " is not a running standby", "See rale-pg list.");
@@ -87,7 +87,7 @@ public record ForcedFailover(ClusterState state, Member target) {
     if (target.barred()) {
       lines.add(Successors.sortingRisk(target));
     }
-    for (Member other : state.members()) {
+    for (AgentReport other : state.members()) {
       if (other.position().isAfter(has)) {
         lines.add(other.name() + " has more WAL, up to " + other.position() + ".");
       }
@@ -114,7 +114,7 @@ public record ForcedFailover(ClusterState state, Member target) {
   /** A standby grants it before the key has a term (P-09). */
   private static boolean mayHaveShortLease(ClusterState state) {
     return state.term() != 0
-        || (state.members().stream().anyMatch(Member::fast)
+        || (state.members().stream().anyMatch(AgentReport::fast)
             && state.missing().contains(state.syncPrimary())
             && state.servers().size() > 2);
   }

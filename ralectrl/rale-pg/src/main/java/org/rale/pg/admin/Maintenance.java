@@ -4,12 +4,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Consumer;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
-import org.rale.postgres.Update;
-import org.rale.ralectrl.client.Deadline;
-import org.rale.ralectrl.output.Failure;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Update;
+import org.rale.client.connection.Deadline;
+import org.rale.client.output.Failure;
 
 /**
  * Begins or ends maintenance. Writing {@link Key#PAUSE} is not enough: an agent that has yet to
@@ -71,7 +71,7 @@ public enum Maintenance {
     long revision = state.get(Key.PAUSE).revision();
     return state.members().stream()
         .filter(member -> member.maintenance() != revision)
-        .map(Member::name)
+        .map(AgentReport::name)
         .toList();
   }
 }

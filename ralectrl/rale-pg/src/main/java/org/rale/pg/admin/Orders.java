@@ -8,14 +8,14 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.ConfigurationReport;
+import org.rale.agentkeys.Order;
+import org.rale.agentkeys.TypedOrder;
+import org.rale.client.connection.Deadline;
+import org.rale.client.output.Failure;
 import org.rale.pg.store.ConfigurationStore;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.ConfigurationReport;
-import org.rale.postgres.Member;
-import org.rale.postgres.Order;
-import org.rale.postgres.TypedOrder;
-import org.rale.ralectrl.client.Deadline;
-import org.rale.ralectrl.output.Failure;
 
 /**
  * Gives {@link Order}s to the agents. From the first one until it is closed, no other command can
@@ -76,7 +76,7 @@ public final class Orders implements AutoCloseable {
     } else if (state.members().isEmpty()) {
       throw Failure.failed("the cluster has no servers", "Run rale-pg setup first.");
     }
-    return state.members().stream().map(Member::name).toList();
+    return state.members().stream().map(AgentReport::name).toList();
   }
 
   /** Returns the name of the primary, and fails if there is none. */

@@ -3,15 +3,15 @@ package org.rale.pg.admin;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.Optional;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Pairing;
+import org.rale.agentkeys.SharedConfiguration;
+import org.rale.agentkeys.SiteUnion;
+import org.rale.client.connection.Deadline;
+import org.rale.client.output.Failure;
 import org.rale.pg.rules.SiteReply;
-import org.rale.pg.server.site.SiteLink;
-import org.rale.pg.server.site.SiteProfile;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Pairing;
-import org.rale.postgres.SharedConfiguration;
-import org.rale.postgres.SiteUnion;
-import org.rale.ralectrl.client.Deadline;
-import org.rale.ralectrl.output.Failure;
+import org.rale.pg.site.SiteLink;
+import org.rale.pg.site.SiteProfile;
 
 /** Reads the other site's {@link SiteProfile} for a command. */
 public record OtherSiteProfile(ClusterAdmin admin, String password) {

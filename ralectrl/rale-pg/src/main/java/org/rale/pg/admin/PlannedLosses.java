@@ -5,17 +5,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Inventory;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
-import org.rale.postgres.Problem;
-import org.rale.postgres.SlotRisks;
-import org.rale.postgres.Successors;
-import org.rale.postgres.UnloggedTables;
-import org.rale.postgres.Update;
-import org.rale.ralectrl.client.Deadline;
-import org.rale.ralectrl.output.Failure;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Inventory;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.UnloggedTables;
+import org.rale.agentkeys.Update;
+import org.rale.agentkeys.diagnosis.SlotRisks;
+import org.rale.agentkeys.diagnosis.Successors;
+import org.rale.client.connection.Deadline;
+import org.rale.client.output.Failure;
 
 /**
  * What the primary has that a planned change of the primary would destroy.
@@ -56,12 +56,13 @@ public record PlannedLosses(Inventory inventory, List<String> tables) {
         List.of("The primary has not said whether it has unlogged tables. Any would be emptied."));
   }
 
-  private static boolean mayAnswer(@Nullable Member primary) {
-    return primary != null && (primary.acceptsWrites() || primary.state() == Member.State.BUSY);
+  private static boolean mayAnswer(@Nullable AgentReport primary) {
+    return primary != null
+        && (primary.acceptsWrites() || primary.state() == AgentReport.State.BUSY);
   }
 
   private static Inventory inventoryOf(ClusterState state) {
-    Member primary = state.leader();
+    AgentReport primary = state.leader();
     return primary == null ? Inventory.NONE : primary.agent().inventory();
   }
 

@@ -1,13 +1,13 @@
 package org.rale.pg.admin;
 
 import java.time.Duration;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.SwitchoverRequest;
-import org.rale.ralectrl.output.Failure;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.SwitchoverRequest;
+import org.rale.client.output.Failure;
 
 /** Moves the primary to a standby without losing a commit. */
 public final class PlannedSwitchover {
@@ -62,10 +62,11 @@ public final class PlannedSwitchover {
     requireNoMaintenance(state);
     requireNoOther(state);
     if (!standby.isEmpty()) {
-      Member target = state.member(standby);
+      AgentReport target = state.member(standby);
       // The primary waits for a standby that is starting.
       if (target == null
-          || (target.state() != Member.State.REPLICA && target.state() != Member.State.STARTING)) {
+          || (target.state() != AgentReport.State.REPLICA
+              && target.state() != AgentReport.State.STARTING)) {
         throw Failure.failed(
             standby
                 + " is not a running standby; "
@@ -79,12 +80,12 @@ public final class PlannedSwitchover {
 
   /** A request that waited for another switchover would undo it. */
   private static void requireNoOther(ClusterState state) throws Failure {
-    Member leader = state.leader();
+    AgentReport leader = state.leader();
     if (state.has(Key.SWITCHOVER)) {
       throw Failure.failed(
           "another switchover is under way, so nothing was done",
           "Wait for that command, or interrupt it.");
-    } else if (leader != null && leader.state() == Member.State.REPLICA) {
+    } else if (leader != null && leader.state() == AgentReport.State.REPLICA) {
       throw Failure.failed(
           leader.name() + " is being promoted, so nothing was done", "See rale-pg list.");
     }

@@ -6,26 +6,26 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.AgentSiteView;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.client.output.Failure;
 import org.rale.owner.Owner;
 import org.rale.owner.Root;
+import org.rale.pg.backup.StandbyBackup;
 import org.rale.pg.config.Settings;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.ReinitRequest;
 import org.rale.pg.host.Runner;
+import org.rale.pg.rejoin.CloneCheck;
 import org.rale.pg.rules.Consent;
 import org.rale.pg.rules.Job;
-import org.rale.pg.server.backup.StandbyBackup;
-import org.rale.pg.server.rejoin.CloneCheck;
 import org.rale.pg.server.session.BadPages;
-import org.rale.postgres.Address;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.SiteStatus;
-import org.rale.ralectrl.output.Failure;
 import org.slf4j.helpers.NOPLogger;
 
 /** Asks the local agent to clone its server. The agent repeats each check before it acts. */
@@ -159,7 +159,7 @@ public final class Reinit {
     if (state.site().state().follows()) {
       return state.otherSite().servers().get(remotePrimary(state));
     }
-    Member leader = state.leader();
+    AgentReport leader = state.leader();
     return leader == null || !state.hasPrimary() ? null : leader.address();
   }
 
@@ -173,17 +173,17 @@ public final class Reinit {
   /** Returns its name as the agents report it; empty if they know of none. */
   private static String remotePrimary(ClusterState state) {
     return state.members().stream()
-        .map(member -> Objects.requireNonNullElse(member.agent().site(), SiteStatus.NONE))
+        .map(member -> Objects.requireNonNullElse(member.agent().site(), AgentSiteView.NONE))
         .flatMap(status -> status.remote().stream())
-        .filter(remote -> remote.condition() == SiteStatus.Condition.PRIMARY)
-        .max(Comparator.comparing(SiteStatus.Remote::position))
-        .map(SiteStatus.Remote::name)
+        .filter(remote -> remote.condition() == AgentSiteView.Condition.PRIMARY)
+        .max(Comparator.comparing(AgentSiteView.Remote::position))
+        .map(AgentSiteView.Remote::name)
         .orElse("");
   }
 
   /** Returns whether the server keeps what the other site has restored or upgraded away (P-21). */
   private boolean hasFormerDatabase() {
-    Member self = state.member(local.node());
+    AgentReport self = state.member(local.node());
     Problem problem = self == null ? null : self.agent().problem();
     return problem != null && problem.code() == ProblemCode.SITE_DATABASE_REPLACED;
   }

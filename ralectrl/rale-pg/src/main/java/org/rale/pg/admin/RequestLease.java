@@ -1,10 +1,10 @@
 package org.rale.pg.admin;
 
 import java.time.Duration;
+import org.rale.client.connection.Deadline;
+import org.rale.client.output.Failure;
+import org.rale.client.output.ShutdownAction;
 import org.rale.pg.store.ClusterStore;
-import org.rale.ralectrl.client.Deadline;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.output.ShutdownAction;
 
 /**
  * The lease of a request to an agent. It ends with the command, even after Ctrl-C, so that an agent

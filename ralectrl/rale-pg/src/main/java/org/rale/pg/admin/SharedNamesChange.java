@@ -6,13 +6,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.rale.postgres.Address;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Member;
-import org.rale.postgres.SharedNames;
-import org.rale.ralectrl.client.Deadline;
-import org.rale.ralectrl.os.Subprocess;
-import org.rale.ralectrl.output.Failure;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.SharedNames;
+import org.rale.client.connection.Deadline;
+import org.rale.client.os.Subprocess;
+import org.rale.client.output.Failure;
 
 /**
  * Follows a change of the shared names, from which each raled reissues its PostgreSQL's
@@ -41,7 +41,7 @@ public final class SharedNamesChange {
     }
     Deadline patience = Deadline.in(PATIENCE);
     List<String> verified = new ArrayList<>();
-    for (Member member : state.members()) {
+    for (AgentReport member : state.members()) {
       Address address = member.address();
       if (address == null || !(member.acceptsWrites() || member.isHotStandby())) {
         admin.progress(member.name() + " accepts no connections, so it is not verified");

@@ -11,23 +11,23 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Cutover;
+import org.rale.agentkeys.Inventory;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.KnownServer;
+import org.rale.agentkeys.OtherSite;
+import org.rale.agentkeys.Pairing;
+import org.rale.agentkeys.SiteUnion;
+import org.rale.agentkeys.Text;
+import org.rale.client.connection.Deadline;
+import org.rale.client.output.Failure;
 import org.rale.pg.rules.SitePairing;
 import org.rale.pg.rules.SiteReply;
 import org.rale.pg.rules.SiteSwitch;
-import org.rale.pg.server.site.LinkCertificate;
-import org.rale.postgres.Address;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Cutover;
-import org.rale.postgres.Inventory;
-import org.rale.postgres.Key;
-import org.rale.postgres.KnownServer;
-import org.rale.postgres.Member;
-import org.rale.postgres.OtherSite;
-import org.rale.postgres.Pairing;
-import org.rale.postgres.SiteUnion;
-import org.rale.postgres.Text;
-import org.rale.ralectrl.client.Deadline;
-import org.rale.ralectrl.output.Failure;
+import org.rale.pg.site.LinkCertificate;
 
 /** Begins and ends a pairing at the site that writes, and changes its password. */
 public record SitePairingChange(ClusterAdmin admin, Consumer<String> warn) {
@@ -63,7 +63,7 @@ public record SitePairingChange(ClusterAdmin admin, Consumer<String> warn) {
   }
 
   private static void requireUsableCertificates(ClusterState state) throws Failure {
-    for (Member member : state.members()) {
+    for (AgentReport member : state.members()) {
       Optional<String> algorithm =
           Optional.ofNullable(member.address()).flatMap(LinkCertificate::unusableAt);
       if (algorithm.isPresent()) {
@@ -129,7 +129,7 @@ public record SitePairingChange(ClusterAdmin admin, Consumer<String> warn) {
           "the agent of " + name + " is not running, so it is not known to support a second site",
           "Start it. If that server is gone, run rale-pg forget --node " + name + ".");
     }
-    for (Member member : state.members()) {
+    for (AgentReport member : state.members()) {
       Map<String, String> own = settings.get(member.name());
       if (own == null) {
         throw Failure.failed(
@@ -222,7 +222,7 @@ public record SitePairingChange(ClusterAdmin admin, Consumer<String> warn) {
         throw Failure.failed("another command has changed the pairing", "See rale-pg list.");
       }
       List<Address> servers = new ArrayList<>();
-      for (Member member : state.members()) {
+      for (AgentReport member : state.members()) {
         // A server that is being cloned gets the login with the data.
         if (member.address() != null && (member.acceptsWrites() || member.isHotStandby())) {
           servers.add(member.address());
@@ -240,7 +240,7 @@ public record SitePairingChange(ClusterAdmin admin, Consumer<String> warn) {
           }
         }
       }
-      Member leader = state.leader();
+      AgentReport leader = state.leader();
       if (leader == null || !state.hasPrimary() || leader.agent().inventory().version() == 0) {
         late.add("there is no primary");
       }

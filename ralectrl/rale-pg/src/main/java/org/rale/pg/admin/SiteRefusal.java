@@ -1,10 +1,10 @@
 package org.rale.pg.admin;
 
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Phrases;
-import org.rale.postgres.SiteHints;
-import org.rale.postgres.SiteSummary;
-import org.rale.ralectrl.output.Failure;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Phrases;
+import org.rale.agentkeys.SiteHints;
+import org.rale.agentkeys.diagnosis.SiteSummary;
+import org.rale.client.output.Failure;
 
 /** Refuses a command that needs a primary of this site, where the other site is to have it. */
 public final class SiteRefusal {

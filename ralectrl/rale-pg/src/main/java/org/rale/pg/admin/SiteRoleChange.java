@@ -7,19 +7,19 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.AgentSiteView;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Pairing;
+import org.rale.agentkeys.Site;
+import org.rale.agentkeys.SiteState;
+import org.rale.agentkeys.diagnosis.SiteSummary;
+import org.rale.client.connection.Deadline;
+import org.rale.client.output.Failure;
 import org.rale.pg.rules.SiteReply;
 import org.rale.pg.rules.SiteSwitch;
-import org.rale.postgres.Address;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
-import org.rale.postgres.Pairing;
-import org.rale.postgres.Site;
-import org.rale.postgres.SiteState;
-import org.rale.postgres.SiteStatus;
-import org.rale.postgres.SiteSummary;
-import org.rale.ralectrl.client.Deadline;
-import org.rale.ralectrl.output.Failure;
 
 /**
  * Carries out what {@link SiteSwitch} decides. It reads the store, then asks the servers, and then
@@ -290,9 +290,9 @@ public final class SiteRoleChange implements AutoCloseable {
 
   private static boolean reachesPrimary(ClusterState cluster) {
     return cluster.members().stream()
-        .map(member -> Objects.requireNonNullElse(member.agent().site(), SiteStatus.NONE))
+        .map(member -> Objects.requireNonNullElse(member.agent().site(), AgentSiteView.NONE))
         .flatMap(status -> status.remote().stream())
-        .anyMatch(remote -> remote.condition() == SiteStatus.Condition.PRIMARY);
+        .anyMatch(remote -> remote.condition() == AgentSiteView.Condition.PRIMARY);
   }
 
   /** Returns the servers of the other site that every running agent finds unreachable. */
@@ -311,14 +311,14 @@ public final class SiteRoleChange implements AutoCloseable {
     return lost;
   }
 
-  private static boolean misses(Member member, String remote) {
-    SiteStatus status = member.agent().site();
+  private static boolean misses(AgentReport member, String remote) {
+    AgentSiteView status = member.agent().site();
     return status != null
         && status.remote().stream()
             .anyMatch(
                 each ->
                     each.name().equals(remote)
-                        && each.condition() == SiteStatus.Condition.UNREACHABLE);
+                        && each.condition() == AgentSiteView.Condition.UNREACHABLE);
   }
 
   /**
@@ -356,8 +356,8 @@ public final class SiteRoleChange implements AutoCloseable {
       if (awaited == null) {
         return state;
       }
-      Member leader = state.leader();
-      long sum = state.members().stream().mapToLong(Member::replayed).sum();
+      AgentReport leader = state.leader();
+      long sum = state.members().stream().mapToLong(AgentReport::replayed).sum();
       if ((leader != null && leader.agent().problem() == null)
           || (kind.promotes() && sum > replayed)) {
         replayed = Math.max(replayed, sum);
@@ -389,7 +389,7 @@ public final class SiteRoleChange implements AutoCloseable {
 
   /** Returns null once a primary accepts writes, and is not the one that a demotion is stopping. */
   static @Nullable String awaitedByPromotion(ClusterState state) {
-    Member leader = state.leader();
+    AgentReport leader = state.leader();
     if (leader == null || state.site().isChoosing() || SiteSummary.awaitsConfirmation(state)) {
       return "the servers to choose a primary";
     }
@@ -398,8 +398,8 @@ public final class SiteRoleChange implements AutoCloseable {
         : leader.name() + " to accept writes";
   }
 
-  private static boolean isMarked(Member member, Site site) {
-    SiteStatus status = member.agent().site();
+  private static boolean isMarked(AgentReport member, Site site) {
+    AgentSiteView status = member.agent().site();
     return status != null && status.marked() == site.state().number();
   }
 

@@ -12,15 +12,15 @@ import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.OtherSite;
+import org.rale.agentkeys.Pairing;
+import org.rale.client.connection.Deadline;
 import org.rale.pg.rules.SiteReplies;
 import org.rale.pg.rules.SiteReply;
-import org.rale.pg.server.site.SiteLink;
-import org.rale.postgres.Address;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Member;
-import org.rale.postgres.OtherSite;
-import org.rale.postgres.Pairing;
-import org.rale.ralectrl.client.Deadline;
+import org.rale.pg.site.SiteLink;
 
 /** Asks the servers of one site at the same time, and keeps the sessions for the next round. */
 public final class SiteSurvey implements AutoCloseable {
@@ -49,7 +49,7 @@ public final class SiteSurvey implements AutoCloseable {
   /** Returns the addresses of the servers whose agents run. */
   static List<Address> running(ClusterState cluster) {
     List<Address> addresses = new ArrayList<>();
-    for (Member member : cluster.members()) {
+    for (AgentReport member : cluster.members()) {
       if (member.address() != null) {
         addresses.add(member.address());
       }

@@ -9,11 +9,11 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.zip.CRC32;
-import org.rale.postgres.OtherSite;
-import org.rale.postgres.Pairing;
-import org.rale.postgres.SiteState;
-import org.rale.postgres.Text;
-import org.rale.ralectrl.output.Failure;
+import org.rale.agentkeys.OtherSite;
+import org.rale.agentkeys.Pairing;
+import org.rale.agentkeys.SiteState;
+import org.rale.agentkeys.Text;
+import org.rale.client.output.Failure;
 
 /**
  * What {@code rale-pg site add} tells {@code rale-pg setup --follow}. It contains the sites'

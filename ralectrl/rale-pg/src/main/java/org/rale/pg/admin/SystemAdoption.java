@@ -5,12 +5,12 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Path;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.client.output.Failure;
 import org.rale.owner.Root;
 import org.rale.pg.config.Settings;
 import org.rale.pg.rules.LockUpdates;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.ralectrl.output.Failure;
 
 /**
  * Makes the local data the cluster's database, as pg_upgrade requires.

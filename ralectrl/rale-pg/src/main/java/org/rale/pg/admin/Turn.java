@@ -6,9 +6,9 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.rale.client.connection.Deadline;
+import org.rale.client.output.Failure;
 import org.rale.pg.store.ConfigurationStore;
-import org.rale.ralectrl.client.Deadline;
-import org.rale.ralectrl.output.Failure;
 
 /**
  * Keeps commands of several steps from interleaving when a tool runs them on all machines at once.

@@ -2,11 +2,11 @@ package org.rale.pg.cli;
 
 import java.nio.file.Path;
 import java.util.List;
+import org.rale.client.output.Failure;
+import org.rale.client.syntax.ValueParser;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.config.ClientSettings;
 import org.rale.pg.setup.Setup;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.syntax.ValueParser;
 
 /** Finds a way to the keys below pg-config/, which only an administrator of raled may change. */
 final class Administrator {
@@ -18,7 +18,7 @@ final class Administrator {
    * @param changes false if reading is enough
    */
   static ClientSettings settings(
-      Arguments arguments, ClientSettings settings, ClusterAdmin admin, boolean changes)
+      ParsedCommand arguments, ClientSettings settings, ClusterAdmin admin, boolean changes)
       throws Failure {
     String system = admin.state().system();
     try {

@@ -1,11 +1,11 @@
 package org.rale.pg.cli;
 
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.client.output.Failure;
+import org.rale.client.syntax.Syntax;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.admin.SystemAdoption;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.syntax.Syntax;
 
 /** Makes the local data the cluster's database. */
 final class AdoptCommand extends ChangeCommand {

@@ -4,24 +4,24 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.BackupPolicy;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Order;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.Text;
+import org.rale.agentkeys.TypedOrder;
+import org.rale.agentkeys.TypedOrder.PlanExpiry;
+import org.rale.agentkeys.TypedOrder.PlanExpiry.After;
+import org.rale.agentkeys.diagnosis.Diagnosis;
+import org.rale.client.output.Failure;
 import org.rale.pg.admin.AgentRequests;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.admin.Orders;
 import org.rale.pg.admin.SiteRefusal;
 import org.rale.pg.config.ClientSettings;
-import org.rale.postgres.BackupPolicy;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Diagnosis;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
-import org.rale.postgres.Order;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.Text;
-import org.rale.postgres.TypedOrder;
-import org.rale.postgres.TypedOrder.PlanExpiry;
-import org.rale.postgres.TypedOrder.PlanExpiry.After;
-import org.rale.ralectrl.output.Failure;
 
 /** Carries out the actions of the {@link BackupCommand}. */
 record BackupActions(
@@ -294,8 +294,8 @@ record BackupActions(
   private void configure(List<String> operands, boolean restart)
       throws Failure, InterruptedException {
     Terminal terminal = dialog.terminal;
-    Arguments arguments =
-        new Arguments(
+    ParsedCommand arguments =
+        new ParsedCommand(
             "config",
             settings.file(),
             restart
@@ -338,8 +338,8 @@ record BackupActions(
         dialog.value(
             CommonOptions.NODE,
             state.members().stream()
-                .filter(Member::streaming)
-                .map(Member::name)
+                .filter(AgentReport::streaming)
+                .map(AgentReport::name)
                 .findFirst()
                 .orElse(state.lastHolder()));
     if (state.member(server) == null) {

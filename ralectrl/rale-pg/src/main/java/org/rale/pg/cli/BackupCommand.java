@@ -7,13 +7,13 @@ import static org.rale.pg.cli.CommonOptions.STANZA;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import org.rale.client.output.Failure;
+import org.rale.client.syntax.Option;
+import org.rale.client.syntax.ProgramSyntax;
+import org.rale.client.syntax.Syntax;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.admin.Turn;
-import org.rale.pg.server.backup.SideCopy;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.syntax.Option;
-import org.rale.ralectrl.syntax.ProgramSyntax;
-import org.rale.ralectrl.syntax.Syntax;
+import org.rale.pg.backup.SideCopy;
 
 /** Enables, takes, lists or proves backups. */
 final class BackupCommand extends OperationCommand {
@@ -79,7 +79,7 @@ final class BackupCommand extends OperationCommand {
   }
 
   @Override
-  public void check(Arguments arguments) throws Failure {
+  public void check(ParsedCommand arguments) throws Failure {
     CopyDialog.check(arguments);
   }
 
@@ -94,7 +94,8 @@ final class BackupCommand extends OperationCommand {
   }
 
   @Override
-  public int execute(Arguments arguments, Terminal terminal) throws Failure, InterruptedException {
+  public int execute(ParsedCommand arguments, Terminal terminal)
+      throws Failure, InterruptedException {
     return arguments.has(CommonOptions.INTO)
             && action(new Dialog(arguments, terminal)).equals("verify")
         ? CopyDialog.execute(arguments, terminal, SideCopy.Purpose.VERIFY)

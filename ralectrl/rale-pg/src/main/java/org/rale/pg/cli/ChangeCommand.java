@@ -1,11 +1,11 @@
 package org.rale.pg.cli;
 
 import java.util.stream.Stream;
+import org.rale.client.output.ExitCode;
+import org.rale.client.output.Failure;
+import org.rale.client.syntax.Option;
+import org.rale.client.syntax.Syntax;
 import org.rale.pg.admin.ClusterAdmin;
-import org.rale.ralectrl.output.ExitCode;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.syntax.Option;
-import org.rale.ralectrl.syntax.Syntax;
 
 /** A command that changes the cluster, and reports through a {@link Dialog}. */
 abstract class ChangeCommand extends ClusterCommand {

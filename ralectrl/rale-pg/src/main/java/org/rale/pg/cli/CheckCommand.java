@@ -2,8 +2,8 @@ package org.rale.pg.cli;
 
 import static org.rale.pg.cli.CommonOptions.OUTPUT;
 
+import org.rale.client.syntax.Syntax;
 import org.rale.pg.admin.ClusterAdmin;
-import org.rale.ralectrl.syntax.Syntax;
 
 /** Gives monitoring a verdict. */
 final class CheckCommand extends ClusterCommand {

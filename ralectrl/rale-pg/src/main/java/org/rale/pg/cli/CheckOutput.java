@@ -3,13 +3,13 @@ package org.rale.pg.cli;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import org.rale.postgres.Age;
-import org.rale.postgres.Diagnosis;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.SiteSummary;
+import org.rale.agentkeys.Age;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.diagnosis.Diagnosis;
+import org.rale.agentkeys.diagnosis.SiteSummary;
+import org.rale.client.output.Output;
 import org.rale.protocol.JsonLine;
-import org.rale.ralectrl.output.Output;
 
 /** The output and the exit code of check. */
 record CheckOutput(String cluster, Diagnosis diagnosis) {

@@ -3,12 +3,12 @@ package org.rale.pg.cli;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import org.rale.client.output.ExitCode;
+import org.rale.client.output.Failure;
+import org.rale.client.syntax.Option;
+import org.rale.client.syntax.Syntax;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.clients.Proxies.PoolMode;
-import org.rale.ralectrl.output.ExitCode;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.syntax.Option;
-import org.rale.ralectrl.syntax.Syntax;
 
 /** Prints the configuration of a driver, a proxy or Prometheus. */
 final class ClientConfigCommand extends ClusterCommand {
@@ -74,7 +74,7 @@ final class ClientConfigCommand extends ClusterCommand {
   }
 
   @Override
-  public void check(Arguments arguments) throws Failure {
+  public void check(ParsedCommand arguments) throws Failure {
     String client = client(arguments);
     if (client.equals("pgbouncer")) {
       var unused = poolMode(arguments);
@@ -93,7 +93,7 @@ final class ClientConfigCommand extends ClusterCommand {
   }
 
   /** There is no default, because each mode breaks something that the other keeps. */
-  static PoolMode poolMode(Arguments arguments) throws Failure {
+  static PoolMode poolMode(ParsedCommand arguments) throws Failure {
     String given = arguments.options().getOrDefault(POOL_MODE.name(), "");
     for (PoolMode mode : PoolMode.values()) {
       if (mode.name().equalsIgnoreCase(given)) {
@@ -113,7 +113,7 @@ final class ClientConfigCommand extends ClusterCommand {
     return ExitCode.DONE;
   }
 
-  private static String client(Arguments arguments) throws Failure {
+  private static String client(ParsedCommand arguments) throws Failure {
     String client = String.join(" ", arguments.operands()).toLowerCase(Locale.ROOT);
     List<Option> allowed = OPTIONS.get(client);
     if (allowed == null) {

@@ -8,6 +8,12 @@ import static org.rale.pg.cli.ClientConfigCommand.VIA;
 import java.nio.file.Path;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Text;
+import org.rale.client.output.Failure;
+import org.rale.client.syntax.Option;
+import org.rale.client.syntax.ValueParser;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.clients.Connection;
 import org.rale.pg.clients.Proxies;
@@ -15,15 +21,9 @@ import org.rale.pg.clients.Scraping;
 import org.rale.pg.clients.Servers;
 import org.rale.pg.config.ClientSettings;
 import org.rale.pg.config.Settings;
-import org.rale.postgres.Address;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Text;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.syntax.Option;
-import org.rale.ralectrl.syntax.ValueParser;
 
 /** Prints the file of one client for the {@link ClientConfigCommand}. */
-record ClientConfigOutput(Arguments arguments, Terminal terminal, ClientSettings settings) {
+record ClientConfigOutput(ParsedCommand arguments, Terminal terminal, ClientSettings settings) {
   void print(String client, ClusterAdmin admin) throws Failure {
     terminal.out().print(client.equals("prometheus") ? prometheus(admin) : file(client, admin));
   }

@@ -1,15 +1,16 @@
 package org.rale.pg.cli;
 
+import org.rale.client.output.Failure;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.config.ClientSettings;
-import org.rale.ralectrl.output.Failure;
 
 /** A command that works through the store, and so needs no more than a connection to raled. */
 public abstract non-sealed class ClusterCommand implements Subcommand {
   ClusterCommand() {}
 
   /** Connects, runs the command, and returns its exit code. */
-  public int execute(Arguments arguments, Terminal terminal) throws Failure, InterruptedException {
+  public int execute(ParsedCommand arguments, Terminal terminal)
+      throws Failure, InterruptedException {
     ClientSettings configured = ClientSettings.read(arguments.config());
     ClientSettings settings =
         connectsAsAgent() ? configured : configured.withLocalSocket(System.getenv());

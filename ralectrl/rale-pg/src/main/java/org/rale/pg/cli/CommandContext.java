@@ -5,7 +5,7 @@ import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.config.ClientSettings;
 
 /** What one run of a {@link ClusterCommand} was given. */
-record CommandContext(Arguments arguments, Terminal terminal, ClientSettings settings)
+record CommandContext(ParsedCommand arguments, Terminal terminal, ClientSettings settings)
     implements ClusterAdmin.Listener {
   PrintStream out() {
     return terminal.out();

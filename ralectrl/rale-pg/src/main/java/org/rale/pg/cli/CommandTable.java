@@ -5,11 +5,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.rale.client.syntax.Option;
+import org.rale.client.syntax.Picocli;
+import org.rale.client.syntax.ProgramSyntax;
+import org.rale.client.syntax.Syntax;
 import org.rale.pg.config.Settings;
-import org.rale.ralectrl.syntax.Option;
-import org.rale.ralectrl.syntax.Picocli;
-import org.rale.ralectrl.syntax.ProgramSyntax;
-import org.rale.ralectrl.syntax.Syntax;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** The commands of rale-pg, for the parser, the help, the manual page and completion. */

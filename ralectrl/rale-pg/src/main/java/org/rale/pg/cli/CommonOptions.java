@@ -1,6 +1,6 @@
 package org.rale.pg.cli;
 
-import org.rale.ralectrl.syntax.Option;
+import org.rale.client.syntax.Option;
 
 /** The options that several commands have. */
 final class CommonOptions {

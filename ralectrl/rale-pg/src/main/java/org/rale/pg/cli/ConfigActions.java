@@ -13,6 +13,15 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.ConfigurationReport;
+import org.rale.agentkeys.SharedConfiguration;
+import org.rale.agentkeys.Text;
+import org.rale.client.config.ConfigFile;
+import org.rale.client.output.Failure;
+import org.rale.client.syntax.Option;
+import org.rale.client.syntax.ProgramSyntax;
+import org.rale.client.syntax.ValueParser;
 import org.rale.pg.admin.ChangeReview;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.admin.ConfigurationChange;
@@ -27,16 +36,7 @@ import org.rale.pg.server.configuration.SecretCipher;
 import org.rale.pg.server.configuration.Secrets;
 import org.rale.pg.setup.LocalCipher;
 import org.rale.pg.store.ConfigurationStore;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.ConfigurationReport;
-import org.rale.postgres.SharedConfiguration;
-import org.rale.postgres.Text;
-import org.rale.proc.Caller;
-import org.rale.ralectrl.config.ConfigFile;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.syntax.Option;
-import org.rale.ralectrl.syntax.ProgramSyntax;
-import org.rale.ralectrl.syntax.ValueParser;
+import org.rale.proc.CallerEnvironment;
 import org.rale.settings.EditorText;
 import org.rale.settings.Place;
 import org.rale.settings.Problem;
@@ -46,7 +46,7 @@ final class ConfigActions {
   private static final List<String> ACTIONS =
       List.of("show", "set", "reset", "edit", "apply", "import", "history", "rollback", "unite");
 
-  private final Arguments arguments;
+  private final ParsedCommand arguments;
   private final Terminal terminal;
   private final ClientSettings settings;
   private final ClusterAdmin.Listener listener;
@@ -64,7 +64,7 @@ final class ConfigActions {
   private Optional<Failure> ineffective = Optional.empty();
 
   ConfigActions(
-      Arguments arguments,
+      ParsedCommand arguments,
       Terminal terminal,
       ClientSettings settings,
       ClusterAdmin.Listener listener,
@@ -420,7 +420,7 @@ final class ConfigActions {
           new ProcessBuilder(
                   "sh", "-c", "exec ${VISUAL:-${EDITOR:-vi}} \"$1\"", "sh", file.toString())
               .inheritIO();
-      Caller.restoreLocale(editor.environment());
+      CallerEnvironment.restoreLocale(editor.environment());
       if (editor.start().waitFor() != 0) {
         throw Failure.failed(
             "the editor has failed, so nothing was changed", "Set EDITOR to choose another.");

@@ -8,11 +8,11 @@ import static org.rale.pg.cli.CommonOptions.SWITCHOVER;
 import static org.rale.pg.cli.CommonOptions.YES;
 
 import java.util.List;
+import org.rale.client.output.ExitCode;
+import org.rale.client.output.Failure;
+import org.rale.client.syntax.Option;
+import org.rale.client.syntax.Syntax;
 import org.rale.pg.admin.ClusterAdmin;
-import org.rale.ralectrl.output.ExitCode;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.syntax.Option;
-import org.rale.ralectrl.syntax.Syntax;
 
 /** Shows or changes the shared configuration. */
 final class ConfigCommand extends ClusterCommand {
@@ -42,7 +42,7 @@ final class ConfigCommand extends ClusterCommand {
   }
 
   @Override
-  public void check(Arguments arguments) throws Failure {
+  public void check(ParsedCommand arguments) throws Failure {
     if (arguments.has(SWITCHOVER) && !arguments.has(RESTART)) {
       throw arguments.usage("--switchover needs --restart");
     }

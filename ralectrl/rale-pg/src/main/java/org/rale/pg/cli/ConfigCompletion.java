@@ -6,15 +6,15 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.ConfigurationReport;
+import org.rale.agentkeys.ConfigurationReport.LocalValue;
+import org.rale.agentkeys.ConfigurationReport.Source;
+import org.rale.agentkeys.SharedConfiguration;
+import org.rale.client.output.Failure;
 import org.rale.pg.admin.AgentRequests;
 import org.rale.pg.admin.ClusterAdmin;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.ConfigurationReport;
-import org.rale.postgres.ConfigurationReport.LocalValue;
-import org.rale.postgres.ConfigurationReport.Source;
-import org.rale.postgres.Member;
-import org.rale.postgres.SharedConfiguration;
-import org.rale.ralectrl.output.Failure;
 
 /**
  * Completes a change of the shared configuration that the servers have written into their files:
@@ -24,7 +24,7 @@ import org.rale.ralectrl.output.Failure;
  */
 record ConfigCompletion(
     ClusterAdmin admin,
-    Arguments arguments,
+    ParsedCommand arguments,
     ConfigOutput output,
     Set<String> settings,
     Overrides overrides) {
@@ -44,7 +44,7 @@ record ConfigCompletion(
       throws Failure, InterruptedException {
     ClusterState state = admin.state();
     Map<String, List<String>> pending = new TreeMap<>();
-    for (Member member : state.members()) {
+    for (AgentReport member : state.members()) {
       ConfigurationReport report = reports.get(member.name());
       // A report knows nothing of later restarts.
       pending.put(

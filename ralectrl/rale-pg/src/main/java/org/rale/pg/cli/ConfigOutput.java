@@ -10,14 +10,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.ConfigurationReport;
+import org.rale.agentkeys.KnownServer;
+import org.rale.agentkeys.SharedConfiguration;
+import org.rale.client.output.Failure;
+import org.rale.client.output.Output;
 import org.rale.pg.admin.ConfigurationText;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.ConfigurationReport;
-import org.rale.postgres.KnownServer;
-import org.rale.postgres.SharedConfiguration;
 import org.rale.protocol.JsonLine;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.output.Output;
 
 /**
  * The output of config. With JSON, standard output gets one object, and progress goes to standard

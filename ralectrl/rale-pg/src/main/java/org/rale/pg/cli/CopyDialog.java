@@ -11,25 +11,25 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.locks.LockSupport;
+import org.rale.agentkeys.BackupPolicy;
+import org.rale.agentkeys.Order;
+import org.rale.agentkeys.Text;
+import org.rale.client.connection.Deadline;
+import org.rale.client.output.ExitCode;
+import org.rale.client.output.Failure;
+import org.rale.client.output.Output;
+import org.rale.client.output.ShutdownAction;
+import org.rale.pg.backup.OrderContext;
+import org.rale.pg.backup.SideCopy;
+import org.rale.pg.backup.SideCopy.Purpose;
 import org.rale.pg.config.Settings;
 import org.rale.pg.config.SettingsFile;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Processes;
 import org.rale.pg.host.Runner;
-import org.rale.pg.server.backup.OrderContext;
-import org.rale.pg.server.backup.SideCopy;
-import org.rale.pg.server.backup.SideCopy.Purpose;
 import org.rale.pg.server.session.Tools;
 import org.rale.pg.setup.CopyAccount;
-import org.rale.postgres.BackupPolicy;
-import org.rale.postgres.Order;
-import org.rale.postgres.Text;
-import org.rale.ralectrl.client.Deadline;
-import org.rale.ralectrl.output.ExitCode;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.output.Output;
-import org.rale.ralectrl.output.ShutdownAction;
 import org.slf4j.helpers.NOPLogger;
 
 /**
@@ -55,14 +55,14 @@ final class CopyDialog {
     directory = Path.of(dialog.path(CommonOptions.INTO));
   }
 
-  static void check(Arguments arguments) throws Failure {
+  static void check(ParsedCommand arguments) throws Failure {
     if (arguments.has(CommonOptions.BIN_DIRECTORY) && !arguments.has(CommonOptions.INTO)) {
       throw arguments.usage("--bin-directory needs --into");
     }
   }
 
   /** The process becomes the user who owns the copy. */
-  static int execute(Arguments arguments, Terminal terminal, Purpose purpose)
+  static int execute(ParsedCommand arguments, Terminal terminal, Purpose purpose)
       throws Failure, InterruptedException {
     Dialog dialog = new Dialog(arguments, terminal);
     try (CopySource source = new CopySource(dialog)) {

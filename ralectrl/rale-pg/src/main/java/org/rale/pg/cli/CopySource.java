@@ -7,6 +7,12 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.BackupPolicy;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.TypedOrder;
+import org.rale.client.output.Failure;
 import org.rale.owner.Root;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.admin.Orders;
@@ -14,12 +20,6 @@ import org.rale.pg.config.ClientSettings;
 import org.rale.pg.config.Setting;
 import org.rale.pg.config.Settings;
 import org.rale.pg.config.SettingsFile;
-import org.rale.postgres.Address;
-import org.rale.postgres.BackupPolicy;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Member;
-import org.rale.postgres.TypedOrder;
-import org.rale.ralectrl.output.Failure;
 import org.rale.text.Shell;
 
 /**
@@ -137,7 +137,7 @@ final class CopySource implements AutoCloseable {
               server.address().port(),
               Shell.word(superuser));
     }
-    Member leader = state.leader();
+    AgentReport leader = state.leader();
     Address address = leader == null ? null : leader.address();
     return address == null
         ? "-h PRIMARY -U OWNER"

@@ -7,21 +7,21 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.rale.agentkeys.BackupPolicy;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Cutover;
+import org.rale.agentkeys.Order;
+import org.rale.agentkeys.RestoreGoal;
+import org.rale.agentkeys.Text;
+import org.rale.agentkeys.TypedOrder;
+import org.rale.agentkeys.TypedOrder.PlanExpiry.After;
+import org.rale.client.output.Failure;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.admin.CutoverControl;
 import org.rale.pg.admin.Orders;
 import org.rale.pg.admin.SiteRefusal;
 import org.rale.pg.config.ClientSettings;
 import org.rale.pg.config.Settings;
-import org.rale.postgres.BackupPolicy;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Cutover;
-import org.rale.postgres.Order;
-import org.rale.postgres.RestoreGoal;
-import org.rale.postgres.Text;
-import org.rale.postgres.TypedOrder;
-import org.rale.postgres.TypedOrder.PlanExpiry.After;
-import org.rale.ralectrl.output.Failure;
 
 /** The steps of restore and upgrade: check, ask, prepare, cut over, and wait for the standbys. */
 record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
@@ -32,7 +32,7 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
   }
 
   /** Checks that the command line asks for exactly one thing. */
-  static void checkOptions(Arguments arguments) throws Failure {
+  static void checkOptions(ParsedCommand arguments) throws Failure {
     if (Stream.of(CommonOptions.TO, CommonOptions.CANCEL, CommonOptions.FINISH)
             .filter(arguments::has)
             .count()

@@ -3,13 +3,13 @@ package org.rale.pg.cli;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Cutover;
-import org.rale.postgres.RestoreGoal;
-import org.rale.postgres.Text;
-import org.rale.postgres.TypedOrder;
-import org.rale.postgres.TypedOrder.PlanExpiry.After;
-import org.rale.ralectrl.output.Failure;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Cutover;
+import org.rale.agentkeys.RestoreGoal;
+import org.rale.agentkeys.Text;
+import org.rale.agentkeys.TypedOrder;
+import org.rale.agentkeys.TypedOrder.PlanExpiry.After;
+import org.rale.client.output.Failure;
 
 /**
  * Decides whether and how a restore or an upgrade replaces the database. It is pure.

@@ -7,18 +7,18 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.BackupPolicy;
+import org.rale.agentkeys.Text;
+import org.rale.client.output.Failure;
+import org.rale.client.output.Output;
+import org.rale.client.syntax.Option;
+import org.rale.client.syntax.ValueParser;
 import org.rale.pg.admin.Turn;
-import org.rale.postgres.BackupPolicy;
-import org.rale.postgres.Text;
 import org.rale.protocol.JsonLine;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.output.Output;
-import org.rale.ralectrl.syntax.Option;
-import org.rale.ralectrl.syntax.ValueParser;
 
 /** How a {@link ChangeCommand} shows a plan, asks, and reports in text or in one JSON object. */
 final class Dialog {
-  final Arguments arguments;
+  final ParsedCommand arguments;
   final Terminal terminal;
   private final List<String> plan = new ArrayList<>();
   private final Set<String> warnings = new LinkedHashSet<>();
@@ -31,7 +31,7 @@ final class Dialog {
     void run() throws Failure, InterruptedException;
   }
 
-  Dialog(Arguments arguments, Terminal terminal) {
+  Dialog(ParsedCommand arguments, Terminal terminal) {
     this.arguments = arguments;
     this.terminal = terminal;
   }

@@ -1,9 +1,9 @@
 package org.rale.pg.cli;
 
+import org.rale.agentkeys.ClusterState;
+import org.rale.client.output.Failure;
 import org.rale.pg.admin.SiteRoleChange;
 import org.rale.pg.admin.SiteRoleChange.Proposal;
-import org.rale.postgres.ClusterState;
-import org.rale.ralectrl.output.Failure;
 
 /** The questions and results with which a drill begins and ends. */
 final class DrillDialog implements SiteRoleChange.Consent {

@@ -2,12 +2,12 @@ package org.rale.pg.cli;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.rale.agentkeys.ClusterState;
 import org.rale.pg.admin.Exposure;
 import org.rale.pg.admin.SiteRoleChange.Proposal;
 import org.rale.pg.admin.SiteSurvey;
 import org.rale.pg.rules.DrillSwitch;
 import org.rale.pg.rules.SiteReply;
-import org.rale.postgres.ClusterState;
 
 /** What the plans of {@code rale-pg site} say about drills. */
 final class DrillPlans {

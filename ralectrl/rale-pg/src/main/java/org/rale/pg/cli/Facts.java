@@ -3,8 +3,8 @@ package org.rale.pg.cli;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import org.rale.postgres.Order;
-import org.rale.ralectrl.output.Failure;
+import org.rale.agentkeys.Order;
+import org.rale.client.output.Failure;
 
 /** Reads an agent's reply to a check. A fact that a decision needs has no default. */
 record Facts(String server, Order.Reply reply) {

@@ -2,10 +2,10 @@ package org.rale.pg.cli;
 
 import static org.rale.pg.cli.CommonOptions.TO;
 
+import org.rale.client.output.Failure;
+import org.rale.client.syntax.Syntax;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.admin.ForcedFailover;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.syntax.Syntax;
 
 /** Forces a promotion, after showing what it loses. */
 final class FailoverCommand extends ChangeCommand {
@@ -20,7 +20,7 @@ final class FailoverCommand extends ChangeCommand {
   }
 
   @Override
-  public void check(Arguments arguments) throws Failure {
+  public void check(ParsedCommand arguments) throws Failure {
     if (!arguments.has(TO)) {
       throw arguments.usage("failover needs --to NODE");
     }

@@ -2,9 +2,9 @@ package org.rale.pg.cli;
 
 import static org.rale.pg.cli.CommonOptions.NODE;
 
+import org.rale.client.output.Failure;
+import org.rale.client.syntax.Syntax;
 import org.rale.pg.admin.ClusterAdmin;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.syntax.Syntax;
 
 /** Drops a stopped server from the cluster. */
 final class ForgetCommand extends ChangeCommand {
@@ -19,7 +19,7 @@ final class ForgetCommand extends ChangeCommand {
   }
 
   @Override
-  public void check(Arguments arguments) throws Failure {
+  public void check(ParsedCommand arguments) throws Failure {
     if (!arguments.has(NODE)) {
       throw arguments.usage("forget needs --node NODE");
     }

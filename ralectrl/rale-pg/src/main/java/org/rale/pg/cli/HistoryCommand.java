@@ -3,11 +3,11 @@ package org.rale.pg.cli;
 import static org.rale.pg.cli.CommonOptions.OUTPUT;
 
 import java.time.ZoneId;
+import org.rale.client.output.ExitCode;
+import org.rale.client.output.Failure;
+import org.rale.client.syntax.Syntax;
 import org.rale.pg.admin.ClusterAdmin;
-import org.rale.pg.admin.History;
-import org.rale.ralectrl.output.ExitCode;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.syntax.Syntax;
+import org.rale.pg.admin.ClusterHistory;
 
 /** Lists promotions and incidents. */
 final class HistoryCommand extends ClusterCommand {
@@ -23,7 +23,7 @@ final class HistoryCommand extends ClusterCommand {
 
   @Override
   int run(CommandContext context, ClusterAdmin admin) throws Failure {
-    History recorded = History.read(admin);
+    ClusterHistory recorded = ClusterHistory.read(admin);
     HistoryOutput history = new HistoryOutput(recorded.changes(), recorded.incidents());
     String output =
         context.arguments().json()

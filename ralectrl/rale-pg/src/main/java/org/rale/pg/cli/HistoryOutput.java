@@ -8,12 +8,12 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
-import org.rale.postgres.ChangeCause;
-import org.rale.postgres.Incident;
-import org.rale.postgres.PrimaryChange;
-import org.rale.postgres.Text;
+import org.rale.agentkeys.ChangeCause;
+import org.rale.agentkeys.Incident;
+import org.rale.agentkeys.PrimaryChange;
+import org.rale.agentkeys.Text;
+import org.rale.client.output.Columns;
 import org.rale.protocol.JsonLine;
-import org.rale.ralectrl.output.Columns;
 
 /**
  * The output of history. Scripts read the text as one table, and the member changes of the JSON as

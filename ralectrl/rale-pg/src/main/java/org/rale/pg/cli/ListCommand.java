@@ -1,13 +1,13 @@
 package org.rale.pg.cli;
 
 import java.time.Instant;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.StoreNodes;
+import org.rale.client.output.ExitCode;
+import org.rale.client.output.Failure;
+import org.rale.client.syntax.Syntax;
 import org.rale.pg.admin.ClusterAdmin;
-import org.rale.pg.admin.History;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.StoreNodes;
-import org.rale.ralectrl.output.ExitCode;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.syntax.Syntax;
+import org.rale.pg.admin.ClusterHistory;
 import org.rale.request.ErrorCode;
 
 /** Shows the cluster to people. */
@@ -31,7 +31,7 @@ final class ListCommand extends ClusterCommand {
     ListOutput output = new ListOutput(screen, context.settings().cluster(), store, Instant.now());
     try {
       ClusterState state = admin.state();
-      output.show(state, History.read(admin));
+      output.show(state, ClusterHistory.read(admin));
       context.out().print(screen);
       return StatusCommand.exitCode(state);
     } catch (Failure e) {

@@ -9,29 +9,29 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.admin.History;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.Age;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.Cause;
+import org.rale.agentkeys.ChangeCause;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Incident;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.KnownServer;
+import org.rale.agentkeys.Phrases;
+import org.rale.agentkeys.PrimaryChange;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.SlotClient;
+import org.rale.agentkeys.StoreNodes;
+import org.rale.agentkeys.TaskProgress;
+import org.rale.agentkeys.diagnosis.Causes;
+import org.rale.agentkeys.diagnosis.Diagnosis;
+import org.rale.agentkeys.diagnosis.ServerSummary;
+import org.rale.agentkeys.diagnosis.SiteSummary;
+import org.rale.agentkeys.diagnosis.Successors;
+import org.rale.client.output.Columns;
+import org.rale.pg.admin.ClusterHistory;
 import org.rale.pg.cli.Screen.Color;
-import org.rale.postgres.Address;
-import org.rale.postgres.Age;
-import org.rale.postgres.Cause;
-import org.rale.postgres.Causes;
-import org.rale.postgres.ChangeCause;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Diagnosis;
-import org.rale.postgres.Incident;
-import org.rale.postgres.Key;
-import org.rale.postgres.KnownServer;
-import org.rale.postgres.Member;
-import org.rale.postgres.Phrases;
-import org.rale.postgres.PrimaryChange;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.Progress;
-import org.rale.postgres.ServerSummary;
-import org.rale.postgres.SiteSummary;
-import org.rale.postgres.SlotClient;
-import org.rale.postgres.StoreNodes;
-import org.rale.postgres.Successors;
-import org.rale.ralectrl.output.Columns;
 
 /** The output of list: the verdict, the servers, the store, the backups, and what is wrong. */
 record ListOutput(Screen screen, String cluster, StoreNodes store, Instant now) {
@@ -47,7 +47,7 @@ record ListOutput(Screen screen, String cluster, StoreNodes store, Instant now) 
 
   private record Row(List<String> cells, Color color) {}
 
-  void show(ClusterState state, History history) {
+  void show(ClusterState state, ClusterHistory history) {
     if (state.members().isEmpty() && state.servers().isEmpty() && !state.has(Key.SYSTEM)) {
       screen.paragraph(
           Color.YELLOW,
@@ -147,7 +147,7 @@ record ListOutput(Screen screen, String cluster, StoreNodes store, Instant now) 
   }
 
   /** A standby in mode off has every commit now, but would lose some as the next primary. */
-  private static boolean keepsCommits(Member member) {
+  private static boolean keepsCommits(AgentReport member) {
     return member.durabilityRisks().isEmpty()
         && !"off".equals(member.agent().inventory().settings().get("synchronous_mode"));
   }
@@ -156,7 +156,7 @@ record ListOutput(Screen screen, String cluster, StoreNodes store, Instant now) 
       ClusterState state, Diagnosis diagnosis, List<Cause> causes) {
     if (diagnosis.site().primary().isEmpty()) {
       return "has no primary to follow.";
-    } else if (state.members().stream().noneMatch(Member::streaming)) {
+    } else if (state.members().stream().noneMatch(AgentReport::streaming)) {
       return "receives no WAL from the other site.";
     }
     return causes.isEmpty()
@@ -166,7 +166,7 @@ record ListOutput(Screen screen, String cluster, StoreNodes store, Instant now) 
 
   private void servers(ClusterState state, List<Cause> causes) {
     List<Row> rows = new ArrayList<>();
-    for (Member member : state.members()) {
+    for (AgentReport member : state.members()) {
       rows.add(member.name().equals(state.holder()) ? 0 : rows.size(), row(member, state));
     }
     for (KnownServer server : state.servers()) {
@@ -241,7 +241,7 @@ record ListOutput(Screen screen, String cluster, StoreNodes store, Instant now) 
     return new Row(cells, row.color());
   }
 
-  private static Row row(Member member, ClusterState state) {
+  private static Row row(AgentReport member, ClusterState state) {
     ServerSummary summary = ServerSummary.of(member, state);
     return new Row(
         List.of(
@@ -314,7 +314,7 @@ record ListOutput(Screen screen, String cluster, StoreNodes store, Instant now) 
   }
 
   /** Returns the latest unplanned time without writes after which the same server went on. */
-  private Optional<Outage> lastOutage(History history) {
+  private Optional<Outage> lastOutage(ClusterHistory history) {
     return Stream.concat(
             history.changes().stream()
                 .filter(each -> !each.isFailover())
@@ -359,8 +359,8 @@ record ListOutput(Screen screen, String cluster, StoreNodes store, Instant now) 
 
   private void notes(ClusterState state, Diagnosis diagnosis) {
     List<String> notes = new ArrayList<>();
-    for (Member member : state.members()) {
-      Progress progress = member.agent().progress();
+    for (AgentReport member : state.members()) {
+      TaskProgress progress = member.agent().progress();
       if (progress != null && !state.isDeposed(member)) {
         notes.add(member.name() + ": " + progress.text());
       }

@@ -2,11 +2,11 @@ package org.rale.pg.cli;
 
 import java.util.List;
 import java.util.stream.Stream;
+import org.rale.client.output.Failure;
+import org.rale.client.syntax.Option;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.admin.Turn;
 import org.rale.pg.config.ClientSettings;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.syntax.Option;
 
 /** A command that gives the agents orders, after a {@link Dialog} with the administrator. */
 abstract class OperationCommand extends ChangeCommand {

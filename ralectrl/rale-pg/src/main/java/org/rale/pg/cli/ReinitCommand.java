@@ -2,16 +2,16 @@ package org.rale.pg.cli;
 
 import java.util.List;
 import java.util.stream.Stream;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.client.output.Failure;
+import org.rale.client.syntax.Option;
+import org.rale.client.syntax.Syntax;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.admin.Reinit;
 import org.rale.pg.admin.SiteRefusal;
 import org.rale.pg.config.Settings;
 import org.rale.pg.host.ReinitRequest;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.syntax.Option;
-import org.rale.ralectrl.syntax.Syntax;
 
 /** Asks for a new clone of the local standby. */
 final class ReinitCommand extends ChangeCommand {

@@ -3,9 +3,9 @@ package org.rale.pg.cli;
 import static org.rale.pg.cli.CommonOptions.OUTPUT;
 import static org.rale.pg.cli.CommonOptions.YES;
 
+import org.rale.client.output.Failure;
+import org.rale.client.syntax.Syntax;
 import org.rale.pg.setup.Release;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.syntax.Syntax;
 
 /** Leaves the local PostgreSQL running without rale-pg. */
 public final class ReleaseCommand implements Subcommand {
@@ -26,7 +26,8 @@ public final class ReleaseCommand implements Subcommand {
     return false;
   }
 
-  public void execute(Arguments arguments, Terminal terminal) throws Failure, InterruptedException {
+  public void execute(ParsedCommand arguments, Terminal terminal)
+      throws Failure, InterruptedException {
     SetupOutput output = new SetupOutput(arguments, terminal);
     try {
       output.print(Release.run(arguments.config(), arguments.yes(), output));

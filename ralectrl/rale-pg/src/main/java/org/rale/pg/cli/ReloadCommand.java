@@ -4,10 +4,10 @@ import static org.rale.pg.cli.CommonOptions.ALL;
 import static org.rale.pg.cli.CommonOptions.NODE;
 
 import java.util.List;
+import org.rale.agentkeys.ServerRequest;
+import org.rale.client.output.Failure;
+import org.rale.client.syntax.Syntax;
 import org.rale.pg.admin.ClusterAdmin;
-import org.rale.postgres.ServerRequest;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.syntax.Syntax;
 
 /** Has the agents reload PostgreSQL's settings and their own. */
 final class ReloadCommand extends ChangeCommand {
@@ -23,7 +23,7 @@ final class ReloadCommand extends ChangeCommand {
   }
 
   @Override
-  public void check(Arguments arguments) throws Failure {
+  public void check(ParsedCommand arguments) throws Failure {
     ServerSelection.check(arguments);
   }
 

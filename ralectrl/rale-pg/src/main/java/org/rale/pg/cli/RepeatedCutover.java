@@ -8,22 +8,22 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.rale.agentkeys.Age;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ChangeCause;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Cutover;
+import org.rale.agentkeys.PrimaryChange;
+import org.rale.agentkeys.RestoreGoal;
+import org.rale.agentkeys.Text;
+import org.rale.client.output.Failure;
 import org.rale.pg.admin.CutoverControl;
-import org.rale.postgres.Age;
-import org.rale.postgres.ChangeCause;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Cutover;
-import org.rale.postgres.Member;
-import org.rale.postgres.PrimaryChange;
-import org.rale.postgres.RestoreGoal;
-import org.rale.postgres.Text;
-import org.rale.ralectrl.output.Failure;
 
 /**
  * Tells a command that repeats an unfinished restore or upgrade from a new one. A mistake in one
  * direction costs another command, and in the other all commits since the restore. It is pure.
  */
-record RepeatedCutover(Arguments arguments, ClusterState state) {
+record RepeatedCutover(ParsedCommand arguments, ClusterState state) {
   private static final Duration RECENT = Duration.ofDays(1);
 
   /** Returns the value for {@link Cutover#target}. */
@@ -73,7 +73,7 @@ record RepeatedCutover(Arguments arguments, ClusterState state) {
    * number. No new one could begin now, and the agents can't be asked what a directory contains.
    */
   Optional<Cutover> upgradeAwaitingStandbys() {
-    Member primary = state.leader();
+    AgentReport primary = state.leader();
     long version = Text.number(arguments.to().strip());
     if (primary == null
         || CutoverControl.isWhole(state)

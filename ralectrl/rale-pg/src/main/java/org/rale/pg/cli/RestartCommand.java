@@ -6,10 +6,10 @@ import static org.rale.pg.cli.CommonOptions.NODE;
 import static org.rale.pg.cli.CommonOptions.SWITCHOVER;
 
 import java.util.List;
+import org.rale.agentkeys.ServerRequest;
+import org.rale.client.output.Failure;
+import org.rale.client.syntax.Syntax;
 import org.rale.pg.admin.ClusterAdmin;
-import org.rale.postgres.ServerRequest;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.syntax.Syntax;
 
 /** Has the agents restart PostgreSQL. */
 final class RestartCommand extends ChangeCommand {
@@ -27,7 +27,7 @@ final class RestartCommand extends ChangeCommand {
   }
 
   @Override
-  public void check(Arguments arguments) throws Failure {
+  public void check(ParsedCommand arguments) throws Failure {
     ServerSelection.check(arguments);
     if (arguments.has(SWITCHOVER) && !arguments.has(ALL)) {
       throw arguments.usage("--switchover needs --all");

@@ -6,11 +6,11 @@ import static org.rale.pg.cli.CommonOptions.REPOSITORY;
 import static org.rale.pg.cli.CommonOptions.STANZA;
 
 import java.util.List;
+import org.rale.client.output.Failure;
+import org.rale.client.syntax.Option;
+import org.rale.client.syntax.Syntax;
 import org.rale.pg.admin.ClusterAdmin;
-import org.rale.pg.server.backup.SideCopy;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.syntax.Option;
-import org.rale.ralectrl.syntax.Syntax;
+import org.rale.pg.backup.SideCopy;
 
 /** Takes the database back to a point in time. */
 final class RestoreCommand extends OperationCommand {
@@ -62,7 +62,7 @@ final class RestoreCommand extends OperationCommand {
   }
 
   @Override
-  public void check(Arguments arguments) throws Failure {
+  public void check(ParsedCommand arguments) throws Failure {
     CutoverDialog.checkOptions(arguments);
     for (Option other :
         List.of(CommonOptions.IN_PLACE, KEEP_SETTINGS, CANCEL, CommonOptions.FINISH)) {
@@ -74,7 +74,8 @@ final class RestoreCommand extends OperationCommand {
   }
 
   @Override
-  public int execute(Arguments arguments, Terminal terminal) throws Failure, InterruptedException {
+  public int execute(ParsedCommand arguments, Terminal terminal)
+      throws Failure, InterruptedException {
     return arguments.has(CommonOptions.INTO)
         ? CopyDialog.execute(arguments, terminal, SideCopy.Purpose.OPEN)
         : super.execute(arguments, terminal);

@@ -4,9 +4,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.rale.postgres.Order;
-import org.rale.postgres.TypedOrder;
-import org.rale.ralectrl.output.Failure;
+import org.rale.agentkeys.Order;
+import org.rale.agentkeys.TypedOrder;
+import org.rale.client.output.Failure;
 
 /**
  * What the agents have found in the check before a restore.

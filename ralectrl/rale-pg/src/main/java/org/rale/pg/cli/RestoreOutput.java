@@ -2,7 +2,7 @@ package org.rale.pg.cli;
 
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
-import org.rale.postgres.Order;
+import org.rale.agentkeys.Order;
 
 /** Says how far a restore or a verification has come. */
 final class RestoreOutput {

@@ -17,11 +17,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.rale.agentkeys.ClusterState;
+import org.rale.client.output.Failure;
+import org.rale.pg.backup.Period;
 import org.rale.pg.config.Settings;
 import org.rale.pg.managers.ServerConfiguration;
-import org.rale.pg.server.backup.Period;
-import org.rale.postgres.ClusterState;
-import org.rale.ralectrl.output.Failure;
 
 /** Reads the time of {@code rale-pg restore --to}. */
 final class RestoreTarget {

@@ -1,9 +1,9 @@
 package org.rale.pg.cli;
 
+import org.rale.client.output.Failure;
+import org.rale.client.syntax.Syntax;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.admin.Maintenance;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.syntax.Syntax;
 
 /** Ends maintenance. */
 final class ResumeCommand extends ChangeCommand {

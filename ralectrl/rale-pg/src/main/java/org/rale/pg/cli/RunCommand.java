@@ -1,6 +1,6 @@
 package org.rale.pg.cli;
 
-import org.rale.ralectrl.syntax.Syntax;
+import org.rale.client.syntax.Syntax;
 
 /** Declares the command that is the agent itself, which the main class starts. */
 public final class RunCommand implements Subcommand {

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.rale.ralectrl.output.Output;
+import org.rale.client.output.Output;
 
 /** Lays out text for people: 80 columns, labels in the margin, and perhaps color. */
 final class Screen {

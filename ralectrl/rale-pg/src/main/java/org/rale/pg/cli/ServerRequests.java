@@ -7,25 +7,25 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.Answer;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.ServerRequest;
+import org.rale.client.output.Failure;
 import org.rale.pg.admin.AgentRequests;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.admin.PlannedSwitchover;
-import org.rale.postgres.Answer;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Member;
-import org.rale.postgres.ServerRequest;
-import org.rale.ralectrl.output.Failure;
 
 /** Asks the agents for reloads, restarts and switchovers, and prints their answers. */
 record ServerRequests(ClusterAdmin admin, Consumer<String> print) {
   /** A server in these states has nothing to restart, and reads its files when it starts. */
-  private static final Set<Member.State> STOPPED =
+  private static final Set<AgentReport.State> STOPPED =
       EnumSet.of(
-          Member.State.EMPTY,
-          Member.State.FOREIGN,
-          Member.State.DEAD,
-          Member.State.CLONE,
-          Member.State.REWIND);
+          AgentReport.State.EMPTY,
+          AgentReport.State.FOREIGN,
+          AgentReport.State.DEAD,
+          AgentReport.State.CLONE,
+          AgentReport.State.REWIND);
 
   void ask(ServerRequest.Verb verb, List<String> servers) throws Failure, InterruptedException {
     if (verb == ServerRequest.Verb.RELOAD) {
@@ -43,7 +43,7 @@ record ServerRequests(ClusterAdmin admin, Consumer<String> print) {
     try {
       reload(servers, answers);
       // The standbys have tried their logins before the primary had its new access rules.
-      Member primary = admin.state().leader();
+      AgentReport primary = admin.state().leader();
       if (primary != null && !primary.accessRules().isEmpty()) {
         reload(servers.subList(0, Math.max(0, servers.indexOf(primary.name()))), answers);
       }
@@ -116,7 +116,7 @@ record ServerRequests(ClusterAdmin admin, Consumer<String> print) {
   }
 
   private static boolean isCutOff(ClusterState state, String server) {
-    Member member = state.member(server);
+    AgentReport member = state.member(server);
     return member != null && !member.streaming() && !server.equals(state.holder());
   }
 
@@ -141,7 +141,7 @@ record ServerRequests(ClusterAdmin admin, Consumer<String> print) {
       switchOver("", force);
       AgentRequests.awaitStreaming(admin, primary);
       print.accept(primary + ": PostgreSQL was restarted, and streams");
-      Member successor = admin.state().leader();
+      AgentReport successor = admin.state().leader();
       if (successor != null && !successor.pendingRestart().isEmpty()) {
         // It had to start with the former primary's higher max_connections, for example.
         restart(List.of(successor.name()));
@@ -151,7 +151,7 @@ record ServerRequests(ClusterAdmin admin, Consumer<String> print) {
     }
     List<String> restarted = new ArrayList<>(first);
     for (String server : last) {
-      Member member = admin.state().member(server);
+      AgentReport member = admin.state().member(server);
       if (member != null && STOPPED.contains(member.state())) {
         print.accept(server + " is skipped, because PostgreSQL is not running there");
       } else {
@@ -165,7 +165,7 @@ record ServerRequests(ClusterAdmin admin, Consumer<String> print) {
     // A standby keeps such a higher setting until the primary has lowered it.
     restart(AgentRequests.standbysToRestartAgain(admin));
     String primary = admin.state().holder();
-    for (Member member : state.members()) {
+    for (AgentReport member : state.members()) {
       if (member.streaming() && !member.name().equals(primary)) {
         AgentRequests.awaitStreaming(admin, member.name());
       }

@@ -1,16 +1,16 @@
 package org.rale.pg.cli;
 
 import java.util.List;
+import org.rale.agentkeys.ClusterState;
+import org.rale.client.output.Failure;
 import org.rale.pg.admin.AgentRequests;
 import org.rale.pg.admin.ClusterAdmin;
-import org.rale.postgres.ClusterState;
-import org.rale.ralectrl.output.Failure;
 
 /** The servers that --node or --all selects; by default, the local one. */
 final class ServerSelection {
   private ServerSelection() {}
 
-  static void check(Arguments arguments) throws Failure {
+  static void check(ParsedCommand arguments) throws Failure {
     if (arguments.has(CommonOptions.NODE) && arguments.all()) {
       throw arguments.usage("specify --node NODE or --all, not both");
     }

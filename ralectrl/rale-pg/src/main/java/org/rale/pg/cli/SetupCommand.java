@@ -14,15 +14,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.rale.client.output.Failure;
+import org.rale.client.output.ShutdownAction;
+import org.rale.client.syntax.Option;
+import org.rale.client.syntax.Syntax;
+import org.rale.client.syntax.ValueParser;
 import org.rale.pg.admin.SiteToken;
 import org.rale.pg.config.Setting;
 import org.rale.pg.config.Settings;
 import org.rale.pg.setup.Setup;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.output.ShutdownAction;
-import org.rale.ralectrl.syntax.Option;
-import org.rale.ralectrl.syntax.Syntax;
-import org.rale.ralectrl.syntax.ValueParser;
 import org.rale.text.Shell;
 
 /** Makes this machine a database server. */
@@ -92,7 +92,7 @@ public final class SetupCommand implements Subcommand {
   }
 
   @Override
-  public void check(Arguments arguments) throws Failure {
+  public void check(ParsedCommand arguments) throws Failure {
     if (arguments.has(REPLACE) && !arguments.has(ADOPT)) {
       throw arguments.usage("--replace needs --adopt DIRECTORY");
     }
@@ -124,7 +124,7 @@ public final class SetupCommand implements Subcommand {
    *
    * @param scripts the directory with the launcher of rale-pg
    */
-  public void execute(Arguments arguments, Terminal terminal, Path scripts)
+  public void execute(ParsedCommand arguments, Terminal terminal, Path scripts)
       throws Failure, InterruptedException {
     boolean piped = "-".equals(arguments.options().get(FOLLOW.name())) && !terminal.isInteractive();
     SetupOutput output = new SetupOutput(arguments, piped ? withKeyboard(terminal) : terminal);
@@ -147,7 +147,7 @@ public final class SetupCommand implements Subcommand {
   }
 
   /** Returns the token of --follow; null without that option. */
-  static @Nullable SiteToken token(Arguments arguments, Terminal terminal) throws Failure {
+  static @Nullable SiteToken token(ParsedCommand arguments, Terminal terminal) throws Failure {
     String text = arguments.options().get(FOLLOW.name());
     if (text == null || !text.equals("-")) {
       return text == null ? null : SiteToken.parse(text);
@@ -173,7 +173,7 @@ public final class SetupCommand implements Subcommand {
   }
 
   /** A running agent is no proof of a complete set-up: its unit may not be enabled yet. */
-  private void reportInterruption(Arguments arguments, Terminal terminal) {
+  private void reportInterruption(ParsedCommand arguments, Terminal terminal) {
     StringBuilder command = new StringBuilder("rale-pg setup");
     if (!arguments.config().equals(Path.of(Settings.DEFAULT_FILE))) {
       command.append(" --config ").append(Shell.word(arguments.config().toString()));
@@ -192,7 +192,7 @@ public final class SetupCommand implements Subcommand {
   }
 
   /** Returns the options with absolute paths, and with other values in their standard spelling. */
-  static Map<String, String> options(Arguments arguments) throws Failure {
+  static Map<String, String> options(ParsedCommand arguments) throws Failure {
     Map<String, String> options = new HashMap<>();
     for (Map.Entry<String, String> option : arguments.options().entrySet()) {
       String name = option.getKey();

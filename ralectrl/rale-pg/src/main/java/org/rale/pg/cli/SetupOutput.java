@@ -4,22 +4,22 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import org.rale.client.output.Failure;
 import org.rale.pg.setup.Release;
 import org.rale.pg.setup.SetupListener;
 import org.rale.pg.setup.Summary;
 import org.rale.pg.setup.TakeoverPlan;
 import org.rale.protocol.JsonLine;
-import org.rale.ralectrl.output.Failure;
 
 /** Prints the progress and the result of setup and release. */
 final class SetupOutput implements SetupListener {
-  private final Arguments arguments;
+  private final ParsedCommand arguments;
   private final Terminal terminal;
   private final List<String> changes = new ArrayList<>();
   private final Set<String> warnings = new LinkedHashSet<>();
   private String progress = "";
 
-  SetupOutput(Arguments arguments, Terminal terminal) {
+  SetupOutput(ParsedCommand arguments, Terminal terminal) {
     this.arguments = arguments;
     this.terminal = terminal;
   }

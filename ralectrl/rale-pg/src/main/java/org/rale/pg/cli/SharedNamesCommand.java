@@ -7,14 +7,14 @@ import static org.rale.pg.cli.CommonOptions.YES;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import org.rale.agentkeys.SharedNames;
+import org.rale.client.output.Failure;
+import org.rale.client.syntax.Syntax;
+import org.rale.client.syntax.ValueParser;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.admin.SharedNamesChange;
 import org.rale.pg.clients.Connection;
 import org.rale.pg.config.ClientSettings;
-import org.rale.postgres.SharedNames;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.syntax.Syntax;
-import org.rale.ralectrl.syntax.ValueParser;
 import org.rale.tls.Certificates;
 
 /** Shows or changes the names that all servers' certificates have. */
@@ -58,7 +58,7 @@ final class SharedNamesCommand extends ChangeCommand {
     return true;
   }
 
-  private static SharedNames parse(Arguments arguments, List<String> words) throws Failure {
+  private static SharedNames parse(ParsedCommand arguments, List<String> words) throws Failure {
     List<String> names =
         words.stream()
             .map(word -> Certificates.canonical(word.replaceFirst("^\\[(.*)]$", "$1")))

@@ -3,6 +3,12 @@ package org.rale.pg.cli;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Pairing;
+import org.rale.client.output.Failure;
+import org.rale.client.syntax.Option;
+import org.rale.client.syntax.ProgramSyntax;
+import org.rale.client.syntax.Syntax;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.admin.OtherSiteProfile;
 import org.rale.pg.admin.PlannedLosses;
@@ -12,13 +18,7 @@ import org.rale.pg.admin.SiteRoleChange.Kind;
 import org.rale.pg.admin.SiteToken;
 import org.rale.pg.config.Settings;
 import org.rale.pg.server.configuration.SecretCipher;
-import org.rale.pg.setup.SitePassword;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Pairing;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.syntax.Option;
-import org.rale.ralectrl.syntax.ProgramSyntax;
-import org.rale.ralectrl.syntax.Syntax;
+import org.rale.pg.setup.SitePasswordSetup;
 
 /** Pairs this cluster with a second site, and moves the writes between the two. */
 final class SiteCommand extends ChangeCommand {
@@ -70,7 +70,7 @@ final class SiteCommand extends ChangeCommand {
   }
 
   @Override
-  public void check(Arguments arguments) throws Failure {
+  public void check(ParsedCommand arguments) throws Failure {
     String action = action(arguments);
     if (!ACTIONS.contains(action)) {
       throw Failure.usage(
@@ -94,7 +94,7 @@ final class SiteCommand extends ChangeCommand {
     }
   }
 
-  private static String action(Arguments arguments) {
+  private static String action(ParsedCommand arguments) {
     List<String> words = arguments.operands();
     return words.isEmpty() ? "" : words.get(0).toLowerCase(Locale.ROOT);
   }
@@ -117,7 +117,7 @@ final class SiteCommand extends ChangeCommand {
       throws Failure, InterruptedException {
     ClusterState before = admin.state();
     SitePairingChange.requireWriting(before, "Run rale-pg site add at the writing site.");
-    SecretCipher secret = SitePassword.source(server, before);
+    SecretCipher secret = SitePasswordSetup.source(server, before);
     SitePairingChange change = new SitePairingChange(admin, dialog::warn);
     boolean changed = change.add(before, dialog.arguments.has(NEW_PASSWORD));
     Pairing pairing = admin.state().site().pairing();
@@ -142,7 +142,7 @@ final class SiteCommand extends ChangeCommand {
     boolean paired = state.site().isPaired();
     if (!state.site().pairing().id().isEmpty()) {
       requireRemovable(state);
-      String password = SitePassword.find(server, state);
+      String password = SitePasswordSetup.find(server, state);
       if (paired) {
         var unused = dialog.agree("End the pairing?", SiteDialog.removal(state));
         ClusterState now = admin.state();
@@ -179,7 +179,7 @@ final class SiteCommand extends ChangeCommand {
               ? "If raled was restored or emptied, start all agents, and see rale-pg list."
               : "To make one, run rale-pg site add.");
     }
-    String password = SitePassword.find(server, state);
+    String password = SitePasswordSetup.find(server, state);
     // The plan must be that of the drill's end, and the command must not demote a real primary.
     boolean endsDrill = !kind.promotes() && state.site().state().isDrill();
     if (endsDrill || dialog.arguments.has(DRILL)) {

@@ -10,6 +10,15 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import org.rale.agentkeys.AgentSiteView;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Inventory;
+import org.rale.agentkeys.Phrases;
+import org.rale.agentkeys.SiteHints;
+import org.rale.agentkeys.SiteSplit;
+import org.rale.agentkeys.SiteState;
+import org.rale.agentkeys.Text;
+import org.rale.client.output.Failure;
 import org.rale.pg.admin.PlannedLosses;
 import org.rale.pg.admin.SiteRoleChange;
 import org.rale.pg.admin.SiteRoleChange.Kind;
@@ -20,15 +29,6 @@ import org.rale.pg.rules.SiteReplies;
 import org.rale.pg.rules.SiteReply;
 import org.rale.pg.rules.SiteSwitch;
 import org.rale.pg.rules.SiteSwitch.Risk;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Inventory;
-import org.rale.postgres.Phrases;
-import org.rale.postgres.SiteHints;
-import org.rale.postgres.SiteSplit;
-import org.rale.postgres.SiteState;
-import org.rale.postgres.SiteStatus;
-import org.rale.postgres.Text;
-import org.rale.ralectrl.output.Failure;
 
 /** The plans, questions and results of a change of the site's role. */
 final class SiteDialog implements SiteRoleChange.Consent {
@@ -162,7 +162,7 @@ final class SiteDialog implements SiteRoleChange.Consent {
   /** Returns how many seconds of the running primary's commits the other site lacks. */
   static String givenUp(ClusterState state, Instant now) {
     long since = SiteSplit.of(state).sinceMs();
-    SiteStatus primary = Objects.requireNonNull(state.leader()).agent().site();
+    AgentSiteView primary = Objects.requireNonNull(state.leader()).agent().site();
     long seconds = primary == null ? Text.UNKNOWN : primary.lossSeconds();
     if (since != 0) {
       seconds = Math.max(seconds, Math.max(0, now.toEpochMilli() - since) / 1000);

@@ -2,12 +2,12 @@ package org.rale.pg.cli;
 
 import static org.rale.pg.cli.CommonOptions.OUTPUT;
 
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.diagnosis.SiteSummary;
+import org.rale.client.output.ExitCode;
+import org.rale.client.output.Failure;
+import org.rale.client.syntax.Syntax;
 import org.rale.pg.admin.ClusterAdmin;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.SiteSummary;
-import org.rale.ralectrl.output.ExitCode;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.syntax.Syntax;
 
 /** Shows the servers and their problems. */
 final class StatusCommand extends ClusterCommand {

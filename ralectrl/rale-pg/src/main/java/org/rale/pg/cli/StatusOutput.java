@@ -8,23 +8,23 @@ import java.util.Set;
 import java.util.StringJoiner;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.ConfigurationReport;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Position;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.SlotClient;
+import org.rale.agentkeys.TaskProgress;
+import org.rale.agentkeys.Text;
+import org.rale.agentkeys.Traits;
+import org.rale.agentkeys.diagnosis.Diagnosis;
+import org.rale.agentkeys.diagnosis.SiteSummary;
+import org.rale.agentkeys.diagnosis.Successors;
+import org.rale.client.output.Columns;
 import org.rale.pg.server.configuration.Secrets;
-import org.rale.postgres.Address;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.ConfigurationReport;
-import org.rale.postgres.Diagnosis;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
-import org.rale.postgres.Position;
-import org.rale.postgres.Problem;
-import org.rale.postgres.Progress;
-import org.rale.postgres.SiteSummary;
-import org.rale.postgres.SlotClient;
-import org.rale.postgres.Successors;
-import org.rale.postgres.Text;
-import org.rale.postgres.Traits;
 import org.rale.protocol.JsonLine;
-import org.rale.ralectrl.output.Columns;
 
 /**
  * The output of status. Scripts read the first line, the table and the members of the JSON, so
@@ -47,7 +47,7 @@ record StatusOutput(
     lines.add(headline());
     lines.add(COLUMNS.row("node", "address", "state", "timeline", "position", "streaming"));
     StringJoiner positions = new StringJoiner(", ", "LSN: ", "").setEmptyValue("");
-    for (Member member : state.members()) {
+    for (AgentReport member : state.members()) {
       lines.add(
           COLUMNS.row(
               member.name(),
@@ -73,14 +73,14 @@ record StatusOutput(
     if (livePosition() < 0 && state.position().timeline() > 0) {
       lines.add("last reported position: " + state.position() + "; later writes are unknown");
     }
-    for (Member member : state.members()) {
-      if (member.state() == Member.State.REPLICA) {
+    for (AgentReport member : state.members()) {
+      if (member.state() == AgentReport.State.REPLICA) {
         lines.add(member.name() + ": " + syncState(member) + " standby, " + lag(member));
       }
       if (!agentState(member).isEmpty()) {
         lines.add("agent of " + member.name() + ": " + agentState(member));
       }
-      Progress progress = progressOf(member);
+      TaskProgress progress = progressOf(member);
       if (progress != null) {
         lines.add(member.name() + ": " + progress.text());
       }
@@ -125,13 +125,13 @@ record StatusOutput(
     return time.isEmpty() ? "" : "a failover would now take about " + time;
   }
 
-  private boolean couldTakeOver(Member member) {
+  private boolean couldTakeOver(AgentReport member) {
     return state.hasPrimary()
         && !state.has(Key.PAUSE)
         && Successors.ready(state).contains(member.name());
   }
 
-  private @Nullable Progress progressOf(Member member) {
+  private @Nullable TaskProgress progressOf(AgentReport member) {
     return state.isDeposed(member) ? null : member.agent().progress();
   }
 
@@ -139,7 +139,7 @@ record StatusOutput(
     List<String> servers =
         state.members().stream()
             .filter(member -> member.traits().zone().equals(zone))
-            .map(Member::name)
+            .map(AgentReport::name)
             .toList();
     return "zone "
         + zone
@@ -162,7 +162,7 @@ record StatusOutput(
         + (state.has(Key.SWITCHOVER) ? ", switchover " + state.get(Key.SWITCHOVER).value() : "");
   }
 
-  private String lag(Member standby) {
+  private String lag(AgentReport standby) {
     long bytes = lagBytes(standby);
     if (bytes < 0) {
       return "behind by an unknown amount";
@@ -185,7 +185,7 @@ record StatusOutput(
             .field("maintenance", state.has(Key.PAUSE))
             .fieldOrNull("switchover", state.switchoverTarget());
     json.name("nodes").open('[');
-    for (Member member : state.members()) {
+    for (AgentReport member : state.members()) {
       addNode(json, member);
     }
     json.close(']').name("differs").open('{');
@@ -237,24 +237,24 @@ record StatusOutput(
   }
 
   /** Returns the agent's state; empty if it reports none, or if its report is known to be stale. */
-  private String agentState(Member member) {
+  private String agentState(AgentReport member) {
     return state.isDeposed(member) ? "" : member.agent().state();
   }
 
-  private void addNode(JsonLine json, Member member) {
-    boolean standby = member.state() == Member.State.REPLICA;
+  private void addNode(JsonLine json, AgentReport member) {
+    boolean standby = member.state() == AgentReport.State.REPLICA;
     long lagBytes = standby ? lagBytes(member) : Text.UNKNOWN;
     json.open('{')
         .fieldOrNull("node", member.name())
         .fieldOrNull("address", address(member))
-        .fieldOrNull("state", member.state() == Member.State.UNKNOWN ? "" : stateOf(member))
+        .fieldOrNull("state", member.state() == AgentReport.State.UNKNOWN ? "" : stateOf(member))
         .fieldOrNull("timeline", member.timeline())
         .fieldOrNull("position", member.lsn())
         .field("streaming", member.streaming())
         .fieldOrNull("lag_bytes", lagBytes)
         .fieldOrNull("lag_seconds", lagBytes < 0 ? Text.UNKNOWN : member.lagSeconds())
         .fieldOrNull("sync_state", standby ? syncState(member) : "")
-        .field("replay_paused", member.pause() != Member.Pause.NONE)
+        .field("replay_paused", member.pause() != AgentReport.Pause.NONE)
         .strings("pending_restart", member.pendingRestart())
         .fieldOrNull("says", member.agent().problemText())
         .fieldOrNull("lsn", lsn(member));
@@ -274,7 +274,7 @@ record StatusOutput(
     if (report != null) {
       json.strings("overrides", report.overrides()).field("local_rules", report.localRules());
     }
-    Progress progress = progressOf(member);
+    TaskProgress progress = progressOf(member);
     if (progress != null) {
       json.name("progress")
           .open('{')
@@ -289,20 +289,20 @@ record StatusOutput(
     json.fieldOrNull("agent_state", agentState(member)).close('}');
   }
 
-  private static String address(Member member) {
+  private static String address(AgentReport member) {
     Address address = member.address();
     return address == null ? "" : address.display();
   }
 
-  private String stateOf(Member member) {
+  private String stateOf(AgentReport member) {
     return state.isDeposed(member) ? "deposed" : member.state().word();
   }
 
-  private static String lsn(Member member) {
+  private static String lsn(AgentReport member) {
     return member.lsn() > 0 ? Position.format(member.lsn()) : "";
   }
 
-  private String syncState(Member standby) {
+  private String syncState(AgentReport standby) {
     if (!state.quorum().contains(standby.name())) {
       return "async";
     }
@@ -318,7 +318,7 @@ record StatusOutput(
    * Returns the WAL that a standby has not replayed. Without a primary only a lower bound is known,
    * and a bound of 0 is returned as {@link Text#UNKNOWN}.
    */
-  private long lagBytes(Member standby) {
+  private long lagBytes(AgentReport standby) {
     long replayed = Math.max(0, standby.replayed());
     if (livePosition() >= 0) {
       return Math.max(0, livePosition() - replayed);

@@ -1,9 +1,9 @@
 package org.rale.pg.cli;
 
 import java.util.List;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.syntax.Option;
-import org.rale.ralectrl.syntax.Syntax;
+import org.rale.client.output.Failure;
+import org.rale.client.syntax.Option;
+import org.rale.client.syntax.Syntax;
 
 /** A command of rale-pg, with its options and their rules. {@link CommandTable} lists them all. */
 public sealed interface Subcommand
@@ -16,7 +16,7 @@ public sealed interface Subcommand
    *
    * @throws Failure with exit code 2
    */
-  default void check(Arguments arguments) throws Failure {}
+  default void check(ParsedCommand arguments) throws Failure {}
 
   /** Returns whether rale-pg.conf must exist. */
   default boolean needsSettings() {

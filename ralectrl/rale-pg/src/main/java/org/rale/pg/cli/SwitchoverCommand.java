@@ -3,10 +3,10 @@ package org.rale.pg.cli;
 import static org.rale.pg.cli.CommonOptions.FORCE;
 import static org.rale.pg.cli.CommonOptions.TO;
 
+import org.rale.agentkeys.SwitchoverRequest;
+import org.rale.client.output.Failure;
+import org.rale.client.syntax.Syntax;
 import org.rale.pg.admin.ClusterAdmin;
-import org.rale.postgres.SwitchoverRequest;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.syntax.Syntax;
 
 /** Asks the primary to hand over to a standby. */
 final class SwitchoverCommand extends ChangeCommand {

@@ -6,17 +6,17 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.diagnosis.Diagnosis;
+import org.rale.agentkeys.diagnosis.SlotRisks;
+import org.rale.agentkeys.diagnosis.Successors;
+import org.rale.client.output.Failure;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.admin.PlannedLosses;
 import org.rale.pg.admin.PlannedSwitchover;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Diagnosis;
-import org.rale.postgres.Member;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.SlotRisks;
-import org.rale.postgres.Successors;
-import org.rale.ralectrl.output.Failure;
 
 /**
  * What every command does before its switchover, and before it restarts any server for that: it
@@ -53,12 +53,12 @@ record SwitchoverReview(ClusterAdmin admin, boolean force, Consumer<String> warn
 
   /** The primary never chooses a barred standby, so that one must be named if there is no other. */
   private static String lastResort(ClusterState state) {
-    List<Member> standbys = streaming(state, "");
+    List<AgentReport> standbys = streaming(state, "");
     return standbys.size() == 1 && standbys.get(0).barred() ? standbys.get(0).name() : "";
   }
 
   /** Returns the standbys that a switchover could promote: the named one, or else all. */
-  private static List<Member> streaming(ClusterState state, String named) {
+  private static List<AgentReport> streaming(ClusterState state, String named) {
     return state.members().stream()
         .filter(
             each ->
@@ -108,9 +108,9 @@ record SwitchoverReview(ClusterAdmin admin, boolean force, Consumer<String> warn
   /** Returns a sentence for each harm that needs consent. One question covers them all. */
   private static List<String> concerns(PlannedLosses losses, ClusterState state, String standby) {
     List<String> concerns = new ArrayList<>(losses.tables());
-    Member primary = state.leader();
+    AgentReport primary = state.leader();
     boolean sound = primary != null && !primary.hasChangedCollation();
-    for (Member target : streaming(state, standby)) {
+    for (AgentReport target : streaming(state, standby)) {
       // To accept the warning is not to choose this moment.
       if (target.barred() ? !standby.isEmpty() : sound && target.hasChangedCollation()) {
         concerns.add(Successors.sortingRisk(target));

@@ -8,8 +8,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.output.Output;
+import org.rale.client.output.Failure;
+import org.rale.client.output.Output;
 
 /** The standard streams of a command. */
 public record Terminal(InputStream in, PrintStream out, PrintStream err) {

@@ -8,6 +8,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.SharedConfiguration;
+import org.rale.agentkeys.SiteOverrides;
+import org.rale.agentkeys.SiteUnion;
+import org.rale.client.output.Failure;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.admin.ConfigurationText;
 import org.rale.pg.admin.OtherSiteProfile;
@@ -20,14 +25,9 @@ import org.rale.pg.server.configuration.RuleDifferences;
 import org.rale.pg.server.configuration.SecretCipher;
 import org.rale.pg.server.configuration.SharedBlock;
 import org.rale.pg.server.configuration.SharedFiles;
-import org.rale.pg.server.site.SiteProfile;
-import org.rale.pg.setup.SitePassword;
+import org.rale.pg.setup.SitePasswordSetup;
+import org.rale.pg.site.SiteProfile;
 import org.rale.pg.store.ConfigurationStore;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.SharedConfiguration;
-import org.rale.postgres.SiteOverrides;
-import org.rale.postgres.SiteUnion;
-import org.rale.ralectrl.output.Failure;
 
 /**
  * What a second site means for the {@link ConfigActions}.
@@ -158,7 +158,7 @@ record TwoSiteConfig(
    * The primary's agent learns of a union by itself, unless its store has lost what the other site
    * has taken. Then the administrator must confirm that the other site is to lose it too.
    */
-  void uniteAtWritingSite(SharedConfiguration present, Arguments arguments)
+  void uniteAtWritingSite(SharedConfiguration present, ParsedCommand arguments)
       throws Failure, InterruptedException {
     SiteProfile follower = otherSite(Settings.read(settings.serverFile()));
     if (follower.union() != SiteProfile.Union.UNITED) {
@@ -202,7 +202,7 @@ record TwoSiteConfig(
           "an older rale-pg at this site can't share its configuration with another site",
           "Upgrade RALE on all its servers first.");
     }
-    return new OtherSiteProfile(admin, SitePassword.find(server, state)).require(state);
+    return new OtherSiteProfile(admin, SitePasswordSetup.find(server, state)).require(state);
   }
 
   private SharedConfiguration commonOf(SiteProfile profile) {

@@ -3,10 +3,10 @@ package org.rale.pg.cli;
 import static org.rale.pg.cli.CommonOptions.CANCEL;
 
 import java.util.List;
+import org.rale.client.output.Failure;
+import org.rale.client.syntax.Option;
+import org.rale.client.syntax.Syntax;
 import org.rale.pg.admin.ClusterAdmin;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.syntax.Option;
-import org.rale.ralectrl.syntax.Syntax;
 
 /** Moves the database to a new major version. */
 final class UpgradeCommand extends OperationCommand {
@@ -38,7 +38,7 @@ final class UpgradeCommand extends OperationCommand {
   }
 
   @Override
-  public void check(Arguments arguments) throws Failure {
+  public void check(ParsedCommand arguments) throws Failure {
     CutoverDialog.checkOptions(arguments);
   }
 

@@ -1,9 +1,9 @@
 package org.rale.pg.cli;
 
 import java.util.Map;
-import org.rale.postgres.Order;
-import org.rale.postgres.TypedOrder;
-import org.rale.ralectrl.output.Failure;
+import org.rale.agentkeys.Order;
+import org.rale.agentkeys.TypedOrder;
+import org.rale.client.output.Failure;
 
 /**
  * What the agents have found in the rehearsal of an upgrade.

@@ -5,9 +5,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.Address;
+import org.rale.client.tls.TlsFiles;
 import org.rale.pg.config.Settings;
-import org.rale.postgres.Address;
-import org.rale.ralectrl.tls.TlsFiles;
 
 /**
  * How a driver reaches the primary.

@@ -4,11 +4,11 @@ import java.nio.file.Path;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.stream.Collectors;
+import org.rale.agentkeys.Address;
+import org.rale.client.output.Failure;
+import org.rale.client.output.Output;
+import org.rale.client.tls.TlsFiles;
 import org.rale.pg.config.Settings;
-import org.rale.postgres.Address;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.output.Output;
-import org.rale.ralectrl.tls.TlsFiles;
 import org.rale.text.Shell;
 
 /** The configurations of HAProxy and PgBouncer. */

@@ -7,10 +7,10 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.Text;
+import org.rale.client.output.Failure;
 import org.rale.pg.store.MemberStatus;
-import org.rale.postgres.Address;
-import org.rale.postgres.Text;
-import org.rale.ralectrl.output.Failure;
 import org.rale.request.Response.StatusReport;
 
 /**

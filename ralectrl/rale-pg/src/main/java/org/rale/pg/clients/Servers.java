@@ -4,14 +4,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.KnownServer;
+import org.rale.agentkeys.OtherSite;
+import org.rale.agentkeys.Pairing;
 import org.rale.pg.config.Settings;
 import org.rale.pg.rules.Policy;
-import org.rale.postgres.Address;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.KnownServer;
-import org.rale.postgres.Member;
-import org.rale.postgres.OtherSite;
-import org.rale.postgres.Pairing;
 
 /**
  * The database servers of a cluster, including those that are down, ordered by name.
@@ -37,7 +37,7 @@ public record Servers(
         servers.put(server.name(), assumed(server.name(), address, local));
       }
     }
-    for (Member member : state.members()) {
+    for (AgentReport member : state.members()) {
       Address address = member.address();
       if (address != null) {
         servers.put(

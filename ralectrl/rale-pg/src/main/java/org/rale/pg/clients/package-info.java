@@ -3,8 +3,8 @@
  * timeouts, and scripts/postgresql/examples has one of each.
  *
  * <p>Names and addresses come from the store, which is not trusted. They arrive as {@link
- * org.rale.postgres.Address} or have passed {@link org.rale.postgres.Text#isName}, so they need no
- * quoting in any of these formats.
+ * org.rale.agentkeys.Address} or have passed {@link org.rale.agentkeys.Text#isName}, so they need
+ * no quoting in any of these formats.
  *
  * <p>A comment that begins with {@code $} is a command for the user, and the laboratory runs it.
  */

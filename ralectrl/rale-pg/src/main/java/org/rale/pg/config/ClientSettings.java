@@ -7,9 +7,9 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
 import java.util.List;
 import java.util.Map;
-import org.rale.ralectrl.config.DefaultNode;
-import org.rale.ralectrl.config.NodeAddresses;
-import org.rale.ralectrl.output.Failure;
+import org.rale.client.config.DefaultNode;
+import org.rale.client.config.NodeAddresses;
+import org.rale.client.output.Failure;
 
 /**
  * What a command needs to talk to the cluster. A machine without PostgreSQL has these, too.

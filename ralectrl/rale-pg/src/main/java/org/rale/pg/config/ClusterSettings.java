@@ -7,9 +7,9 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.rale.postgres.Address;
-import org.rale.postgres.Inventory;
-import org.rale.ralectrl.output.Failure;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.Inventory;
+import org.rale.client.output.Failure;
 
 /**
  * The settings that describe the cluster rather than one machine. Each agent reports them, so that

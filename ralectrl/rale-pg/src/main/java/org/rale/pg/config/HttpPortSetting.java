@@ -1,6 +1,6 @@
 package org.rale.pg.config;
 
-import org.rale.ralectrl.output.Failure;
+import org.rale.client.output.Failure;
 
 /**
  * The port for health checks.

@@ -9,11 +9,11 @@ import java.util.Objects;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.rale.Build;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.Traits;
+import org.rale.client.output.Failure;
+import org.rale.client.tls.TlsFiles;
 import org.rale.pg.rules.Policy;
-import org.rale.postgres.Address;
-import org.rale.postgres.Traits;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.tls.TlsFiles;
 import org.slf4j.event.Level;
 
 /**

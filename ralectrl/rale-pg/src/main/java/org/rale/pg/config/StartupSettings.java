@@ -4,9 +4,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
-import org.rale.ralectrl.output.Failure;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.client.output.Failure;
 import org.rale.settings.BadValueException;
 
 /**

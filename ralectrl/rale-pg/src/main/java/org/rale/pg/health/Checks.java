@@ -4,9 +4,9 @@ import java.util.List;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.rale.agentkeys.Position;
 import org.rale.pg.rules.RoleStatus;
 import org.rale.pg.rules.RoleStatus.Sync;
-import org.rale.postgres.Position;
 
 /**
  * Answers a health check as Patroni would.
@@ -14,7 +14,7 @@ import org.rale.postgres.Position;
  * @param roleStatus {@link #DOWN} unless the server is known to answer queries
  * @param alive whether the agent's loop runs
  */
-record Checks(String cluster, String node, RoleStatus roleStatus, boolean alive, ClusterView view) {
+record Checks(String cluster, String node, RoleStatus roleStatus, boolean alive, PatroniView view) {
   static final RoleStatus DOWN = RoleStatus.NONE;
 
   /**

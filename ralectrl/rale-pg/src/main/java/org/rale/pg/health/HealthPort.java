@@ -16,12 +16,12 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.PrimaryChange;
+import org.rale.client.output.ExitCode;
+import org.rale.client.output.Failure;
 import org.rale.pg.config.Settings;
 import org.rale.pg.rules.RoleStatus;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.PrimaryChange;
-import org.rale.ralectrl.output.ExitCode;
-import org.rale.ralectrl.output.Failure;
 import org.rale.request.ErrorCode;
 import org.slf4j.Logger;
 
@@ -41,7 +41,7 @@ public final class HealthPort implements AutoCloseable {
   private int port;
   private boolean closed;
 
-  private record Published(RoleStatus roleStatus, ClusterView view, long at) {}
+  private record Published(RoleStatus roleStatus, PatroniView view, long at) {}
 
   /**
    * @param clock milliseconds of a monotonic clock that goes on while the machine is suspended
@@ -62,7 +62,7 @@ public final class HealthPort implements AutoCloseable {
       RoleStatus roleStatus, @Nullable ClusterState cluster, List<PrimaryChange> history) {
     published =
         new Published(
-            roleStatus, new ClusterView(cluster, roleStatus.forks(), history), clock.getAsLong());
+            roleStatus, new PatroniView(cluster, roleStatus.forks(), history), clock.getAsLong());
   }
 
   /**
@@ -134,7 +134,7 @@ public final class HealthPort implements AutoCloseable {
     Published last = published;
     RoleStatus roleStatus = Checks.DOWN;
     boolean alive = false;
-    ClusterView view = ClusterView.UNKNOWN;
+    PatroniView view = PatroniView.UNKNOWN;
     if (last != null && clock.getAsLong() - last.at() <= MAX_AGE_MS) {
       alive = true;
       view = last.view();

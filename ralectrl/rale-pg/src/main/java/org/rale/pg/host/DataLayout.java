@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.Age;
+import org.rale.agentkeys.Age;
 
 /**
  * Where the database in a data directory keeps its tablespaces and its WAL.

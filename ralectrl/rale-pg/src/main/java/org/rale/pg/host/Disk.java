@@ -22,7 +22,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
-import org.rale.postgres.Text;
+import org.rale.agentkeys.Text;
 import org.rale.settings.AtomicFile;
 
 /**

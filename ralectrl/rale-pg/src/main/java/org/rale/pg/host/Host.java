@@ -10,9 +10,9 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.Pairing;
 import org.rale.pg.config.Settings;
-import org.rale.postgres.Address;
-import org.rale.postgres.Pairing;
 import org.rale.proc.JavaOptions;
 import org.slf4j.Logger;
 

@@ -1,7 +1,7 @@
 package org.rale.pg.host;
 
 import java.util.OptionalLong;
-import org.rale.postgres.Position;
+import org.rale.agentkeys.Position;
 
 /**
  * What is known of the WAL that earlier primaries have not archived. One thread searches for it,

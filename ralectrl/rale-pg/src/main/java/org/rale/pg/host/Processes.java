@@ -15,7 +15,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.rale.postgres.Text;
+import org.rale.agentkeys.Text;
 import org.rale.proc.ProcessStatus;
 
 /** Looks at processes through /proc, and signals them. */

@@ -6,12 +6,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.Text;
 import org.rale.pg.config.Settings;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.rules.Consent;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.Text;
 
 /**
  * A request of {@code rale-pg reinit}. It is the file DATA.reinit, empty unless it has a {@link

@@ -5,13 +5,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.Pairing;
+import org.rale.agentkeys.SharedConfiguration;
+import org.rale.agentkeys.Site;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.rules.SiteMark;
 import org.rale.pg.rules.SiteReply;
-import org.rale.postgres.Address;
-import org.rale.postgres.Pairing;
-import org.rale.postgres.SharedConfiguration;
-import org.rale.postgres.Site;
 
 /** What the work on the local server needs to know of the other site. It is thread-safe. */
 public final class RemoteSite {

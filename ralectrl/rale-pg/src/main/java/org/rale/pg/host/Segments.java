@@ -9,9 +9,9 @@ import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
 import java.util.OptionalLong;
+import org.rale.agentkeys.LsnRanges;
+import org.rale.agentkeys.Position;
 import org.rale.pg.rules.Wal;
-import org.rale.postgres.LsnRanges;
-import org.rale.postgres.Position;
 
 /**
  * The segment files that recovery reads along one history. A segment in which a timeline begins

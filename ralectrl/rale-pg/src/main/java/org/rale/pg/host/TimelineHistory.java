@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.rale.postgres.Position;
+import org.rale.agentkeys.Position;
 
 /** The history files of timelines. */
 public final class TimelineHistory {

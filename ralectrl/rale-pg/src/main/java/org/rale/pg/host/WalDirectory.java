@@ -15,8 +15,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Executor;
+import org.rale.agentkeys.Position;
 import org.rale.pg.rules.Wal;
-import org.rale.postgres.Position;
 import org.rale.settings.FileStamp;
 
 /**

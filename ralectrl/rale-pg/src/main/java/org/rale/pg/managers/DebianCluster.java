@@ -8,8 +8,8 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.rale.agentkeys.Age;
 import org.rale.pg.host.Disk;
-import org.rale.postgres.Age;
 
 /**
  * A cluster of Debian's postgresql-common, or one that rale-pg has withdrawn from those tools.

@@ -12,8 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import org.rale.agentkeys.Text;
 import org.rale.pg.host.Disk;
-import org.rale.postgres.Text;
 
 /**
  * Finds the programs that manage a data directory, or will after a boot. It goes by their

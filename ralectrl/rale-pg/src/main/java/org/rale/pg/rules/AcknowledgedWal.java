@@ -3,11 +3,11 @@ package org.rale.pg.rules;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.ToLongFunction;
-import org.rale.postgres.Key;
-import org.rale.postgres.KnownServer;
-import org.rale.postgres.Position;
-import org.rale.postgres.Quorum;
-import org.rale.postgres.Update;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.KnownServer;
+import org.rale.agentkeys.Position;
+import org.rale.agentkeys.Quorum;
+import org.rale.agentkeys.Update;
 
 /**
  * Works out how much WAL a primary may have acknowledged, which a successor must have (P-06).

@@ -2,17 +2,18 @@ package org.rale.pg.rules;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.Address;
-import org.rale.postgres.Roster;
-import org.rale.postgres.Update;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.Roster;
+import org.rale.agentkeys.Update;
 import org.slf4j.event.Level;
 
 /** What an {@link Agent} wants done. Actions are begun in order, and none is waited for. */
 public sealed interface Action {
   /**
    * Talks to the store: applies the update, renews the lease, and reads the cluster, in this order.
-   * If the update fails with an error, the rest is still done. It yields {@link Input.Exchanged},
-   * {@link Input.LeaseEnded} or {@link Input.StoreFailed}. At most one is under way.
+   * If the update fails with an error, the rest is still done. It yields {@link
+   * AgentInput.Exchanged}, {@link AgentInput.LeaseEnded} or {@link AgentInput.StoreFailed}. At most
+   * one is under way.
    *
    * @param lease 0 asks for a new lease of {@link Policy#ttlMs}
    * @param renew false omits the renewal; never with a new lease
@@ -20,8 +21,8 @@ public sealed interface Action {
   record Exchange(long lease, boolean renew, @Nullable Update update) implements Action {}
 
   /**
-   * Carries out the commands, then looks at the server; yields {@link Input.Polled}. At most one is
-   * under way.
+   * Carries out the commands, then looks at the server; yields {@link AgentInput.Polled}. At most
+   * one is under way.
    */
   record Poll(List<Command> commands) implements Action {}
 
@@ -56,27 +57,27 @@ public sealed interface Action {
 
   /**
    * Kills all processes of PostgreSQL and ends the guard, even while a poll hangs; yields {@link
-   * Input.ServerChanged}.
+   * AgentInput.ServerChanged}.
    */
   record Fence() implements Action {}
 
   /**
    * Writes and syncs a new block on the file systems of the data and of the WAL, independently of
-   * polls; yields {@link Input.DiskProbed}, however long that takes. At most one is under way.
+   * polls; yields {@link AgentInput.DiskProbed}, however long that takes. At most one is under way.
    */
   record ProbeDisk() implements Action {}
 
   /**
    * Asks raled on the other machines to connect to the PostgreSQL ports of the cluster's servers;
-   * yields {@link Input.Witnessed} within {@link #TIMEOUT_MS}. At most one is under way.
+   * yields {@link AgentInput.Witnessed} within {@link #TIMEOUT_MS}. At most one is under way.
    */
   record AskWitnesses() implements Action {
     public static final long TIMEOUT_MS = 600;
   }
 
   /**
-   * Makes the PgBouncers hold back their clients; yields {@link Input.PoolersAnswered}. At most one
-   * action on them is under way.
+   * Makes the PgBouncers hold back their clients; yields {@link AgentInput.PoolersAnswered}. At
+   * most one action on them is under way.
    *
    * @param notAfter by the clock of {@link Agent#step}. No pause begins later, since another agent
    *     may have resumed them by then
@@ -87,24 +88,24 @@ public sealed interface Action {
   record ResumePoolers() implements Action {}
 
   /**
-   * Asks a server of the other site for its report; yields {@link Input.SiteReplied} within {@link
-   * SiteReply#TIMEOUT_MS}. At most one is under way for each address.
+   * Asks a server of the other site for its report; yields {@link AgentInput.SiteReplied} within
+   * {@link SiteReply#TIMEOUT_MS}. At most one is under way for each address.
    */
   record AskSite(Address server) implements Action {}
 
   /**
    * Writes the mark durably, and then replaces the report that PostgreSQL serves to the other site;
-   * yields {@link Input.SitePublished}. At most one is under way. From this action on, commands and
-   * jobs log in to the mark's remote servers as to the other site.
+   * yields {@link AgentInput.SitePublished}. At most one is under way. From this action on,
+   * commands and jobs log in to the mark's remote servers as to the other site.
    *
    * @param report null removes the report, as a start of PostgreSQL does too
    */
-  record PublishSite(SiteMark mark, @Nullable SiteReport report) implements Action {}
+  record PublishSite(SiteMark mark, @Nullable ServerReport report) implements Action {}
 
-  /** Begins a job; yields {@link Input.JobEnded}. */
+  /** Begins a job; yields {@link AgentInput.JobEnded}. */
   record Run(Job job) implements Action {}
 
-  /** Ends the running job early. It still yields {@link Input.JobEnded}. */
+  /** Ends the running job early. It still yields {@link AgentInput.JobEnded}. */
   record Cancel() implements Action {}
 
   /** Runs on_promote. The guard runs on_demote. */

@@ -2,16 +2,16 @@ package org.rale.pg.rules;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
-import org.rale.postgres.Roster;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Roster;
 
 /**
  * The decisions of one agent.
  *
- * <p>An agent turns its inputs into an {@link Observation}, from which its {@link Role} works out
- * what to do next. After it has written to the store or given the server a command, it decides
+ * <p>An agent turns its inputs into an {@link Observation}, from which its {@link AgentRole} works
+ * out what to do next. After it has written to the store or given the server a command, it decides
  * nothing more until it has seen the effect. Only {@link #protect} never waits, and the response to
  * a faulty disk waits for no poll.
  */
@@ -57,7 +57,7 @@ public final class Agent {
   private long firstStepAt = Long.MAX_VALUE;
 
   /**
-   * @param instance see {@link Member#instance}
+   * @param instance see {@link AgentReport#instance}
    * @param formerInstance the instance that these data had on this machine before its last boot,
    *     and that is certainly dead; empty if unknown
    * @param inheritance null if no PostgreSQL runs
@@ -96,12 +96,12 @@ public final class Agent {
   }
 
   /**
-   * Takes an input, and returns what is to be done. The first input is a {@link Input.Tick}.
+   * Takes an input, and returns what is to be done. The first input is a {@link AgentInput.Tick}.
    *
    * @param now milliseconds of a monotonic clock that goes on while the machine is suspended
    * @param epochMs the time of day, which is only recorded
    */
-  public List<Action> step(Input input, long now, long epochMs) {
+  public List<Action> step(AgentInput input, long now, long epochMs) {
     if (out.hasExited()) {
       return List.of();
     }
@@ -171,7 +171,7 @@ public final class Agent {
         && !seen.isUnavailable(Server.Cause.SILENT);
   }
 
-  /** Returns when the next {@link Input.Tick} is due. It may change with each step. */
+  /** Returns when the next {@link AgentInput.Tick} is due. It may change with each step. */
   public long wakeAt() {
     long at = Math.min(seen.now() + PollSchedule.INTERVAL_MS, Math.min(nextPoll(), disk.dueAt()));
     at = Math.min(at, sites.remote.dueAt());
@@ -233,57 +233,57 @@ public final class Agent {
     return seen.fresh() ? seen.cluster() : null;
   }
 
-  private void accept(Input input) {
-    if (input instanceof Input.Exchanged reply) {
+  private void accept(AgentInput input) {
+    if (input instanceof AgentInput.Exchanged reply) {
       exchanged(reply);
-    } else if (input instanceof Input.LeaseEnded) {
+    } else if (input instanceof AgentInput.LeaseEnded) {
       out.warn("the lease has ended");
       exchangeFailed("");
       lock.abandon();
       exchanges.storeChanged();
-    } else if (input instanceof Input.StoreFailed failed) {
+    } else if (input instanceof AgentInput.StoreFailed failed) {
       exchangeFailed(failed.problem());
-    } else if (input instanceof Input.StoreChanged) {
+    } else if (input instanceof AgentInput.StoreChanged) {
       exchanges.storeChanged();
-    } else if (input instanceof Input.Polled polled) {
+    } else if (input instanceof AgentInput.Polled polled) {
       polled(polled.report());
-    } else if (input instanceof Input.ServerChanged) {
+    } else if (input instanceof AgentInput.ServerChanged) {
       polls.serverChanged();
-    } else if (input instanceof Input.DiskProbed probed) {
+    } else if (input instanceof AgentInput.DiskProbed probed) {
       disk.probed(seen, probed);
-    } else if (input instanceof Input.Witnessed view) {
+    } else if (input instanceof AgentInput.Witnessed view) {
       witnesses.answered(seen, view);
-    } else if (input instanceof Input.JobAdvanced advanced) {
+    } else if (input instanceof AgentInput.JobAdvanced advanced) {
       jobs.advanced(advanced.progress());
-    } else if (input instanceof Input.JobEnded ended) {
+    } else if (input instanceof AgentInput.JobEnded ended) {
       polls.invalidateReport();
       jobs.ended(seen, ended.result());
-    } else if (input instanceof Input.Drained drained) {
+    } else if (input instanceof AgentInput.Drained drained) {
       shutdown.noteDrained(drained);
-    } else if (input instanceof Input.PoolersAnswered answer) {
+    } else if (input instanceof AgentInput.PoolersAnswered answer) {
       poolers.answered(seen, answer);
-    } else if (input instanceof Input.SiteReplied replied) {
+    } else if (input instanceof AgentInput.SiteReplied replied) {
       sites.replied(replied.reply());
-    } else if (input instanceof Input.SiteCalled called) {
+    } else if (input instanceof AgentInput.SiteCalled called) {
       sites.remote.called(called.servers());
-    } else if (input instanceof Input.SitePublished published) {
+    } else if (input instanceof AgentInput.SitePublished published) {
       sites.published(published);
-    } else if (input instanceof Input.Reloaded reloaded) {
+    } else if (input instanceof AgentInput.Reloaded reloaded) {
       configured = reloaded.policy();
       seen = seen.withPolicy(configured);
       out.info(reloaded.answer().message());
       requests.reloaded(reloaded.answer());
       repair.retryNow();
-    } else if (input instanceof Input.ReloadRequested) {
+    } else if (input instanceof AgentInput.ReloadRequested) {
       out.command(new Command.Reload());
-    } else if (input instanceof Input.StopRequested) {
+    } else if (input instanceof AgentInput.StopRequested) {
       roles.requestStop();
-    } else if (!(input instanceof Input.Tick)) {
+    } else if (!(input instanceof AgentInput.Tick)) {
       throw new IllegalStateException("unexpected " + input);
     }
   }
 
-  private void exchanged(Input.Exchanged reply) {
+  private void exchanged(AgentInput.Exchanged reply) {
     if (reply.lease() == lock.abandoned()) {
       exchangeFailed("");
       return;
@@ -305,8 +305,8 @@ public final class Agent {
     return stateOf(before.leader()) != stateOf(after.leader());
   }
 
-  private static Member.State stateOf(@Nullable Member member) {
-    return member == null ? Member.State.UNKNOWN : member.state();
+  private static AgentReport.State stateOf(@Nullable AgentReport member) {
+    return member == null ? AgentReport.State.UNKNOWN : member.state();
   }
 
   private void exchangeFailed(String message) {

@@ -1,11 +1,11 @@
 package org.rale.pg.rules;
 
 import java.util.Optional;
-import org.rale.postgres.Entry;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.StoredValue;
 
 /**
  * The role of an agent while the lock is free: it takes it, if it may and no server has more WAL.
@@ -16,7 +16,7 @@ import org.rale.postgres.ProblemCode;
  * <p>Faults can lengthen a failover: each unresponsive raled adds 1.5 s, a stalled promotion adds
  * {@code primary_start_timeout}, and a standby that dies during a switchover adds 10 s.
  */
-final class Candidate implements Role {
+final class Candidate implements AgentRole {
   /**
    * How long another server gets to take over before an administrator is told how to overrule it.
    */
@@ -49,7 +49,7 @@ final class Candidate implements Role {
       return;
     }
     jobs.cancel();
-    Entry handover = seen.cluster().get(Key.HANDOVER);
+    StoredValue handover = seen.cluster().get(Key.HANDOVER);
     if (lock.leftBehind(seen)) {
       contest.reclaim(seen);
     } else if (seen.paused()) {
@@ -115,7 +115,7 @@ final class Candidate implements Role {
   private boolean isTurnOfAnother(Observation seen) {
     return seen.since(contest.vacantSince()) < ADVICE_DELAY_MS
         && seen.cluster().members().stream()
-            .map(Member::name)
+            .map(AgentReport::name)
             .anyMatch(
                 name ->
                     !name.equals(seen.node())
@@ -132,8 +132,8 @@ final class Candidate implements Role {
           "start a server that has the data");
       return;
     }
-    for (Member member : seen.cluster().members()) {
-      if (member.state() != Member.State.EMPTY && member.state() != Member.State.INITDB) {
+    for (AgentReport member : seen.cluster().members()) {
+      if (member.state() != AgentReport.State.EMPTY && member.state() != AgentReport.State.INITDB) {
         out.report(
             ProblemCode.WAITING_FOR_OTHER_SERVER,
             "waiting for " + member.name() + ", which has data, to become the primary");

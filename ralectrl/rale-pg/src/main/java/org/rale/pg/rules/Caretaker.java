@@ -1,7 +1,7 @@
 package org.rale.pg.rules;
 
 import java.util.List;
-import org.rale.postgres.Roster;
+import org.rale.agentkeys.Roster;
 
 /**
  * The decisions of the process that bridges a restart of the agent. It renews the lease that it has
@@ -29,15 +29,15 @@ public final class Caretaker {
   }
 
   /** Like {@link Agent#step}, but the only inputs are ticks and the results of exchanges. */
-  public List<Action> step(Input input, long now, long epochMs) {
+  public List<Action> step(AgentInput input, long now, long epochMs) {
     seen = seen.at(now, epochMs);
-    if (input instanceof Input.Exchanged reply) {
+    if (input instanceof AgentInput.Exchanged reply) {
       seen = seen.withCluster(reply.cluster());
       exchanges.succeeded(seen, reply);
-    } else if (input instanceof Input.StoreFailed failed) {
+    } else if (input instanceof AgentInput.StoreFailed failed) {
       seen = seen.withStaleCluster();
       exchanges.failed(failed.problem());
-    } else if (input instanceof Input.LeaseEnded) {
+    } else if (input instanceof AgentInput.LeaseEnded) {
       seen = seen.withStaleCluster();
       exchanges.failed("");
       lock.abandon();
@@ -61,7 +61,7 @@ public final class Caretaker {
     return out.takeActions();
   }
 
-  /** Returns when the next {@link Input.Tick} is due. */
+  /** Returns when the next {@link AgentInput.Tick} is due. */
   public long wakeAt() {
     long at = seen.now() + PollSchedule.INTERVAL_MS;
     return exchanges.isExchanging() || !isRenewing() ? at : Math.min(at, exchanges.dueAt(seen));

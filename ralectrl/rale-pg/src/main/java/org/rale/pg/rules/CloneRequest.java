@@ -4,10 +4,10 @@ import static org.rale.pg.rules.Observation.LONG_AGO;
 
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
 
 /**
  * What has become of an administrator's request for a clone. While that is refused, a running

@@ -1,15 +1,15 @@
 package org.rale.pg.rules;
 
 import java.util.Optional;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.postgres.OtherSite;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.SiteHints;
-import org.rale.postgres.SiteSplit;
-import org.rale.postgres.SiteState;
-import org.rale.postgres.Update;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.OtherSite;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.SiteHints;
+import org.rale.agentkeys.SiteSplit;
+import org.rale.agentkeys.SiteState;
+import org.rale.agentkeys.Update;
 
 /**
  * Keeps a site whose servers have all booted from electing a primary until it knows that the other

@@ -2,20 +2,20 @@ package org.rale.pg.rules;
 
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.postgres.KnownServer;
-import org.rale.postgres.Member;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.Sorting;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.KnownServer;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.Sorting;
 
 /**
  * Keeps a standby that sorts text differently from the primary out of failovers and read pools
  * (P-22). It would miss rows, and accept duplicate keys.
  *
- * <p>Each agent judges its own server, and the others go by {@link Member#barred}. What the verdict
- * rests on is kept in each {@link KnownServer}, because reports vanish with their agents.
+ * <p>Each agent judges its own server, and the others go by {@link AgentReport#barred}. What the
+ * verdict rests on is kept in each {@link KnownServer}, because reports vanish with their agents.
  */
 final class CollationBar {
   private static final ProblemCode FINDING = ProblemCode.COLLATION_CHANGED;
@@ -59,7 +59,7 @@ final class CollationBar {
     return unjudged || bars(seen) || (awaitsExamination(seen) && !health.isInherited());
   }
 
-  /** Returns the value for {@link Member#barred}. */
+  /** Returns the value for {@link AgentReport#barred}. */
   static boolean bars(Observation seen) {
     return sorting(seen) == Sorting.DIFFERENT;
   }
@@ -114,7 +114,7 @@ final class CollationBar {
     if (cluster.site().hasNoLeader()) {
       return Sorting.UNKNOWN;
     }
-    Member leader = cluster.leader();
+    AgentReport leader = cluster.leader();
     if (leader == null || !leader.traits().release().isEmpty()) {
       return recorded(cluster.server(cluster.lastHolder()));
     }

@@ -2,8 +2,8 @@ package org.rale.pg.rules;
 
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.Address;
-import org.rale.postgres.Quorum;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.Quorum;
 
 /** A short operation on the local server. */
 public sealed interface Command {
@@ -52,8 +52,8 @@ public sealed interface Command {
 
   /**
    * Stops a primary without a shutdown checkpoint, once its sessions have ended and this standby
-   * and perhaps the archive have its WAL; yields {@link Input.Drained}. If that takes long, it does
-   * a {@link Stop}.
+   * and perhaps the archive have its WAL; yields {@link AgentInput.Drained}. If that takes long, it
+   * does a {@link Stop}.
    */
   record Drain(String standby, boolean waitsForArchive) implements Command {}
 
@@ -113,6 +113,8 @@ public sealed interface Command {
    */
   record Confirm(boolean standby) implements Command {}
 
-  /** Makes the agent and PostgreSQL read their configuration; yields {@link Input.Reloaded}. */
+  /**
+   * Makes the agent and PostgreSQL read their configuration; yields {@link AgentInput.Reloaded}.
+   */
   record Reload() implements Command {}
 }

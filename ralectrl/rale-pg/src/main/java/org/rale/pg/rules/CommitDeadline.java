@@ -3,8 +3,8 @@ package org.rale.pg.rules;
 import static org.rale.pg.rules.Observation.LONG_AGO;
 
 import java.util.function.ToLongFunction;
-import org.rale.postgres.Member;
-import org.rale.postgres.Quorum;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.Quorum;
 
 /**
  * Measures for how long a primary's commits have waited for standbys that confirm nothing, whether
@@ -61,10 +61,10 @@ final class CommitDeadline {
     long oldest = primary.awaited();
     // A client may cancel its wait, but the standby owes that WAL all the same.
     owed = Math.max(owed, oldest);
-    long received = reported(seen, recorded, Member::lsn);
+    long received = reported(seen, recorded, AgentReport::lsn);
     // As with a session, a standby is not dropped for the replay that remote_apply waits for.
     if (oldest == 0
-        || (received >= oldest && reported(seen, recorded, Member::replayed) < oldest)) {
+        || (received >= oldest && reported(seen, recorded, AgentReport::replayed) < oldest)) {
       measure(seen, recorded, received, received == 0 || received < owed);
     } else {
       measure(seen, recorded, Math.min(received, oldest), true);
@@ -72,7 +72,7 @@ final class CommitDeadline {
   }
 
   /** Returns the LSN that the required number of standbys have reached, among those that stream. */
-  private long reported(Observation seen, Quorum quorum, ToLongFunction<Member> position) {
+  private long reported(Observation seen, Quorum quorum, ToLongFunction<AgentReport> position) {
     if (quorum.isEmpty()) {
       return Math.max(1, owed);
     }

@@ -1,7 +1,7 @@
 package org.rale.pg.rules;
 
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.Roster;
+import org.rale.agentkeys.Roster;
 
 /**
  * Creates the parts of an agent that outlast its roles. Each keeps its state private, and can use

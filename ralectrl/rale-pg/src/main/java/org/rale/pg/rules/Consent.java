@@ -1,8 +1,8 @@
 package org.rale.pg.rules;
 
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Cutover;
-import org.rale.postgres.Key;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Cutover;
+import org.rale.agentkeys.Key;
 
 /** An administrator's permission for a clone to overwrite the local data (P-15). */
 public sealed interface Consent {

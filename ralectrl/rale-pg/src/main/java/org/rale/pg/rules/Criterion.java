@@ -5,9 +5,9 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.DiskState;
-import org.rale.postgres.Member;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.DiskState;
 
 /**
  * A reason to prefer some servers to others. Each choice of a successor or of a synchronous standby
@@ -18,17 +18,17 @@ interface Criterion {
   Criterion NONE = servers -> servers;
 
   Criterion SOUND_DISK = preferring(server -> server.disk() == DiskState.OK);
-  Criterion FIT = preferring(Member::isFit);
+  Criterion FIT = preferring(AgentReport::isFit);
   Criterion UNBARRED = preferring(server -> !server.barred());
   Criterion UNIMPAIRED = preferring(server -> server.impairments().isEmpty());
   Criterion UNDAMAGED = preferring(server -> !server.isDamaged());
   Criterion PRIORITY = highest(Comparator.comparingLong(server -> server.traits().priority()));
-  Criterion NAME = highest(Comparator.comparing(Member::name, Comparator.reverseOrder()));
+  Criterion NAME = highest(Comparator.comparing(AgentReport::name, Comparator.reverseOrder()));
 
   /** A promotion waits for replay. A small difference does not count. */
   Criterion REPLAY =
       servers -> {
-        long furthest = servers.stream().mapToLong(Member::replayed).max().orElse(0);
+        long furthest = servers.stream().mapToLong(AgentReport::replayed).max().orElse(0);
         return preferring(server -> !ReplayLag.isBehind(server.replayed(), furthest)).best(servers);
       };
 
@@ -37,7 +37,7 @@ interface Criterion {
       FIT.then(UNIMPAIRED).then(REPLAY).then(UNDAMAGED).then(PRIORITY).then(NAME);
 
   /** Returns the servers that are best by this criterion, in their order; at least one, if any. */
-  List<Member> best(List<Member> servers);
+  List<AgentReport> best(List<AgentReport> servers);
 
   /** Returns the criterion in which the next one decides only the ties of this one. */
   default Criterion then(Criterion next) {
@@ -47,7 +47,7 @@ interface Criterion {
   /** Returns the criterion that always keeps this server too, if it is among the candidates. */
   default Criterion sparing(String name) {
     return servers -> {
-      List<Member> best = best(servers);
+      List<AgentReport> best = best(servers);
       return servers.stream()
           .filter(server -> server.name().equals(name) || best.contains(server))
           .toList();
@@ -55,18 +55,18 @@ interface Criterion {
   }
 
   /** Returns the criterion that counts only if some candidate has this quality. */
-  default Criterion onlyIfOneIs(Predicate<Member> quality) {
+  default Criterion onlyIfOneIs(Predicate<AgentReport> quality) {
     return servers -> servers.stream().anyMatch(quality) ? best(servers) : servers;
   }
 
   /** Returns whether the first server is strictly better than the second. */
-  default boolean prefers(Member one, Member other) {
+  default boolean prefers(AgentReport one, AgentReport other) {
     return !best(List.of(one, other)).contains(other);
   }
 
-  static Criterion preferring(Predicate<Member> quality) {
+  static Criterion preferring(Predicate<AgentReport> quality) {
     return servers -> {
-      List<Member> good = servers.stream().filter(quality).toList();
+      List<AgentReport> good = servers.stream().filter(quality).toList();
       return good.isEmpty() ? servers : good;
     };
   }
@@ -75,7 +75,7 @@ interface Criterion {
     return preferring(server -> names.contains(server.name()));
   }
 
-  static Criterion highest(Comparator<Member> order) {
+  static Criterion highest(Comparator<AgentReport> order) {
     return servers ->
         servers.stream()
             .filter(server -> order.compare(server, Collections.max(servers, order)) == 0)

@@ -1,12 +1,12 @@
 package org.rale.pg.rules;
 
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Cutover;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.Successors;
-import org.rale.postgres.Update;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Cutover;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.Update;
+import org.rale.agentkeys.diagnosis.Successors;
 
 /**
  * The role of every agent during a {@link Cutover} (P-14). No server takes the lock meanwhile.
@@ -20,7 +20,7 @@ import org.rale.postgres.Update;
  *       reads that.
  * </ol>
  */
-final class CuttingOver implements Role {
+final class CuttingOver implements AgentRole {
   private static final long POOLERS_MS = 8000;
   private static final long HANDOVER_MS = 10_000;
   private static final long RETRY_MS = 2000;
@@ -161,7 +161,7 @@ final class CuttingOver implements Role {
         && cluster.members().stream()
             .anyMatch(
                 member ->
-                    member.state() == Member.State.REPLICA
+                    member.state() == AgentReport.State.REPLICA
                         && member.mayTakeOver()
                         && cluster.syncAllows(member.name())
                         && shutdown.hasReached(seen, member));

@@ -2,7 +2,7 @@ package org.rale.pg.rules;
 
 import static org.rale.pg.rules.Observation.LONG_AGO;
 
-import org.rale.postgres.DiskState;
+import org.rale.agentkeys.DiskState;
 
 /**
  * Probes the local disk, and tells a faulty one from one that is only busy.
@@ -70,7 +70,7 @@ final class DiskHealth {
     steppedAt = seen.now();
   }
 
-  void probed(Observation seen, Input.DiskProbed result) {
+  void probed(Observation seen, AgentInput.DiskProbed result) {
     // A few blocks may be left on a disk on which no table can grow.
     boolean failed = !result.error().isEmpty() || result.freeBytes() < FULL_BYTES;
     if (failed && !lastFailed) {

@@ -1,7 +1,7 @@
 package org.rale.pg.rules;
 
 import java.util.function.Supplier;
-import org.rale.postgres.Site;
+import org.rale.agentkeys.Site;
 
 /**
  * Keeps a drill from reaching production (P-24). PostgreSQL reads the settings for that only at its

@@ -2,19 +2,19 @@ package org.rale.pg.rules;
 
 import java.util.List;
 import java.util.Optional;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Phrases;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.Site;
+import org.rale.agentkeys.SiteHints;
 import org.rale.pg.rules.SiteSwitch.Change;
 import org.rale.pg.rules.SiteSwitch.Refusal;
 import org.rale.pg.rules.SiteSwitch.Risk;
 import org.rale.pg.rules.SiteSwitch.Unchanged;
 import org.rale.pg.rules.SiteSwitch.Verdict;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
-import org.rale.postgres.Phrases;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.Site;
-import org.rale.postgres.SiteHints;
 
 /**
  * The decisions of {@code rale-pg site promote --drill} and {@code demote --drill}, and what a
@@ -55,10 +55,10 @@ public record DrillSwitch(SiteSwitch basis) {
   }
 
   /** A drill must begin neither on the writes of the last one, nor on a last copy (P-21). */
-  private boolean couldLead(Member member) {
+  private boolean couldLead(AgentReport member) {
     Problem problem = member.agent().problem();
     return member.mayLead()
-        && member.state() == Member.State.REPLICA
+        && member.state() == AgentReport.State.REPLICA
         && !basis.cluster().site().isOfDrill(member.timeline())
         && (problem == null || problem.code() != ProblemCode.SITE_DATABASE_REPLACED);
   }

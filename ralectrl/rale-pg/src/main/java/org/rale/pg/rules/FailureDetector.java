@@ -2,7 +2,7 @@ package org.rale.pg.rules;
 
 import static org.rale.pg.rules.Observation.LONG_AGO;
 
-import org.rale.postgres.Member;
+import org.rale.agentkeys.AgentReport;
 
 /** Decides whether a standby's primary has been silent for too long, allowing for recent pauses. */
 final class FailureDetector {
@@ -138,7 +138,7 @@ final class FailureDetector {
    * guard do, whatever their priority.
    */
   private static long schedulingDelayMs(Observation seen) {
-    Member leader = seen.cluster().leader();
+    AgentReport leader = seen.cluster().leader();
     return leader == null ? 0 : TIME_SLICE_MS * Math.min(LONGEST_SILENCE_MS, leader.crowding());
   }
 }

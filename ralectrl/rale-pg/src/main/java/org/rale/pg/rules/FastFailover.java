@@ -4,13 +4,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.DiskState;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.Quorum;
-import org.rale.postgres.ServerRequest;
-import org.rale.postgres.Update;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.DiskState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.Quorum;
+import org.rale.agentkeys.ServerRequest;
+import org.rale.agentkeys.Update;
 
 /**
  * A standby's side of fast failover (P-09, P-10). It grants the primary a short lease as long as it
@@ -74,7 +74,7 @@ final class FastFailover {
     return phase.get() instanceof Idle ? Optional.empty() : Optional.of(phase.name());
   }
 
-  /** Returns the value for {@link Member#revoked}. */
+  /** Returns the value for {@link AgentReport#revoked}. */
   long revoked() {
     return phase.get() instanceof Detached detached ? detached.challenge().revision() : 0;
   }
@@ -99,12 +99,12 @@ final class FastFailover {
     }
     grant.observe(seen, standby);
     // A primary that is being started or restarted is silent for a known reason.
-    Member leader = seen.cluster().leader();
+    AgentReport leader = seen.cluster().leader();
     boolean expected =
         isTermOpen(seen)
             && !isPrimaryRestarting(seen)
             && leader != null
-            && (leader.acceptsWrites() || leader.state() == Member.State.BUSY);
+            && (leader.acceptsWrites() || leader.state() == AgentReport.State.BUSY);
     detector.expect(seen, expected);
     if (isTermOpen(seen)) {
       out.pollAt(seen.reportedAt() + detector.pollIntervalMs(seen));
@@ -181,7 +181,8 @@ final class FastFailover {
     Quorum named = seen.cluster().quorum();
     // A grant for which no term will come would only delay this standby's promotion.
     boolean awaitsTerm =
-        named.contains(seen.node()) && seen.cluster().members().stream().allMatch(Member::fast);
+        named.contains(seen.node())
+            && seen.cluster().members().stream().allMatch(AgentReport::fast);
     return seen.policy().fast()
         && seen.policy().mayLead()
         && standby.streaming()
@@ -238,7 +239,7 @@ final class FastFailover {
   }
 
   private void fetch(Observation seen, Server.Standby standby, Challenge challenge) {
-    Member donor = ReplayLag.donor(seen, standby, challenge.revision()).orElse(null);
+    AgentReport donor = ReplayLag.donor(seen, standby, challenge.revision()).orElse(null);
     if (donor != null
         && standby.hot()
         && donor.address() != null
@@ -258,7 +259,7 @@ final class FastFailover {
 
   /** Returns whether a healthier standby has as much WAL, and has not had its time yet. */
   private static boolean yieldsToFitter(Observation seen, Challenge challenge) {
-    Member self = seen.cluster().member(seen.node());
+    AgentReport self = seen.cluster().member(seen.node());
     long own = seen.data().wal().endOn(seen.cluster().position().timeline());
     return self != null
         && seen.since(challenge.dueAt()) < seen.policy().ttlMs()
@@ -283,7 +284,7 @@ final class FastFailover {
                 other ->
                     outranks(seen, other, challenge)
                         && seen.cluster().quorum().contains(other.name())
-                        && other.state() == Member.State.REPLICA
+                        && other.state() == AgentReport.State.REPLICA
                         && other.disk() == DiskState.OK
                         && other.mayTakeOver()
                         && (other.revoked() != challenge.revision() || other.lsn() >= own));
@@ -293,8 +294,8 @@ final class FastFailover {
    * Impairments count first. Damage counts before the priority, but never makes this standby wait
    * for a report or for replay.
    */
-  private static boolean outranks(Observation seen, Member other, Challenge challenge) {
-    Member self = seen.cluster().member(seen.node());
+  private static boolean outranks(Observation seen, AgentReport other, Challenge challenge) {
+    AgentReport self = seen.cluster().member(seen.node());
     if (self == null) {
       return false;
     }
@@ -366,7 +367,7 @@ final class FastFailover {
     int covered = 1;
     List<String> missing = new ArrayList<>();
     for (String name : quorum.standbys()) {
-      Member member = seen.cluster().member(name);
+      AgentReport member = seen.cluster().member(name);
       if (name.equals(seen.node())) {
         continue;
       }

@@ -2,14 +2,14 @@ package org.rale.pg.rules;
 
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.SwitchoverRequest;
 import org.rale.pg.rules.RejoinDecision.Suspicion;
-import org.rale.postgres.Key;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.SwitchoverRequest;
 
 /** The role of an agent while another one has the lock: it makes its server stream from there. */
-final class Follower implements Role {
+final class Follower implements AgentRole {
   /** A diverged server also streams for a moment, and must not be declared good for that. */
   private static final long STEADY_MS = 500;
 

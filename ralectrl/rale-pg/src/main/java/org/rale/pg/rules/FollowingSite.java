@@ -3,17 +3,17 @@ package org.rale.pg.rules;
 import java.util.Comparator;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.Address;
-import org.rale.postgres.ChangeCause;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Incident;
-import org.rale.postgres.IncidentLog;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.Text;
-import org.rale.postgres.Update;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ChangeCause;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Incident;
+import org.rale.agentkeys.IncidentLog;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.Text;
+import org.rale.agentkeys.Update;
 
 /**
  * The role of every agent while its site follows the other one (P-17, P-18). No server takes the
@@ -26,7 +26,7 @@ import org.rale.postgres.Update;
  *   <li>After {@code rale-pg site promote}, a {@link SiteElection} chooses the first primary.
  * </ol>
  */
-final class FollowingSite implements Role {
+final class FollowingSite implements AgentRole {
 
   private static final long CHECKPOINT_MS = 30_000;
 
@@ -143,7 +143,7 @@ final class FollowingSite implements Role {
 
   private void follow(Observation seen, SiteReply.Answer primary) {
     ClusterState cluster = seen.cluster();
-    SiteReport report = primary.report();
+    ServerReport report = primary.report();
     if (!sites.isMarked() || !sites.hasRecorded(seen, report.site())) {
       out.pollSoon();
     } else if (!jobs.isReplacingData() && hasFormerDatabase(seen, report)) {
@@ -176,7 +176,7 @@ final class FollowingSite implements Role {
    * Returns whether the other site has replaced its database, and no administrator has asked for
    * the new one here. This site may have the last copy of the former data (P-21).
    */
-  private boolean hasFormerDatabase(Observation seen, SiteReport primary) {
+  private boolean hasFormerDatabase(Observation seen, ServerReport primary) {
     if (seen.report().reinit()) {
       return false;
     }
@@ -185,7 +185,8 @@ final class FollowingSite implements Role {
       // Once the store names the new database, no server can be promoted with the former one.
       return !(seen.server() instanceof Server.Empty)
           || !seen.cluster().missing().isEmpty()
-          || seen.cluster().members().stream().anyMatch(each -> each.state() != Member.State.EMPTY);
+          || seen.cluster().members().stream()
+              .anyMatch(each -> each.state() != AgentReport.State.EMPTY);
     }
     if (seen.data().system().isEmpty() || seen.data().role() == Data.Role.HALF_REWOUND) {
       return false;
@@ -194,7 +195,7 @@ final class FollowingSite implements Role {
         || (primary.restoredOn() != 0 && seen.data().wal().endOn(primary.restoredOn()) == 0);
   }
 
-  private void keepFormerDatabase(Observation seen, SiteReport primary) {
+  private void keepFormerDatabase(Observation seen, ServerReport primary) {
     boolean restored = primary.system().equals(seen.data().system());
     out.report(
         ProblemCode.SITE_DATABASE_REPLACED,

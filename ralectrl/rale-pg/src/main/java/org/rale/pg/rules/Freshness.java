@@ -2,7 +2,7 @@ package org.rale.pg.rules;
 
 import static org.rale.pg.rules.Observation.LONG_AGO;
 
-import org.rale.postgres.Position;
+import org.rale.agentkeys.Position;
 
 /**
  * Decides for how long a standby may tell load balancers that it is synchronous, or how far it lags

@@ -2,7 +2,7 @@ package org.rale.pg.rules;
 
 import static org.rale.pg.rules.Observation.LONG_AGO;
 
-import org.rale.postgres.ProblemCode;
+import org.rale.agentkeys.ProblemCode;
 
 /** The short lease that a standby's PostgreSQL grants to the primary's guard (P-09). */
 final class Grant {

@@ -1,9 +1,9 @@
 package org.rale.pg.rules;
 
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.Member;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.Quorum;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.Quorum;
 
 /** Decides on the primary whether the standbys allow fast failover (P-09). */
 final class Grantors {
@@ -30,7 +30,7 @@ final class Grantors {
    */
   static boolean staysNamed(
       Observation seen, Server.Primary primary, Quorum recorded, Quorum wanted, boolean fast) {
-    Member standby = onlyMember(seen, recorded);
+    AgentReport standby = onlyMember(seen, recorded);
     boolean wasFast = seen.cluster().term() != 0;
     return fast != wasFast
         && standby != null
@@ -43,7 +43,7 @@ final class Grantors {
     if (!seen.policy().fast()) {
       return false;
     }
-    for (Member member : seen.cluster().members()) {
+    for (AgentReport member : seen.cluster().members()) {
       if (!member.fast() && !member.name().equals(seen.node())) {
         out.report(
             ProblemCode.FAST_FAILOVER_INACTIVE,
@@ -60,7 +60,7 @@ final class Grantors {
    * in between.
    */
   private boolean awaitsWarmStandby(Observation seen, Server.Primary primary, Quorum recorded) {
-    Member standby = onlyMember(seen, recorded);
+    AgentReport standby = onlyMember(seen, recorded);
     return seen.cluster().term() == 0
         && standby != null
         && isWarm(standby)
@@ -80,7 +80,7 @@ final class Grantors {
     Quorum quorum = StandbyChoice.pick(seen, primary, receivers, progress, recorded, true);
     int grantors = 0;
     for (String name : quorum.standbys()) {
-      Member member = seen.cluster().member(name);
+      AgentReport member = seen.cluster().member(name);
       if (member == null
           || canGrant(primary, member)
           || (seen.cluster().term() != 0 && progress.isStalled(name))) {
@@ -90,16 +90,16 @@ final class Grantors {
     return grantors < quorum.required();
   }
 
-  private static boolean canGrant(Server.Primary primary, Member member) {
+  private static boolean canGrant(Server.Primary primary, AgentReport member) {
     return member.address() == null
         || !(isWarm(member) || primary.unreachable().contains(member.address()));
   }
 
-  private static boolean isWarm(Member member) {
-    return member.state() == Member.State.REPLICA && !member.isHotStandby();
+  private static boolean isWarm(AgentReport member) {
+    return member.state() == AgentReport.State.REPLICA && !member.isHotStandby();
   }
 
-  private static @Nullable Member onlyMember(Observation seen, Quorum quorum) {
+  private static @Nullable AgentReport onlyMember(Observation seen, Quorum quorum) {
     return quorum.standbys().size() == 1 ? seen.cluster().member(quorum.standbys().get(0)) : null;
   }
 }

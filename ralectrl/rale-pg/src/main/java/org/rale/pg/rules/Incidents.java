@@ -6,15 +6,15 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import org.rale.postgres.ChangeCause;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Incident;
-import org.rale.postgres.IncidentLog;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
-import org.rale.postgres.Quorum;
-import org.rale.postgres.Text;
-import org.rale.postgres.Update;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ChangeCause;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Incident;
+import org.rale.agentkeys.IncidentLog;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Quorum;
+import org.rale.agentkeys.Text;
+import org.rale.agentkeys.Update;
 
 /** Records what has befallen this server as the primary, other than a promotion. */
 final class Incidents {
@@ -161,7 +161,7 @@ final class Incidents {
   }
 
   private static String whyDropped(Observation seen, StandbyProgress standbys, String name) {
-    Member member = seen.cluster().member(name);
+    AgentReport member = seen.cluster().member(name);
     if (standbys.isStalled(name)) {
       return "did not confirm WAL in time";
     } else if (!standbys.isStreaming(name)) {

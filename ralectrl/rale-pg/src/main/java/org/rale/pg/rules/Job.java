@@ -1,8 +1,8 @@
 package org.rale.pg.rules;
 
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.Address;
-import org.rale.postgres.Position;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.Position;
 
 /** An operation that may take long. At most one runs at a time. */
 public sealed interface Job {

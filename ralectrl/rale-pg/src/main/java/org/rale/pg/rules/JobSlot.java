@@ -2,13 +2,13 @@ package org.rale.pg.rules;
 
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.Progress;
+import org.rale.agentkeys.TaskProgress;
 
 /** The one {@link Job} that an agent may run at a time. */
 final class JobSlot {
   private final Outbox out;
   private @Nullable Job job;
-  private @Nullable Progress progress;
+  private @Nullable TaskProgress progress;
 
   /** Null unless a job is running that has not been canceled. */
   private @Nullable BiConsumer<Observation, Job.Result> onEnd;
@@ -22,11 +22,11 @@ final class JobSlot {
   }
 
   /** Returns what the running job has last reported, if anything. */
-  @Nullable Progress progress() {
+  @Nullable TaskProgress progress() {
     return progress;
   }
 
-  void advanced(Progress reported) {
+  void advanced(TaskProgress reported) {
     progress = reported;
   }
 
@@ -43,18 +43,18 @@ final class JobSlot {
    * @param ended gets the result, unless the job is canceled
    */
   void run(Job next, BiConsumer<Observation, Job.Result> ended) {
-    Invariant.check(!next.changesData(), "a job that changes the data goes through runOnData");
+    AgentInvariant.check(!next.changesData(), "a job that changes the data goes through runOnData");
     begin(next, ended);
   }
 
   /** Like {@link #run}, for a job that {@linkplain Job#changesData changes the data}. */
   void runOnData(Observation seen, Job next, BiConsumer<Observation, Job.Result> ended) {
-    Invariant.check(!seen.running(), "the data are changed only while PostgreSQL is stopped");
+    AgentInvariant.check(!seen.running(), "the data are changed only while PostgreSQL is stopped");
     begin(next, ended);
   }
 
   private void begin(Job next, BiConsumer<Observation, Job.Result> ended) {
-    Invariant.check(job == null, "one job runs at a time");
+    AgentInvariant.check(job == null, "one job runs at a time");
     job = next;
     progress = null;
     onEnd = ended;

@@ -1,8 +1,8 @@
 package org.rale.pg.rules;
 
 import java.util.List;
-import org.rale.postgres.Member;
-import org.rale.postgres.ProblemCode;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ProblemCode;
 
 /**
  * The role of an agent that has not read the store yet, or finds its name in use there (P-08). The
@@ -13,7 +13,7 @@ import org.rale.postgres.ProblemCode;
  *
  * <p>The agent waits {@code 2 ttl + 5} seconds for such a key to end, and then exits.
  */
-final class Joining implements Role {
+final class Joining implements AgentRole {
   private static final String WAY_ON =
       "upgrade every server to 0.8 first, or stop all agents, upgrade them, and start them again";
 
@@ -36,7 +36,7 @@ final class Joining implements Role {
   @Override
   public void step(Observation seen) {
     admissionDeadline = Long.MAX_VALUE;
-    Member other = seen.namesake();
+    AgentReport other = seen.namesake();
     if (other == null) {
       return;
     }
@@ -62,7 +62,7 @@ final class Joining implements Role {
   static List<String> unsupportedAgents(Observation seen) {
     return seen.cluster().members().stream()
         .filter(member -> member.hasUnsupportedAgent() && !member.name().equals(seen.node()))
-        .map(Member::name)
+        .map(AgentReport::name)
         .toList();
   }
 

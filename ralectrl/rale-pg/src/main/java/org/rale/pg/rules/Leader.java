@@ -2,16 +2,16 @@ package org.rale.pg.rules;
 
 import java.util.List;
 import java.util.Optional;
-import org.rale.postgres.ChangeCause;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Cutover;
-import org.rale.postgres.Key;
-import org.rale.postgres.Position;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.Successors;
-import org.rale.postgres.Text;
-import org.rale.postgres.Update;
+import org.rale.agentkeys.ChangeCause;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Cutover;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Position;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.Text;
+import org.rale.agentkeys.Update;
+import org.rale.agentkeys.diagnosis.Successors;
 
 /**
  * The role of the agent that has the lock, for the life of one token: it makes its server the
@@ -20,7 +20,7 @@ import org.rale.postgres.Update;
  * <p>With {@code failover = lease}, the lock is released at the third crash without a minute of
  * operation in between.
  */
-final class Leader implements Role {
+final class Leader implements AgentRole {
   /** PostgreSQL gets two restarts here; on another machine it may not crash. */
   static final int MAX_FAILURES = 3;
 
@@ -200,7 +200,7 @@ final class Leader implements Role {
 
   @Override
   public void step(Observation seen) {
-    Invariant.check(
+    AgentInvariant.check(
         lock.isOwned(seen) && seen.token() == token,
         "a leader acts only under its own token (P-03)");
     if (!lock.held() || jobs.isReplacingData()) {

@@ -4,10 +4,10 @@ import static org.rale.pg.rules.Observation.LONG_AGO;
 
 import java.util.Arrays;
 import java.util.Map;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.postgres.Text;
-import org.rale.postgres.Update;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Text;
+import org.rale.agentkeys.Update;
 
 /**
  * Lengthens the short lease that a read of the store gives, to cover pause_tolerance and the round

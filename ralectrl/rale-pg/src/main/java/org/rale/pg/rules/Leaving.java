@@ -2,18 +2,18 @@ package org.rale.pg.rules;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.ArchiveRetention;
-import org.rale.postgres.ChangeCause;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
-import org.rale.postgres.Successors;
-import org.rale.postgres.Update;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ArchiveRetention;
+import org.rale.agentkeys.ChangeCause;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Update;
+import org.rale.agentkeys.diagnosis.Successors;
 
 /**
  * The last role of an agent: it stops PostgreSQL, then hands the lock back. A primary takes the
  * steps of a {@link Switchover}, but goes ahead after a limited time where that would refuse.
  */
-final class Leaving implements Role {
+final class Leaving implements AgentRole {
   private static final long STANDBY_WAIT_MS = 5000;
 
   /** After this time, the standbys choose among themselves. */
@@ -209,7 +209,7 @@ final class Leaving implements Role {
                 member ->
                     member.lagSeconds() * 1000 >= SwitchoverChecks.MAX_LAG_MS
                         || (leader != null && leader.isStalled(member.name())))
-            .map(Member::name)
+            .map(AgentReport::name)
             .toList();
     if (!lagging.containsAll(standbys)) {
       standbys.removeAll(lagging);
@@ -251,7 +251,7 @@ final class Leaving implements Role {
     Update update = PromotionHistory.recordRelease(seen, cause);
     long waitedMs =
         phase.get() instanceof AwaitingStandby waiting ? seen.since(waiting.since()) : 0;
-    Member chosen = runningSuccessor(seen);
+    AgentReport chosen = runningSuccessor(seen);
     if (chosen != null && shutdown.hasReached(seen, chosen)) {
       phase.enter(new Exiting(false));
       contest.noteFailure(seen);
@@ -277,10 +277,10 @@ final class Leaving implements Role {
   }
 
   /** Returns the successor's report, if the lock can still be handed to it. */
-  private @Nullable Member runningSuccessor(Observation seen) {
-    Member member = seen.cluster().member(successor);
+  private @Nullable AgentReport runningSuccessor(Observation seen) {
+    AgentReport member = seen.cluster().member(successor);
     return member != null
-            && member.state() == Member.State.REPLICA
+            && member.state() == AgentReport.State.REPLICA
             && shutdown.wasOrderly(seen)
             && leader != null
             && leader.isInCharge(seen)
@@ -294,7 +294,7 @@ final class Leaving implements Role {
       return false;
     }
     boolean rivals = false;
-    for (Member member : seen.cluster().members()) {
+    for (AgentReport member : seen.cluster().members()) {
       if (!member.name().equals(seen.node()) && member.mayTakeOver()) {
         if (shutdown.hasReached(seen, member)) {
           return false;

@@ -3,12 +3,12 @@ package org.rale.pg.rules;
 import static org.rale.pg.rules.Observation.LONG_AGO;
 
 import java.util.Optional;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
-import org.rale.postgres.Position;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.Successors;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Position;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.diagnosis.Successors;
 
 /** Decides whose turn it is when the lock is free, and takes the lock. */
 final class LockContest {
@@ -48,7 +48,7 @@ final class LockContest {
     }
   }
 
-  /** Returns the value for {@link Member#after}. */
+  /** Returns the value for {@link AgentReport#after}. */
   long after(Observation seen) {
     return vacancy > 0 && seen.reportedAt() >= vacantSince ? vacancy : 0;
   }
@@ -69,11 +69,11 @@ final class LockContest {
 
   /** Returns whether this server has failed recently, and another one could take the lock. */
   boolean defers(Observation seen) {
-    for (Member member : seen.cluster().members()) {
+    for (AgentReport member : seen.cluster().members()) {
       if (yields(seen)
           && isRival(seen, member)
           && !member.barred()
-          && member.state() == Member.State.REPLICA
+          && member.state() == AgentReport.State.REPLICA
           && Successors.canReplace(seen.cluster(), seen.node())) {
         out.report(
             ProblemCode.WAITING_FOR_OTHER_SERVER,
@@ -84,7 +84,7 @@ final class LockContest {
     return false;
   }
 
-  private boolean isRival(Observation seen, Member member) {
+  private boolean isRival(Observation seen, AgentReport member) {
     return !member.name().equals(seen.node())
         && member.mayLead()
         && !member.yields()
@@ -97,11 +97,11 @@ final class LockContest {
     boolean back = seen.cluster().member(seen.cluster().lastHolder()) != null;
     long waited = seen.now() - Math.max(vacantSince, back ? lastHolderAwayAt : vacantSince);
     Position own = Eligibility.comparablePosition(seen);
-    for (Member member : seen.cluster().members()) {
-      Member.State state = member.state();
-      boolean standby = state == Member.State.REPLICA;
+    for (AgentReport member : seen.cluster().members()) {
+      AgentReport.State state = member.state();
+      boolean standby = state == AgentReport.State.REPLICA;
       if (!isRival(seen, member)
-          || !(standby || state == Member.State.DEAD || state == Member.State.STARTING)) {
+          || !(standby || state == AgentReport.State.DEAD || state == AgentReport.State.STARTING)) {
         continue;
       }
       if (!standby || member.after() != vacancy) {
@@ -134,15 +134,15 @@ final class LockContest {
   }
 
   /** A barred standby won't take the lock, but its WAL counts while it is synchronous (P-22). */
-  private static boolean hasCommitsBeyond(Observation seen, Member barred, Position own) {
+  private static boolean hasCommitsBeyond(Observation seen, AgentReport barred, Position own) {
     long replayed = Math.min(barred.lsn(), barred.replayed());
     long whole = Math.max(replayed, AcknowledgedWal.ifEndOfRecord(barred.lsn()));
     return seen.cluster().quorum().contains(barred.name())
         && new Position(barred.timeline(), whole).isAfter(own);
   }
 
-  private static boolean winsTie(Observation seen, Member rival) {
-    Member self = seen.cluster().member(seen.node());
+  private static boolean winsTie(Observation seen, AgentReport rival) {
+    AgentReport self = seen.cluster().member(seen.node());
     return self == null || Criterion.AMONG_EQUALS.prefers(rival, self);
   }
 

@@ -1,16 +1,16 @@
 package org.rale.pg.rules;
 
 import java.util.List;
-import org.rale.postgres.ChangeCause;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Cutover;
-import org.rale.postgres.Key;
-import org.rale.postgres.KnownServer;
-import org.rale.postgres.Member;
-import org.rale.postgres.Position;
-import org.rale.postgres.PrimaryChange;
-import org.rale.postgres.Quorum;
-import org.rale.postgres.Update;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ChangeCause;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Cutover;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.KnownServer;
+import org.rale.agentkeys.Position;
+import org.rale.agentkeys.PrimaryChange;
+import org.rale.agentkeys.Quorum;
+import org.rale.agentkeys.Update;
 
 /**
  * Every write of the lock and of {@link Key#SYNC}, each with the conditions that make it harmless
@@ -55,7 +55,7 @@ public final class LockUpdates {
 
   /** Replaces the lock of this server's previous agent, with a new token. */
   static Update retakeLock(Observation seen, PrimaryLock lock) {
-    Invariant.check(seen.fresh(), "the lock is taken only after a fresh read of the store");
+    AgentInvariant.check(seen.fresh(), "the lock is taken only after a fresh read of the store");
     return seen.asHolder()
         .put(Key.PRIMARY.path(), lock.owner(seen).encode(), lock.lease())
         .put(Key.LAST, seen.node())
@@ -70,7 +70,7 @@ public final class LockUpdates {
 
   /** Releases the lock. No process of PostgreSQL may be left. */
   static Update releaseLock(Observation seen, ChangeCause cause) {
-    Invariant.check(
+    AgentInvariant.check(
         !seen.running(), "the lock is released only after PostgreSQL has stopped (P-03)");
     return PromotionHistory.recordRelease(seen, cause).delete(Key.PRIMARY);
   }
@@ -192,7 +192,7 @@ public final class LockUpdates {
   }
 
   /** Makes the database of the other site's primary that of this site too. */
-  static Update followOtherDatabase(ClusterState state, SiteReport primary) {
+  static Update followOtherDatabase(ClusterState state, ServerReport primary) {
     return withDatabase(Update.NONE, state, primary.system());
   }
 
@@ -206,7 +206,7 @@ public final class LockUpdates {
     boolean forced = Position.ZERO.equals(state.site().required());
     long timeline =
         state.members().stream()
-            .mapToLong(Member::timeline)
+            .mapToLong(AgentReport::timeline)
             .reduce(Math.max(state.get(Key.TIMELINE).number(), replayed.timeline()), Math::max);
     ChangeCause real = forced ? ChangeCause.SITE_FORCED : ChangeCause.SITE_PROMOTED;
     ChangeCause cause = state.site().state().isDrill() ? ChangeCause.SITE_DRILL : real;
@@ -246,7 +246,7 @@ public final class LockUpdates {
 
   /** Releases any lock for a cutover. No process of PostgreSQL may be left. */
   static Update beginConversion(Observation seen, Cutover cutover) {
-    Invariant.check(
+    AgentInvariant.check(
         !seen.running(), "a conversion begins only after PostgreSQL has stopped (P-14)");
     Update update =
         cutover

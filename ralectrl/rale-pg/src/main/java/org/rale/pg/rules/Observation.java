@@ -1,12 +1,12 @@
 package org.rale.pg.rules;
 
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.postgres.KnownServer;
-import org.rale.postgres.Member;
-import org.rale.postgres.Position;
-import org.rale.postgres.Update;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.KnownServer;
+import org.rale.agentkeys.Position;
+import org.rale.agentkeys.Update;
 
 /**
  * What an agent knows at one moment.
@@ -27,7 +27,9 @@ record Observation(
   /** A time before any reading of the clock, from which differences don't overflow. */
   static final long LONG_AGO = Long.MIN_VALUE / 4;
 
-  /** The values of {@link Member#instance} that stand for this agent; see {@link Agent#Agent}. */
+  /**
+   * The values of {@link AgentReport#instance} that stand for this agent; see {@link Agent#Agent}.
+   */
   record Identity(String current, String former) {
     boolean includes(String instance) {
       return instance.equals(current) || (!former.isEmpty() && instance.equals(former));
@@ -39,7 +41,7 @@ record Observation(
         new Report(
             new Server.Empty(),
             Data.NONE,
-            Sessions.UNTROUBLED,
+            SessionState.UNTROUBLED,
             false,
             Consent.NONE,
             false,
@@ -131,8 +133,8 @@ record Observation(
   }
 
   /** Returns the report of another agent that uses this one's name, if there is one. */
-  @Nullable Member namesake() {
-    Member member = cluster.member(node());
+  @Nullable AgentReport namesake() {
+    AgentReport member = cluster.member(node());
     return member == null || member.instance().isEmpty() || identity.includes(member.instance())
         ? null
         : member;

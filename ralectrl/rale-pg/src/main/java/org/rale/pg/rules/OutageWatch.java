@@ -3,11 +3,11 @@ package org.rale.pg.rules;
 import static org.rale.pg.rules.Observation.LONG_AGO;
 
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.ChangeCause;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Member;
-import org.rale.postgres.ServerRequest;
-import org.rale.postgres.Text;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ChangeCause;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.ServerRequest;
+import org.rale.agentkeys.Text;
 
 /**
  * Finds out when a primary last accepted writes, and why it stopped. It goes on watching while the
@@ -72,7 +72,7 @@ final class OutageWatch {
   }
 
   private void observeOther(Observation seen) {
-    Member leader = seen.cluster().leader();
+    AgentReport leader = seen.cluster().leader();
     boolean named = leader != null && leader.acceptsWrites() && !leader.name().equals(seen.node());
     boolean shown = seen.fresh() && named && !isLeftOver(seen);
     if (shown) {

@@ -4,11 +4,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.Key;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.Severity;
-import org.rale.postgres.Update;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.Severity;
+import org.rale.agentkeys.Update;
 import org.slf4j.event.Level;
 
 /** Collects what the rules decide, until the agent can send it to the store or the server. */
@@ -123,7 +123,7 @@ final class Outbox {
    * of a cutover, or a change of the site.
    */
   void write(Observation seen, Update update, Consumer<Observation> confirmed) {
-    Invariant.check(write == null, "a decision writes one update");
+    AgentInvariant.check(write == null, "a decision writes one update");
     write =
         new Write(
             update.ifUnchanged(seen.cluster(), Key.RESTORED, Key.CUTOVER, Key.SITE), confirmed);

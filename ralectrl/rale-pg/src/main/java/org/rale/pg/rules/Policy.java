@@ -1,7 +1,7 @@
 package org.rale.pg.rules;
 
-import org.rale.postgres.Address;
-import org.rale.postgres.Traits;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.Traits;
 
 /**
  * The settings that decisions depend on. docs/reference/POSTGRESQL.md explains each.

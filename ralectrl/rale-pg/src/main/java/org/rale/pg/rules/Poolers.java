@@ -3,11 +3,11 @@ package org.rale.pg.rules;
 import static org.rale.pg.rules.Observation.LONG_AGO;
 
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.Update;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.Update;
 
 /**
  * Pauses the PgBouncers while the primary stops on purpose, so that their clients wait instead of
@@ -136,7 +136,7 @@ final class Poolers {
     return failedAt >= time ? failure : null;
   }
 
-  void answered(Observation seen, Input.PoolersAnswered answer) {
+  void answered(Observation seen, AgentInput.PoolersAnswered answer) {
     observe(seen);
     if (!answer.problem().isEmpty()) {
       Problem problem = Problem.of(ProblemCode.POOLER_FAILED, answer.problem());

@@ -1,11 +1,11 @@
 package org.rale.pg.rules;
 
 import java.util.List;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
-import org.rale.postgres.Position;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Position;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
 
 /** What a {@link Leader} does while its server accepts writes. */
 final class PrimaryDuties {
@@ -105,11 +105,11 @@ final class PrimaryDuties {
 
   /** A primary that an earlier agent has announced must not run on_promote again. */
   private void takeOver(Observation seen) {
-    Member self = seen.cluster().member(seen.node());
+    AgentReport self = seen.cluster().member(seen.node());
     if (health.isInherited()
         && !health.isServing(seen)
         && self != null
-        && (self.acceptsWrites() || self.state() == Member.State.BUSY)) {
+        && (self.acceptsWrites() || self.state() == AgentReport.State.BUSY)) {
       health.markAnnounced();
       out.info("taking over the running primary, with token " + seen.token());
     }

@@ -3,7 +3,7 @@ package org.rale.pg.rules;
 import static org.rale.pg.rules.Observation.LONG_AGO;
 
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.LockOwner;
+import org.rale.agentkeys.LockOwner;
 
 /** The agent's lease, the lock on it, and the deadline that the guard enforces (P-01, P-02). */
 final class PrimaryLock {
@@ -72,7 +72,7 @@ final class PrimaryLock {
   /**
    * @param sentAt when the exchange began. The lease lasts from then, not from the reply
    */
-  void renewed(Observation seen, Input.Exchanged reply, long sentAt) {
+  void renewed(Observation seen, AgentInput.Exchanged reply, long sentAt) {
     lease = reply.lease();
     validUntil = sentAt + reply.ttlMs() * TRUSTED_PERCENT / 100 - seen.policy().fenceMarginMs();
     read(seen);
@@ -108,7 +108,7 @@ final class PrimaryLock {
    * primary in time even if the agent hangs right after the promotion (P-02).
    */
   void arm() {
-    Invariant.check(held, "only the holder of the lock becomes writable (P-01)");
+    AgentInvariant.check(held, "only the holder of the lock becomes writable (P-01)");
     armed = true;
     out.emit(new Action.Deadline(validUntil));
   }

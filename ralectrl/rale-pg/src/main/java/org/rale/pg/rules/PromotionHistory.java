@@ -1,14 +1,14 @@
 package org.rale.pg.rules;
 
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.ChangeCause;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.postgres.KnownServer;
-import org.rale.postgres.Member;
-import org.rale.postgres.PrimaryChange;
-import org.rale.postgres.Text;
-import org.rale.postgres.Update;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ChangeCause;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.KnownServer;
+import org.rale.agentkeys.PrimaryChange;
+import org.rale.agentkeys.Text;
+import org.rale.agentkeys.Update;
 
 /** Observes how one primary follows another, or itself, for {@code rale-pg history}. */
 final class PromotionHistory {
@@ -60,7 +60,7 @@ final class PromotionHistory {
   }
 
   private void notePredecessor(ClusterState cluster) {
-    Member leader = cluster.leader();
+    AgentReport leader = cluster.leader();
     predecessor =
         new Predecessor(
             cluster.lastHolder(),
@@ -70,7 +70,7 @@ final class PromotionHistory {
             leader != null && cluster.hasResigned() ? faultOf(leader) : "");
   }
 
-  private static String faultOf(Member resigned) {
+  private static String faultOf(AgentReport resigned) {
     return resigned.disk().isFaulty()
         ? "its disk was " + resigned.disk().word()
         : "it could not serve clients";

@@ -5,17 +5,17 @@ import static org.rale.pg.rules.Observation.LONG_AGO;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.AgentStatus;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.DiskState;
-import org.rale.postgres.Key;
-import org.rale.postgres.KnownServer;
-import org.rale.postgres.Member;
-import org.rale.postgres.Position;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.Text;
-import org.rale.postgres.Update;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.AgentStatus;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.DiskState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.KnownServer;
+import org.rale.agentkeys.Position;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.Text;
+import org.rale.agentkeys.Update;
 
 /** Tells the store what the other agents and {@code rale-pg status} need to know of this server. */
 final class Publisher {
@@ -76,14 +76,14 @@ final class Publisher {
 
   /**
    * @param stateName the agent's role, and its state within that
-   * @param revoked see {@link Member#revoked}
+   * @param revoked see {@link AgentReport#revoked}
    */
   void step(Observation seen, String stateName, long revoked, List<Problem> roleWarnings) {
     ClusterState cluster = seen.cluster();
     String path = ClusterState.NODE + seen.node();
     workload.observe(seen);
-    Member member = member(seen, stateName, revoked, roleWarnings);
-    Member stored = cluster.member(seen.node());
+    AgentReport member = member(seen, stateName, revoked, roleWarnings);
+    AgentReport stored = cluster.member(seen.node());
     long current = lock.lease();
     Report.Archived archived = seen.report().notes().archived();
     // A position within the shutdown record would look like WAL that was written after it.
@@ -123,7 +123,7 @@ final class Publisher {
 
   /** Corrects only the state of the disk in the last report. */
   void publishDisk(Observation seen) {
-    Member stored = seen.cluster().member(seen.node());
+    AgentReport stored = seen.cluster().member(seen.node());
     DiskState state = disk.state(seen);
     if (stored != null
         && stored.disk() != state
@@ -153,7 +153,7 @@ final class Publisher {
     }
   }
 
-  private boolean isDue(Observation seen, Member member, Member stored) {
+  private boolean isDue(Observation seen, AgentReport member, AgentReport stored) {
     boolean urgent =
         member.state() != stored.state()
             || member.barred() != stored.barred()
@@ -167,7 +167,7 @@ final class Publisher {
   }
 
   private boolean isLeaderServing(Observation seen) {
-    Member leader = seen.cluster().leader();
+    AgentReport leader = seen.cluster().leader();
     return leader != null && leader.acceptsWrites();
   }
 
@@ -206,7 +206,7 @@ final class Publisher {
   /** Records the servers that are new, and timelines that were taken without a reservation. */
   private void register(Observation seen) {
     ClusterState cluster = seen.cluster();
-    for (Member member : cluster.members()) {
+    for (AgentReport member : cluster.members()) {
       if (cluster.server(member.name()) == null && member.address() != null) {
         String path = ClusterState.SERVER + member.name();
         KnownServer server =
@@ -227,7 +227,7 @@ final class Publisher {
     }
   }
 
-  private Member member(
+  private AgentReport member(
       Observation seen, String stateName, long revoked, List<Problem> roleWarnings) {
     long last = seen.cluster().position().timeline();
     Position position =
@@ -239,11 +239,11 @@ final class Publisher {
     Server.Standby standby =
         seen.server() instanceof Server.Standby each && !jobs.isReplacingData() ? each : null;
     Server.Replay replay = standby == null ? Server.Replay.IDLE : standby.replay();
-    Member.Pause pause =
+    AgentReport.Pause pause =
         switch (replay) {
-          case NEEDS_RESTART -> Member.Pause.SETTING;
-          case PAUSED -> Member.Pause.REQUESTED;
-          default -> Member.Pause.NONE;
+          case NEEDS_RESTART -> AgentReport.Pause.SETTING;
+          case PAUSED -> AgentReport.Pause.REQUESTED;
+          default -> AgentReport.Pause.NONE;
         };
     List<Problem> warnings = new ArrayList<>(receivers.warnings(seen));
     if (standby != null && !standby.hot()) {
@@ -257,7 +257,7 @@ final class Publisher {
     }
     warnings.addAll(roleWarnings);
     warnings.addAll(sites.warnings());
-    return new Member(
+    return new AgentReport(
         seen.node(),
         seen.instance(),
         seen.policy().address(),
@@ -296,33 +296,35 @@ final class Publisher {
         seen.policy().traits());
   }
 
-  Member.State state(Observation seen) {
+  AgentReport.State state(Observation seen) {
     Server server = seen.server();
     if (CuttingOver.occupiesData(seen, jobs)) {
-      return Member.State.DEAD;
+      return AgentReport.State.DEAD;
     } else if (jobs.isReplacingData()) {
       return jobs.current() instanceof Job.Initdb
-          ? Member.State.INITDB
-          : jobs.current() instanceof Job.Clone ? Member.State.CLONE : Member.State.REWIND;
+          ? AgentReport.State.INITDB
+          : jobs.current() instanceof Job.Clone
+              ? AgentReport.State.CLONE
+              : AgentReport.State.REWIND;
     } else if (server instanceof Server.Empty) {
-      return Member.State.EMPTY;
+      return AgentReport.State.EMPTY;
     } else if (server instanceof Server.Foreign) {
-      return Member.State.FOREIGN;
+      return AgentReport.State.FOREIGN;
     } else if (server instanceof Server.Stopped) {
-      return Member.State.DEAD;
+      return AgentReport.State.DEAD;
     } else if (server instanceof Server.Standby) {
-      return Member.State.REPLICA;
+      return AgentReport.State.REPLICA;
     } else if (health.hung(seen)) {
-      return Member.State.HUNG;
+      return AgentReport.State.HUNG;
     } else if (!health.isServing(seen)) {
-      return Member.State.STARTING;
+      return AgentReport.State.STARTING;
     } else if (server instanceof Server.Primary primary) {
       // The other agents read the history once, when they see the state change.
       return primary.rewindTimeline() == seen.position().timeline() && history.isRecorded()
-          ? Member.State.PRIMARY
-          : Member.State.PROMOTED;
+          ? AgentReport.State.PRIMARY
+          : AgentReport.State.PROMOTED;
     }
-    return Member.State.BUSY;
+    return AgentReport.State.BUSY;
   }
 
   /**

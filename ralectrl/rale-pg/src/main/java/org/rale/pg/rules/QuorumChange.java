@@ -1,6 +1,6 @@
 package org.rale.pg.rules;
 
-import org.rale.postgres.Quorum;
+import org.rale.agentkeys.Quorum;
 
 /**
  * The way from the standbys that the key sync names to those that it should name. {@link

@@ -9,12 +9,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.Address;
-import org.rale.postgres.KnownServer;
-import org.rale.postgres.Member;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.Text;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.KnownServer;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.Text;
 
 /**
  * Tells a primary's standbys from impostors: other WAL receivers that use a server's name (P-05).
@@ -64,7 +64,7 @@ final class Receivers {
   private final Map<String, Impostor> impostors = new TreeMap<>();
 
   /**
-   * @param port the {@link Member#receiverPort} that the agent reported for it
+   * @param port the {@link AgentReport#receiverPort} that the agent reported for it
    */
   private record Confirmation(Server.Client client, long port) {}
 
@@ -111,7 +111,7 @@ final class Receivers {
     notePorts(seen, primary);
     List<Connection> present = new ArrayList<>();
     for (Server.Sender sender : primary.allSenders()) {
-      Member member = seen.cluster().member(sender.name());
+      AgentReport member = seen.cluster().member(sender.name());
       if (member == null && !isReserved(seen, sender.name())) {
         continue;
       }
@@ -137,7 +137,7 @@ final class Receivers {
   }
 
   private void notePorts(Observation seen, Server.Primary primary) {
-    for (Member member : seen.cluster().members()) {
+    for (AgentReport member : seen.cluster().members()) {
       String name = member.name();
       ReportedPort known = ports.get(name);
       if (known == null
@@ -209,7 +209,7 @@ final class Receivers {
   /** A connection stays confirmed while its agent is silent. */
   private Server.@Nullable Client ownClient(Observation seen, String name) {
     Confirmation last = confirmations.get(name);
-    Member member = seen.cluster().member(name);
+    AgentReport member = seen.cluster().member(name);
     return last != null
             && connections.containsKey(last.client())
             && (member == null || (hasReceiver(member) && member.receiverPort() == last.port()))
@@ -217,13 +217,13 @@ final class Receivers {
         : null;
   }
 
-  private static boolean hasReceiver(Member member) {
+  private static boolean hasReceiver(AgentReport member) {
     return member.receiverPort() == Text.UNKNOWN
-        ? member.streaming() || member.state() == Member.State.STARTING
+        ? member.streaming() || member.state() == AgentReport.State.STARTING
         : member.receiverPort() > 0;
   }
 
-  private void confirm(Connection connection, Member member) {
+  private void confirm(Connection connection, AgentReport member) {
     connection.wasConfirmed = true;
     connection.inDoubt = false;
     confirmations.put(
@@ -234,7 +234,7 @@ final class Receivers {
     String name = connection.firstSeen.name();
     Server.Client client = connection.firstSeen.client();
     Server.Client own = ownClient(seen, name);
-    Member member = seen.cluster().member(name);
+    AgentReport member = seen.cluster().member(name);
     boolean surplus = own != null && (connection.wasConfirmed || impostors.containsKey(name));
     if (client.equals(own)) {
       connection.unconfirmedSince = seen.now();
@@ -246,7 +246,7 @@ final class Receivers {
       if (reported != null && seen.reportedAt() <= reported.since()) {
         // The reported receiver may have connected since the last poll.
         out.pollSoon();
-      } else if (member.state() == Member.State.REPLICA) {
+      } else if (member.state() == AgentReport.State.REPLICA) {
         confirm(connection, member);
       }
     } else if (!connection.wasConfirmed
@@ -304,7 +304,7 @@ final class Receivers {
    * from there. A registered host name proves nothing against an IP address.
    */
   private boolean isHostOf(Observation seen, String name, String host) {
-    Member member = seen.cluster().member(name);
+    AgentReport member = seen.cluster().member(name);
     KnownServer known = seen.cluster().server(name);
     Address address = member != null ? member.address() : known != null ? known.address() : null;
     Confirmation last = confirmations.get(name);
@@ -324,7 +324,7 @@ final class Receivers {
    * A proxy or address translation changes the port. Such a standby must have a receiver that is
    * not accounted for, and the WAL that this connection has acknowledged.
    */
-  private boolean fitsReport(Observation seen, Connection connection, Member member) {
+  private boolean fitsReport(Observation seen, Connection connection, AgentReport member) {
     Confirmation last = confirmations.get(member.name());
     // One port stands for one connection, and a connection never changes its port.
     boolean accountedFor =
@@ -340,7 +340,7 @@ final class Receivers {
         && !accountedFor
         && !awaitsReport(seen, connection)
         && !hasOverdueRival(connection)
-        && (member.state() != Member.State.REPLICA
+        && (member.state() != AgentReport.State.REPLICA
             || member.lsn() >= connection.firstSeen.flushed());
   }
 
@@ -373,7 +373,7 @@ final class Receivers {
                         && each.firstSeen.name().equals(name));
   }
 
-  private static boolean isDirect(Server.Client client, Member member) {
+  private static boolean isDirect(Server.Client client, AgentReport member) {
     return member.address() != null && member.address().host().equals(client.host());
   }
 

@@ -1,10 +1,10 @@
 package org.rale.pg.rules;
 
 import java.util.Optional;
-import org.rale.postgres.Address;
-import org.rale.postgres.KnownServer;
-import org.rale.postgres.Position;
-import org.rale.postgres.Site;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.KnownServer;
+import org.rale.agentkeys.Position;
+import org.rale.agentkeys.Site;
 
 /**
  * Whether a server follows its source as it is, is rewound, or is cloned (P-07, P-16). The decision

@@ -10,11 +10,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.Address;
-import org.rale.postgres.OtherSite;
-import org.rale.postgres.Position;
-import org.rale.postgres.SiteStatus;
-import org.rale.postgres.SiteStatus.Condition;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.AgentSiteView;
+import org.rale.agentkeys.AgentSiteView.Condition;
+import org.rale.agentkeys.OtherSite;
+import org.rale.agentkeys.Position;
 
 /**
  * Asks each server of the other site about once a second, and keeps its last reply. Each has its
@@ -172,27 +172,27 @@ final class RemoteServers {
     return other.withServers(servers);
   }
 
-  List<SiteStatus.Remote> describe(Observation seen, OtherSite other) {
-    List<SiteStatus.Remote> rows = new ArrayList<>();
+  List<AgentSiteView.Remote> describe(Observation seen, OtherSite other) {
+    List<AgentSiteView.Remote> rows = new ArrayList<>();
     other.servers().forEach((name, address) -> rows.add(describe(name, replyOf(seen, address))));
     return rows;
   }
 
-  private SiteStatus.Remote describe(String name, @Nullable SiteReply reply) {
+  private AgentSiteView.Remote describe(String name, @Nullable SiteReply reply) {
     if (reply == null) {
-      return new SiteStatus.Remote(name, Condition.UNKNOWN, Position.ZERO, "");
+      return new AgentSiteView.Remote(name, Condition.UNKNOWN, Position.ZERO, "");
     }
     if (reply instanceof SiteReply.Answer answer) {
       Condition standby = answer.report().streaming() ? Condition.STREAMING : Condition.WAITING;
       Condition real = answer.writable() ? Condition.PRIMARY : standby;
-      return new SiteStatus.Remote(
+      return new AgentSiteView.Remote(
           name, answer.report().drill() ? Condition.DRILL : real, answer.wal().end(), "");
     }
     Condition condition = callers.containsKey(name) ? Condition.PREPARING : Condition.UNREACHABLE;
     if (reply instanceof SiteReply.ErrorReply error) {
       condition = error.rejected() ? Condition.REJECTING : Condition.FAILING;
     }
-    return new SiteStatus.Remote(
+    return new AgentSiteView.Remote(
         name, condition, Position.ZERO, ((SiteReply.NoAnswer) reply).reason());
   }
 }

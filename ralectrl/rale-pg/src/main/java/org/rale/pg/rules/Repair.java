@@ -4,15 +4,15 @@ import static org.rale.pg.rules.Observation.LONG_AGO;
 
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Position;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
 import org.rale.pg.rules.RejoinDecision.Evidence;
 import org.rale.pg.rules.RejoinDecision.Reason;
 import org.rale.pg.rules.RejoinDecision.Suspicion;
 import org.rale.pg.rules.RejoinDecision.Verdict;
-import org.rale.postgres.Address;
-import org.rale.postgres.Key;
-import org.rale.postgres.Position;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
 
 /**
  * Runs the jobs that let a server follow its {@link Upstream}: an inspection, and then whatever

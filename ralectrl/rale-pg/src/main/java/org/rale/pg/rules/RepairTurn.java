@@ -2,10 +2,10 @@ package org.rale.pg.rules;
 
 import java.util.List;
 import java.util.Optional;
-import org.rale.postgres.KnownServer;
-import org.rale.postgres.Member;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.KnownServer;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
 
 /**
  * Decides when a server of a following site may be rewound or cloned (P-19). The servers take
@@ -36,8 +36,8 @@ final class RepairTurn {
     if (!seen.cluster().site().hasNoLeader()) {
       return Optional.empty();
     }
-    List<Member> others = others(seen);
-    for (Member other : others) {
+    List<AgentReport> others = others(seen);
+    for (AgentReport other : others) {
       if (isBeingRepaired(other) || (hasPlan(other) && goesFirst(seen, other))) {
         return after(other);
       }
@@ -45,11 +45,12 @@ final class RepairTurn {
     if (!hasCopy(seen) || !overwrites(job) || otherNames(seen).isEmpty()) {
       return Optional.empty();
     }
-    Member own = seen.cluster().member(seen.node());
+    AgentReport own = seen.cluster().member(seen.node());
     boolean contested = others.stream().anyMatch(RepairTurn::hasPlan);
     if (!contested && !hasSpareCopy(seen, job instanceof Job.Rewind)) {
       return others.stream()
-          .filter(each -> each.state() == Member.State.STARTING && each.agent().problem() == null)
+          .filter(
+              each -> each.state() == AgentReport.State.STARTING && each.agent().problem() == null)
           .findFirst()
           .flatMap(RepairTurn::after)
           .or(() -> Optional.of(lastCopy(seen, job)));
@@ -77,19 +78,19 @@ final class RepairTurn {
     return others(seen).stream()
         .filter(
             each ->
-                each.state() == Member.State.REPLICA
-                    || (each.state() == Member.State.DEAD && isIn(each, Repair.Queued.class)))
+                each.state() == AgentReport.State.REPLICA
+                    || (each.state() == AgentReport.State.DEAD && isIn(each, Repair.Queued.class)))
         .anyMatch(each -> !equal || canReplace(seen, each));
   }
 
-  private static boolean canReplace(Observation seen, Member other) {
+  private static boolean canReplace(Observation seen, AgentReport other) {
     Problem problem = other.agent().problem();
     return (other.mayLead() || !seen.policy().mayLead())
         && (problem == null || problem.code() != ProblemCode.SITE_DATABASE_REPLACED);
   }
 
   /** A server without data has nothing to lose, and becomes the copy that the others need. */
-  private static boolean goesFirst(Observation seen, Member other) {
+  private static boolean goesFirst(Observation seen, AgentReport other) {
     boolean byName = other.name().compareTo(seen.node()) < 0;
     boolean lacksData = other.timeline() <= 0;
     // BESIDE-0.8: its agents report no release, and never withdraw a plan.
@@ -102,19 +103,19 @@ final class RepairTurn {
     return job instanceof Job.Rewind || (job instanceof Job.Clone clone && clone.overwrites());
   }
 
-  private static boolean isBeingRepaired(Member member) {
-    return member.state() == Member.State.CLONE || member.state() == Member.State.REWIND;
+  private static boolean isBeingRepaired(AgentReport member) {
+    return member.state() == AgentReport.State.CLONE || member.state() == AgentReport.State.REWIND;
   }
 
-  private static boolean hasPlan(Member member) {
+  private static boolean hasPlan(AgentReport member) {
     return isIn(member, Repair.Rewinding.class) || isIn(member, Repair.Cloning.class);
   }
 
-  private static boolean isIn(Member member, Class<? extends Repair.Phase> phase) {
+  private static boolean isIn(AgentReport member, Class<? extends Repair.Phase> phase) {
     return member.agent().state().endsWith("/" + Transitions.nameOf(phase));
   }
 
-  private static List<Member> others(Observation seen) {
+  private static List<AgentReport> others(Observation seen) {
     return seen.cluster().members().stream()
         .filter(each -> !each.name().equals(seen.node()))
         .toList();
@@ -128,7 +129,7 @@ final class RepairTurn {
         .toList();
   }
 
-  private static Optional<Wait> after(Member other) {
+  private static Optional<Wait> after(AgentReport other) {
     return wait(
         Cause.OTHERS_TURN, "this server is repaired from the other site after " + other.name());
   }

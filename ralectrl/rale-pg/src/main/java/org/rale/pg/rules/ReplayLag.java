@@ -3,7 +3,7 @@ package org.rale.pg.rules;
 import java.util.Comparator;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.rale.postgres.Member;
+import org.rale.agentkeys.AgentReport;
 
 /**
  * Keeps a standby that lags in replay from delaying a fast failover, since a promotion waits for
@@ -29,7 +29,7 @@ final class ReplayLag {
    * @param first what counts before the replay
    */
   static boolean hasQuickerRival(Observation seen, Server.Standby standby, Criterion first) {
-    Member self = seen.cluster().member(seen.node());
+    AgentReport self = seen.cluster().member(seen.node());
     return rivals(seen)
         .filter(other -> other.mayTakeOver() && other.isFit())
         .filter(other -> self == null || !first.prefers(self, other))
@@ -40,17 +40,17 @@ final class ReplayLag {
    * Returns the detached standby with the most WAL, if it has more than this one, but lags or is
    * barred.
    */
-  static Optional<Member> donor(Observation seen, Server.Standby standby, long challenge) {
+  static Optional<AgentReport> donor(Observation seen, Server.Standby standby, long challenge) {
     return rivals(seen)
         .filter(other -> other.revoked() == challenge && other.lsn() > seen.position().lsn())
-        .max(Comparator.comparingLong(Member::lsn))
+        .max(Comparator.comparingLong(AgentReport::lsn))
         .filter(
             other ->
                 other.timeline() == seen.position().timeline()
                     && (other.barred() || isBehind(other.replayed(), standby.replayed())));
   }
 
-  private static Stream<Member> rivals(Observation seen) {
+  private static Stream<AgentReport> rivals(Observation seen) {
     return seen.cluster().members().stream()
         .filter(
             other ->

@@ -2,7 +2,7 @@ package org.rale.pg.rules;
 
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.Progress;
+import org.rale.agentkeys.TaskProgress;
 
 /** Measures how far and how fast a server replays the WAL that it has. */
 final class ReplayMeter {
@@ -12,7 +12,7 @@ final class ReplayMeter {
   private record Sample(long at, long replayed, long received) {}
 
   private @Nullable Sample last;
-  private @Nullable Progress progress;
+  private @Nullable TaskProgress progress;
   private double bytesPerMs;
 
   /**
@@ -34,7 +34,7 @@ final class ReplayMeter {
       bytesPerMs = progress == null || bytesPerMs == 0 ? rate : (3 * bytesPerMs + rate) / 4;
     }
     long done = advance + (progress == null ? 0 : progress.done());
-    progress = new Progress(Progress.Task.REPLAY, done, done + received - replayed);
+    progress = new TaskProgress(TaskProgress.Task.REPLAY, done, done + received - replayed);
   }
 
   void reset() {
@@ -43,7 +43,7 @@ final class ReplayMeter {
   }
 
   /** Returns the progress since replay fell behind; null if it keeps up. */
-  @Nullable Progress progress() {
+  @Nullable TaskProgress progress() {
     return progress;
   }
 

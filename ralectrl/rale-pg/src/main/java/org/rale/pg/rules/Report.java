@@ -2,16 +2,16 @@ package org.rale.pg.rules;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.AgentStatus;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Inventory;
-import org.rale.postgres.KeptSlots;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
-import org.rale.postgres.NearMisses;
-import org.rale.postgres.Problem;
-import org.rale.postgres.Text;
-import org.rale.postgres.Update;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.AgentStatus;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Inventory;
+import org.rale.agentkeys.KeptSlots;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.NearMisses;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.Text;
+import org.rale.agentkeys.Update;
 
 /**
  * All that one look at the local server has found.
@@ -26,7 +26,7 @@ import org.rale.postgres.Update;
 public record Report(
     Server server,
     Data data,
-    Sessions sessions,
+    SessionState sessions,
     boolean reinit,
     Consent consent,
     boolean scanningArchive,
@@ -75,9 +75,9 @@ public record Report(
    * @param pendingRestart the settings that wait for a restart
    * @param settings the value for the key {@code settings/NODE}; empty if not known yet
    * @param warnings conditions that need attention, each with what to do
-   * @param durabilityRisks see {@link Member#durabilityRisks}
+   * @param durabilityRisks see {@link AgentReport#durabilityRisks}
    * @param mayAwaitReplay false only if the settings were seen not to ask for remote_apply
-   * @param crowding see {@link Member#crowding}
+   * @param crowding see {@link AgentReport#crowding}
    */
   public record Notes(
       List<String> pendingRestart,
@@ -105,7 +105,7 @@ public record Report(
 
     private static final String ACCESS_RULES = "pg_hba.conf=#";
 
-    /** Returns the value for {@link Member#accessRules}, which is one of the settings. */
+    /** Returns the value for {@link AgentReport#accessRules}, which is one of the settings. */
     String accessRules() {
       int start = settings.indexOf(ACCESS_RULES);
       return start < 0 ? "" : settings.substring(start + ACCESS_RULES.length()).split(" ", 2)[0];

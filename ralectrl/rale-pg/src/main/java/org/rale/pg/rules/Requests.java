@@ -1,12 +1,12 @@
 package org.rale.pg.rules;
 
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.Answer;
-import org.rale.postgres.Cutover;
-import org.rale.postgres.Entry;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
-import org.rale.postgres.ServerRequest;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.Answer;
+import org.rale.agentkeys.Cutover;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.ServerRequest;
+import org.rale.agentkeys.StoredValue;
 
 /** Serves {@code rale-pg restart} and {@code rale-pg reload}, which ask by {@link Key#REQUEST}. */
 final class Requests {
@@ -54,7 +54,7 @@ final class Requests {
   private final StateMachine<Phase> phase;
 
   /** The content of {@link Key#REQUEST} that the state belongs to. */
-  private @Nullable Entry served;
+  private @Nullable StoredValue served;
 
   private ShutdownPreparation preparation;
 
@@ -82,7 +82,7 @@ final class Requests {
    * @param inService whether the server accepts writes or streams
    */
   void step(Observation seen, boolean inService) {
-    Entry entry = seen.cluster().get(Key.REQUEST);
+    StoredValue entry = seen.cluster().get(Key.REQUEST);
     boolean replaced = !entry.equals(served);
     served = entry;
     if (phase.get() instanceof Recorded) {
@@ -122,7 +122,7 @@ final class Requests {
 
   /** The next server to reload judges its own settings by this one's report. */
   private static boolean isPolicyPublished(Observation seen) {
-    Member self = seen.cluster().member(seen.node());
+    AgentReport self = seen.cluster().member(seen.node());
     return self == null
         || (self.mayLead() == seen.policy().mayLead()
             && self.traits().zone().equals(seen.policy().traits().zone()));

@@ -6,10 +6,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.DiskState;
-import org.rale.postgres.Member;
-import org.rale.postgres.Successors;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.DiskState;
+import org.rale.agentkeys.diagnosis.Successors;
 
 /**
  * Decides when a primary that holds up commits gives way to a standby that is better off (P-12).
@@ -59,7 +59,7 @@ final class Resignation {
         || !Successors.canReplace(cluster, seen.node())) {
       return false;
     }
-    List<Member> alive =
+    List<AgentReport> alive =
         cluster.members().stream()
             .filter(
                 member -> cluster.quorum().contains(member.name()) && isAlive.test(member.name()))
@@ -82,7 +82,7 @@ final class Resignation {
     }
     // If all disks have stalled, so has raled, and the standbys could not say so. Their reports
     // count once this server's own has arrived, and they have had twice as long as that took.
-    Member self = seen.cluster().member(seen.node());
+    AgentReport self = seen.cluster().member(seen.node());
     if (fault != Fault.UNREACHABLE && (self == null || !self.disk().isFaulty())) {
       unreportedAt = seen.now();
       return Optional.empty();

@@ -3,17 +3,17 @@ package org.rale.pg.rules;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import org.rale.postgres.Address;
-import org.rale.postgres.ChangeCause;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.postgres.KnownServer;
-import org.rale.postgres.Member;
-import org.rale.postgres.Position;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.Site;
-import org.rale.postgres.Update;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ChangeCause;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.KnownServer;
+import org.rale.agentkeys.Position;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.Site;
+import org.rale.agentkeys.Update;
 
 /**
  * The role of every agent while the keys may be out of date, because the store was restored, forced
@@ -37,7 +37,7 @@ import org.rale.postgres.Update;
  * <p>The key {@code restored} begins this role. {@code --restore} and {@code --force-new-cluster}
  * write it, and so does an agent whose database the store does not know.
  */
-final class Restoring implements Role {
+final class Restoring implements AgentRole {
   /** The numbers left to a missing server, which may have been promoted since the backup. */
   private static final long SKIPPED_TIMELINES = 100;
 
@@ -88,7 +88,7 @@ final class Restoring implements Role {
     }
   }
 
-  /** Returns the value for {@link Member#revoked}. */
+  /** Returns the value for {@link AgentReport#revoked}. */
   long revoked(Observation seen) {
     return positionIsFinal ? revision(seen) : 0;
   }
@@ -180,7 +180,7 @@ final class Restoring implements Role {
   private static Set<String> silentServers(Observation seen) {
     Set<String> silent = new TreeSet<>();
     seen.cluster().servers().forEach(server -> silent.add(server.name()));
-    for (Member member : seen.cluster().members()) {
+    for (AgentReport member : seen.cluster().members()) {
       if (member.revoked() == revision(seen)) {
         silent.remove(member.name());
       } else {
@@ -259,8 +259,8 @@ final class Restoring implements Role {
     for (KnownServer server : cluster.servers()) {
       needed = later(needed, server.acknowledged());
     }
-    Member best = null;
-    for (Member member : cluster.members()) {
+    AgentReport best = null;
+    for (AgentReport member : cluster.members()) {
       if (member.revoked() != revision(seen)) {
         continue;
       }
@@ -306,7 +306,7 @@ final class Restoring implements Role {
     }
   }
 
-  private static Position replayed(Member member) {
+  private static Position replayed(AgentReport member) {
     return new Position(member.timeline(), member.replayed());
   }
 
@@ -315,7 +315,7 @@ final class Restoring implements Role {
   }
 
   /** Among equals, the primary of the backup keeps its role. */
-  private boolean precedes(Observation seen, Member member, Member other) {
+  private boolean precedes(Observation seen, AgentReport member, AgentReport other) {
     int order = replayed(member).compareTo(replayed(other));
     return order > 0 || (order == 0 && member.name().equals(seen.cluster().lastHolder()));
   }

@@ -2,17 +2,17 @@ package org.rale.pg.rules;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
-import org.rale.postgres.Position;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Position;
 
 /**
  * What a load balancer may know of the local server.
  *
  * @param primary whether it accepts writes under the lock
  * @param standby whether it answers queries in recovery
- * @param barred whether its queries could miss rows; see {@link Member#barred}
+ * @param barred whether its queries could miss rows; see {@link AgentReport#barred}
  * @param replayed the end of a standby's replayed WAL, in bytes
  * @param lagBytes how much of the WAL that the primary last reported a standby has not replayed;
  *     {@link #UNKNOWN_LAG} if it has not heard of a primary lately
@@ -72,7 +72,7 @@ public record RoleStatus(
       return NONE;
     }
     boolean armed = inheritance.deadline() != Action.Deadline.NONE;
-    Member self = cluster == null ? null : cluster.member(policy.node());
+    AgentReport self = cluster == null ? null : cluster.member(policy.node());
     if (cluster == null || self == null) {
       long unknownLag = armed ? 0 : UNKNOWN_LAG;
       return new RoleStatus(
@@ -93,7 +93,7 @@ public record RoleStatus(
             ? Math.max(0, cluster.position().lsn() - self.replayed())
             : UNKNOWN_LAG;
     return new RoleStatus(
-        armed && (self.acceptsWrites() || self.state() == Member.State.BUSY),
+        armed && (self.acceptsWrites() || self.state() == AgentReport.State.BUSY),
         standby,
         self.streaming(),
         self.barred(),

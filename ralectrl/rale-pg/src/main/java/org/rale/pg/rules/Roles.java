@@ -2,13 +2,14 @@ package org.rale.pg.rules;
 
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.Cutover;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
-import org.rale.postgres.ProblemCode;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.Cutover;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.ProblemCode;
 
 /**
- * Chooses the agent's {@link Role}, and lets it decide unless something more urgent is under way.
+ * Chooses the agent's {@link AgentRole}, and lets it decide unless something more urgent is under
+ * way.
  */
 final class Roles {
   private final Components parts;
@@ -31,7 +32,7 @@ final class Roles {
   private final Sites sites;
   private final Publisher publisher;
   private final SessionHealth sessions;
-  private final StateMachine<Role> role;
+  private final StateMachine<AgentRole> role;
   private boolean stopRequested;
   private boolean admitted;
 
@@ -208,11 +209,12 @@ final class Roles {
     }
   }
 
-  private <R extends Role> void become(Class<R> type, Supplier<R> next) {
+  private <R extends AgentRole> void become(Class<R> type, Supplier<R> next) {
     become(type, next, null);
   }
 
-  private <R extends Role> void become(Class<R> type, Supplier<R> next, @Nullable String reason) {
+  private <R extends AgentRole> void become(
+      Class<R> type, Supplier<R> next, @Nullable String reason) {
     if (!type.isInstance(role.get())) {
       role.enter(next.get(), reason);
       repair.forgetPrimary();
@@ -227,7 +229,7 @@ final class Roles {
    * servers with one name for one standby (P-08).
    */
   private void act(Observation seen) {
-    Role current = role.get();
+    AgentRole current = role.get();
     if (current instanceof Joining joining) {
       if (admitted) {
         joining.step(seen);
@@ -306,7 +308,7 @@ final class Roles {
     return phase.isEmpty() ? role.name() : role.name() + "/" + phase;
   }
 
-  /** Returns the value for {@link Member#revoked}. */
+  /** Returns the value for {@link AgentReport#revoked}. */
   private long revoked(Observation seen) {
     if (role.get() instanceof FollowingSite following) {
       return following.election().revoked();

@@ -1,6 +1,6 @@
 package org.rale.pg.rules;
 
-import org.rale.postgres.Roster;
+import org.rale.agentkeys.Roster;
 
 /**
  * Keeps the {@link Roster} on the agent's disk up to date, for use after a restore of the store.

@@ -3,8 +3,8 @@ package org.rale.pg.rules;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.Address;
-import org.rale.postgres.Member;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.AgentReport;
 
 /** What the local PostgreSQL is doing. */
 public sealed interface Server {
@@ -66,7 +66,7 @@ public sealed interface Server {
    * @param crashes how often this postmaster has reinitialized after the crash of a child
    * @param guardSilentMs for how long the guard has not checked the deadline
    * @param source the server in primary_conninfo; null if none, or if the agent did not set it
-   * @param receiverPort see {@link Member#receiverPort}
+   * @param receiverPort see {@link AgentReport#receiverPort}
    */
   record Vitals(
       long activity,

@@ -4,9 +4,9 @@ import static org.rale.pg.rules.Observation.LONG_AGO;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.Key;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
 
 /**
  * Reports commits that wait and logins that fail, whatever the cause, and repairs known causes.
@@ -71,7 +71,7 @@ final class SessionHealth {
               : "see pg_stat_replication; with synchronous_commit = remote_apply, check the"
                   + " standbys' replay");
     }
-    Sessions sessions = seen.report().sessions();
+    SessionState sessions = seen.report().sessions();
     return switch (sessions.logins()) {
       case WORK -> null;
       case AT_LIMIT ->
@@ -112,7 +112,7 @@ final class SessionHealth {
 
   /** A change of the primary comes first, and the agent's own session suffices for that. */
   private static boolean needsRestart(Observation seen) {
-    return seen.report().sessions().logins() == Sessions.Logins.LACK_SHARED_MEMORY
+    return seen.report().sessions().logins() == SessionState.Logins.LACK_SHARED_MEMORY
         && !seen.paused()
         && seen.cluster().hasPrimary()
         && !seen.cluster().has(Key.SUSPECT)

@@ -5,12 +5,12 @@ import static org.rale.pg.rules.Observation.LONG_AGO;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.Address;
-import org.rale.postgres.Key;
-import org.rale.postgres.KnownServer;
-import org.rale.postgres.Member;
-import org.rale.postgres.NearMisses;
-import org.rale.postgres.Quorum;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.KnownServer;
+import org.rale.agentkeys.NearMisses;
+import org.rale.agentkeys.Quorum;
 
 /**
  * The primary's side of fast failover. While {@link Key#SYNC} has a term, or may come to have one,
@@ -206,7 +206,7 @@ final class ShortLease {
     List<Address> addresses = new ArrayList<>();
     if (lock.held() && term == seen.token() && grantors.implies(seen.cluster().quorum())) {
       for (String name : grantors.standbys()) {
-        Member member = seen.cluster().member(name);
+        AgentReport member = seen.cluster().member(name);
         KnownServer known = seen.cluster().server(name);
         Address address =
             member != null ? member.address() : known != null ? known.address() : null;

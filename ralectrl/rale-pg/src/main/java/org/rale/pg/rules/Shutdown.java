@@ -4,13 +4,13 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.ChangeCause;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Cutover;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
-import org.rale.postgres.Pairing;
-import org.rale.postgres.Position;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ChangeCause;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Cutover;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Pairing;
+import org.rale.agentkeys.Position;
 
 /** Stops PostgreSQL: by a fast shutdown for as long as that makes progress, or else by a fence. */
 final class Shutdown {
@@ -60,7 +60,7 @@ final class Shutdown {
   private final Outbox out;
   private final ServerHealth health;
   private final StateMachine<Phase> phase;
-  private Input.@Nullable Drained drained;
+  private AgentInput.@Nullable Drained drained;
   private int drainedRun;
   private String firstReason = "";
   private int stoppedRun = -1;
@@ -169,13 +169,13 @@ final class Shutdown {
                 + " s, its shutdown was still waiting for the WAL archive");
   }
 
-  void noteDrained(Input.Drained result) {
+  void noteDrained(AgentInput.Drained result) {
     drained = result;
     drainedRun = health.starts();
   }
 
   /** Returns how PostgreSQL was drained, if its last run ended in that way. */
-  Optional<Input.Drained> drained() {
+  Optional<AgentInput.Drained> drained() {
     return drainedRun == health.starts() ? Optional.ofNullable(drained) : Optional.empty();
   }
 
@@ -187,11 +187,11 @@ final class Shutdown {
 
   /** Returns the position of the shutdown record or, without one, that after the last commit. */
   Position end(Observation seen) {
-    return drained().map(Input.Drained::end).orElse(seen.position());
+    return drained().map(AgentInput.Drained::end).orElse(seen.position());
   }
 
   /** Returns whether a standby has all WAL that it needs to be handed the lock (P-06). */
-  boolean hasReached(Observation seen, Member standby) {
+  boolean hasReached(Observation seen, AgentReport standby) {
     Position end = end(seen);
     return wasOrderly(seen)
         && standby.timeline() == end.timeline()

@@ -2,13 +2,13 @@ package org.rale.pg.rules;
 
 import java.util.List;
 import java.util.stream.Collectors;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Phrases;
+import org.rale.agentkeys.SiteHints;
+import org.rale.agentkeys.SiteState;
+import org.rale.agentkeys.diagnosis.SiteSummary;
 import org.rale.pg.rules.SiteSwitch.Refusal;
 import org.rale.pg.rules.SiteSwitch.Risk;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Phrases;
-import org.rale.postgres.SiteHints;
-import org.rale.postgres.SiteState;
-import org.rale.postgres.SiteSummary;
 
 /**
  * What the commands of the sites advise around a change. It is among the rules so that the

@@ -4,16 +4,16 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.postgres.KnownServer;
-import org.rale.postgres.Member;
-import org.rale.postgres.Pairing;
-import org.rale.postgres.Position;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.Site;
-import org.rale.postgres.SiteStatus;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.AgentSiteView;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.KnownServer;
+import org.rale.agentkeys.Pairing;
+import org.rale.agentkeys.Position;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.Site;
 
 /**
  * Chooses the first primary of a site that has been promoted (P-18). The keys say nothing about who
@@ -35,13 +35,13 @@ final class SiteElection {
    * followed the other site since. So the WAL of the other site counts first, unless no server has
    * followed it since the demotion.
    */
-  private static final Comparator<Member> BY_WAL =
-      Comparator.comparing(SiteElection::receivedBy).thenComparing(Member::position);
+  private static final Comparator<AgentReport> BY_WAL =
+      Comparator.comparing(SiteElection::receivedBy).thenComparing(AgentReport::position);
 
   /** BESIDE-0.8: its order; see {@link Criterion#hasFormerRelease}. */
   private static final Criterion FORMER_ORDER =
       Criterion.FIT
-          .then(Criterion.highest(Comparator.comparingLong(Member::replayed)))
+          .then(Criterion.highest(Comparator.comparingLong(AgentReport::replayed)))
           .then(Criterion.PRIORITY)
           .then(Criterion.NAME);
 
@@ -73,12 +73,12 @@ final class SiteElection {
     }
   }
 
-  /** Returns the value for {@link Member#revoked}. */
+  /** Returns the value for {@link AgentReport#revoked}. */
   long revoked() {
     return positionIsFinal ? revision : 0;
   }
 
-  /** Returns the value for {@link SiteStatus#received}. */
+  /** Returns the value for {@link AgentSiteView#received}. */
   static Position received(Observation seen) {
     Site site = seen.cluster().site();
     if (!site.isChoosing() || seen.isOtherSystem()) {
@@ -114,8 +114,8 @@ final class SiteElection {
     return byHand ? forks.get(forks.size() - 1) : seen.position();
   }
 
-  private static Position receivedBy(Member member) {
-    SiteStatus status = member.agent().site();
+  private static Position receivedBy(AgentReport member) {
+    AgentSiteView status = member.agent().site();
     return status == null ? Position.ZERO : status.received();
   }
 
@@ -190,8 +190,8 @@ final class SiteElection {
 
   private void choose(Observation seen, Server.Standby standby) {
     ClusterState cluster = seen.cluster();
-    List<Member> candidates = cluster.members().stream().filter(Member::mayLead).toList();
-    List<Member> reported =
+    List<AgentReport> candidates = cluster.members().stream().filter(AgentReport::mayLead).toList();
+    List<AgentReport> reported =
         candidates.stream().filter(member -> member.revoked() == revision).toList();
     if (reported.isEmpty()) {
       if (!seen.policy().mayLead()) {
@@ -203,8 +203,8 @@ final class SiteElection {
       return;
     }
     Criterion ties = Criterion.hasFormerRelease(cluster) ? FORMER_ORDER : Criterion.AMONG_EQUALS;
-    Member best = Criterion.highest(BY_WAL).then(ties).best(reported).get(0);
-    Optional<Member> awaited =
+    AgentReport best = Criterion.highest(BY_WAL).then(ties).best(reported).get(0);
+    Optional<AgentReport> awaited =
         candidates.stream().filter(member -> isAwaited(seen, member, best)).findFirst();
     if (awaited.isPresent() && awaited.get().name().equals(seen.node())) {
       // This server's own report is on its way to the store.
@@ -227,7 +227,7 @@ final class SiteElection {
     }
   }
 
-  private boolean isAwaited(Observation seen, Member member, Member best) {
+  private boolean isAwaited(Observation seen, AgentReport member, AgentReport best) {
     Problem problem = member.agent().problem();
     if (member.revoked() == revision
         || (problem != null && problem.code() == ProblemCode.SYSTEM_ID_MISMATCH)) {

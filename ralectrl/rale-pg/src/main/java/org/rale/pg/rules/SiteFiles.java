@@ -6,17 +6,17 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.Address;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.postgres.KnownServer;
-import org.rale.postgres.Member;
-import org.rale.postgres.Position;
-import org.rale.postgres.Problem;
-import org.rale.postgres.Site;
-import org.rale.postgres.SiteState;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.KnownServer;
+import org.rale.agentkeys.Position;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.Site;
+import org.rale.agentkeys.SiteState;
 
-/** Has the server's {@link SiteMark} and {@link SiteReport} written, and knows what they say. */
+/** Has the server's {@link SiteMark} and {@link ServerReport} written, and knows what they say. */
 final class SiteFiles {
 
   private static final long RETRY_MS = 1000;
@@ -65,17 +65,17 @@ final class SiteFiles {
     return failure;
   }
 
-  void publish(Observation seen, SiteMark wanted, Member.State state) {
+  void publish(Observation seen, SiteMark wanted, AgentReport.State state) {
     if (writing || (failure != null && seen.since(sentAt) < RETRY_MS)) {
       return;
     }
-    SiteReport report =
+    ServerReport report =
         wanted.site().isPaired() && seen.running() && !seen.data().system().isEmpty()
             ? report(seen, wanted.site(), state)
             : null;
     boolean refresh =
         report != null
-            && (seen.since(sentAt) >= SiteReport.INTERVAL_MS || sentForStart != health.starts());
+            && (seen.since(sentAt) >= ServerReport.INTERVAL_MS || sentForStart != health.starts());
     if (last == null || failure != null || refresh || differs(last, wanted, report)) {
       last = new Action.PublishSite(wanted, report);
       writing = true;
@@ -86,15 +86,15 @@ final class SiteFiles {
   }
 
   private static boolean differs(
-      Action.PublishSite sent, SiteMark wanted, @Nullable SiteReport report) {
-    SiteReport before = sent.report();
+      Action.PublishSite sent, SiteMark wanted, @Nullable ServerReport report) {
+    ServerReport before = sent.report();
     return !sent.mark().equals(wanted)
         || !Objects.equals(
             before == null ? null : before.withoutProgress(),
             report == null ? null : report.withoutProgress());
   }
 
-  void published(Input.SitePublished result) {
+  void published(AgentInput.SitePublished result) {
     writing = false;
     Action.PublishSite sent = Objects.requireNonNull(last);
     if (result.error().isEmpty()) {
@@ -111,7 +111,7 @@ final class SiteFiles {
     failure = Problem.taskFailed("record the state of the site", result.error());
   }
 
-  private SiteReport report(Observation seen, Site site, Member.State state) {
+  private ServerReport report(Observation seen, Site site, AgentReport.State state) {
     ClusterState cluster = seen.cluster();
     Map<String, Address> servers = new TreeMap<>();
     for (KnownServer server : cluster.servers()) {
@@ -131,10 +131,10 @@ final class SiteFiles {
         real
             && seen.writable()
             && cluster.holder().equals(seen.node())
-            && (state == Member.State.PRIMARY
-                || state == Member.State.PROMOTED
-                || state == Member.State.BUSY);
-    return new SiteReport(
+            && (state == AgentReport.State.PRIMARY
+                || state == AgentReport.State.PROMOTED
+                || state == AgentReport.State.BUSY);
+    return new ServerReport(
         site.pairing().id(),
         site.pairing().first(),
         site.state().shown(),

@@ -4,8 +4,8 @@ import static org.rale.pg.rules.Observation.LONG_AGO;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.rale.postgres.Position;
-import org.rale.postgres.Text;
+import org.rale.agentkeys.Position;
+import org.rale.agentkeys.Text;
 
 /**
  * Measures how many seconds of commits a disaster would lose. It compares positions, and uses only

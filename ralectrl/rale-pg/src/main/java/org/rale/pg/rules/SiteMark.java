@@ -1,11 +1,11 @@
 package org.rale.pg.rules;
 
 import java.util.List;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.postgres.OtherSite;
-import org.rale.postgres.Site;
-import org.rale.postgres.Update;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.OtherSite;
+import org.rale.agentkeys.Site;
+import org.rale.agentkeys.Update;
 
 /**
  * The two keys about the sites. Each server keeps a copy beside its data, because a restored or

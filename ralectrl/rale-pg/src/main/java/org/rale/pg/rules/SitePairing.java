@@ -2,14 +2,14 @@ package org.rale.pg.rules;
 
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
-import org.rale.postgres.OtherSite;
-import org.rale.postgres.Pairing;
-import org.rale.postgres.Site;
-import org.rale.postgres.SiteState;
-import org.rale.postgres.Update;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.OtherSite;
+import org.rale.agentkeys.Pairing;
+import org.rale.agentkeys.Site;
+import org.rale.agentkeys.SiteState;
+import org.rale.agentkeys.Update;
 
 /**
  * The writes that begin and end a pairing. The numbers of a site keep rising through both, so the
@@ -60,7 +60,7 @@ public final class SitePairing {
 
   /** Ends the pairing at a site that writes. At a following site, it would be a promotion. */
   public static Update end(ClusterState cluster) {
-    Invariant.check(
+    AgentInvariant.check(
         !cluster.site().hasNoLeader() && !cluster.site().state().isDrill(),
         "only a promotion ends following (P-17)");
     Site site = cluster.site().become(SiteState.Role.UNPAIRED, cluster.otherSite().state());
@@ -69,7 +69,7 @@ public final class SitePairing {
 
   /** Returns a refusal if an agent runs that would ignore the site's state; otherwise null. */
   public static SiteSwitch.@Nullable Refusal olderAgent(ClusterState cluster) {
-    for (Member member : cluster.members()) {
+    for (AgentReport member : cluster.members()) {
       if (member.hasUnsupportedAgent()) {
         return new SiteSwitch.Refusal(
             false,

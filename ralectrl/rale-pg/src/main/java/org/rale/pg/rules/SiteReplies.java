@@ -3,7 +3,7 @@ package org.rale.pg.rules;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
-import org.rale.postgres.SiteState;
+import org.rale.agentkeys.SiteState;
 
 /** The replies of the servers of one site, and what they prove together. */
 public record SiteReplies(List<SiteReply> all) {

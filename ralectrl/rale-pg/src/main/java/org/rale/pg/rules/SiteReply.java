@@ -1,10 +1,10 @@
 package org.rale.pg.rules;
 
-import org.rale.postgres.Address;
-import org.rale.postgres.Member;
-import org.rale.postgres.Position;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.Position;
 
-/** The result of asking one server, of either site, for its {@link SiteReport}. */
+/** The result of asking one server, of either site, for its {@link ServerReport}. */
 public sealed interface SiteReply {
 
   /** A question has its reply within this time. */
@@ -26,7 +26,7 @@ public sealed interface SiteReply {
    */
   record Answer(
       Address address,
-      SiteReport report,
+      ServerReport report,
       boolean writable,
       long lsn,
       long replayed,
@@ -54,7 +54,7 @@ public sealed interface SiteReply {
       return writable
           && report.site().writes()
           && report.token() != 0
-          && report.state() != Member.State.REPLICA;
+          && report.state() != AgentReport.State.REPLICA;
     }
 
     /** Returns whether this server accepts writes, or may be elected. A drill does not count. */
@@ -64,7 +64,7 @@ public sealed interface SiteReply {
 
     /** Returns whether the agent of this server is known to run. */
     public boolean hasAgent() {
-      return reportAgeMs < 3 * SiteReport.INTERVAL_MS;
+      return reportAgeMs < 3 * ServerReport.INTERVAL_MS;
     }
   }
 

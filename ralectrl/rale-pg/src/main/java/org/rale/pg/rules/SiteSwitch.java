@@ -5,22 +5,22 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.Address;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Cutover;
-import org.rale.postgres.Key;
-import org.rale.postgres.KnownServer;
-import org.rale.postgres.Member;
-import org.rale.postgres.OtherSite;
-import org.rale.postgres.Phrases;
-import org.rale.postgres.Position;
-import org.rale.postgres.Site;
-import org.rale.postgres.SiteHints;
-import org.rale.postgres.SiteSplit;
-import org.rale.postgres.SiteState;
-import org.rale.postgres.SiteStatus;
-import org.rale.postgres.SiteSummary;
-import org.rale.postgres.Update;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.AgentSiteView;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Cutover;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.KnownServer;
+import org.rale.agentkeys.OtherSite;
+import org.rale.agentkeys.Phrases;
+import org.rale.agentkeys.Position;
+import org.rale.agentkeys.Site;
+import org.rale.agentkeys.SiteHints;
+import org.rale.agentkeys.SiteSplit;
+import org.rale.agentkeys.SiteState;
+import org.rale.agentkeys.Update;
+import org.rale.agentkeys.diagnosis.SiteSummary;
 
 /**
  * The decisions of {@code rale-pg site demote} and {@code promote} (P-17, P-18). A command reads
@@ -122,7 +122,7 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
     if (drill.isPresent()) {
       return drill.get();
     }
-    Member primary = cluster.leader();
+    AgentReport primary = cluster.leader();
     if (primary == null || !primary.acceptsWrites()) {
       return new Refusal(
           true,
@@ -131,14 +131,14 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
               + " add --force.");
     }
     for (KnownServer server : cluster.servers()) {
-      Member member = cluster.member(server.name());
+      AgentReport member = cluster.member(server.name());
       if (member == null || !(member.equals(primary) || member.streaming())) {
         return new Refusal(
             member != null,
             server.name() + " does not stream, and the other site will need its answer",
             "Start or repair that server. If it is gone, run rale-pg forget --node %s."
                 .formatted(server.name()));
-      } else if (member.delayed() || member.pause() != Member.Pause.NONE) {
+      } else if (member.delayed() || member.pause() != AgentReport.Pause.NONE) {
         return replayHeld(server.name());
       } else if (member.streaming() && lagsInReplay(member.replayed())) {
         return new Refusal(true, server.name() + " " + LAGS_IN_REPLAY, "See rale-pg list.");
@@ -166,8 +166,8 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
         return there(true, answer.node(), LAGS_IN_REPLAY);
       }
     }
-    for (Member member : cluster.members()) {
-      SiteStatus status = member.agent().site();
+    for (AgentReport member : cluster.members()) {
+      AgentSiteView status = member.agent().site();
       // The streams prove that the primary can be reached, even while it admits no session.
       if (status != null && status.unasked() && !member.equals(primary)) {
         return new Refusal(

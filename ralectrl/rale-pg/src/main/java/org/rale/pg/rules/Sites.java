@@ -4,21 +4,21 @@ import static org.rale.pg.rules.Observation.LONG_AGO;
 
 import java.util.List;
 import java.util.Optional;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
-import org.rale.postgres.OtherSite;
-import org.rale.postgres.Pairing;
-import org.rale.postgres.Position;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.Site;
-import org.rale.postgres.SiteHints;
-import org.rale.postgres.SiteSplit;
-import org.rale.postgres.SiteState;
-import org.rale.postgres.SiteStatus;
-import org.rale.postgres.Text;
-import org.rale.postgres.Update;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.AgentSiteView;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.OtherSite;
+import org.rale.agentkeys.Pairing;
+import org.rale.agentkeys.Position;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.Site;
+import org.rale.agentkeys.SiteHints;
+import org.rale.agentkeys.SiteSplit;
+import org.rale.agentkeys.SiteState;
+import org.rale.agentkeys.Text;
+import org.rale.agentkeys.Update;
 
 /**
  * What an agent does in every role while its cluster is one of two sites (P-17, P-20). It keeps the
@@ -134,7 +134,7 @@ final class Sites {
 
   private static boolean isEditor(Observation seen) {
     ClusterState cluster = seen.cluster();
-    String first = cluster.members().stream().map(Member::name).findFirst().orElse("");
+    String first = cluster.members().stream().map(AgentReport::name).findFirst().orElse("");
     return seen.node().equals(cluster.holder().isEmpty() ? first : cluster.holder());
   }
 
@@ -149,7 +149,7 @@ final class Sites {
     }
   }
 
-  void published(Input.SitePublished result) {
+  void published(AgentInput.SitePublished result) {
     files.published(result);
   }
 
@@ -229,7 +229,7 @@ final class Sites {
   }
 
   /** Brings the mark and the report for the other site up to date. */
-  void publish(Observation seen, Member.State state) {
+  void publish(Observation seen, AgentReport.State state) {
     if (known.equals(SiteMark.NONE) && files.mark().equals(SiteMark.NONE)) {
       return;
     }
@@ -332,13 +332,13 @@ final class Sites {
   }
 
   /**
-   * @param received see {@link SiteStatus#received}
+   * @param received see {@link AgentSiteView#received}
    */
-  SiteStatus status(Observation seen, Position received) {
+  AgentSiteView status(Observation seen, Position received) {
     if (!known.site().isPaired()) {
-      return SiteStatus.NONE;
+      return AgentSiteView.NONE;
     }
-    return new SiteStatus(
+    return new AgentSiteView(
         files.mark().site().state().number(),
         remote.describe(seen, known.other()),
         lossSeconds(seen),

@@ -6,10 +6,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Member;
-import org.rale.postgres.Quorum;
-import org.rale.postgres.SwitchoverRequest;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Quorum;
+import org.rale.agentkeys.SwitchoverRequest;
 
 /** Chooses the standbys that a primary's commits should wait for. */
 public final class StandbyChoice {
@@ -22,7 +22,7 @@ public final class StandbyChoice {
   static List<String> standbys(ClusterState cluster, Server.Primary primary) {
     List<String> names = new ArrayList<>(primary.senders().size());
     for (Server.Sender sender : primary.senders()) {
-      Member member = cluster.member(sender.name());
+      AgentReport member = cluster.member(sender.name());
       if (member != null
           && isPromotable(member, member.mayLead())
           && !names.contains(member.name())) {
@@ -77,12 +77,12 @@ public final class StandbyChoice {
    * is synchronous already stays so, because its readers rely on that.
    */
   static boolean wouldHoldUpCommits(Observation seen, String name) {
-    Member member = seen.cluster().member(name);
+    AgentReport member = seen.cluster().member(name);
     return seen.policy().mode() == Policy.Mode.ON
         && seen.report().notes().mayAwaitReplay()
         && !isForcedTarget(seen.cluster(), name)
         && member != null
-        && (member.delayed() || member.pause() != Member.Pause.NONE);
+        && (member.delayed() || member.pause() != AgentReport.Pause.NONE);
   }
 
   /**
@@ -103,7 +103,7 @@ public final class StandbyChoice {
   }
 
   private static boolean isKnownToBeBarred(Observation seen, String name) {
-    Member member = seen.cluster().member(name);
+    AgentReport member = seen.cluster().member(name);
     return member != null && (!member.mayLead() || isBarredByZone(seen, name));
   }
 
@@ -111,9 +111,9 @@ public final class StandbyChoice {
   private static Quorum best(
       Observation seen, Server.Primary primary, List<String> standbys, boolean fast) {
     String target = seen.cluster().switchoverTarget();
-    List<Member> apart =
+    List<AgentReport> apart =
         Criterion.otherZone(seen.policy()).sparing(target).best(members(seen.cluster(), standbys));
-    List<Member> prompt =
+    List<AgentReport> prompt =
         apart.stream()
             .filter(member -> member.name().equals(target) || !wouldDelayFailover(member, fast))
             .toList();
@@ -121,9 +121,9 @@ public final class StandbyChoice {
     Criterion health =
         standbys.contains(target) ? Criterion.NONE : Criterion.UNBARRED.then(Criterion.UNIMPAIRED);
     if (fast && !prompt.isEmpty()) {
-      return Quorum.of(health.best(prompt).stream().map(Member::name).toList());
+      return Quorum.of(health.best(prompt).stream().map(AgentReport::name).toList());
     }
-    Member single =
+    AgentReport single =
         Criterion.named(List.of(target))
             .then(prompt.isEmpty() ? Criterion.UNBARRED : health)
             .then(Criterion.PRIORITY)
@@ -134,7 +134,7 @@ public final class StandbyChoice {
   }
 
   /** Returns the reports of these servers, in the same order. */
-  static List<Member> members(ClusterState cluster, List<String> names) {
+  static List<AgentReport> members(ClusterState cluster, List<String> names) {
     return names.stream().flatMap(name -> Stream.ofNullable(cluster.member(name))).toList();
   }
 
@@ -184,15 +184,15 @@ public final class StandbyChoice {
                     && !isBarredByZone(zones, cluster.holder(), member.name()));
   }
 
-  private static boolean isPromotable(Member member, boolean mayLead) {
+  private static boolean isPromotable(AgentReport member, boolean mayLead) {
     return mayLead
-        && member.state() == Member.State.REPLICA
-        && member.pause() != Member.Pause.SETTING;
+        && member.state() == AgentReport.State.REPLICA
+        && member.pause() != AgentReport.Pause.SETTING;
   }
 
   /** A fast failover needs the position of each standby, which is final only if replay goes on. */
-  private static boolean wouldDelayFailover(Member member, boolean fast) {
+  private static boolean wouldDelayFailover(AgentReport member, boolean fast) {
     return !member.isFit()
-        || (fast && (member.pause() != Member.Pause.NONE || !member.isHotStandby()));
+        || (fast && (member.pause() != AgentReport.Pause.NONE || !member.isHotStandby()));
   }
 }

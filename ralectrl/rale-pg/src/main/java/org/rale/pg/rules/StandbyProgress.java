@@ -7,12 +7,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.DiskState;
-import org.rale.postgres.KnownServer;
-import org.rale.postgres.Member;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.Quorum;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.DiskState;
+import org.rale.agentkeys.KnownServer;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.Quorum;
 
 /**
  * Finds the standbys that hold up a primary's commits. One that lags but advances, as during a bulk
@@ -151,7 +151,7 @@ final class StandbyProgress {
   }
 
   private void judge(Observation seen, String name, Standby standby) {
-    Member member = seen.cluster().member(name);
+    AgentReport member = seen.cluster().member(name);
     boolean slowDisk = member != null && member.disk() == DiskState.SLOW;
     boolean late = !confirmsWithin(name, seen.policy().slowMs());
     boolean silent = !confirmsWithin(name, seen.policy().stallTimeoutMs());
@@ -182,11 +182,12 @@ final class StandbyProgress {
   /** Returns whether standbys are running, but none of them confirms. */
   private boolean isCutOff(Observation seen) {
     boolean hasStandby = false;
-    for (Member member : seen.cluster().members()) {
+    for (AgentReport member : seen.cluster().members()) {
       if (confirmsWithin(member.name(), seen.policy().slowMs())) {
         return false;
       }
-      hasStandby |= member.state() == Member.State.REPLICA && !member.name().equals(seen.node());
+      hasStandby |=
+          member.state() == AgentReport.State.REPLICA && !member.name().equals(seen.node());
     }
     return hasStandby;
   }

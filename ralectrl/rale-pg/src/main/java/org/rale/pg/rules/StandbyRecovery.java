@@ -3,9 +3,9 @@ package org.rale.pg.rules;
 import static org.rale.pg.rules.Observation.LONG_AGO;
 
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.Address;
-import org.rale.postgres.Key;
-import org.rale.postgres.ProblemCode;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.ProblemCode;
 
 /** Starts the server as a standby, and keeps its replay going when a promotion depends on it. */
 final class StandbyRecovery {
@@ -85,7 +85,8 @@ final class StandbyRecovery {
   /** Starts the stopped server as a standby, unless that was tried a moment ago. */
   boolean start(Observation seen, @Nullable Address source) {
     // A start clears the deadline, which the guard of a running primary needs.
-    Invariant.check(seen.server() instanceof Server.Stopped, "only a stopped server is started");
+    AgentInvariant.check(
+        seen.server() instanceof Server.Stopped, "only a stopped server is started");
     out.pollSoon();
     if (!health.startProblem().isEmpty()) {
       out.report(ProblemCode.START_FAILED, health.startProblem());

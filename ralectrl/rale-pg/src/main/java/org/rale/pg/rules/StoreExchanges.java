@@ -3,8 +3,8 @@ package org.rale.pg.rules;
 import static org.rale.pg.rules.Observation.LONG_AGO;
 
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.Key;
-import org.rale.postgres.ProblemCode;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.ProblemCode;
 
 /** Sends one {@link Action.Exchange} at a time, and passes its result on. */
 final class StoreExchanges {
@@ -79,7 +79,7 @@ final class StoreExchanges {
   /**
    * @param seen already includes the reply's state of the cluster
    */
-  void succeeded(Observation seen, Input.Exchanged reply) {
+  void succeeded(Observation seen, AgentInput.Exchanged reply) {
     if (reply.ttlMs() == 0) {
       lock.read(seen);
     } else {

@@ -1,16 +1,16 @@
 package org.rale.pg.rules;
 
 import java.util.Optional;
-import org.rale.postgres.ArchiveRetention;
-import org.rale.postgres.ChangeCause;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
-import org.rale.postgres.Position;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.SlotRisks;
-import org.rale.postgres.SwitchoverRequest;
-import org.rale.postgres.Update;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ArchiveRetention;
+import org.rale.agentkeys.ChangeCause;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Position;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.SwitchoverRequest;
+import org.rale.agentkeys.Update;
+import org.rale.agentkeys.diagnosis.SlotRisks;
 
 /**
  * Hands the lock to a standby without losing a commit. All that can be checked is checked while
@@ -225,7 +225,7 @@ final class Switchover {
 
   private Phase confirm(Observation seen, Confirming confirming) {
     Request request = confirming.request();
-    Member successor = seen.cluster().member(confirming.successor());
+    AgentReport successor = seen.cluster().member(confirming.successor());
     if (!(seen.server() instanceof Server.Stopped stopped) || !shutdown.wasOrderly(seen)) {
       return new Canceling(
           request,

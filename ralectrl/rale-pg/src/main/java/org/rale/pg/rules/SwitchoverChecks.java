@@ -6,13 +6,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.ArchiveRetention;
-import org.rale.postgres.Member;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.SlotRisks;
-import org.rale.postgres.SwitchoverRequest;
-import org.rale.postgres.Text;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ArchiveRetention;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.SwitchoverRequest;
+import org.rale.agentkeys.Text;
+import org.rale.agentkeys.diagnosis.SlotRisks;
 
 /** What must hold before the primary stops for one switchover, and whether it is getting closer. */
 final class SwitchoverChecks {
@@ -66,9 +66,9 @@ final class SwitchoverChecks {
    * @param candidates the most advanced first
    */
   static String best(Observation seen, Server.Primary primary, List<String> candidates) {
-    List<Member> standbys =
+    List<AgentReport> standbys =
         StandbyChoice.members(seen.cluster(), candidates).stream()
-            .filter(Member::mayTakeOver)
+            .filter(AgentReport::mayTakeOver)
             .toList();
     // As in the choice of the synchronous standby, the zone comes before the health.
     return keepingSlots(seen)
@@ -85,7 +85,7 @@ final class SwitchoverChecks {
         .then(Criterion.named(List.of(primary.syncNames())))
         .best(standbys)
         .stream()
-        .map(Member::name)
+        .map(AgentReport::name)
         .findFirst()
         .orElse("");
   }
@@ -97,13 +97,13 @@ final class SwitchoverChecks {
   }
 
   /** A standby that lags, or is not synchronous, could get the switchover refused. */
-  private static boolean isPrompt(Observation seen, Member standby) {
+  private static boolean isPrompt(Observation seen, AgentReport standby) {
     return standby.lagSeconds() * 1000 < MAX_LAG_MS && seen.cluster().syncAllows(standby.name());
   }
 
   @Nullable Obstacle obstacle(Observation seen, Server.Primary primary, String target) {
     Server.Sender sender = primary.sender(target);
-    Member member = seen.cluster().member(target);
+    AgentReport member = seen.cluster().member(target);
     if (sender == null
         || member == null
         || !StandbyChoice.standbys(seen.cluster(), primary).contains(target)) {
@@ -153,7 +153,7 @@ final class SwitchoverChecks {
       return new Obstacle(Check.ARCHIVE, primary.unarchived(), unarchived(primary.unarchived()));
     }
     // A promotion ends a pause of replay.
-    boolean paused = member.pause() == Member.Pause.REQUESTED;
+    boolean paused = member.pause() == AgentReport.Pause.REQUESTED;
     long replayed = Math.max(sender.replayed(), member.isHotStandby() ? member.replayed() : 0);
     long reached = paused ? sender.flushed() : replayed;
     if (mark == 0 || (reached >= mark && seen.since(markedAt) > MAX_LAG_MS)) {
@@ -178,9 +178,9 @@ final class SwitchoverChecks {
   }
 
   /** Returns a problem that would impair the target, and that the primary does not have. */
-  private static @Nullable Problem newImpairment(Observation seen, Member target) {
+  private static @Nullable Problem newImpairment(Observation seen, AgentReport target) {
     List<Problem> impairments = new ArrayList<>(target.impairments());
-    Member self = seen.cluster().member(seen.node());
+    AgentReport self = seen.cluster().member(seen.node());
     if (self != null) {
       impairments.removeAll(self.impairments());
     }

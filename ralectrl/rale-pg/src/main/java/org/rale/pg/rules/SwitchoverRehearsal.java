@@ -4,9 +4,9 @@ import static org.rale.pg.rules.Observation.LONG_AGO;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.Key;
-import org.rale.postgres.Problem;
-import org.rale.postgres.Successors;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.diagnosis.Successors;
 
 /** Runs the {@link SwitchoverChecks} without a request, and warns of what would refuse one. */
 final class SwitchoverRehearsal {

@@ -4,11 +4,11 @@ import static org.rale.pg.rules.Observation.LONG_AGO;
 
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.Entry;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.Quorum;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.Quorum;
+import org.rale.agentkeys.StoredValue;
 
 /**
  * Keeps {@link Key#SYNC} and synchronous_standby_names in step (P-05). The key never promises more
@@ -222,7 +222,7 @@ final class SyncStandby {
    */
   private boolean mustWeakenKey(
       Observation seen, Server.Primary primary, QuorumChange change, String names) {
-    Entry sync = seen.cluster().get(Key.SYNC);
+    StoredValue sync = seen.cluster().get(Key.SYNC);
     boolean keyIsOutdated =
         !sync.value().equals(change.bridge().encode(seen.node(), change.bridgeTerm()))
             || seen.cluster().position().timeline() != seen.position().timeline();
@@ -244,7 +244,7 @@ final class SyncStandby {
       }
       return;
     }
-    Entry sync = seen.cluster().get(Key.SYNC);
+    StoredValue sync = seen.cluster().get(Key.SYNC);
     Quorum recorded = recorded(seen);
     deadline.observe(seen, primary, recorded);
     deadline.enforce(seen, progress);
@@ -284,7 +284,7 @@ final class SyncStandby {
   /** Returns whether enough standbys of the quorum stream, according to their agents. */
   private static boolean isStreaming(Observation seen, Quorum recorded) {
     int streaming = 0;
-    for (Member member : seen.cluster().members()) {
+    for (AgentReport member : seen.cluster().members()) {
       streaming += member.streaming() && recorded.contains(member.name()) ? 1 : 0;
     }
     return streaming >= Math.max(1, recorded.required());
@@ -296,8 +296,8 @@ final class SyncStandby {
    */
   private static boolean mayReconnect(Observation seen, Quorum recorded) {
     for (String standby : recorded.standbys()) {
-      Member member = seen.cluster().member(standby);
-      if (member != null && member.state() == Member.State.REPLICA) {
+      AgentReport member = seen.cluster().member(standby);
+      if (member != null && member.state() == AgentReport.State.REPLICA) {
         return true;
       }
     }
@@ -405,8 +405,9 @@ final class SyncStandby {
     if (change.term() != 0 && !shortLease.begin(seen, primary, change.wanted())) {
       return false;
     }
-    Invariant.check(setting.isObeyed(), "a standby is named only while commits wait for it (P-05)");
-    Invariant.check(
+    AgentInvariant.check(
+        setting.isObeyed(), "a standby is named only while commits wait for it (P-05)");
+    AgentInvariant.check(
         change.term() == 0 || shortLease.active(), "a term needs the short lease (P-09)");
     out.write(
         seen,

@@ -1,9 +1,9 @@
 package org.rale.pg.rules;
 
 import java.util.Optional;
-import org.rale.postgres.Address;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.Key;
 
 /**
  * The source of a standby: the server from which it streams, and from which it is rewound or
@@ -27,7 +27,7 @@ record Upstream(
 
   /** Returns the holder of the lock, if that is another server and has reported its address. */
   static Optional<Upstream> lockHolder(Observation seen) {
-    Member leader = seen.cluster().leader();
+    AgentReport leader = seen.cluster().leader();
     Address address = leader == null ? null : leader.address();
     if (leader == null || address == null || leader.name().equals(seen.node())) {
       return Optional.empty();
@@ -44,7 +44,7 @@ record Upstream(
 
   /** Returns the primary of the other site. Its tenure is negative, unlike those of this site. */
   static Upstream atOtherSite(SiteReply.Answer primary) {
-    SiteReport report = primary.report();
+    ServerReport report = primary.report();
     return new Upstream(
         report.node() + " at the other site",
         primary.address(),
@@ -54,7 +54,7 @@ record Upstream(
         report.abandoned());
   }
 
-  private static State stateOf(Member.State reported) {
+  private static State stateOf(AgentReport.State reported) {
     return switch (reported) {
       case PRIMARY -> State.PRIMARY;
       case PROMOTED -> State.PROMOTED;

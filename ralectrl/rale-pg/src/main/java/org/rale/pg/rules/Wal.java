@@ -2,7 +2,7 @@ package org.rale.pg.rules;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.rale.postgres.Position;
+import org.rale.agentkeys.Position;
 
 /**
  * The WAL that a server has.

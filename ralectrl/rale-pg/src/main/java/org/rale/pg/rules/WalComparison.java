@@ -1,6 +1,6 @@
 package org.rale.pg.rules;
 
-import org.rale.postgres.Key;
+import org.rale.agentkeys.Key;
 
 /**
  * Holds back a server on an abandoned timeline until its WAL has been compared with the primary's

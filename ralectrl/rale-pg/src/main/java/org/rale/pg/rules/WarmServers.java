@@ -3,16 +3,16 @@ package org.rale.pg.rules;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
-import org.rale.postgres.Text;
-import org.rale.postgres.Update;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Text;
+import org.rale.agentkeys.Update;
 
 /**
  * The servers that may be elected without an answer of the other site: the value of {@link
- * Key#SITE_WARM}. It names each with its {@link Member#instance}, so an entry ends when the machine
- * boots, however long the store keeps it.
+ * Key#SITE_WARM}. It names each with its {@link AgentReport#instance}, so an entry ends when the
+ * machine boots, however long the store keeps it.
  *
  * @param instances by the names of the servers
  */
@@ -39,7 +39,7 @@ record WarmServers(Map<String, String> instances) {
   /** Adds the servers whose agents run. The others keep their entries, for a restart. */
   WarmServers withMembersOf(ClusterState cluster) {
     Map<String, String> next = new TreeMap<>(instances);
-    for (Member member : cluster.members()) {
+    for (AgentReport member : cluster.members()) {
       if (cluster.server(member.name()) != null && Text.isName(member.instance())) {
         next.put(member.name(), member.instance());
       }

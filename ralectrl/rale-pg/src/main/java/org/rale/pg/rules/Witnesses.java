@@ -96,7 +96,7 @@ final class Witnesses {
     phase.enter(new Idle());
   }
 
-  void answered(Observation seen, Input.Witnessed view) {
+  void answered(Observation seen, AgentInput.Witnessed view) {
     pending = false;
     answeredAt = seen.now();
     if (phase.get() instanceof Asking asking && askedAt < asking.since()) {

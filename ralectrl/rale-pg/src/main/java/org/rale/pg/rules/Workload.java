@@ -2,8 +2,8 @@ package org.rale.pg.rules;
 
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.Progress;
-import org.rale.postgres.Text;
+import org.rale.agentkeys.TaskProgress;
+import org.rale.agentkeys.Text;
 
 /** Tells {@code rale-pg status} of the server's long work. No decision depends on it. */
 final class Workload {
@@ -48,18 +48,20 @@ final class Workload {
     return jobs.current() instanceof Job.Checkpoint || seen.isUnavailable(Server.Cause.STOPPING);
   }
 
-  @Nullable Progress progress(Observation seen) {
+  @Nullable TaskProgress progress(Observation seen) {
     if (jobs.isReplacingData()) {
       return jobs.progress();
     } else if (seen.server() instanceof Server.Running server
         && server.vitals().checkpointed() > writtenBefore) {
-      return new Progress(
-          Progress.Task.CHECKPOINT, server.vitals().checkpointed() - writtenBefore, Text.UNKNOWN);
+      return new TaskProgress(
+          TaskProgress.Task.CHECKPOINT,
+          server.vitals().checkpointed() - writtenBefore,
+          Text.UNKNOWN);
     }
     return replay.progress();
   }
 
-  /** See {@link org.rale.postgres.AgentStatus#failoverSeconds}. */
+  /** See {@link org.rale.agentkeys.AgentStatus#failoverSeconds}. */
   long failoverSeconds(Observation seen) {
     OptionalLong replayMs = replay.remainingMs();
     if (!(seen.server() instanceof Server.Standby) || replayMs.isEmpty()) {

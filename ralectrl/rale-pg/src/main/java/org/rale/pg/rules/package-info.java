@@ -1,14 +1,14 @@
 /**
  * The decisions of rale-pg. {@link org.rale.pg.rules.Agent} takes an {@link
- * org.rale.pg.rules.Input} and returns {@link org.rale.pg.rules.Action}s. It has no clock, thread,
- * file or socket, so the simulator runs the same code as the daemon.
+ * org.rale.pg.rules.AgentInput} and returns {@link org.rale.pg.rules.Action}s. It has no clock,
+ * thread, file or socket, so the simulator runs the same code as the daemon.
  *
  * <p>Each decision starts from an immutable {@code Observation} of the cluster and the server, and
- * puts its actions into the {@code Outbox}. {@code Roles} chooses a {@code Role} from the lock.
- * Each role and each procedure with several steps keeps a sealed state in a {@code StateMachine}.
- * The states of {@code leader}, {@code sync} and {@code switchover} end with the role of leader,
- * and those of {@code follower} with that role. A clone, rewind or checkpoint that keeps being
- * refused is logged only the first time.
+ * puts its actions into the {@code Outbox}. {@code Roles} chooses a {@code AgentRole} from the
+ * lock. Each role and each procedure with several steps keeps a sealed state in a {@code
+ * StateMachine}. The states of {@code leader}, {@code sync} and {@code switchover} end with the
+ * role of leader, and those of {@code follower} with that role. A clone, rewind or checkpoint that
+ * keeps being refused is logged only the first time.
  *
  * <p>The agent's timeouts count from the last progress, because killing a long replay only starts
  * it over.
@@ -24,13 +24,14 @@
  * <ul>
  *   <li><b>The cycle:</b> {@code Agent}, {@code Caretaker}, {@code Components}, {@code Outbox},
  *       {@code PollSchedule}, {@code StoreExchanges}, {@code JobSlot}, {@code StateMachine}, {@code
- *       Transitions}, {@code Invariant}
- *   <li><b>What an agent is told:</b> {@code Input}, {@code Observation}, {@code Policy}, {@code
- *       Report}, {@code Server}, {@code Sessions}, {@code Data}, {@code Wal}, {@code Consent}
+ *       Transitions}, {@code AgentInvariant}
+ *   <li><b>What an agent is told:</b> {@code AgentInput}, {@code Observation}, {@code Policy},
+ *       {@code Report}, {@code Server}, {@code SessionState}, {@code Data}, {@code Wal}, {@code
+ *       Consent}
  *   <li><b>What an agent asks for:</b> {@code Action}, {@code Command}, {@code Job}
- *   <li><b>The roles:</b> {@code Roles}, {@code Role}, {@code Joining}, {@code Candidate}, {@code
- *       Follower}, {@code Leader}, {@code Restoring}, {@code CuttingOver}, {@code FollowingSite},
- *       {@code Leaving}
+ *   <li><b>The roles:</b> {@code Roles}, {@code AgentRole}, {@code Joining}, {@code Candidate},
+ *       {@code Follower}, {@code Leader}, {@code Restoring}, {@code CuttingOver}, {@code
+ *       FollowingSite}, {@code Leaving}
  *   <li><b>The lock, and who may take it:</b> {@code PrimaryLock}, {@code LockUpdates}, {@code
  *       LockContest}, {@code Eligibility}, {@code CollationBar}, {@code Criterion}, {@code
  *       AcknowledgedWal}, {@code RosterKeeper}
@@ -50,7 +51,7 @@
  *   <li><b>Following and rejoining:</b> {@code Upstream}, {@code StandbyRecovery}, {@code Repair},
  *       {@code RejoinDecision}, {@code StallDecision}, {@code WalComparison}, {@code CloneRequest}
  *   <li><b>Two sites, in the agent:</b> {@code Sites}, {@code SiteMark}, {@code SiteFiles}, {@code
- *       RemoteServers}, {@code SiteReport}, {@code SiteReply}, {@code SiteElection}, {@code
+ *       RemoteServers}, {@code ServerReport}, {@code SiteReply}, {@code SiteElection}, {@code
  *       SiteLag}, {@code Drill}
  *   <li><b>Two sites, in the commands:</b> {@code SiteSwitch}, {@code DrillSwitch}, {@code
  *       SitePairing}

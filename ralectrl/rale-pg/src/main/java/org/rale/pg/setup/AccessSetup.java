@@ -13,13 +13,13 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.Text;
+import org.rale.client.os.Subprocess;
+import org.rale.client.output.Failure;
 import org.rale.owner.Root;
 import org.rale.pg.host.Disk;
 import org.rale.pg.server.configuration.AccessRule;
 import org.rale.pg.store.ClusterStore;
-import org.rale.postgres.Text;
-import org.rale.ralectrl.os.Subprocess;
-import org.rale.ralectrl.output.Failure;
 import org.rale.request.Secret;
 import org.rale.tls.TrustFile;
 

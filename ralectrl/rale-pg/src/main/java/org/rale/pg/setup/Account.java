@@ -10,13 +10,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.rale.client.os.Subprocess;
+import org.rale.client.os.Subprocess.Result;
+import org.rale.client.os.Systemd;
+import org.rale.client.output.Failure;
 import org.rale.owner.Owner;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
-import org.rale.ralectrl.os.Subprocess;
-import org.rale.ralectrl.os.Subprocess.Result;
-import org.rale.ralectrl.os.Systemd;
-import org.rale.ralectrl.output.Failure;
 import org.rale.settings.AtomicFile;
 
 /**

@@ -10,16 +10,16 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Text;
+import org.rale.client.output.Failure;
 import org.rale.pg.config.DurabilityExceptions;
 import org.rale.pg.config.Settings;
 import org.rale.pg.managers.ServerConfiguration;
 import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Policy;
-import org.rale.pg.server.Subscriptions;
 import org.rale.pg.server.slots.SlotSettings;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Text;
-import org.rale.ralectrl.output.Failure;
+import org.rale.pg.supervisor.Subscriptions;
 
 /**
  * What an adoption does to a server's settings, and to the safety of its commits.

@@ -3,11 +3,11 @@ package org.rale.pg.setup;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.rale.agentkeys.BackupPolicy;
+import org.rale.client.output.Failure;
+import org.rale.pg.backup.Catalog;
 import org.rale.pg.host.OperationException;
-import org.rale.pg.server.backup.Catalog;
 import org.rale.pg.store.ConfigurationStore;
-import org.rale.postgres.BackupPolicy;
-import org.rale.ralectrl.output.Failure;
 
 /**
  * A new server gets the settings for backups with its clone, but not the program or the repository.

@@ -4,21 +4,21 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import org.postgresql.util.PasswordUtil;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.Text;
+import org.rale.client.connection.Deadline;
+import org.rale.client.os.Subprocess;
+import org.rale.client.output.Failure;
 import org.rale.pg.config.Settings;
 import org.rale.pg.rules.Policy;
 import org.rale.pg.server.session.BadPages;
 import org.rale.pg.server.session.Passfile;
 import org.rale.pg.store.ClusterStore;
-import org.rale.postgres.Address;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.Text;
-import org.rale.ralectrl.client.Deadline;
-import org.rale.ralectrl.os.Subprocess;
-import org.rale.ralectrl.output.Failure;
 
 /** The steps that wait for the cluster. Each gives up when nothing has progressed for a while. */
 record ClusterWaiter(
@@ -40,7 +40,7 @@ record ClusterWaiter(
   /** Waits until the report of an earlier agent with this name is gone. */
   void forName() throws Failure, InterruptedException {
     Deadline deadline = Deadline.in(SHORT_PATIENCE);
-    for (Member other;
+    for (AgentReport other;
         (other = store.read().member(draft.get("node"))) != null && !service.isRunning(); ) {
       String taken = "the name %s is in use at %s".formatted(other.name(), other.address());
       if (deadline.isOver()) {
@@ -61,9 +61,9 @@ record ClusterWaiter(
     Deadline refused = null;
     while (true) {
       ClusterState state = store.read();
-      Member leader = state.leader();
+      AgentReport leader = state.leader();
       Address address = leader == null ? null : leader.address();
-      if (leader == null || address == null || leader.state() != Member.State.PRIMARY) {
+      if (leader == null || address == null || leader.state() != AgentReport.State.PRIMARY) {
         if (deadline.isOver()) {
           throw noPrimary(state, founder);
         }
@@ -119,11 +119,11 @@ record ClusterWaiter(
     long replayed = 0;
     while (true) {
       ClusterState state = store.read();
-      Member self = state.member(draft.get("node"));
+      AgentReport self = state.member(draft.get("node"));
       String doing = "the agent is starting";
       if (self == null) {
         service.requireAlive();
-      } else if (self.state() == Member.State.PRIMARY && state.holder().equals(self.name())) {
+      } else if (self.state() == AgentReport.State.PRIMARY && state.holder().equals(self.name())) {
         return state;
       } else if (self.isHotStandby() && self.streaming()) {
         return state.site().state().follows() ? state : forFailover(state);
@@ -133,11 +133,12 @@ record ClusterWaiter(
         doing = self.startFailure().map(Problem::text).orElse(activity(self));
         if (self.startFailure().isEmpty()) {
           failing = Deadline.in(SHORT_PATIENCE);
-        } else if (failing.isOver() && self.state() == Member.State.DEAD) {
+        } else if (failing.isOver() && self.state() == AgentReport.State.DEAD) {
           throw Failure.failed(doing, "When that is corrected, run rale-pg setup again.");
         }
         // A copy takes as long as the database is large, and the agent reports if it fails.
-        boolean copying = self.state() == Member.State.CLONE || self.state() == Member.State.REWIND;
+        boolean copying =
+            self.state() == AgentReport.State.CLONE || self.state() == AgentReport.State.REWIND;
         if ((copying && self.agent().problemText().isEmpty())
             || awaitsTurn(self, state)
             || self.replayed() > replayed) {
@@ -154,23 +155,23 @@ record ClusterWaiter(
     }
   }
 
-  private static boolean hasProblem(Member member, ProblemCode code) {
+  private static boolean hasProblem(AgentReport member, ProblemCode code) {
     Problem problem = member.agent().problem();
     return problem != null && problem.code() == code;
   }
 
   /** The servers of a following site are cloned one at a time. */
-  private static boolean awaitsTurn(Member self, ClusterState state) {
+  private static boolean awaitsTurn(AgentReport self, ClusterState state) {
     return state.site().state().follows()
         && state.members().stream()
             .anyMatch(
                 other ->
                     !other.equals(self)
-                        && other.state() == Member.State.CLONE
+                        && other.state() == AgentReport.State.CLONE
                         && other.agent().problemText().isEmpty());
   }
 
-  private static String activity(Member self) {
+  private static String activity(AgentReport self) {
     if (!self.agent().problemText().isEmpty()) {
       return self.agent().problemText();
     }
@@ -192,7 +193,7 @@ record ClusterWaiter(
         && policy.mayLead()
         && !state.holder().equals(policy.node())
         && !(state.quorum().contains(policy.node()) && state.term() != 0)) {
-      if (deadline.isOver() || !state.members().stream().allMatch(Member::fast)) {
+      if (deadline.isOver() || !state.members().stream().allMatch(AgentReport::fast)) {
         listener.warn("this standby is not yet ready for a fast failover: see rale-pg list");
         break;
       }

@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.rale.agentkeys.Text;
 import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Policy;
-import org.rale.postgres.Text;
 
 /**
  * What the commits of a database wait for before its adoption.

@@ -7,10 +7,10 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
+import org.rale.client.output.Failure;
 import org.rale.owner.Owner;
 import org.rale.owner.Root;
 import org.rale.pg.host.Disk;
-import org.rale.ralectrl.output.Failure;
 
 /** The user and the programs for a copy of the database, on a machine that need not be set up. */
 public final class CopyAccount {

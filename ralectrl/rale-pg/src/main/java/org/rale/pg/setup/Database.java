@@ -7,15 +7,15 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.Text;
+import org.rale.client.os.Subprocess;
+import org.rale.client.output.Failure;
 import org.rale.pg.config.Settings;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Processes;
 import org.rale.pg.managers.DebianCluster;
 import org.rale.pg.managers.Managers;
 import org.rale.pg.managers.ServerConfiguration;
-import org.rale.postgres.Text;
-import org.rale.ralectrl.os.Subprocess;
-import org.rale.ralectrl.output.Failure;
 
 /**
  * A database that was on this machine before rale-pg.

@@ -6,14 +6,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
+import org.rale.agentkeys.Text;
+import org.rale.client.os.Subprocess;
+import org.rale.client.output.Failure;
 import org.rale.pg.host.Disk;
 import org.rale.pg.managers.DebianCluster;
 import org.rale.pg.managers.Program;
 import org.rale.pg.server.configuration.AccessRule;
 import org.rale.pg.server.configuration.HiddenRules;
-import org.rale.postgres.Text;
-import org.rale.ralectrl.os.Subprocess;
-import org.rale.ralectrl.output.Failure;
 
 /** Checks an existing database, and prepares it for the agent. It stays where it is. */
 record DatabaseAdoption(Database database) {

@@ -2,14 +2,14 @@ package org.rale.pg.setup;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.KnownServer;
+import org.rale.agentkeys.SetupClaim;
+import org.rale.agentkeys.Update;
+import org.rale.client.output.Failure;
 import org.rale.pg.rules.LockUpdates;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.postgres.KnownServer;
-import org.rale.postgres.Member;
-import org.rale.postgres.SetupClaim;
-import org.rale.postgres.Update;
-import org.rale.ralectrl.output.Failure;
 
 /**
  * The option --replace: an adopted database takes the place of the one that the cluster has.
@@ -34,7 +34,7 @@ record DatabaseReplacement(ClusterState state, String system) {
     List<String> agents =
         state.has(Key.PRIMARY)
             ? List.of(state.holder())
-            : state.members().stream().map(Member::name).toList();
+            : state.members().stream().map(AgentReport::name).toList();
     if (!agents.isEmpty()) {
       throw Failure.failed(
           "the cluster's present database is still served by " + String.join(", ", agents),

@@ -14,11 +14,11 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.Address;
+import org.rale.client.output.Failure;
 import org.rale.pg.config.Settings;
 import org.rale.pg.config.SettingsFile;
 import org.rale.pg.host.Disk;
-import org.rale.postgres.Address;
-import org.rale.ralectrl.output.Failure;
 import org.rale.request.NodeInfo;
 
 /** The settings of this server: those of an existing rale-pg.conf, or of the one to be written. */

@@ -8,9 +8,9 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
+import org.rale.client.output.Failure;
 import org.rale.pg.server.configuration.Secrets;
 import org.rale.pg.server.session.SessionSettings;
-import org.rale.ralectrl.output.Failure;
 import org.rale.text.Assignments;
 
 /**

@@ -1,11 +1,11 @@
 package org.rale.pg.setup;
 
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.SetupClaim;
 import org.rale.bytes.Bytes;
+import org.rale.client.output.Failure;
 import org.rale.pg.store.ClusterStore;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.postgres.SetupClaim;
-import org.rale.ralectrl.output.Failure;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response;

@@ -4,12 +4,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.client.output.Failure;
 import org.rale.pg.config.ClusterSettings;
 import org.rale.pg.config.Setting;
 import org.rale.pg.config.Settings;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Member;
-import org.rale.ralectrl.output.Failure;
 
 /**
  * The settings that a further server takes from a running one, so that a failover to it changes
@@ -26,7 +26,7 @@ record InheritedSettings(String source, Map<String, String> taken, List<String> 
    */
   static @Nullable InheritedSettings applyTo(
       DraftSettings draft, ClusterState state, Map<String, String> options) throws Failure {
-    Member source = source(state);
+    AgentReport source = source(state);
     if (source == null) {
       return null;
     }
@@ -73,9 +73,9 @@ record InheritedSettings(String source, Map<String, String> taken, List<String> 
         .formatted(source, reason.sentence());
   }
 
-  private static @Nullable Member source(ClusterState state) {
-    Member found = null;
-    for (Member member : state.members()) {
+  private static @Nullable AgentReport source(ClusterState state) {
+    AgentReport found = null;
+    for (AgentReport member : state.members()) {
       if (!member.agent().inventory().settings().isEmpty()
           && (member.name().equals(state.holder()) || (found == null && member.mayLead()))) {
         found = member;

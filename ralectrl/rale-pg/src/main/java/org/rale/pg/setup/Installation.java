@@ -14,10 +14,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.rale.client.os.Subprocess;
+import org.rale.client.output.Failure;
 import org.rale.pg.host.Disk;
 import org.rale.pg.server.session.SessionSettings;
-import org.rale.ralectrl.os.Subprocess;
-import org.rale.ralectrl.output.Failure;
 
 /**
  * PostgreSQL's programs in one directory.

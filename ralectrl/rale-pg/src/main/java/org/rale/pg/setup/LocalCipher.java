@@ -2,9 +2,9 @@ package org.rale.pg.setup;
 
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
+import org.rale.client.output.Failure;
 import org.rale.pg.config.Settings;
 import org.rale.pg.server.configuration.SecretCipher;
-import org.rale.ralectrl.output.Failure;
 
 /** Finds the key with which a command on this machine encrypts the shared configuration. */
 public final class LocalCipher {

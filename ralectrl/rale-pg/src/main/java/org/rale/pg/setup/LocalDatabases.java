@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.Text;
+import org.rale.client.output.Failure;
 import org.rale.pg.host.Disk;
-import org.rale.postgres.Text;
-import org.rale.ralectrl.output.Failure;
 
 /**
  * What a set-up has to do about the databases on this machine. Making it changes only the draft.

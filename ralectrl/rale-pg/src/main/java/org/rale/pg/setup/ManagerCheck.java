@@ -6,11 +6,11 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.rale.agentkeys.Text;
+import org.rale.client.output.Failure;
 import org.rale.pg.host.Processes;
 import org.rale.pg.managers.Managers;
 import org.rale.pg.managers.Program;
-import org.rale.postgres.Text;
-import org.rale.ralectrl.output.Failure;
 
 /**
  * Refuses a set-up while another manager would restart the server, or promote a standby.

@@ -2,14 +2,14 @@ package org.rale.pg.setup;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.diagnosis.SlotRisks;
+import org.rale.agentkeys.diagnosis.Successors;
+import org.rale.client.output.Failure;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.admin.PlannedLosses;
 import org.rale.pg.config.ClientSettings;
 import org.rale.pg.config.StoreSettings;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.SlotRisks;
-import org.rale.postgres.Successors;
-import org.rale.ralectrl.output.Failure;
 
 /** A server is stopped for its new address, and a primary then hands over without any check. */
 record MoveReview(DraftSettings draft, SetupListener listener) implements ClusterAdmin.Listener {

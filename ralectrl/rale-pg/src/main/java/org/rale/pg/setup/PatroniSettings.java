@@ -7,11 +7,11 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import org.rale.agentkeys.Text;
+import org.rale.client.output.Failure;
 import org.rale.pg.host.Disk;
 import org.rale.pg.managers.Program;
 import org.rale.pg.rules.Policy;
-import org.rale.postgres.Text;
-import org.rale.ralectrl.output.Failure;
 import org.rale.settings.ValueSyntax;
 
 /**

@@ -4,12 +4,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.rale.agentkeys.AgentReport;
+import org.rale.client.os.Subprocess;
+import org.rale.client.output.Failure;
 import org.rale.pg.config.Settings;
 import org.rale.pg.managers.Program;
 import org.rale.pg.managers.ServerConfiguration;
-import org.rale.postgres.Member;
-import org.rale.ralectrl.os.Subprocess;
-import org.rale.ralectrl.output.Failure;
 
 /** Drops the replication slots of Patroni's members, which would retain WAL indefinitely. */
 record PatroniSlots(
@@ -59,7 +59,7 @@ record PatroniSlots(
                 .formatted(slot, e.getMessage()));
       }
     }
-    Member primary = summary.state().leader();
+    AgentReport primary = summary.state().leader();
     List<String> copies =
         primary == null || primary.name().equals(summary.settings().node())
             ? List.of()
@@ -79,7 +79,7 @@ record PatroniSlots(
   private static void dropOnPrimary(
       String slot, Database standby, Summary summary, SetupListener listener) throws Failure {
     Settings agent = summary.settings();
-    Member primary = summary.state().leader();
+    AgentReport primary = summary.state().leader();
     if (primary == null || primary.address() == null || primary.name().equals(agent.node())) {
       return;
     }

@@ -11,6 +11,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.rale.agentkeys.SharedConfiguration;
+import org.rale.client.connection.Deadline;
+import org.rale.client.output.Failure;
 import org.rale.pg.config.Settings;
 import org.rale.pg.config.SettingsFile;
 import org.rale.pg.config.Sibling;
@@ -21,14 +24,11 @@ import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Runner;
 import org.rale.pg.managers.ServerConfiguration;
 import org.rale.pg.server.configuration.ArchiveCommand;
-import org.rale.pg.server.configuration.SiteRule;
+import org.rale.pg.server.configuration.SiteHbaLine;
 import org.rale.pg.server.data.RecoveryTarget;
-import org.rale.pg.server.session.Row;
+import org.rale.pg.server.session.ResultRow;
 import org.rale.pg.server.session.SqlSession;
-import org.rale.pg.server.site.SiteDirectory;
-import org.rale.postgres.SharedConfiguration;
-import org.rale.ralectrl.client.Deadline;
-import org.rale.ralectrl.output.Failure;
+import org.rale.pg.site.SiteDirectory;
 import org.rale.text.Assignments;
 import org.slf4j.helpers.NOPLogger;
 
@@ -166,7 +166,7 @@ final class PlainServer {
             ServerConfiguration.ofData(data.path()).path("hba_file", data.path(), "pg_hba.conf"));
     if (Files.isRegularFile(rules)) {
       String text = Files.readString(rules, StandardCharsets.ISO_8859_1);
-      String without = SiteRule.in(text, /* paired= */ false);
+      String without = SiteHbaLine.in(text, /* paired= */ false);
       if (!without.equals(text)) {
         Disk.replace(rules, without.getBytes(StandardCharsets.ISO_8859_1));
       }
@@ -265,7 +265,7 @@ final class PlainServer {
     try (SqlSession session = SqlSession.openRegular(host, SqlSession.DATABASE)) {
       Deadline deadline = Deadline.in(STREAM);
       while (true) {
-        Row row =
+        ResultRow row =
             session.row(
                 "select pg_is_in_recovery() as standby, exists (select from pg_stat_wal_receiver"
                     + " where status = 'streaming') as streaming, pg_sleep(0.1)");

@@ -6,6 +6,12 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Update;
+import org.rale.client.output.Failure;
+import org.rale.client.tls.TlsFiles;
 import org.rale.owner.Owner;
 import org.rale.owner.Root;
 import org.rale.pg.admin.SiteRefusal;
@@ -17,12 +23,6 @@ import org.rale.pg.rules.Policy;
 import org.rale.pg.store.ClusterStore;
 import org.rale.pg.store.ConfigurationStore;
 import org.rale.pg.store.StoreChannel;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
-import org.rale.postgres.Update;
-import org.rale.ralectrl.output.Failure;
-import org.rale.ralectrl.tls.TlsFiles;
 import org.rale.request.ErrorCode;
 
 /**
@@ -246,15 +246,15 @@ public final class Release {
   }
 
   private void check(ClusterState state) throws Failure {
-    Member self = state.member(settings.node());
+    AgentReport self = state.member(settings.node());
     Set<String> others = others(state);
     SiteRefusal.requireNoDrill(state);
     if (yieldsToOtherSite(state) && !state.isRestored()) {
       if (state.has(Key.PRIMARY) || state.site().isChoosing()) {
         throw refusal("the site is changing its role", "Wait until rale-pg list shows the result.");
       } else if (self != null
-          && self.state() != Member.State.REPLICA
-          && self.state() != Member.State.DEAD) {
+          && self.state() != AgentReport.State.REPLICA
+          && self.state() != AgentReport.State.DEAD) {
         throw refusal("this server is neither a standby nor stopped", "See rale-pg list.");
       }
     } else if (state.site().isPaired() && !state.isRestored()) {

@@ -11,7 +11,7 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.rale.bytes.Bytes;
-import org.rale.ralectrl.output.Failure;
+import org.rale.client.output.Failure;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response;

@@ -16,11 +16,11 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.rale.client.os.Subprocess;
+import org.rale.client.tls.TlsFiles;
 import org.rale.pg.config.Settings;
 import org.rale.pg.host.Disk;
 import org.rale.pg.managers.ServerConfiguration;
-import org.rale.ralectrl.os.Subprocess;
-import org.rale.ralectrl.tls.TlsFiles;
 
 /**
  * Makes a released server independent of RALE's files. Each one that its configuration names is

@@ -2,9 +2,9 @@ package org.rale.pg.setup;
 
 import java.nio.file.Path;
 import java.util.List;
+import org.rale.client.output.Failure;
 import org.rale.pg.server.configuration.AccessRule;
 import org.rale.pg.server.session.SqlSession;
-import org.rale.ralectrl.output.Failure;
 
 /** Makes rules for pg_rewind's login, with the addresses and methods of those for replication. */
 final class RewindRules {

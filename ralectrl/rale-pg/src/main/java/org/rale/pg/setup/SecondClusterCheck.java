@@ -3,8 +3,8 @@ package org.rale.pg.setup;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import org.rale.postgres.Text;
-import org.rale.ralectrl.output.Failure;
+import org.rale.agentkeys.Text;
+import org.rale.client.output.Failure;
 
 /**
  * Keeps a rebuilt machine from creating a second database beside that of its former cluster (S-22).

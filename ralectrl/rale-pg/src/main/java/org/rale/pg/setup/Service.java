@@ -7,14 +7,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.Text;
+import org.rale.client.os.Subprocess;
+import org.rale.client.os.Systemd;
+import org.rale.client.output.Failure;
 import org.rale.pg.config.Settings;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Processes;
-import org.rale.postgres.Text;
-import org.rale.ralectrl.os.Subprocess;
-import org.rale.ralectrl.os.Systemd;
-import org.rale.ralectrl.output.Failure;
 
 /** The agent's process: the unit rale-pg, or without systemd a process in the background. */
 final class Service {

@@ -10,6 +10,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.SetupClaim;
+import org.rale.client.config.NodeConfiguration;
+import org.rale.client.output.Failure;
 import org.rale.pg.admin.SiteRefusal;
 import org.rale.pg.admin.SiteToken;
 import org.rale.pg.config.MembersFile;
@@ -18,14 +23,9 @@ import org.rale.pg.host.Disk;
 import org.rale.pg.managers.DebianCluster;
 import org.rale.pg.managers.Program;
 import org.rale.pg.rules.Policy;
-import org.rale.pg.server.site.SiteDirectory;
+import org.rale.pg.site.SiteDirectory;
 import org.rale.pg.store.ClusterStore;
 import org.rale.pg.store.ConfigurationStore;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.postgres.SetupClaim;
-import org.rale.ralectrl.config.NodeConfiguration;
-import org.rale.ralectrl.output.Failure;
 import org.rale.request.Enrollment;
 
 /**
@@ -399,7 +399,7 @@ public final class Setup {
     provideFiles(plan);
     int version = plan.databases().version();
     if (token != null) {
-      SitePassword.store(
+      SitePasswordSetup.store(
           draft.path("data_directory"),
           new SiteDirectory.Password(token.pairing().salt(), token.password()),
           postgres,

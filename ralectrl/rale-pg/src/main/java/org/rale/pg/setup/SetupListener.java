@@ -1,6 +1,6 @@
 package org.rale.pg.setup;
 
-import org.rale.ralectrl.output.Failure;
+import org.rale.client.output.Failure;
 
 /** Follows the progress of a set-up, and answers its questions. */
 public interface SetupListener {

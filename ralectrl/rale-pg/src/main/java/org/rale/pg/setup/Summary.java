@@ -2,12 +2,12 @@ package org.rale.pg.setup;
 
 import java.nio.file.Path;
 import java.util.Objects;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
 import org.rale.pg.clients.Connection;
 import org.rale.pg.clients.Servers;
 import org.rale.pg.config.Settings;
 import org.rale.pg.rules.Policy;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Member;
 import org.rale.protocol.JsonLine;
 
 /**
@@ -78,7 +78,7 @@ public record Summary(Settings settings, ClusterState state, Origin origin) {
     text.append(isPrimary() ? " is the primary" : " is a standby of " + state.holder());
     text.append(" in the cluster " + settings.cluster() + ".\n\n");
     text.append(
-        policy.mode() == Policy.Mode.ON && state.members().stream().allMatch(Member::fast)
+        policy.mode() == Policy.Mode.ON && state.members().stream().allMatch(AgentReport::fast)
             ? GUARANTEE
             : "The guarantees depend on synchronous_mode and failover of all servers: see"
                 + " reference/POSTGRESQL.md.\n");

@@ -4,8 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import org.rale.client.output.Output;
 import org.rale.protocol.JsonLine;
-import org.rale.ralectrl.output.Output;
 
 /**
  * What {@code setup --from-patroni} will do on this server.

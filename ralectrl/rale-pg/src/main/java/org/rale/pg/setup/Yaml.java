@@ -3,7 +3,7 @@ package org.rale.pg.setup;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.rale.ralectrl.output.Failure;
+import org.rale.client.output.Failure;
 import org.rale.settings.ValueSyntax;
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;

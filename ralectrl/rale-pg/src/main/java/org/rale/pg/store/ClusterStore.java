@@ -11,24 +11,24 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.ConfigurationReport;
+import org.rale.agentkeys.Incident;
+import org.rale.agentkeys.IncidentLog;
+import org.rale.agentkeys.Order;
+import org.rale.agentkeys.PrimaryChange;
+import org.rale.agentkeys.StoredValue;
+import org.rale.agentkeys.Text;
+import org.rale.agentkeys.Update;
 import org.rale.bytes.Bytes;
+import org.rale.client.output.ExitCode;
+import org.rale.client.output.Failure;
 import org.rale.dstore.Compare;
 import org.rale.dstore.Origin;
 import org.rale.dstore.StoreCommand;
 import org.rale.dstore.TxnOp;
 import org.rale.dstore.TxnResult;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.ConfigurationReport;
-import org.rale.postgres.Entry;
-import org.rale.postgres.Incident;
-import org.rale.postgres.IncidentLog;
-import org.rale.postgres.Member;
-import org.rale.postgres.Order;
-import org.rale.postgres.PrimaryChange;
-import org.rale.postgres.Text;
-import org.rale.postgres.Update;
-import org.rale.ralectrl.output.ExitCode;
-import org.rale.ralectrl.output.Failure;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response;
@@ -68,7 +68,7 @@ public final class ClusterStore {
   /**
    * @param version as of the first entry that was read; null if unknown
    */
-  private record Values(Map<String, Entry> entries, @Nullable Version version) {}
+  private record Values(Map<String, StoredValue> entries, @Nullable Version version) {}
 
   private final Channel channel;
   private final String prefix;
@@ -141,13 +141,13 @@ public final class ClusterStore {
   }
 
   /** Returns the PostgreSQL settings that each of these servers reports, by server and setting. */
-  public Map<String, Map<String, String>> settings(Collection<Member> members) throws Failure {
+  public Map<String, Map<String, String>> settings(Collection<AgentReport> members) throws Failure {
     List<String> paths = new ArrayList<>();
-    for (Member member : members) {
+    for (AgentReport member : members) {
       paths.add(ClusterState.SETTINGS + member.name());
     }
     Map<String, Map<String, String>> settings = new TreeMap<>();
-    for (Map.Entry<String, Entry> each : get(paths).entries().entrySet()) {
+    for (Map.Entry<String, StoredValue> each : get(paths).entries().entrySet()) {
       String name = each.getKey().substring(ClusterState.SETTINGS.length());
       settings.put(name, Text.fields(each.getValue().value()));
     }
@@ -155,14 +155,14 @@ public final class ClusterStore {
   }
 
   /** Returns the reports of the servers that obey the shared configuration, by server. */
-  public Map<String, ConfigurationReport> configurationReports(Collection<Member> members)
+  public Map<String, ConfigurationReport> configurationReports(Collection<AgentReport> members)
       throws Failure {
-    Map<String, Entry> entries =
+    Map<String, StoredValue> entries =
         get(members.stream().map(member -> ConfigurationReport.path(member.name())).toList())
             .entries();
     Map<String, ConfigurationReport> reports = new TreeMap<>();
-    for (Member member : members) {
-      Entry entry = entries.get(ConfigurationReport.path(member.name()));
+    for (AgentReport member : members) {
+      StoredValue entry = entries.get(ConfigurationReport.path(member.name()));
       ConfigurationReport report = entry == null ? null : ConfigurationReport.parse(entry.value());
       if (report != null) {
         reports.put(member.name(), report);
@@ -174,11 +174,12 @@ public final class ClusterStore {
   /** Returns a server's answer to the latest order that it has read, if any. */
   public Order.@Nullable Reply reply(String server) throws Failure {
     String path = Order.Reply.path(server);
-    return Order.Reply.parse(get(List.of(path)).entries().getOrDefault(path, Entry.ABSENT).value());
+    return Order.Reply.parse(
+        get(List.of(path)).entries().getOrDefault(path, StoredValue.ABSENT).value());
   }
 
   /** Returns the keys that exist, with values that are neither checked nor cleaned. */
-  Map<String, Entry> getExact(List<String> paths) throws Failure {
+  Map<String, StoredValue> getExact(List<String> paths) throws Failure {
     return get(paths, /* clean= */ false).entries();
   }
 
@@ -268,7 +269,7 @@ public final class ClusterStore {
   /** One transaction reads all keys, unless they exceed its 128 steps or its 1 MiB of values. */
   private Values get(List<String> paths, boolean clean) throws Failure {
     Version version = null;
-    Map<String, Entry> entries = new HashMap<>();
+    Map<String, StoredValue> entries = new HashMap<>();
     Deque<String> unread = new ArrayDeque<>(paths);
     while (!unread.isEmpty()) {
       int before = unread.size();
@@ -293,8 +294,8 @@ public final class ClusterStore {
           entries.put(
               batch.get(index),
               clean
-                  ? Entry.read(batch.get(index), got.revision(), value.toText())
-                  : new Entry(got.revision(), value.toText()));
+                  ? StoredValue.read(batch.get(index), got.revision(), value.toText())
+                  : new StoredValue(got.revision(), value.toText()));
         } else if (got.found()) {
           unread.addLast(batch.get(index));
         }

@@ -6,15 +6,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.BackupPolicy;
+import org.rale.agentkeys.Order;
+import org.rale.agentkeys.SharedConfiguration;
+import org.rale.agentkeys.SharedNames;
+import org.rale.agentkeys.StoredValue;
+import org.rale.agentkeys.Text;
+import org.rale.agentkeys.Update;
 import org.rale.bytes.MalformedException;
-import org.rale.postgres.BackupPolicy;
-import org.rale.postgres.Entry;
-import org.rale.postgres.Order;
-import org.rale.postgres.SharedConfiguration;
-import org.rale.postgres.SharedNames;
-import org.rale.postgres.Text;
-import org.rale.postgres.Update;
-import org.rale.ralectrl.output.Failure;
+import org.rale.client.output.Failure;
 
 /**
  * Reads and changes the {@link SharedConfiguration} of one cluster. It is not thread-safe, and its
@@ -81,7 +81,8 @@ public final class ConfigurationStore {
 
   private Stored current(boolean withReceived) throws Failure {
     // In this order, a commit between the two reads can't bring an earlier version back.
-    Entry entry = agentsKeys.getExact(List.of(RECEIVED)).getOrDefault(RECEIVED, Entry.ABSENT);
+    StoredValue entry =
+        agentsKeys.getExact(List.of(RECEIVED)).getOrDefault(RECEIVED, StoredValue.ABSENT);
     Stored own = read(SharedConfiguration.CURRENT);
     String[] lines = entry.value().split("\n", 2);
     Map<String, String> fields = Text.fields(lines[0]);
@@ -116,7 +117,7 @@ public final class ConfigurationStore {
   /** Returns the kept versions, the oldest first. */
   public List<SharedConfiguration> history() throws Failure {
     List<SharedConfiguration> versions = new ArrayList<>();
-    for (Map.Entry<String, Entry> each :
+    for (Map.Entry<String, StoredValue> each :
         keys.getExact(keys.list(SharedConfiguration.HISTORY)).entrySet()) {
       versions.add(parse(each.getKey(), each.getValue()));
     }
@@ -154,7 +155,7 @@ public final class ConfigurationStore {
     List<String> paths = new ArrayList<>(keys.list(SharedConfiguration.HISTORY));
     paths.add(SharedConfiguration.CURRENT);
     boolean changed = false;
-    for (Map.Entry<String, Entry> each : keys.getExact(paths).entrySet()) {
+    for (Map.Entry<String, StoredValue> each : keys.getExact(paths).entrySet()) {
       SharedConfiguration version = parse(each.getKey(), each.getValue());
       SharedConfiguration next = equivalent.apply(version);
       if (!next.equals(version) && next.fault().isEmpty()) {
@@ -170,7 +171,7 @@ public final class ConfigurationStore {
 
   /** Returns the names that all servers' certificates are to have. */
   public SharedNames sharedNames() throws Failure {
-    Entry entry = keys.getExact(List.of(SharedNames.PATH)).get(SharedNames.PATH);
+    StoredValue entry = keys.getExact(List.of(SharedNames.PATH)).get(SharedNames.PATH);
     SharedNames names =
         entry == null ? new SharedNames(List.of()) : SharedNames.parse(entry.value());
     if (names == null) {
@@ -183,7 +184,7 @@ public final class ConfigurationStore {
 
   /** Returns whether other names were stored before. */
   public boolean setSharedNames(SharedNames names) throws Failure {
-    Entry before = keys.getExact(List.of(SharedNames.PATH)).get(SharedNames.PATH);
+    StoredValue before = keys.getExact(List.of(SharedNames.PATH)).get(SharedNames.PATH);
     keys.write(Update.NONE.put(SharedNames.PATH, names.encode(), 0));
     return before == null ? !names.names().isEmpty() : !before.value().equals(names.encode());
   }
@@ -196,12 +197,12 @@ public final class ConfigurationStore {
   public record Instructions(long revision, @Nullable Order order, @Nullable BackupPolicy policy) {}
 
   public Instructions instructions() throws Failure {
-    Map<String, Entry> entries = keys.getExact(List.of(Order.PATH, BackupPolicy.PATH));
-    Entry order = entries.getOrDefault(Order.PATH, Entry.ABSENT);
+    Map<String, StoredValue> entries = keys.getExact(List.of(Order.PATH, BackupPolicy.PATH));
+    StoredValue order = entries.getOrDefault(Order.PATH, StoredValue.ABSENT);
     return new Instructions(
         order.revision(),
         order.exists() ? Order.parse(order.value()) : null,
-        BackupPolicy.parse(entries.getOrDefault(BackupPolicy.PATH, Entry.ABSENT).value()));
+        BackupPolicy.parse(entries.getOrDefault(BackupPolicy.PATH, StoredValue.ABSENT).value()));
   }
 
   /** Stores an order, and returns false if the key is no longer at this revision. */
@@ -223,7 +224,9 @@ public final class ConfigurationStore {
 
   /** Returns the revision of the key by which a command holds this turn; 0 if it is free. */
   public long turn(String name) throws Failure {
-    return keys.getExact(List.of(TURN + name)).getOrDefault(TURN + name, Entry.ABSENT).revision();
+    return keys.getExact(List.of(TURN + name))
+        .getOrDefault(TURN + name, StoredValue.ABSENT)
+        .revision();
   }
 
   /** Returns false if another command holds the turn. */
@@ -260,14 +263,14 @@ public final class ConfigurationStore {
   }
 
   private Stored read(String path) throws Failure {
-    Entry entry = keys.getExact(List.of(path)).get(path);
+    StoredValue entry = keys.getExact(List.of(path)).get(path);
     Basis none = new Basis(0, 0, 0, 0);
     return entry == null
         ? new Stored(0, SharedConfiguration.NONE, null, none)
         : new Stored(entry.revision(), parse(path, entry), null, none);
   }
 
-  private SharedConfiguration parse(String path, Entry entry) throws Failure {
+  private SharedConfiguration parse(String path, StoredValue entry) throws Failure {
     try {
       return SharedConfiguration.parse(entry.value());
     } catch (MalformedException e) {

@@ -3,10 +3,10 @@ package org.rale.pg.store;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Text;
+import org.rale.client.output.Failure;
 import org.rale.pg.config.StoreSettings;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Text;
-import org.rale.ralectrl.output.Failure;
 import org.rale.request.NodeInfo;
 import org.rale.request.Response;
 

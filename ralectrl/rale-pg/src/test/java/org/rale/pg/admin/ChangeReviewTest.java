@@ -7,9 +7,9 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.States;
-import org.rale.ralectrl.output.Failure;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.States;
+import org.rale.client.output.Failure;
 
 class ChangeReviewTest {
   private static final ClusterState TWO_SERVERS = States.healthy(States.STANDBY);

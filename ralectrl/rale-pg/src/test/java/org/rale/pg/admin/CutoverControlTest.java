@@ -10,11 +10,11 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Cutover;
-import org.rale.postgres.Entry;
-import org.rale.postgres.States;
-import org.rale.ralectrl.output.Failure;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Cutover;
+import org.rale.agentkeys.States;
+import org.rale.agentkeys.StoredValue;
+import org.rale.client.output.Failure;
 
 final class CutoverControlTest {
   private static final String STANDBY = States.STANDBY;
@@ -52,17 +52,17 @@ final class CutoverControlTest {
 
   @Test
   void nothingIsOverwrittenIfThePrimaryHasTakenTheLockAgain() {
-    Map<String, Entry> keys =
+    Map<String, StoredValue> keys =
         new HashMap<>(
             Map.of(
                 "primary",
-                new Entry(7, "pg1 i 3"),
+                new StoredValue(7, "pg1 i 3"),
                 "last",
-                new Entry(7, "pg1"),
+                new StoredValue(7, "pg1"),
                 "node/pg1",
-                new Entry(7, "state=primary")));
+                new StoredValue(7, "state=primary")));
     ClusterState planned = new ClusterState(Map.copyOf(keys), null);
-    keys.put("last", new Entry(8, "pg1"));
+    keys.put("last", new StoredValue(8, "pg1"));
     var cutover =
         new Cutover(
             "c",

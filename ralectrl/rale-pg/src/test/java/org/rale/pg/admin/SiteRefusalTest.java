@@ -15,13 +15,13 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.States;
+import org.rale.agentkeys.Text;
+import org.rale.agentkeys.Update;
+import org.rale.client.connection.Deadline;
+import org.rale.client.output.Failure;
 import org.rale.pg.rules.SiteSwitch;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.States;
-import org.rale.postgres.Text;
-import org.rale.postgres.Update;
-import org.rale.ralectrl.client.Deadline;
-import org.rale.ralectrl.output.Failure;
 
 /** When the commands refuse or keep waiting because of the two sites. */
 final class SiteRefusalTest {

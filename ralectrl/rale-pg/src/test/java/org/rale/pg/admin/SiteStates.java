@@ -3,15 +3,15 @@ package org.rale.pg.admin;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Inventory;
+import org.rale.agentkeys.OtherSite;
+import org.rale.agentkeys.Pairing;
+import org.rale.agentkeys.SiteState;
+import org.rale.agentkeys.States;
+import org.rale.pg.rules.ServerReport;
 import org.rale.pg.rules.SiteReply;
-import org.rale.pg.rules.SiteReport;
-import org.rale.postgres.Address;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Inventory;
-import org.rale.postgres.OtherSite;
-import org.rale.postgres.Pairing;
-import org.rale.postgres.SiteState;
-import org.rale.postgres.States;
 
 /** The keys, answers and token of a pairing, for the tests of the commands. */
 public final class SiteStates {
@@ -73,7 +73,7 @@ public final class SiteStates {
         "version=1 pairing=p1 role=%s number=%d node=pg1 system=71 state=replica wal=2:9"
             .formatted(role, number);
     return new SiteReply.Answer(
-        REMOTE, SiteReport.parse(text).orElseThrow(), false, 9, 9, lastCommitMs, 0, false);
+        REMOTE, ServerReport.parse(text).orElseThrow(), false, 9, 9, lastCommitMs, 0, false);
   }
 
   public static List<SiteReply> silence(boolean rejected) {

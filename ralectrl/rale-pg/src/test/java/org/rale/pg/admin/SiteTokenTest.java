@@ -12,9 +12,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.rale.postgres.Address;
-import org.rale.postgres.OtherSite;
-import org.rale.ralectrl.output.Failure;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.OtherSite;
+import org.rale.client.output.Failure;
 
 final class SiteTokenTest {
   private static final String WORD = TOKEN.encode();

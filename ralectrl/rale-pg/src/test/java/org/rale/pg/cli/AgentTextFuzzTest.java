@@ -13,6 +13,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.rale.agentkeys.Position;
+import org.rale.agentkeys.SharedConfiguration;
+import org.rale.client.output.Failure;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.PlainFiles;
@@ -23,9 +26,6 @@ import org.rale.pg.server.configuration.AccessRule;
 import org.rale.pg.server.configuration.HiddenRules;
 import org.rale.pg.server.configuration.SecretCipher;
 import org.rale.pg.server.data.Staging;
-import org.rale.postgres.Position;
-import org.rale.postgres.SharedConfiguration;
-import org.rale.ralectrl.output.Failure;
 
 /**
  * Text that rale-pg reads from users, files and programs. Every parser gets the whole input and may

@@ -9,11 +9,11 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.rale.postgres.BackupPolicy;
-import org.rale.postgres.Order;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
-import org.rale.ralectrl.output.Failure;
+import org.rale.agentkeys.BackupPolicy;
+import org.rale.agentkeys.Order;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.client.output.Failure;
 
 final class BackupActionsTest {
   @Test
@@ -36,7 +36,7 @@ final class BackupActionsTest {
 
   private static Dialog dialog(String option, String value) {
     return new Dialog(
-        new Arguments("backup", Path.of(""), Map.of(option, value), List.of()),
+        new ParsedCommand("backup", Path.of(""), Map.of(option, value), List.of()),
         new Terminal(System.in, System.out, System.err));
   }
 

@@ -11,16 +11,16 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.rale.agentkeys.BackupPolicy;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Cutover;
+import org.rale.agentkeys.Order;
+import org.rale.agentkeys.RestoreGoal;
+import org.rale.agentkeys.States;
+import org.rale.agentkeys.TypedOrder;
+import org.rale.agentkeys.TypedOrder.PlanExpiry.After;
+import org.rale.client.output.Failure;
 import org.rale.pg.admin.SiteStates;
-import org.rale.postgres.BackupPolicy;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Cutover;
-import org.rale.postgres.Order;
-import org.rale.postgres.RestoreGoal;
-import org.rale.postgres.States;
-import org.rale.postgres.TypedOrder;
-import org.rale.postgres.TypedOrder.PlanExpiry.After;
-import org.rale.ralectrl.output.Failure;
 
 final class CutoverPlanTest {
   private static final BackupPolicy POLICY =

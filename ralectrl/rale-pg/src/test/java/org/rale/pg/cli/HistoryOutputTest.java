@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.ZoneOffset;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.rale.agentkeys.ChangeCause;
+import org.rale.agentkeys.Incident;
+import org.rale.agentkeys.Incident.Kind;
+import org.rale.agentkeys.PrimaryChange;
+import org.rale.agentkeys.States;
+import org.rale.agentkeys.Update;
 import org.rale.pg.rules.LockUpdates;
-import org.rale.postgres.ChangeCause;
-import org.rale.postgres.Incident;
-import org.rale.postgres.Incident.Kind;
-import org.rale.postgres.PrimaryChange;
-import org.rale.postgres.States;
-import org.rale.postgres.Update;
 
 class HistoryOutputTest {
   private static final HistoryOutput HISTORY =

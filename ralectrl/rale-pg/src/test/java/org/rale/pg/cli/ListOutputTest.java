@@ -14,16 +14,16 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.rale.pg.admin.History;
-import org.rale.postgres.Address;
-import org.rale.postgres.Cause;
-import org.rale.postgres.Causes;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Diagnosis;
-import org.rale.postgres.Entry;
-import org.rale.postgres.PrimaryChange;
-import org.rale.postgres.Problem;
-import org.rale.postgres.StoreNodes;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.Cause;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.PrimaryChange;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.StoreNodes;
+import org.rale.agentkeys.StoredValue;
+import org.rale.agentkeys.diagnosis.Causes;
+import org.rale.agentkeys.diagnosis.Diagnosis;
+import org.rale.pg.admin.ClusterHistory;
 
 /**
  * Each file NAME.store has the members and keys of a real cluster in the laboratory during that
@@ -44,7 +44,7 @@ class ListOutputTest {
   private static String list(String recorded, Screen screen) {
     Instant now = Instant.EPOCH;
     List<StoreNodes.Node> nodes = new ArrayList<>();
-    Map<String, Entry> keys = new HashMap<>();
+    Map<String, StoredValue> keys = new HashMap<>();
     for (String line : recorded.split("\n")) {
       String[] words = line.split(" ");
       switch (words[0]) {
@@ -59,14 +59,15 @@ class ListOutputTest {
                     Long.parseLong(words[4])));
         default ->
             keys.put(
-                words[1], Entry.read(words[1], Long.parseLong(words[2]), line.split(" ", 4)[3]));
+                words[1],
+                StoredValue.read(words[1], Long.parseLong(words[2]), line.split(" ", 4)[3]));
       }
     }
     ClusterState state = new ClusterState(keys, null);
     keys.keySet().removeIf(path -> !path.startsWith(ClusterState.HISTORY));
     StoreNodes store = new StoreNodes(nodes, lost -> StoreNodes.replacementByToken("pg2", lost));
     new ListOutput(screen, "main", store, now)
-        .show(state, new History(PrimaryChange.ordered(keys.values()), List.of()));
+        .show(state, new ClusterHistory(PrimaryChange.ordered(keys.values()), List.of()));
     return screen.toString();
   }
 
@@ -127,11 +128,11 @@ class ListOutputTest {
         new ClusterState(
             Map.of(
                 "primary",
-                new Entry(1, "pg1 a 1"),
+                new StoredValue(1, "pg1 a 1"),
                 "node/pg1",
-                new Entry(1, "id=a state=primary tl=1 lsn=9"),
+                new StoredValue(1, "id=a state=primary tl=1 lsn=9"),
                 "server/pg2",
-                new Entry(1, "conn=pg2:5432")),
+                new StoredValue(1, "conn=pg2:5432")),
             null);
     List<Problem> problems = new ArrayList<>(Diagnosis.of(state).problems());
     problems.add(store.tooFewVoters().orElseThrow().about("pg1"));

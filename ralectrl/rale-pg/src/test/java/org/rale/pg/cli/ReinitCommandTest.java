@@ -10,14 +10,14 @@ import java.util.Map;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.StoredValue;
 import org.rale.pg.admin.Reinit;
 import org.rale.pg.config.Settings;
 import org.rale.pg.host.PlainFiles;
 import org.rale.pg.host.ReinitRequest;
 import org.rale.pg.rules.Consent;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Entry;
-import org.rale.postgres.Key;
 
 final class ReinitCommandTest {
   @ParameterizedTest
@@ -31,7 +31,8 @@ final class ReinitCommandTest {
     Path file =
         Files.writeString(
             PlainFiles.host(home).settings().file(), setting, StandardOpenOption.APPEND);
-    ClusterState state = new ClusterState(Map.of(Key.PRIMARY.path(), new Entry(1, "b")), null);
+    ClusterState state =
+        new ClusterState(Map.of(Key.PRIMARY.path(), new StoredValue(1, "b")), null);
     var plan =
         new Reinit.Plan(new Consent.ToReinit(1, false), new ReinitRequest.Terms(source, false));
 

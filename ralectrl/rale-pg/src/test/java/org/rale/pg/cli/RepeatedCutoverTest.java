@@ -14,12 +14,12 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.rale.postgres.ChangeCause;
-import org.rale.postgres.Cutover;
-import org.rale.postgres.PrimaryChange;
-import org.rale.postgres.RestoreGoal;
-import org.rale.postgres.States;
-import org.rale.ralectrl.output.Failure;
+import org.rale.agentkeys.ChangeCause;
+import org.rale.agentkeys.Cutover;
+import org.rale.agentkeys.PrimaryChange;
+import org.rale.agentkeys.RestoreGoal;
+import org.rale.agentkeys.States;
+import org.rale.client.output.Failure;
 
 final class RepeatedCutoverTest {
   private static final String CLONING = "node/pg2=state=clone";
@@ -122,7 +122,7 @@ final class RepeatedCutoverTest {
       String to, String standby, boolean finishes) {
     var repetition =
         new RepeatedCutover(
-            new Arguments("upgrade", Path.of(""), Map.of("--to", to), List.of()),
+            new ParsedCommand("upgrade", Path.of(""), Map.of("--to", to), List.of()),
             States.healthy(OF_06.replace("restore", "upgrade"), standby));
 
     assertThat(repetition.upgradeAwaitingStandbys().isPresent()).isEqualTo(finishes);
@@ -146,7 +146,7 @@ final class RepeatedCutoverTest {
 
   private static RepeatedCutover repetition(Map<String, String> options, String... keys) {
     return new RepeatedCutover(
-        new Arguments("restore", Path.of(""), options, List.of()), States.healthy(keys));
+        new ParsedCommand("restore", Path.of(""), options, List.of()), States.healthy(keys));
   }
 
   private static String outcome(RepeatedCutover repetition, RestoreGoal wanted) {

@@ -8,7 +8,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.rale.ralectrl.output.Failure;
+import org.rale.client.output.Failure;
 
 final class RestoreTargetTest {
   private static final Instant NOON = Instant.parse("2026-07-01T12:00:00Z");

@@ -21,6 +21,9 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.rale.agentkeys.Inventory;
+import org.rale.agentkeys.States;
+import org.rale.client.output.Failure;
 import org.rale.pg.admin.Exposure;
 import org.rale.pg.admin.PlannedLosses;
 import org.rale.pg.admin.SiteRoleChange;
@@ -28,9 +31,6 @@ import org.rale.pg.admin.SiteRoleChange.Kind;
 import org.rale.pg.admin.SiteRoleChange.Proposal;
 import org.rale.pg.rules.SiteSwitch;
 import org.rale.pg.rules.SiteSwitch.Risk;
-import org.rale.postgres.Inventory;
-import org.rale.postgres.States;
-import org.rale.ralectrl.output.Failure;
 
 final class SiteDialogTest {
   private static final Proposal SILENT =
@@ -53,8 +53,8 @@ final class SiteDialogTest {
     return new Terminal(new ByteArrayInputStream(input), stream, stream);
   }
 
-  private static Arguments parse(String line) throws Failure {
-    return Arguments.parse(List.of(line.strip().split(" +")), "default.conf");
+  private static ParsedCommand parse(String line) throws Failure {
+    return ParsedCommand.parse(List.of(line.strip().split(" +")), "default.conf");
   }
 
   /**
@@ -230,7 +230,7 @@ final class SiteDialogTest {
   @Test
   void tokenIsReadFromStandardInputAndIsNotAmongTheOptions() throws Failure {
     Terminal windows = terminal(("'" + TOKEN.encode() + "'\r\n").getBytes(UTF_16));
-    Arguments given = parse("setup --follow " + TOKEN.encode());
+    ParsedCommand given = parse("setup --follow " + TOKEN.encode());
 
     assertThat(SetupCommand.token(parse("setup --follow -"), windows)).isEqualTo(TOKEN);
     assertThat(SetupCommand.token(given, windows)).isEqualTo(TOKEN);

@@ -1,33 +1,33 @@
 package org.rale.pg.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.rale.postgres.SiteStates.follows;
-import static org.rale.postgres.SiteStates.view;
-import static org.rale.postgres.SiteStates.writes;
-import static org.rale.postgres.SiteStatus.Condition.PRIMARY;
-import static org.rale.postgres.SiteStatus.Condition.STREAMING;
-import static org.rale.postgres.SiteStatus.Condition.UNREACHABLE;
+import static org.rale.agentkeys.AgentSiteView.Condition.PRIMARY;
+import static org.rale.agentkeys.AgentSiteView.Condition.STREAMING;
+import static org.rale.agentkeys.AgentSiteView.Condition.UNREACHABLE;
+import static org.rale.agentkeys.SiteStates.follows;
+import static org.rale.agentkeys.SiteStates.view;
+import static org.rale.agentkeys.SiteStates.writes;
 
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.rale.pg.admin.History;
-import org.rale.postgres.ChangeCause;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Diagnosis;
-import org.rale.postgres.Incident;
-import org.rale.postgres.PrimaryChange;
-import org.rale.postgres.SiteStates;
-import org.rale.postgres.StoreNodes;
+import org.rale.agentkeys.ChangeCause;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Incident;
+import org.rale.agentkeys.PrimaryChange;
+import org.rale.agentkeys.SiteStates;
+import org.rale.agentkeys.StoreNodes;
+import org.rale.agentkeys.diagnosis.Diagnosis;
+import org.rale.pg.admin.ClusterHistory;
 
 class SiteOutputTest {
   private static final ClusterState FOLLOWING =
       SiteStates.of(follows(2), writes(1), view(2, 1, PRIMARY, UNREACHABLE), "last-backup=5");
 
-  private static final History SWITCHES =
-      new History(
+  private static final ClusterHistory SWITCHES =
+      new ClusterHistory(
           List.of(
               new PrimaryChange(1000, 2, "", "pg1", -1, ChangeCause.SITE_PROMOTED),
               new PrimaryChange(9000, 4, "", "pg2", -1, ChangeCause.SITE_FORCED)),
@@ -35,7 +35,7 @@ class SiteOutputTest {
               new Incident(
                   Incident.Kind.OUTAGE, 5000, -1, false, "pg1", 2, ChangeCause.SITE_DEMOTED)));
 
-  private static String list(ClusterState state, History history) {
+  private static String list(ClusterState state, ClusterHistory history) {
     Screen screen = new Screen(false, Map.of());
     new ListOutput(screen, "main", StoreNodes.UNKNOWN, Instant.ofEpochSecond(20))
         .show(state, history);
@@ -46,7 +46,7 @@ class SiteOutputTest {
   void followingSiteIsHealthy() {
     StatusOutput status = new StatusOutput("main", FOLLOWING, Map.of(), Map.of(), Map.of());
 
-    assertThat(list(FOLLOWING, new History(List.of(), List.of())))
+    assertThat(list(FOLLOWING, new ClusterHistory(List.of(), List.of())))
         .isEqualTo(
             """
             Cluster main is healthy, and follows the other site.

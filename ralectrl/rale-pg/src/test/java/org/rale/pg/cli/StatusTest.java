@@ -1,9 +1,9 @@
 package org.rale.pg.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.rale.postgres.States.PRIMARY;
-import static org.rale.postgres.States.STANDBY;
-import static org.rale.postgres.States.healthy;
+import static org.rale.agentkeys.States.PRIMARY;
+import static org.rale.agentkeys.States.STANDBY;
+import static org.rale.agentkeys.States.healthy;
 
 import java.time.ZoneOffset;
 import java.util.List;
@@ -12,19 +12,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.rale.agentkeys.AgentStatus;
+import org.rale.agentkeys.ChangeCause;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Inventory;
+import org.rale.agentkeys.PrimaryChange;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.Severity;
+import org.rale.agentkeys.States;
+import org.rale.agentkeys.TaskProgress;
+import org.rale.agentkeys.Text;
+import org.rale.agentkeys.diagnosis.Diagnosis;
 import org.rale.pg.admin.ForcedFailover;
-import org.rale.postgres.AgentStatus;
-import org.rale.postgres.ChangeCause;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Diagnosis;
-import org.rale.postgres.Inventory;
-import org.rale.postgres.PrimaryChange;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.Progress;
-import org.rale.postgres.Severity;
-import org.rale.postgres.States;
-import org.rale.postgres.Text;
 
 class StatusTest {
   private static CheckOutput check(ClusterState state) {
@@ -316,7 +316,7 @@ class StatusTest {
 
   @Test
   void runningCloneIsShownWithItsProgressInTextAndJson() {
-    Progress progress = new Progress(Progress.Task.CLONE, 30L << 30, 120L << 30);
+    TaskProgress progress = new TaskProgress(TaskProgress.Task.CLONE, 30L << 30, 120L << 30);
     StatusOutput status =
         status(
             States.after(

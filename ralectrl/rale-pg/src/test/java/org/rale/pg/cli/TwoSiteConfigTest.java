@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.rale.postgres.SharedConfiguration;
-import org.rale.postgres.SiteOverrides;
-import org.rale.ralectrl.output.Failure;
+import org.rale.agentkeys.SharedConfiguration;
+import org.rale.agentkeys.SiteOverrides;
+import org.rale.client.output.Failure;
 
 final class TwoSiteConfigTest {
   private static final List<String> RULES = List.of("local all all peer");

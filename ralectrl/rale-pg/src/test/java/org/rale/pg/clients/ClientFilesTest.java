@@ -13,14 +13,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.OtherSite;
+import org.rale.agentkeys.StoredValue;
+import org.rale.client.output.Failure;
 import org.rale.pg.config.Settings;
 import org.rale.pg.config.SettingsFile;
 import org.rale.pg.store.MemberStatus;
-import org.rale.postgres.Address;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Entry;
-import org.rale.postgres.OtherSite;
-import org.rale.ralectrl.output.Failure;
 import org.rale.request.NodeInfo;
 import org.rale.request.Response.Field;
 import org.rale.request.Response.StatusReport;
@@ -49,8 +49,8 @@ class ClientFilesTest {
   }
 
   private static Servers servers(Map<String, String> keys) throws Failure {
-    Map<String, Entry> entries = new HashMap<>();
-    keys.forEach((path, value) -> entries.put(path, new Entry(1, value)));
+    Map<String, StoredValue> entries = new HashMap<>();
+    keys.forEach((path, value) -> entries.put(path, new StoredValue(1, value)));
     return Servers.of(local(), new ClusterState(entries, null));
   }
 

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.rale.ralectrl.output.Failure;
+import org.rale.client.output.Failure;
 
 /** The input is read as rale-pg.conf, as the file of raled's members, and as DATA.programs. */
 final class AgentSettingsFuzzTest {

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.rale.ralectrl.tls.TlsFiles;
+import org.rale.client.tls.TlsFiles;
 
 class ClientSettingsTest {
   @TempDir private Path home;

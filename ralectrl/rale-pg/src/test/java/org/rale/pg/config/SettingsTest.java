@@ -19,11 +19,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.rale.Build;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.Traits;
+import org.rale.client.output.Failure;
 import org.rale.pg.rules.Policy;
-import org.rale.postgres.Address;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.Traits;
-import org.rale.ralectrl.output.Failure;
 import org.rale.request.AccessRequest;
 import org.rale.request.Secret;
 

@@ -8,9 +8,9 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.rale.agentkeys.Position;
 import org.rale.pg.rules.RoleStatus;
 import org.rale.pg.rules.RoleStatus.Sync;
-import org.rale.postgres.Position;
 
 class ChecksTest {
   private static final Position AT = new Position(2, 9000);
@@ -35,7 +35,7 @@ class ChecksTest {
 
   private static String ask(String server, String line) {
     Reply reply =
-        new Checks("main", "pg1", SERVERS.get(server), true, ClusterView.UNKNOWN).answer(line);
+        new Checks("main", "pg1", SERVERS.get(server), true, PatroniView.UNKNOWN).answer(line);
     return new String(reply.encode(), StandardCharsets.US_ASCII);
   }
 

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.rale.postgres.Position;
+import org.rale.agentkeys.Position;
 
 /** Scripts in place of PostgreSQL's programs, for a host of {@link PlainFiles}. */
 public final class FakePrograms {

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.zip.CRC32C;
-import org.rale.postgres.Position;
+import org.rale.agentkeys.Position;
 
 /**
  * Writes records of any length in the layout of PostgreSQL's WAL, from segment 1 on. The job tests

@@ -13,7 +13,7 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.rale.postgres.Position;
+import org.rale.agentkeys.Position;
 
 class WalDirectoryTest {
   private static final int PAGE = 8192;

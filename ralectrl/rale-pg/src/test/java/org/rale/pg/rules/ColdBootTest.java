@@ -13,11 +13,11 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
-import org.rale.postgres.Address;
-import org.rale.postgres.AgentStatus;
-import org.rale.postgres.Member;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.AgentStatus;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
 
 /** When a server of a writing site may take the lock (P-20). */
 final class ColdBootTest {
@@ -71,7 +71,7 @@ final class ColdBootTest {
         .but(SUPERSEDED, "the store's primary may be outdated", f -> f.fresh = false)
         .but(SUPERSEDED, "its site had no leader", f -> f.site(FORCED))
         .but(SUPERSEDED, "it was promoted by hand", f -> f.server = writable())
-        .unless("it is not marked", f -> f.publish(Member.State.REPLICA, "disk full"))
+        .unless("it is not marked", f -> f.publish(AgentReport.State.REPLICA, "disk full"))
         .tests();
   }
 

@@ -18,15 +18,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.rale.postgres.AgentStatus;
-import org.rale.postgres.ChangeCause;
-import org.rale.postgres.Member;
-import org.rale.postgres.Position;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.Roster;
-import org.rale.postgres.Site;
-import org.rale.postgres.SiteStatus;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.AgentSiteView;
+import org.rale.agentkeys.AgentStatus;
+import org.rale.agentkeys.ChangeCause;
+import org.rale.agentkeys.Position;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.Roster;
+import org.rale.agentkeys.Site;
 
 /** The guards that keep a drill from reaching production (P-24). */
 final class DrillTest {
@@ -164,7 +164,7 @@ final class DrillTest {
     f.mark = SiteMark.of(f.seen().cluster());
     confine(f, DRILL);
     f.serve();
-    Action.PublishSite written = Objects.requireNonNull(f.publish(Member.State.PRIMARY, ""));
+    Action.PublishSite written = Objects.requireNonNull(f.publish(AgentReport.State.PRIMARY, ""));
     assertThat(written.mark().site().state().isDrill()).isTrue();
     assertThat(Objects.requireNonNull(written.report()).encode()).contains("token=0", "drill=1");
   }
@@ -229,7 +229,7 @@ final class DrillTest {
     SiteFixture f = new SiteFixture();
     f.other("role=following number=1");
     f.answer("x", "role=following number=1 drill=1");
-    SiteStatus heard = f.sites().status(f.seen(), Position.ZERO);
+    AgentSiteView heard = f.sites().status(f.seen(), Position.ZERO);
     f.member("pg2", "state=replica", SiteFixture.status("any", null, heard));
     assertThat(SiteAdvice.afterDemotion(f.seen().cluster())).contains("has the data of a drill");
   }

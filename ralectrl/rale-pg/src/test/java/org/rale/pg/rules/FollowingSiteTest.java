@@ -14,10 +14,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
-import org.rale.postgres.Address;
-import org.rale.postgres.Member;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
 
 final class FollowingSiteTest {
   private static final String FOLLOWS_X = "Follow[source=x:5432]";
@@ -44,9 +44,9 @@ final class FollowingSiteTest {
               var unused = f.publish();
               f.other("role=writing number=5");
               f.answer("x", PRIMARY + " number=5");
-              unused = f.publish(Member.State.REPLICA, null);
+              unused = f.publish(AgentReport.State.REPLICA, null);
             })
-        .unless("the mark can't be written", f -> f.publish(Member.State.REPLICA, "disk full"))
+        .unless("the mark can't be written", f -> f.publish(AgentReport.State.REPLICA, "disk full"))
         .unless("a later state is known", f -> f.other("role=writing number=5"))
         .unless("the answer is old", f -> f.now += 5000)
         .but("waiting for pg1 to stop", "the last primary runs", f -> f.put("primary=pg1 i 3"))
@@ -78,7 +78,7 @@ final class FollowingSiteTest {
         .unless("x has forked earlier", f -> f.answer("x", "wal=2:100,3:499,5:900"))
         .unless("x has nothing more", f -> f.answer("x", "wal=2:100,3:500"))
         .unless("the store lacks x's state", f -> f.answer("x", "number=5"))
-        .unless("the mark can't be written", f -> f.publish(Member.State.REPLICA, "disk full"))
+        .unless("the mark can't be written", f -> f.publish(AgentReport.State.REPLICA, "disk full"))
         .unless("it streams from x", f -> f.server = standby(X, true))
         .unless("it has just been told to", f -> f.parts().recovery.follow(f.seen(), X))
         .evenIf("its stream from x has ended", f -> f.server = standby(X, false))

@@ -11,16 +11,16 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.rale.postgres.Address;
-import org.rale.postgres.AgentStatus;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Position;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.Quorum;
-import org.rale.postgres.Roster;
-import org.rale.postgres.States;
-import org.rale.postgres.Traits;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.AgentStatus;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Position;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.Quorum;
+import org.rale.agentkeys.Roster;
+import org.rale.agentkeys.States;
+import org.rale.agentkeys.Traits;
 
 /**
  * The primary is "a", and its standbys are "b", "c" and so on. Each standby is described by words:
@@ -141,7 +141,7 @@ final class GrantorsTest {
                 new Report(
                     primary,
                     data,
-                    Sessions.UNTROUBLED,
+                    SessionState.UNTROUBLED,
                     false,
                     Consent.NONE,
                     false,

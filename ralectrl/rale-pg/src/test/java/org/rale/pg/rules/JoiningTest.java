@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Roster;
-import org.rale.postgres.States;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Roster;
+import org.rale.agentkeys.States;
 
 final class JoiningTest {
   private final Components parts =

@@ -1,8 +1,8 @@
 package org.rale.pg.rules;
 
-import org.rale.postgres.Address;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Traits;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Traits;
 
 /** Observations by the agent of pg2, for the tests of single rules. */
 final class Observations {
@@ -15,7 +15,7 @@ final class Observations {
         new Report(
             server,
             data,
-            Sessions.UNTROUBLED,
+            SessionState.UNTROUBLED,
             false,
             Consent.NONE,
             false,

@@ -8,15 +8,15 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Position;
+import org.rale.agentkeys.States;
 import org.rale.pg.rules.RejoinDecision.Evidence;
 import org.rale.pg.rules.RejoinDecision.Reason;
 import org.rale.pg.rules.RejoinDecision.Suspicion;
 import org.rale.pg.rules.RejoinDecision.Verdict;
-import org.rale.postgres.Address;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.postgres.Position;
-import org.rale.postgres.States;
 
 /** The source has left timeline 2 at LSN 100, and is on timeline 3. */
 final class RejoinDecisionTest {

@@ -16,12 +16,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.rale.postgres.Address;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Pairing;
-import org.rale.postgres.Position;
-import org.rale.postgres.SiteState;
-import org.rale.postgres.SiteStatus;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.AgentSiteView;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Pairing;
+import org.rale.agentkeys.Position;
+import org.rale.agentkeys.SiteState;
 
 /** What an agent asks of the other site, and what it makes of the answers. */
 final class RemoteServersTest {
@@ -210,15 +210,15 @@ final class RemoteServersTest {
   void clusterWithoutAnotherSiteReportsNothingOfOne() {
     SiteFixture f = new SiteFixture();
     f.site("role=unpaired number=4");
-    assertThat(f.sites().status(f.seen(), Position.ZERO)).isEqualTo(SiteStatus.NONE);
+    assertThat(f.sites().status(f.seen(), Position.ZERO)).isEqualTo(AgentSiteView.NONE);
   }
 
   @Test
   void reportIsOfOnePairingAndSideAndHasNoMalformedParts() {
-    SiteReport report = SiteFixture.report("x", "slots=a_1,b'c servers=x/x:5432,a'b/y:5432");
+    ServerReport report = SiteFixture.report("x", "slots=a_1,b'c servers=x/x:5432,a'b/y:5432");
     assertThat(report.slots()).containsExactly("a_1");
     assertThat(report.servers()).containsOnlyKeys("x");
-    assertThat(SiteReport.parse(report.encode().replace("wal=2:", "wal=z:"))).isEmpty();
+    assertThat(ServerReport.parse(report.encode().replace("wal=2:", "wal=z:"))).isEmpty();
     assertThat(report.isOf(new Pairing("id", true, 2, ""))).isTrue();
     assertThat(report.isOf(new Pairing("id", false, 2, ""))).isFalse();
     assertThat(report.isOf(new Pairing("other", true, 2, ""))).isFalse();
@@ -246,7 +246,7 @@ final class RemoteServersTest {
   void adviceQuotesNoStoredErrorOnceTheOtherSiteAnswers() {
     SiteFixture f = new SiteFixture();
     f.reply(new SiteReply.ErrorReply(X, false, "too many clients"));
-    SiteStatus status = f.sites().status(f.seen(), Position.ZERO);
+    AgentSiteView status = f.sites().status(f.seen(), Position.ZERO);
     f.member("pg2", "state=replica", SiteFixture.status("any", null, status));
     ClusterState cluster = f.seen().cluster();
     assertThat(SiteAdvice.errors(new SiteSwitch(cluster, List.of()))).contains("too many clients");

@@ -3,7 +3,7 @@ package org.rale.pg.rules;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
-import org.rale.postgres.Progress;
+import org.rale.agentkeys.TaskProgress;
 
 class ReplayMeterTest {
   private final ReplayMeter meter = new ReplayMeter();
@@ -21,7 +21,8 @@ class ReplayMeterTest {
     meter.measure(0, 1000, 11_000, true);
     meter.measure(1000, 3000, 11_000, true);
     meter.measure(2000, 3000, 13_000, false);
-    assertThat(meter.progress()).isEqualTo(new Progress(Progress.Task.REPLAY, 2000, 12_000));
+    assertThat(meter.progress())
+        .isEqualTo(new TaskProgress(TaskProgress.Task.REPLAY, 2000, 12_000));
     assertThat(meter.remainingMs()).hasValue(5000);
   }
 

@@ -15,10 +15,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
-import org.rale.postgres.ChangeCause;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
-import org.rale.postgres.Position;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ChangeCause;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Position;
 
 final class SiteElectionTest {
   private static final String OPENS = "writes handover=pg2";
@@ -57,7 +57,7 @@ final class SiteElectionTest {
         .unless(
             "a primary may still have its grant",
             f -> f.parts().grant.observe(f.seen(), standby(null, false)))
-        .unless("it is not marked", f -> f.publish(Member.State.REPLICA, "disk full"))
+        .unless("it is not marked", f -> f.publish(AgentReport.State.REPLICA, "disk full"))
         .but("REPLAY_PAUSED", "it is", f -> f.server = linked(0, false, Server.Replay.PAUSED))
         .but(
             "MISSING_WAL", "it lacks WAL", f -> f.site(WRITING + " required-tl=3 required-lsn=501"))

@@ -14,18 +14,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.rale.postgres.Address;
-import org.rale.postgres.Member;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.AgentReport;
 
 final class SiteFilesTest {
-  private static String report(SiteFixture f, Member.State state) {
-    f.now += SiteReport.INTERVAL_MS;
-    SiteReport report = Objects.requireNonNull(f.publish(state, "")).report();
+  private static String report(SiteFixture f, AgentReport.State state) {
+    f.now += ServerReport.INTERVAL_MS;
+    ServerReport report = Objects.requireNonNull(f.publish(state, "")).report();
     return report == null ? "none" : report.encode();
   }
 
   private static String report(SiteFixture f) {
-    return report(f, Member.State.REPLICA);
+    return report(f, AgentReport.State.REPLICA);
   }
 
   private static Server alone(boolean detached, boolean sourceInFile) {
@@ -75,7 +75,7 @@ final class SiteFilesTest {
 
   @ParameterizedTest
   @EnumSource(names = {"PRIMARY", "PROMOTED", "BUSY"})
-  void onlyTheWritableHolderOfTheLockReportsItsToken(Member.State state) {
+  void onlyTheWritableHolderOfTheLockReportsItsToken(AgentReport.State state) {
     SiteFixture f = new SiteFixture();
     f.site(WRITING);
     f.serve();
@@ -95,7 +95,7 @@ final class SiteFilesTest {
               f.site(WRITING);
               f.serve();
             },
-            f -> report(f, Member.State.PRIMARY))
+            f -> report(f, AgentReport.State.PRIMARY))
         .but("abandoned=2", "commits wait for no standby", f -> f.mode = Policy.Mode.OFF)
         .but("abandoned=2", "it lacks one", f -> f.put("server/pg1=tl=2 acknowledged=101"))
         .evenIf(
@@ -113,7 +113,7 @@ final class SiteFilesTest {
             },
             f -> f.publish() != null)
         .evenIf("a stream has advanced", f -> f.wal = wal("2:100,3:600"))
-        .unless("the report is old", f -> f.now += SiteReport.INTERVAL_MS)
+        .unless("the report is old", f -> f.now += ServerReport.INTERVAL_MS)
         .unless("a start has removed it", f -> f.parts().health.start(f.seen(), new Command.Stop()))
         .unless("only the mark has changed", f -> f.other("role=writing number=5"))
         .unless(
@@ -131,9 +131,9 @@ final class SiteFilesTest {
     SiteFixture f = new SiteFixture();
     f.site(WRITING);
     f.serve();
-    assertThat(f.publish(Member.State.PRIMARY, "")).isNotNull();
+    assertThat(f.publish(AgentReport.State.PRIMARY, "")).isNotNull();
     f.wal = wal("2:100,3:600");
-    assertThat(f.publish(Member.State.PRIMARY, "")).isNull();
+    assertThat(f.publish(AgentReport.State.PRIMARY, "")).isNull();
   }
 
   @Test
@@ -144,7 +144,7 @@ final class SiteFilesTest {
     assertThat(f.sites().isMarked()).isTrue();
 
     f.site(WRITING);
-    assertThat(f.publish(Member.State.REPLICA, null)).isNotNull();
+    assertThat(f.publish(AgentReport.State.REPLICA, null)).isNotNull();
     assertThat(f.sites().isMarked()).as("the write is under way").isFalse();
     f.site(FOLLOWING + " pairing=next");
     f.sites().ask(f.seen());

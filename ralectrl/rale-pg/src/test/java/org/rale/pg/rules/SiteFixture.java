@@ -4,17 +4,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.Address;
-import org.rale.postgres.AgentStatus;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Inventory;
-import org.rale.postgres.Member;
-import org.rale.postgres.Position;
-import org.rale.postgres.Problem;
-import org.rale.postgres.Roster;
-import org.rale.postgres.SiteStatus;
-import org.rale.postgres.States;
-import org.rale.postgres.Update;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.AgentSiteView;
+import org.rale.agentkeys.AgentStatus;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Inventory;
+import org.rale.agentkeys.Position;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.Roster;
+import org.rale.agentkeys.States;
+import org.rale.agentkeys.Update;
 
 /**
  * The agent of pg2, for tests of the guards that the simulator seldom reaches. At first its site is
@@ -88,10 +88,10 @@ final class SiteFixture {
   }
 
   static AgentStatus status(String state, @Nullable Problem problem) {
-    return status(state, problem, SiteStatus.NONE);
+    return status(state, problem, AgentSiteView.NONE);
   }
 
-  static AgentStatus status(String state, @Nullable Problem problem, SiteStatus site) {
+  static AgentStatus status(String state, @Nullable Problem problem, AgentSiteView site) {
     return new AgentStatus(state, problem, List.of(), null, -1, Inventory.NONE, -1, null, site);
   }
 
@@ -164,7 +164,7 @@ final class SiteFixture {
             .withPolicy(Observations.policy(mode, mayLead))
             .withReport(
                 new Report(
-                    server, data, Sessions.UNTROUBLED, reinit, consent, false, true, "", notes),
+                    server, data, SessionState.UNTROUBLED, reinit, consent, false, true, "", notes),
                 now)
             .at(now, now);
     return fresh ? seen : seen.withStaleCluster();
@@ -188,11 +188,11 @@ final class SiteFixture {
   }
 
   /** Returns the report of a settled standby with WAL up to 900, with these changes. */
-  static SiteReport report(String node, String changes) {
+  static ServerReport report(String node, String changes) {
     String fields =
         "version=1 pairing=id side=first role=writing number=3 servers=x/x:5432,y/y:5432 node=%s"
             + " state=replica system=7 settled=1 wal=2:100,3:900";
-    return SiteReport.parse(change(fields.formatted(node), changes)).orElseThrow();
+    return ServerReport.parse(change(fields.formatted(node), changes)).orElseThrow();
   }
 
   static SiteReply.Answer answerOf(String node, String changes, boolean writable) {
@@ -212,14 +212,14 @@ final class SiteFixture {
   }
 
   /** Lets the agent write its mark and its report, and returns what it has written. */
-  Action.@Nullable PublishSite publish(Member.State state, @Nullable String error) {
+  Action.@Nullable PublishSite publish(AgentReport.State state, @Nullable String error) {
     var unused = parts().out.takeActions();
     sites().ask(seen());
     sites().publish(seen(), state);
     for (Action action : parts().out.takeActions()) {
       if (action instanceof Action.PublishSite written) {
         if (error != null) {
-          sites().published(new Input.SitePublished(error));
+          sites().published(new AgentInput.SitePublished(error));
         }
         return written;
       }
@@ -228,7 +228,7 @@ final class SiteFixture {
   }
 
   Action.@Nullable PublishSite publish() {
-    return publish(Member.State.REPLICA, "");
+    return publish(AgentReport.State.REPLICA, "");
   }
 
   /** Returns all that a decision does and reports, as text. */

@@ -5,18 +5,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.rale.postgres.Address;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
-import org.rale.postgres.OtherSite;
-import org.rale.postgres.Pairing;
-import org.rale.postgres.Position;
-import org.rale.postgres.Site;
-import org.rale.postgres.SiteSplit;
-import org.rale.postgres.SiteState;
-import org.rale.postgres.States;
-import org.rale.postgres.Update;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.OtherSite;
+import org.rale.agentkeys.Pairing;
+import org.rale.agentkeys.Position;
+import org.rale.agentkeys.Site;
+import org.rale.agentkeys.SiteSplit;
+import org.rale.agentkeys.SiteState;
+import org.rale.agentkeys.States;
+import org.rale.agentkeys.Update;
 
 /** The texts are those of version 1, which every later release must read. */
 final class SiteFormatsTest {
@@ -69,14 +69,14 @@ final class SiteFormatsTest {
   @Test
   void reportHasTheTextOfVersion1AndMayHaveFurtherFields() {
     Wal wal = new Wal(new Position(5, 300), List.of(new Position(2, 100), new Position(3, 200)));
-    SiteReport report =
-        new SiteReport(
+    ServerReport report =
+        new ServerReport(
             "abc",
             true,
             new SiteState(SiteState.Role.WRITING, 1),
             SERVERS,
             "pg1",
-            Member.State.PRIMARY,
+            AgentReport.State.PRIMARY,
             "7001",
             wal,
             false,
@@ -88,8 +88,8 @@ final class SiteFormatsTest {
             List.of("one", "two"),
             false);
     assertThat(report.encode()).isEqualTo(REPORT);
-    assertThat(SiteReport.parse(REPORT)).contains(report);
-    assertThat(SiteReport.parse("later=1 " + REPORT)).contains(report);
+    assertThat(ServerReport.parse(REPORT)).contains(report);
+    assertThat(ServerReport.parse("later=1 " + REPORT)).contains(report);
   }
 
   @Test
@@ -101,8 +101,8 @@ final class SiteFormatsTest {
     assertThat(drill.state().shown()).isEqualTo(following.state());
 
     String text = REPORT.replace(" wal=", " drill=1 wal=");
-    assertThat(SiteReport.parse(text).orElseThrow().drill()).isTrue();
-    assertThat(SiteReport.parse(text).orElseThrow().encode()).isEqualTo(text);
+    assertThat(ServerReport.parse(text).orElseThrow().drill()).isTrue();
+    assertThat(ServerReport.parse(text).orElseThrow().encode()).isEqualTo(text);
   }
 
   @Test
@@ -134,7 +134,7 @@ final class SiteFormatsTest {
                 REPORT.replace("5:300", "5:"),
                 REPORT.replace("5:300", "5:-1"),
                 REPORT.replace("wal=2:100,3:200,5:300", "wal=,"),
-                REPORT + " ".repeat(SiteReport.MAX_CHARS)))
-        .allSatisfy(text -> assertThat(SiteReport.parse(text)).isEmpty());
+                REPORT + " ".repeat(ServerReport.MAX_CHARS)))
+        .allSatisfy(text -> assertThat(ServerReport.parse(text)).isEmpty());
   }
 }

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.rale.postgres.Position;
-import org.rale.postgres.Text;
+import org.rale.agentkeys.Position;
+import org.rale.agentkeys.Text;
 
 final class SiteLagTest {
   private final SiteLag lag = new SiteLag();

@@ -13,15 +13,15 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.postgres.OtherSite;
-import org.rale.postgres.Pairing;
-import org.rale.postgres.Position;
-import org.rale.postgres.Site;
-import org.rale.postgres.SiteState;
-import org.rale.postgres.States;
-import org.rale.postgres.Update;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.OtherSite;
+import org.rale.agentkeys.Pairing;
+import org.rale.agentkeys.Position;
+import org.rale.agentkeys.Site;
+import org.rale.agentkeys.SiteState;
+import org.rale.agentkeys.States;
+import org.rale.agentkeys.Update;
 
 /** The rules by which {@link Sites} keeps the keys, the mark and the answers in agreement. */
 final class SiteMarkTest {

@@ -15,12 +15,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.rale.postgres.ChangeCause;
-import org.rale.postgres.Cutover;
-import org.rale.postgres.Key;
-import org.rale.postgres.OtherSite;
-import org.rale.postgres.Position;
-import org.rale.postgres.Update;
+import org.rale.agentkeys.ChangeCause;
+import org.rale.agentkeys.Cutover;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.OtherSite;
+import org.rale.agentkeys.Position;
+import org.rale.agentkeys.Update;
 
 /** What the roles of any cluster do differently at one of two sites. */
 final class SiteRolesTest {

@@ -1,8 +1,8 @@
 package org.rale.pg.rules;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.rale.postgres.SiteState.Role.FOLLOWING;
-import static org.rale.postgres.SiteState.Role.WRITING;
+import static org.rale.agentkeys.SiteState.Role.FOLLOWING;
+import static org.rale.agentkeys.SiteState.Role.WRITING;
 
 import java.util.HashMap;
 import java.util.List;
@@ -15,18 +15,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.rale.postgres.Address;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Cutover;
-import org.rale.postgres.Entry;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
-import org.rale.postgres.OtherSite;
-import org.rale.postgres.Pairing;
-import org.rale.postgres.Position;
-import org.rale.postgres.Site;
-import org.rale.postgres.SiteState;
-import org.rale.postgres.Update;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Cutover;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.OtherSite;
+import org.rale.agentkeys.Pairing;
+import org.rale.agentkeys.Position;
+import org.rale.agentkeys.Site;
+import org.rale.agentkeys.SiteState;
+import org.rale.agentkeys.StoredValue;
+import org.rale.agentkeys.Update;
 
 /** Each case changes one thing in a state in which its command succeeds. */
 final class SiteSwitchTest {
@@ -65,14 +65,14 @@ final class SiteSwitchTest {
       Map<String, Address> servers = new TreeMap<>();
       (ownStore ? List.of(this) : all).forEach(each -> servers.put(each.name, each.address));
       servers.putAll(alsoLists);
-      SiteReport report =
-          new SiteReport(
+      ServerReport report =
+          new ServerReport(
               "id",
               false,
               site,
               servers,
               name,
-              Member.State.REPLICA,
+              AgentReport.State.REPLICA,
               system,
               wal,
               settled,
@@ -94,7 +94,7 @@ final class SiteSwitchTest {
 
   /** This site's store and servers, and the servers of the other site. */
   private static final class State {
-    final Map<String, Entry> keys = new HashMap<>();
+    final Map<String, StoredValue> keys = new HashMap<>();
     final Server a;
     final Server b;
     final Server x;
@@ -122,7 +122,7 @@ final class SiteSwitchTest {
     }
 
     void put(String path, String value) {
-      keys.put(path, new Entry(path.equals(Key.RESTORED.path()) ? 2 : 1, value));
+      keys.put(path, new StoredValue(path.equals(Key.RESTORED.path()) ? 2 : 1, value));
     }
 
     void site(SiteState state, @Nullable Position required) {

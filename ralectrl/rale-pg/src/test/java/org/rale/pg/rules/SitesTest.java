@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.rale.postgres.Address;
-import org.rale.postgres.Key;
-import org.rale.postgres.Roster;
-import org.rale.postgres.States;
-import org.rale.postgres.Update;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Roster;
+import org.rale.agentkeys.States;
+import org.rale.agentkeys.Update;
 
 final class SitesTest {
   private static final String OWN = "version=1 role=writing number=1 pairing=id side=first";
@@ -28,8 +28,8 @@ final class SitesTest {
     parts.sites.ask(seen);
     parts.out.write(seen, Update.NONE.put(Key.PRIMARY, "pg2"));
 
-    SiteReport report =
-        SiteReport.parse(
+    ServerReport report =
+        ServerReport.parse(
                 "version=1 pairing=id side=second role=%s number=2 servers=x/x:5432 node=x system=7 wal=2:1"
                     .formatted(role))
             .orElseThrow();

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Position;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Position;
 
 /** The source has its WAL from LSN 10000 on, and can stream it from 30000 on. */
 final class StallDecisionTest {

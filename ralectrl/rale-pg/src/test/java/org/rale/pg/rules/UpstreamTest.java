@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.rale.postgres.Address;
-import org.rale.postgres.States;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.States;
 
 final class UpstreamTest {
   @ParameterizedTest

@@ -7,9 +7,9 @@ import com.code_intelligence.jazzer.junit.FuzzTest;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.rale.client.output.Failure;
 import org.rale.pg.rules.Policy;
 import org.rale.pg.server.configuration.AccessRule;
-import org.rale.ralectrl.output.Failure;
 
 /** Text that setup reads from a server that it adopts. Every parser gets the whole input. */
 final class AdoptedTextFuzzTest {

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
-import org.rale.pg.server.JobTests;
-import org.rale.pg.server.TestCluster;
-import org.rale.pg.server.TestRepository;
-import org.rale.postgres.BackupPolicy;
+import org.rale.agentkeys.BackupPolicy;
+import org.rale.pg.supervisor.JobTests;
+import org.rale.pg.supervisor.TestCluster;
+import org.rale.pg.supervisor.TestRepository;
 
 @JobTests
 final class BackupCheckJobIT {

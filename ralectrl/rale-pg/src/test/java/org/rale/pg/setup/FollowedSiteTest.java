@@ -11,15 +11,15 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.SetupClaim;
+import org.rale.agentkeys.SiteState;
+import org.rale.agentkeys.SiteUnion;
+import org.rale.agentkeys.States;
+import org.rale.agentkeys.Update;
+import org.rale.client.output.Failure;
 import org.rale.pg.admin.SiteStates;
 import org.rale.pg.admin.SiteToken;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.SetupClaim;
-import org.rale.postgres.SiteState;
-import org.rale.postgres.SiteUnion;
-import org.rale.postgres.States;
-import org.rale.postgres.Update;
-import org.rale.ralectrl.output.Failure;
 import org.rale.request.NodeInfo;
 
 final class FollowedSiteTest {

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.rale.ralectrl.output.Failure;
+import org.rale.client.output.Failure;
 
 class PatroniSettingsTest {
   private static final String FILE =

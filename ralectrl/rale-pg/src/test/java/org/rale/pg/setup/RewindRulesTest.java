@@ -7,7 +7,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.rale.ralectrl.output.Failure;
+import org.rale.client.output.Failure;
 
 class RewindRulesTest {
   private static final String ADMIT = "host replication rep all md5\n";

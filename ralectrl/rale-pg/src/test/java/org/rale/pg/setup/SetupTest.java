@@ -18,10 +18,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.StoredValue;
+import org.rale.client.output.Failure;
 import org.rale.pg.managers.DebianCluster;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Entry;
-import org.rale.ralectrl.output.Failure;
 import org.rale.request.NodeInfo;
 
 class SetupTest {
@@ -156,8 +156,9 @@ class SetupTest {
   void onlyTheFirstServerMayInitializeTheDatabaseAndOnlyIfNoneExists() {
     Founder none = new Founder("", false, false, 0);
     Founder first = new Founder("pg1", true, false, 7);
-    ClusterState made = new ClusterState(Map.of("system", new Entry(8, "1")), null);
-    ClusterState byHand = new ClusterState(Map.of("node/pg2", new Entry(8, "state=initdb")), null);
+    ClusterState made = new ClusterState(Map.of("system", new StoredValue(8, "1")), null);
+    ClusterState byHand =
+        new ClusterState(Map.of("node/pg2", new StoredValue(8, "state=initdb")), null);
 
     assertThat(none.admits("pg1", ClusterState.EMPTY)).isTrue();
     assertThat(first.admits("pg1", ClusterState.EMPTY)).isTrue();

@@ -6,11 +6,11 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.rale.agentkeys.ClusterState;
+import org.rale.client.output.Failure;
 import org.rale.pg.admin.SiteStates;
 import org.rale.pg.config.Settings;
 import org.rale.pg.config.SettingsFile;
-import org.rale.postgres.ClusterState;
-import org.rale.ralectrl.output.Failure;
 
 class SummaryTest {
   private static String summary(Map<String, String> changes) throws Failure {

@@ -7,8 +7,8 @@ import org.rale.dstore.Origin;
 import org.rale.dstore.StoreCommand;
 import org.rale.pg.rules.Action;
 import org.rale.pg.rules.Agent;
+import org.rale.pg.rules.AgentInput;
 import org.rale.pg.rules.Caretaker;
-import org.rale.pg.rules.Input;
 import org.rale.pg.rules.RoleStatus;
 
 /** One life of an agent or its caretaker: gives it its inputs, and carries out its actions. */
@@ -38,7 +38,7 @@ final class AgentProcess {
   private long alarm = Long.MAX_VALUE;
 
   private interface Step {
-    List<Action> step(Input input, long now, long epochMs);
+    List<Action> step(AgentInput input, long now, long epochMs);
   }
 
   AgentProcess(Machine machine, Agent agent) {
@@ -85,7 +85,7 @@ final class AgentProcess {
         });
   }
 
-  void post(Input input) {
+  void post(AgentInput input) {
     after(world.dice.between(1, 10), () -> deliver(input));
   }
 
@@ -97,19 +97,19 @@ final class AgentProcess {
           world.dice.between(2, 25),
           () -> {
             announcing = false;
-            deliver(new Input.StoreChanged());
+            deliver(new AgentInput.StoreChanged());
           });
     }
   }
 
-  void exchanged(Input result) {
-    if (!(result instanceof Input.Exchanged)) {
+  void exchanged(AgentInput result) {
+    if (!(result instanceof AgentInput.Exchanged)) {
       world.trace(machine, "gets", result);
     }
     deliver(result);
   }
 
-  void deliver(Input input) {
+  void deliver(AgentInput input) {
     contracts.received(input);
     for (Action action : rules.step(input, machine.clock(), world.epochMs())) {
       contracts.began(action);
@@ -138,7 +138,7 @@ final class AgentProcess {
     if (due == alarm) {
       alarm = Long.MAX_VALUE;
       if (wakeAt.getAsLong() <= machine.clock()) {
-        deliver(new Input.Tick());
+        deliver(new AgentInput.Tick());
       } else {
         setAlarm();
       }
@@ -200,7 +200,7 @@ final class AgentProcess {
 
   private void fence() {
     if (machine.postgres == null) {
-      post(new Input.ServerChanged());
+      post(new AgentInput.ServerChanged());
     } else {
       contracts.interrupts(machine.postgres);
       world.saw(machine.isWritable() ? Seen.PRIMARY_FENCED : Seen.STANDBY_FENCED);

@@ -1,12 +1,12 @@
 package org.rale.pg.sim;
 
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.KnownServer;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.Sorting;
 import org.rale.pg.rules.RoleStatus;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.postgres.KnownServer;
-import org.rale.postgres.Member;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.Sorting;
 import org.rale.sim.SimFailure;
 
 /** Demands that no server is offered to clients while its answers would be wrong (P-22, P-23). */
@@ -17,7 +17,7 @@ final class Answers {
   private Answers() {}
 
   static void storeChanged(World world, ClusterState before, ClusterState after) {
-    if (after.members().stream().anyMatch(Member::barred)) {
+    if (after.members().stream().anyMatch(AgentReport::barred)) {
       world.saw(Seen.BARRED);
     }
     Machine taker = world.machine(after.holder());

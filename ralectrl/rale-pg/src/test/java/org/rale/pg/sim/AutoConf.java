@@ -1,8 +1,8 @@
 package org.rale.pg.sim;
 
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.Address;
 import org.rale.pg.rules.Command;
-import org.rale.postgres.Address;
 
 /**
  * The agent's settings in postgresql.auto.conf. A reload that PostgreSQL ignores leaves the changed

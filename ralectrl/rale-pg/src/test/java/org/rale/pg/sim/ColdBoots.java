@@ -2,10 +2,10 @@ package org.rale.pg.sim;
 
 import java.util.HashSet;
 import java.util.Set;
-import org.rale.postgres.OtherSite;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.SiteSplit;
-import org.rale.postgres.SiteState;
+import org.rale.agentkeys.OtherSite;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.SiteSplit;
+import org.rale.agentkeys.SiteState;
 import org.rale.sim.SimFailure;
 
 /** Judges the first election at a site whose machines were all off: COLD_OUT of sites.pml. */

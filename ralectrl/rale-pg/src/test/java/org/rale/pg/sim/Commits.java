@@ -3,14 +3,14 @@ package org.rale.pg.sim;
 import java.util.EnumSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.ArchiveRetention;
+import org.rale.agentkeys.ChangeCause;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Position;
+import org.rale.agentkeys.Quorum;
 import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Policy;
-import org.rale.postgres.ArchiveRetention;
-import org.rale.postgres.ChangeCause;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.postgres.Position;
-import org.rale.postgres.Quorum;
 import org.rale.sim.SimFailure;
 
 /** Demands that a new primary has the commits that the synchronous mode promises. */

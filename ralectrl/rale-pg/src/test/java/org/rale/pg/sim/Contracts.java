@@ -3,8 +3,8 @@ package org.rale.pg.sim;
 import org.jspecify.annotations.Nullable;
 import org.rale.dstore.StoreCommand;
 import org.rale.pg.rules.Action;
+import org.rale.pg.rules.AgentInput;
 import org.rale.pg.rules.Data;
-import org.rale.pg.rules.Input;
 import org.rale.pg.rules.Job;
 import org.rale.pg.rules.Server;
 import org.rale.sim.SimFailure;
@@ -32,17 +32,17 @@ final class Contracts {
     return txn;
   }
 
-  void received(Input input) {
+  void received(AgentInput input) {
     steps = second == machine.world.now() / 1000 ? steps + 1 : 1;
     second = machine.world.now() / 1000;
     require(steps <= MOST_STEPS_PER_SECOND || machine.world.clocksWereWrong, "spins");
-    if (input instanceof Input.Polled) {
+    if (input instanceof AgentInput.Polled) {
       polling = false;
-    } else if (input instanceof Input.JobEnded) {
+    } else if (input instanceof AgentInput.JobEnded) {
       job = null;
-    } else if (input instanceof Input.Exchanged
-        || input instanceof Input.LeaseEnded
-        || input instanceof Input.StoreFailed) {
+    } else if (input instanceof AgentInput.Exchanged
+        || input instanceof AgentInput.LeaseEnded
+        || input instanceof AgentInput.StoreFailed) {
       exchanging = false;
     }
   }

@@ -6,18 +6,18 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Cutover;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Position;
+import org.rale.agentkeys.RestoreGoal;
+import org.rale.agentkeys.Update;
+import org.rale.agentkeys.diagnosis.Successors;
 import org.rale.pg.rules.Consent;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Job;
 import org.rale.pg.rules.LockUpdates;
 import org.rale.pg.rules.Server;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Cutover;
-import org.rale.postgres.Key;
-import org.rale.postgres.Position;
-import org.rale.postgres.RestoreGoal;
-import org.rale.postgres.Successors;
-import org.rale.postgres.Update;
 import org.rale.sim.SimFailure;
 
 /**

@@ -1,11 +1,11 @@
 package org.rale.pg.sim;
 
+import org.rale.agentkeys.Update;
+import org.rale.client.output.Failure;
 import org.rale.dstore.Outcome;
 import org.rale.dstore.StoreCommand;
 import org.rale.pg.rules.Action;
-import org.rale.pg.rules.Input;
-import org.rale.postgres.Update;
-import org.rale.ralectrl.output.Failure;
+import org.rale.pg.rules.AgentInput;
 import org.rale.request.Request;
 import org.rale.request.Response;
 
@@ -91,7 +91,7 @@ final class Exchange {
     }
     if (renew && ttlMs == 0) {
       world.saw(Seen.LEASE_ENDED);
-      agent.after(latency(), () -> agent.exchanged(new Input.LeaseEnded()));
+      agent.after(latency(), () -> agent.exchanged(new AgentInput.LeaseEnded()));
     } else if (machine.has(Trouble.STORE_SLOW) || machine.has(Trouble.STORE_FLAKY)) {
       agent.after(latency(), this::read);
     } else {
@@ -107,7 +107,7 @@ final class Exchange {
     if (!renew) {
       world.saw(Seen.READ_WITHOUT_RENEWAL);
     }
-    Input reply = new Input.Exchanged(lease, ttlMs, store.state(), written, writeError);
+    AgentInput reply = new AgentInput.Exchanged(lease, ttlMs, store.state(), written, writeError);
     agent.after(
         latency(),
         () -> {
@@ -117,6 +117,7 @@ final class Exchange {
   }
 
   private void fail() {
-    agent.after(timeout(), () -> agent.exchanged(new Input.StoreFailed("raled did not answer")));
+    agent.after(
+        timeout(), () -> agent.exchanged(new AgentInput.StoreFailed("raled did not answer")));
   }
 }

@@ -2,7 +2,7 @@ package org.rale.pg.sim;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.Key;
+import org.rale.agentkeys.Key;
 import org.rale.sim.Dice;
 
 /** Carries out the faults that only seeds with fast failover have. */

@@ -1,8 +1,8 @@
 package org.rale.pg.sim;
 
 import java.util.List;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
 import org.rale.sim.Dice;
 import org.rale.sim.SimFailure;
 

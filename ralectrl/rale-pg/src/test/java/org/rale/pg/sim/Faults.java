@@ -5,13 +5,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.rules.Input;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Cutover;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Update;
+import org.rale.pg.rules.AgentInput;
 import org.rale.pg.rules.Policy;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Cutover;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
-import org.rale.postgres.Update;
 import org.rale.sim.Dice;
 
 /** Strikes with the faults of the plan, at random times and at delicate moments. */
@@ -288,7 +288,7 @@ final class Faults {
       case SERVICE_STOPPED -> {
         agent.stopRequested = true;
         agent.downMs = forMs;
-        agent.post(new Input.StopRequested());
+        agent.post(new AgentInput.StopRequested());
       }
       default -> {}
     }
@@ -383,7 +383,7 @@ final class Faults {
   }
 
   private boolean follows(Machine standby, Machine primary) {
-    Member member = world.store.state().member(standby.name);
+    AgentReport member = world.store.state().member(standby.name);
     return member != null
         && member.streaming()
         && standby.postgres != null

@@ -4,8 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.rale.agentkeys.Address;
 import org.rale.pg.rules.Action;
-import org.rale.postgres.Address;
 
 /** The part of a guard that enforces an {@link Action.ShortLease}. */
 final class Freezer {

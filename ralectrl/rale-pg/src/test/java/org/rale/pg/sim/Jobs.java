@@ -4,15 +4,15 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.Position;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.TaskProgress;
+import org.rale.pg.rules.AgentInput;
 import org.rale.pg.rules.Data;
-import org.rale.pg.rules.Input;
 import org.rale.pg.rules.Job;
 import org.rale.pg.rules.Server;
 import org.rale.pg.rules.Wal;
-import org.rale.postgres.Address;
-import org.rale.postgres.Position;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.Progress;
 import org.rale.sim.SimFailure;
 
 /** Runs the jobs of an agent. They end with it. */
@@ -122,7 +122,7 @@ final class Jobs {
     ended++;
     running = null;
     world.trace(machine, "job ends:", result);
-    agent.deliver(new Input.JobEnded(result));
+    agent.deliver(new AgentInput.JobEnded(result));
   }
 
   private Job.Result trialResult() {
@@ -329,7 +329,7 @@ final class Jobs {
       disk.role = Data.Role.HALF_REWOUND;
       world.faults.aim(Faults.Moment.COPYING, machine);
       transfer(
-          Progress.Task.REWIND,
+          TaskProgress.Task.REWIND,
           source,
           () -> {
             if (!isAvailable(source)) {
@@ -398,7 +398,7 @@ final class Jobs {
     long start = source.disk.log.end();
     world.faults.aim(Faults.Moment.COPYING, machine);
     transfer(
-        Progress.Task.CLONE,
+        TaskProgress.Task.CLONE,
         source,
         () -> {
           if (!isAvailable(source) || machine.has(Trouble.JOBS_FAIL)) {
@@ -413,15 +413,15 @@ final class Jobs {
   }
 
   /** Copies the data with reports of progress, and ends early if the source has stopped. */
-  private void transfer(Progress.Task task, Postgres source, Runnable end) {
+  private void transfer(TaskProgress.Task task, Postgres source, Runnable end) {
     long ms =
         machine.copyMs > 0
             ? machine.copyMs
             : world.dice.between(1, world.dice.chance(0.2) ? 50 : 4000);
-    transfer(new Progress(task, 0, ms * BYTES_PER_MS), source, end);
+    transfer(new TaskProgress(task, 0, ms * BYTES_PER_MS), source, end);
   }
 
-  private void transfer(Progress progress, Postgres source, Runnable end) {
+  private void transfer(TaskProgress progress, Postgres source, Runnable end) {
     long left = progress.total() - progress.done();
     if (left == 0 || source.machine.postgres != source) {
       end.run();
@@ -435,10 +435,10 @@ final class Jobs {
         bytes / rate,
         () ->
             transfer(
-                new Progress(progress.task(), progress.done() + bytes, progress.total()),
+                new TaskProgress(progress.task(), progress.done() + bytes, progress.total()),
                 source,
                 end));
-    agent.deliver(new Input.JobAdvanced(progress));
+    agent.deliver(new AgentInput.JobAdvanced(progress));
   }
 
   private void install(Postgres source, long redo) {

@@ -1,10 +1,10 @@
 package org.rale.pg.sim;
 
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.KnownServer;
+import org.rale.agentkeys.Position;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Job;
-import org.rale.postgres.KnownServer;
-import org.rale.postgres.Position;
 import org.rale.sim.SimFailure;
 
 /**

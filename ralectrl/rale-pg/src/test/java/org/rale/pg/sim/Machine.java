@@ -6,18 +6,18 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.ArchiveRetention;
+import org.rale.agentkeys.Inventory;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.Roster;
 import org.rale.pg.rules.Action;
 import org.rale.pg.rules.Agent;
+import org.rale.pg.rules.AgentInput;
 import org.rale.pg.rules.Caretaker;
-import org.rale.pg.rules.Input;
 import org.rale.pg.rules.Policy;
+import org.rale.pg.rules.ServerReport;
 import org.rale.pg.rules.SiteMark;
-import org.rale.pg.rules.SiteReport;
-import org.rale.postgres.Address;
-import org.rale.postgres.ArchiveRetention;
-import org.rale.postgres.Inventory;
-import org.rale.postgres.Problem;
-import org.rale.postgres.Roster;
 
 /** One server: its clock, its disk and its processes. */
 final class Machine {
@@ -92,7 +92,7 @@ final class Machine {
   /** The mark on the disk, and the report that PostgreSQL serves to the other site. */
   SiteMark mark = SiteMark.NONE;
 
-  @Nullable SiteReport report;
+  @Nullable ServerReport report;
   long reportedAt;
 
   /** Whether the disk has no room for a second copy. */
@@ -322,7 +322,7 @@ final class Machine {
     agent =
         new AgentProcess(
             this, new Agent(policy, instance(), formerInstance, inheritance, roster, mark));
-    agent.deliver(new Input.Tick());
+    agent.deliver(new AgentInput.Tick());
   }
 
   private Agent.@Nullable Inheritance inheritance() {
@@ -340,7 +340,7 @@ final class Machine {
       world.saw(Seen.CARETAKER_APPOINTED);
       world.trace(this, "caretaker starts with", inheritance);
       caretaker = new AgentProcess(this, new Caretaker(policy, instance(), inheritance));
-      caretaker.post(new Input.Tick());
+      caretaker.post(new AgentInput.Tick());
     }
   }
 

@@ -1,13 +1,13 @@
 package org.rale.pg.sim;
 
-import org.rale.pg.rules.Input;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Position;
+import org.rale.agentkeys.StoredValue;
+import org.rale.agentkeys.Update;
+import org.rale.pg.rules.AgentInput;
 import org.rale.pg.rules.Policy;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Entry;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
-import org.rale.postgres.Position;
-import org.rale.postgres.Update;
 
 /** Does what the commands of rale-pg do to the store and to the configuration. */
 final class Operator {
@@ -77,7 +77,7 @@ final class Operator {
       request("reload", machine);
     }
     if (machine.agent != null) {
-      machine.agent.post(new Input.ReloadRequested());
+      machine.agent.post(new AgentInput.ReloadRequested());
     }
   }
 
@@ -93,7 +93,7 @@ final class Operator {
 
   /** Asks for a clone where an initdb has lost the race with another. */
   void reinitOtherSystems() {
-    Entry system = world.store.state().get(Key.SYSTEM);
+    StoredValue system = world.store.state().get(Key.SYSTEM);
     for (Machine machine : world.machines) {
       machine.reinit |=
           machine.disk != null
@@ -140,13 +140,13 @@ final class Operator {
   /** Runs {@code rale-pg failover} if no server can be promoted, and the target is a standby. */
   void forceIfStuck(Machine target) {
     ClusterState state = world.store.state();
-    Member member = state.member(target.name);
+    AgentReport member = state.member(target.name);
     if ((state.has(Key.PRIMARY) && !state.isRestored())
         || state.has(Key.HANDOVER)
         || state.has(Key.PAUSE)
         || world.store.isDown()
         || member == null
-        || member.state() != Member.State.REPLICA
+        || member.state() != AgentReport.State.REPLICA
         || !target.hasUsableData()
         || !world.cutovers.isCurrent(target.disk)
         || (world.restores.isPending()

@@ -6,14 +6,14 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
 import org.rale.pg.rules.Consent;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Job;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
 import org.rale.sim.SimFailure;
 
 /** Does what the option --in-place does, and judges every overwriting against P-15. */
@@ -88,11 +88,11 @@ final class Overwrites {
   /** Withdraws the requests that have lapsed, would lose commits, or have no primary to clone. */
   void withdrawUnusable() {
     for (Machine machine : world.machines) {
-      Member member = world.store.state().member(machine.name);
+      AgentReport member = world.store.state().member(machine.name);
       if (isCondemned(machine)
           && !world.store.state().has(Key.PRIMARY)
           && member != null
-          && member.state() == Member.State.DEAD) {
+          && member.state() == AgentReport.State.DEAD) {
         machine.reinit = false;
         machine.suspect = true;
       }
@@ -100,10 +100,10 @@ final class Overwrites {
     given.forEach(
         (machine, consent) -> {
           Job.Clone.Method method = consent.allows(world.store.state());
-          Member member = world.store.state().member(machine.name);
+          AgentReport member = world.store.state().member(machine.name);
           Problem problem = member == null ? null : member.agent().problem();
           if (member != null
-              && member.state() != Member.State.CLONE
+              && member.state() != AgentReport.State.CLONE
               && (method == Job.Clone.Method.BESIDE
                   || (problem != null && problem.code() == ProblemCode.CLONE_FAILED))) {
             machine.reinit = false;

@@ -4,9 +4,9 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import org.rale.Build;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.Traits;
 import org.rale.pg.rules.Policy;
-import org.rale.postgres.Address;
-import org.rale.postgres.Traits;
 import org.rale.sim.Dice;
 
 /**

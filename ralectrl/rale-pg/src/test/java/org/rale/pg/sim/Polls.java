@@ -2,23 +2,23 @@ package org.rale.pg.sim;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.Answer;
+import org.rale.agentkeys.ArchiveBacklog;
+import org.rale.agentkeys.KeptSlots;
+import org.rale.agentkeys.LsnRanges;
+import org.rale.agentkeys.NearMisses;
+import org.rale.agentkeys.Position;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
 import org.rale.pg.rules.Action;
+import org.rale.pg.rules.AgentInput;
 import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Data;
-import org.rale.pg.rules.Input;
 import org.rale.pg.rules.Report;
 import org.rale.pg.rules.Server;
-import org.rale.pg.rules.Sessions;
+import org.rale.pg.rules.SessionState;
 import org.rale.pg.rules.Wal;
-import org.rale.postgres.Address;
-import org.rale.postgres.Answer;
-import org.rale.postgres.ArchiveBacklog;
-import org.rale.postgres.KeptSlots;
-import org.rale.postgres.LsnRanges;
-import org.rale.postgres.NearMisses;
-import org.rale.postgres.Position;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
 
 /** Carries out the commands of an agent, and reports on its server. */
 final class Polls {
@@ -97,7 +97,7 @@ final class Polls {
         return;
       }
     }
-    Input report = new Input.Polled(look(failure));
+    AgentInput report = new AgentInput.Polled(look(failure));
     next(() -> agent.deliver(report));
   }
 
@@ -116,7 +116,7 @@ final class Polls {
       machine.policy = machine.configured;
       world.saw(Seen.RELOADED);
       agent.deliver(
-          new Input.Reloaded(machine.policy, new Answer(Answer.Outcome.DONE, "reloaded")));
+          new AgentInput.Reloaded(machine.policy, new Answer(Answer.Outcome.DONE, "reloaded")));
     } else if (command instanceof Command.ScanArchive scan) {
       scanFrom = scan.from();
       world.scannedAt = world.now();
@@ -335,20 +335,20 @@ final class Polls {
         : Report.Archived.UNKNOWN;
   }
 
-  private Sessions sessions(Server server) {
+  private SessionState sessions(Server server) {
     if (!server.answers()) {
-      return Sessions.UNTROUBLED;
+      return SessionState.UNTROUBLED;
     }
-    Sessions.Logins logins = Sessions.Logins.WORK;
+    SessionState.Logins logins = SessionState.Logins.WORK;
     if (machine.has(Trouble.CONNECTIONS_EXHAUSTED)) {
-      logins = Sessions.Logins.AT_LIMIT;
+      logins = SessionState.Logins.AT_LIMIT;
     } else if (machine.has(Trouble.SHARED_MEMORY_REMOVED)) {
-      logins = Sessions.Logins.LACK_SHARED_MEMORY;
+      logins = SessionState.Logins.LACK_SHARED_MEMORY;
     } else if (machine.has(Trouble.LOGINS_FAIL)) {
-      logins = Sessions.Logins.FAIL;
+      logins = SessionState.Logins.FAIL;
     }
     long waitMs = server instanceof Server.Primary ? machine.postgres.syncCommit.sampleWaitMs() : 0;
-    return new Sessions(waitMs, logins, "");
+    return new SessionState(waitMs, logins, "");
   }
 
   private Wal wal(Server server, Disk disk) {

@@ -1,8 +1,8 @@
 package org.rale.pg.sim;
 
+import org.rale.agentkeys.Key;
+import org.rale.pg.rules.AgentInput;
 import org.rale.pg.rules.Command;
-import org.rale.pg.rules.Input;
-import org.rale.postgres.Key;
 import org.rale.sim.SimFailure;
 
 /** The cluster's PgBouncer. Demands that the store always knows when it is paused (P-13). */
@@ -23,7 +23,7 @@ final class Pooler {
         world.dice.between(10, 100),
         () -> {
           if (!isReachable(machine) || machine.clock() > notAfter) {
-            agent.deliver(new Input.PoolersAnswered("the pooler does not answer", false));
+            agent.deliver(new AgentInput.PoolersAnswered("the pooler does not answer", false));
             return;
           }
           paused = true;
@@ -33,7 +33,8 @@ final class Pooler {
           agent.after(
               busy ? 1000 : 20,
               () ->
-                  agent.deliver(new Input.PoolersAnswered(busy ? "the pooler is busy" : "", true)));
+                  agent.deliver(
+                      new AgentInput.PoolersAnswered(busy ? "the pooler is busy" : "", true)));
         });
   }
 
@@ -44,7 +45,8 @@ final class Pooler {
           boolean reached = isReachable(agent.machine);
           paused &= !reached;
           agent.deliver(
-              new Input.PoolersAnswered(reached ? "" : "the pooler does not answer", !reached));
+              new AgentInput.PoolersAnswered(
+                  reached ? "" : "the pooler does not answer", !reached));
         });
   }
 

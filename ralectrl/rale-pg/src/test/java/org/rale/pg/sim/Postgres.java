@@ -5,12 +5,12 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.Position;
+import org.rale.pg.rules.AgentInput;
 import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Data;
-import org.rale.pg.rules.Input;
 import org.rale.pg.rules.Server;
-import org.rale.postgres.Address;
-import org.rale.postgres.Position;
 import org.rale.sim.SimFailure;
 
 /** A postmaster and its children, from one start to their end. */
@@ -390,7 +390,7 @@ final class Postgres {
             write(world.dice.chance(0.8) ? 0 : 1);
             world.saw(Seen.DRAINED);
             end();
-            agent.deliver(new Input.Drained(end));
+            agent.deliver(new AgentInput.Drained(end));
           }
         };
   }
@@ -465,7 +465,7 @@ final class Postgres {
     machine.postgres = null;
     machine.killGuard();
     if (machine.agent != null && world.dice.chance(0.95)) {
-      machine.agent.post(new Input.ServerChanged());
+      machine.agent.post(new AgentInput.ServerChanged());
     }
     if (stint != null && disk.ending == Server.Ending.CLEAN) {
       world.faults.aim(Faults.Moment.SHUT_DOWN, machine);

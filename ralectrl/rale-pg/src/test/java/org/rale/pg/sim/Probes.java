@@ -3,7 +3,7 @@ package org.rale.pg.sim;
 import java.util.Set;
 import java.util.TreeSet;
 import org.rale.pg.rules.Action;
-import org.rale.pg.rules.Input;
+import org.rale.pg.rules.AgentInput;
 
 /** Answers an agent's probes of its disk, and of the servers' ports. */
 final class Probes {
@@ -23,8 +23,8 @@ final class Probes {
           } else {
             agent.deliver(
                 machine.has(Trouble.DISK_FULL)
-                    ? new Input.DiskProbed("no space", 0)
-                    : new Input.DiskProbed("", Long.MAX_VALUE));
+                    ? new AgentInput.DiskProbed("no space", 0)
+                    : new AgentInput.DiskProbed("", Long.MAX_VALUE));
           }
         });
   }
@@ -46,6 +46,6 @@ final class Probes {
             : agent.machine.barsWitness ? 1 : world.machines.size();
     agent.after(
         world.dice.between(5, Action.AskWitnesses.TIMEOUT_MS),
-        () -> agent.deliver(new Input.Witnessed(reached, unreached, failures)));
+        () -> agent.deliver(new AgentInput.Witnessed(reached, unreached, failures)));
   }
 }

@@ -2,8 +2,8 @@ package org.rale.pg.sim;
 
 import java.util.List;
 import java.util.stream.Stream;
-import org.rale.postgres.ChangeCause;
-import org.rale.ralectrl.output.Failure;
+import org.rale.agentkeys.ChangeCause;
+import org.rale.client.output.Failure;
 
 /** The condition {@code recorded KIND [CODE [LEAST MOST [WORD]]]} of a {@link Scenario}. */
 record Recorded(World world, List<String> words) {

@@ -1,9 +1,9 @@
 package org.rale.pg.sim;
 
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Update;
 import org.rale.pg.rules.Data;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.postgres.Update;
 import org.rale.sim.SimFailure;
 
 /** Restores the store while the agents run, and judges how they get a primary again. */

@@ -10,17 +10,17 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.ArchiveRetention;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Inventory;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.Update;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Policy;
 import org.rale.pg.rules.SiteMark;
 import org.rale.pg.rules.SitePairing;
-import org.rale.postgres.ArchiveRetention;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Inventory;
-import org.rale.postgres.Key;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.Update;
 import org.rale.sim.SimFailure;
 
 /**

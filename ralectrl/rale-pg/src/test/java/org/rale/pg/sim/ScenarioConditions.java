@@ -7,19 +7,19 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.Answer;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.ServerRequest;
+import org.rale.agentkeys.Severity;
+import org.rale.agentkeys.SiteSplit;
+import org.rale.agentkeys.TaskProgress;
+import org.rale.agentkeys.diagnosis.Diagnosis;
 import org.rale.pg.rules.Action;
 import org.rale.pg.rules.RoleStatus;
 import org.rale.pg.rules.Server;
-import org.rale.postgres.Answer;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Diagnosis;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.Progress;
-import org.rale.postgres.ServerRequest;
-import org.rale.postgres.Severity;
-import org.rale.postgres.SiteSplit;
 
 /** What a {@link Scenario} can say after "expect" and "hold". */
 final class ScenarioConditions {
@@ -123,7 +123,7 @@ final class ScenarioConditions {
       case "holds-lock" -> () -> state().holder().equals(machine.name);
       case "confirms" ->
           () -> {
-            Member member = state().member(machine.name);
+            AgentReport member = state().member(machine.name);
             return member != null
                 && state().has(Key.PAUSE) == words.get(0).equals("pause")
                 && member.maintenance() == state().get(Key.PAUSE).revision();
@@ -131,8 +131,8 @@ final class ScenarioConditions {
       case "timeline" -> () -> machine.disk.log.timeline() == Long.parseLong(words.get(0));
       case "progress" ->
           () -> {
-            Member member = state().member(machine.name);
-            Progress progress = member == null ? null : member.agent().progress();
+            AgentReport member = state().member(machine.name);
+            TaskProgress progress = member == null ? null : member.agent().progress();
             return progress != null
                 && progress.task().word().equals(words.get(0))
                 && 100 * progress.done() / progress.total() >= Long.parseLong(words.get(1));
@@ -167,7 +167,7 @@ final class ScenarioConditions {
         };
   }
 
-  private static boolean reports(@Nullable Member member, ProblemCode code) {
+  private static boolean reports(@Nullable AgentReport member, ProblemCode code) {
     return member != null
         && Stream.concat(
                 Stream.ofNullable(member.agent().problem()), member.agent().warnings().stream())

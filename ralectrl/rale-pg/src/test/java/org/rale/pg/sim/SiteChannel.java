@@ -6,13 +6,13 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.SiteState;
 import org.rale.pg.rules.Action;
-import org.rale.pg.rules.Input;
+import org.rale.pg.rules.AgentInput;
+import org.rale.pg.rules.ServerReport;
 import org.rale.pg.rules.SiteMark;
 import org.rale.pg.rules.SiteReply;
-import org.rale.pg.rules.SiteReport;
-import org.rale.postgres.Address;
-import org.rale.postgres.SiteState;
 import org.rale.sim.SimFailure;
 
 /** Carries out what one agent does for the two sites: it asks, is asked, and writes its files. */
@@ -73,7 +73,7 @@ final class SiteChannel {
     if (reply instanceof SiteReply.Answer answer && answer.hasAgent()) {
       answeredAt = world.now();
     }
-    agent.deliver(new Input.SiteReplied(reply));
+    agent.deliver(new AgentInput.SiteReplied(reply));
   }
 
   /** Tells the agent if other agents are connected than before. */
@@ -83,7 +83,7 @@ final class SiteChannel {
     calledAt.keySet().forEach(each -> present.put(each.name, each.configured.address()));
     if (!present.equals(callers)) {
       callers = present;
-      agent.post(new Input.SiteCalled(present));
+      agent.post(new AgentInput.SiteCalled(present));
     }
   }
 
@@ -103,11 +103,11 @@ final class SiteChannel {
         });
   }
 
-  private void replaceReport(@Nullable SiteReport report) {
+  private void replaceReport(@Nullable ServerReport report) {
     if (world.isTraced() && report != null && !report.equals(machine.report)) {
       world.trace(machine, "reports", report.encode().strip());
     }
-    machine.report = report == null ? null : SiteReport.parse(report.encode()).orElseThrow();
+    machine.report = report == null ? null : ServerReport.parse(report.encode()).orElseThrow();
     machine.reportedAt = world.now();
     finish("");
   }
@@ -120,6 +120,6 @@ final class SiteChannel {
 
   private void finish(String error) {
     publishing = false;
-    agent.deliver(new Input.SitePublished(error));
+    agent.deliver(new AgentInput.SitePublished(error));
   }
 }

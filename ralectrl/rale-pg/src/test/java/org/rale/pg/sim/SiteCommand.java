@@ -3,13 +3,13 @@ package org.rale.pg.sim;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.KnownServer;
+import org.rale.agentkeys.Pairing;
+import org.rale.agentkeys.Update;
 import org.rale.pg.rules.SiteReply;
 import org.rale.pg.rules.SiteSwitch;
-import org.rale.postgres.Address;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.KnownServer;
-import org.rale.postgres.Pairing;
-import org.rale.postgres.Update;
 
 /**
  * One run of {@code rale-pg site demote}, {@code promote} or {@code confirm}: it reads, asks, and

@@ -3,9 +3,9 @@ package org.rale.pg.sim;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Consumer;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.Pairing;
 import org.rale.pg.rules.SiteReply;
-import org.rale.postgres.Address;
-import org.rale.postgres.Pairing;
 
 /** The link between two sites, and the questions that servers answer over it. */
 final class SiteNetwork {

@@ -4,8 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.AgentReport;
 import org.rale.pg.rules.SiteReply;
-import org.rale.postgres.Member;
 import org.rale.sim.Coverage;
 import org.rale.sim.SimFailure;
 
@@ -55,7 +55,7 @@ final class SiteSimulation {
     List<String> lines = new ArrayList<>(List.of(sites.first.plan + " " + faults.kinds));
     lines.addAll(events.subList(Math.max(0, events.size() - mostEvents), events.size()));
     for (Machine machine : sites.machines) {
-      Member member = machine.world.store.state().member(machine.name);
+      AgentReport member = machine.world.store.state().member(machine.name);
       String status =
           member == null ? "" : ": " + member.agent().state() + ", " + member.agent().problem();
       lines.add(

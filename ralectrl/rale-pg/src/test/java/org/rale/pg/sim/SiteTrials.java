@@ -2,10 +2,10 @@ package org.rale.pg.sim;
 
 import java.util.List;
 import java.util.stream.Stream;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.SiteState;
 import org.rale.pg.rules.SiteSwitch;
-import org.rale.postgres.Member;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.SiteState;
 import org.rale.sim.Dice;
 import org.rale.sim.SimFailure;
 
@@ -75,7 +75,7 @@ final class SiteTrials {
   }
 
   private static boolean follows(Machine standby, Machine primary) {
-    Member member = standby.world.store.state().member(standby.name);
+    AgentReport member = standby.world.store.state().member(standby.name);
     return standby.postgres != null
         && standby.agent != null
         && !standby.agent.stopRequested

@@ -2,11 +2,11 @@ package org.rale.pg.sim;
 
 import java.util.HashMap;
 import java.util.Map;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.SiteState;
+import org.rale.agentkeys.Update;
 import org.rale.pg.rules.SiteReply;
-import org.rale.postgres.Key;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.SiteState;
-import org.rale.postgres.Update;
 import org.rale.sim.SimFailure;
 
 /**

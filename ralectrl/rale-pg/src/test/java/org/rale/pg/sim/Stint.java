@@ -6,7 +6,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.Position;
+import org.rale.agentkeys.Position;
 
 /**
  * The WAL that one server wrote between becoming writable and its next stop. Stints form a tree, so

@@ -5,8 +5,13 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.StoredValue;
+import org.rale.agentkeys.Update;
 import org.rale.bytes.Bytes;
 import org.rale.bytes.MalformedException;
+import org.rale.client.output.Failure;
 import org.rale.dstore.DStore;
 import org.rale.dstore.Item;
 import org.rale.dstore.Origin;
@@ -15,11 +20,6 @@ import org.rale.dstore.StoreCodec;
 import org.rale.dstore.StoreCommand;
 import org.rale.dstore.TxnOp;
 import org.rale.pg.store.ClusterStore;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Entry;
-import org.rale.postgres.Key;
-import org.rale.postgres.Update;
-import org.rale.ralectrl.output.Failure;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response;
@@ -40,7 +40,7 @@ final class Store implements ClusterStore.Channel {
   private final World world;
   private DStore table = new DStore();
   private final List<Logged> log = new ArrayList<>();
-  private final Map<String, Entry> entries = new HashMap<>();
+  private final Map<String, StoredValue> entries = new HashMap<>();
   private final Map<Long, Long> expiries = new LinkedHashMap<>();
   private long nextExpiry = Long.MAX_VALUE;
   private ClusterState state = ClusterState.EMPTY;
@@ -221,7 +221,7 @@ final class Store implements ClusterStore.Channel {
     if (item == null) {
       entries.remove(path);
     } else if (!path.startsWith("history/") && !path.startsWith(ClusterState.SETTINGS)) {
-      entries.put(path, new Entry(item.revision(), item.value().toText()));
+      entries.put(path, new StoredValue(item.revision(), item.value().toText()));
     }
   }
 

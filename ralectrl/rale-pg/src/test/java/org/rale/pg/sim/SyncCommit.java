@@ -2,9 +2,9 @@ package org.rale.pg.sim;
 
 import java.util.List;
 import java.util.Optional;
+import org.rale.agentkeys.Quorum;
 import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Server;
-import org.rale.postgres.Quorum;
 import org.rale.sim.SimFailure;
 
 /**

@@ -1,13 +1,13 @@
 package org.rale.pg.sim;
 
 import java.util.List;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Cutover;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.ProblemCode;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Policy;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Cutover;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
-import org.rale.postgres.ProblemCode;
 import org.rale.sim.Dice;
 import org.rale.sim.SimFailure;
 
@@ -67,7 +67,7 @@ final class Trials {
     }
     for (Machine machine : world.machines) {
       Postgres postgres = machine.postgres;
-      Member member = state.member(machine.name);
+      AgentReport member = state.member(machine.name);
       if (postgres == null
           || member == null
           || machine.agent == null
@@ -76,7 +76,7 @@ final class Trials {
           || !machine.policy.equals(machine.configured)
           || !postgres.answersAgent()
           || (machine == primary
-              ? member.state() != Member.State.PRIMARY
+              ? member.state() != AgentReport.State.PRIMARY
               : !isCaughtUp(machine, primary) || !member.streaming())) {
         return false;
       }

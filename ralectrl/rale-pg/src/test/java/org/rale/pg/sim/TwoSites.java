@@ -4,16 +4,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.OtherSite;
+import org.rale.agentkeys.Pairing;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.SiteState;
+import org.rale.pg.rules.ServerReport;
 import org.rale.pg.rules.SitePairing;
-import org.rale.pg.rules.SiteReport;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
-import org.rale.postgres.OtherSite;
-import org.rale.postgres.Pairing;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.SiteState;
 import org.rale.sim.Coverage;
 import org.rale.sim.SimFailure;
 
@@ -81,7 +81,7 @@ final class TwoSites {
     if (!first.await(PAIRING_MS, () -> primary.report != null)) {
       throw new SimFailure("the first site does not answer after the pairing");
     }
-    SiteReport report = primary.report;
+    ServerReport report = primary.report;
     second.store.write(
         SitePairing.follow(
             second.store.state(),
@@ -151,7 +151,7 @@ final class TwoSites {
 
   /** Returns whether the agent of a server reports this problem in the store. */
   static boolean reports(Machine machine, ProblemCode code) {
-    Member member = machine.world.store.state().member(machine.name);
+    AgentReport member = machine.world.store.state().member(machine.name);
     Problem problem = member == null ? null : member.agent().problem();
     return problem != null && problem.code() == code;
   }

@@ -12,8 +12,8 @@
  * <p>It has WAL with known content, timelines, delayed changes of {@code
  * synchronous_standby_names}, ignored reloads ({@code AutoConf}), streaming, replay, the archive,
  * shutdown, pg_rewind, clones, and receivers that use a standby's name ({@code Impostor}). Each
- * machine's clock is off by up to 2 %. The model replaces {@code org.rale.pg.server}, so only tests
- * with real servers cover that package.
+ * machine's clock is off by up to 2 %. The model replaces {@code org.rale.pg.supervisor}, so only
+ * tests with real servers cover that package.
  *
  * <p>A seed draws the mode, {@code ttl} and a few kinds of faults and commands ({@code Fault});
  * some blocks of seeds have a fixed combination ({@code Theme}). Faults strike for 30 to 60

@@ -12,8 +12,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.rale.agentkeys.ClusterState;
 import org.rale.pg.config.StoreSettings;
-import org.rale.postgres.ClusterState;
 import org.rale.ralectrl.FakeServer;
 
 @Timeout(60)

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.rale.agentkeys.SharedConfiguration;
+import org.rale.agentkeys.StoredValue;
+import org.rale.client.output.Failure;
 import org.rale.pg.store.ConfigurationStore.Stored;
-import org.rale.postgres.Entry;
-import org.rale.postgres.SharedConfiguration;
-import org.rale.ralectrl.output.Failure;
 
 /** An administrator and the agents, who receive from the other site, write different keys. */
 final class ConfigurationStoreTest {
@@ -80,13 +80,13 @@ final class ConfigurationStoreTest {
   void keyOfVersion1IsReadButNeverAsAnAdministratorsOrIfDamaged() throws Failure {
     String version =
         "{\"version\":1,\"number\":4,\"at\":1,\"author\":\"\",\"settings\":{\"a.b\":\"c\"},\"rules\":[]}";
-    raled.entries.put(RECEIVED, new Entry(1, "version=1 base=0 seal=0f\n" + version));
+    raled.entries.put(RECEIVED, new StoredValue(1, "version=1 base=0 seal=0f\n" + version));
     assertThat(current()).isEqualTo("4 c");
 
-    raled.entries.put(RECEIVED, new Entry(2, "version=1 base=0\n" + version));
+    raled.entries.put(RECEIVED, new StoredValue(2, "version=1 base=0\n" + version));
     assertThat(store.current().seal()).isEmpty();
     for (String value : List.of("", "version=1 base=0\n{", "version=2 base=0\n" + version)) {
-      raled.entries.put(RECEIVED, new Entry(3, value));
+      raled.entries.put(RECEIVED, new StoredValue(3, value));
       assertThat(store.current().revision()).isZero();
     }
   }

@@ -4,17 +4,17 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.rale.agentkeys.StoredValue;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.StoreCommand;
 import org.rale.dstore.TxnOp;
 import org.rale.dstore.TxnResult;
-import org.rale.postgres.Entry;
 import org.rale.request.Request;
 import org.rale.request.Response;
 
 /** Answers as raled does, for listings and for transactions that compare revisions. */
 public final class MemoryStore {
-  public final Map<String, Entry> entries = new HashMap<>();
+  public final Map<String, StoredValue> entries = new HashMap<>();
   private long revision;
 
   public Response answer(Request request) {
@@ -32,18 +32,18 @@ public final class MemoryStore {
     List<TxnResult> results = new ArrayList<>();
     for (TxnOp step : txn.then()) {
       if (step instanceof TxnOp.Put put) {
-        entries.put(put.key().toText(), new Entry(++revision, put.value().toText()));
+        entries.put(put.key().toText(), new StoredValue(++revision, put.value().toText()));
       } else if (step instanceof TxnOp.Delete) {
         entries.remove(step.key().toText());
       }
-      Entry entry = get(step.key());
+      StoredValue entry = get(step.key());
       Bytes value = entry.exists() ? Bytes.utf8(entry.value()) : null;
       results.add(new TxnResult.Got(entry.revision(), 0, 0, value));
     }
     return new Response.Txn(true, revision, results);
   }
 
-  private Entry get(Bytes key) {
-    return entries.getOrDefault(key.toText(), Entry.ABSENT);
+  private StoredValue get(Bytes key) {
+    return entries.getOrDefault(key.toText(), StoredValue.ABSENT);
   }
 }

@@ -17,7 +17,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.rale.protocol.Pieces;
 import org.rale.raled.etcd.service.CurrentClient;
-import org.rale.raled.http.Answer;
+import org.rale.raled.http.HttpResponder;
 import org.rale.raled.http.Unavailable;
 import org.rale.raled.session.Client;
 
@@ -25,7 +25,7 @@ import org.rale.raled.session.Client;
  * A request in JSON, as the service sees it: a call whose client sends no more. Confined to the
  * connection's event loop.
  */
-final class JsonCall<Q, A> extends ServerCall<Q, A> implements Answer.Listener {
+final class JsonCall<Q, A> extends ServerCall<Q, A> implements HttpResponder.Listener {
 
   /** The methods with one answer that change nothing. All streams may be repeated, too. */
   private static final Set<String> REPEATABLE =
@@ -39,7 +39,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements Answer.Listener {
           "v3electionpb.Election/Leader");
 
   private final MethodDescriptor<Q, A> method;
-  private final Answer out;
+  private final HttpResponder out;
   private final Deque<Q> requests;
   private @Nullable Listener<Q> service;
   private @Nullable A onlyAnswer;
@@ -48,7 +48,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements Answer.Listener {
   private boolean closed;
   private boolean cancelled;
 
-  private JsonCall(MethodDescriptor<Q, A> method, Deque<Q> requests, Answer out) {
+  private JsonCall(MethodDescriptor<Q, A> method, Deque<Q> requests, HttpResponder out) {
     this.method = method;
     this.requests = requests;
     this.out = out;
@@ -61,7 +61,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements Answer.Listener {
    */
   @SuppressWarnings("unchecked")
   static <Q, A> void start(
-      ServerMethodDefinition<Q, A> method, List<?> requests, Metadata headers, Answer out) {
+      ServerMethodDefinition<Q, A> method, List<?> requests, Metadata headers, HttpResponder out) {
     JsonCall<Q, A> call =
         new JsonCall<>(method.getMethodDescriptor(), new ArrayDeque<>((List<Q>) requests), out);
     out.listen(call);
@@ -151,7 +151,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements Answer.Listener {
       MessagePieces.Rendered json = MessagePieces.of((Message) answer, /* inStream= */ false);
       out.whole(json.pieces(), json.length());
     } else {
-      out.whole(JsonErrors.httpStatus(status), Answer.JSON, JsonErrors.error(status));
+      out.whole(JsonErrors.httpStatus(status), HttpResponder.JSON, JsonErrors.error(status));
     }
   }
 

@@ -24,8 +24,8 @@ import org.rale.raled.auth.Caller;
 import org.rale.raled.etcd.service.Authentication;
 import org.rale.raled.etcd.service.EtcdError;
 import org.rale.raled.etcd.service.MaintenanceService;
-import org.rale.raled.http.Answer;
 import org.rale.raled.http.HttpPort;
+import org.rale.raled.http.HttpResponder;
 import org.rale.raled.http.Route;
 import org.rale.raled.limits.AnonymousConnections;
 
@@ -59,7 +59,7 @@ public final class JsonRoutes {
               .field("etcdcluster", MaintenanceService.ETCD_VERSION)
               .end();
       return Route.get(
-          (request, answer) -> answer.whole(HttpResponseStatus.OK, Answer.JSON, version));
+          (request, answer) -> answer.whole(HttpResponseStatus.OK, HttpResponder.JSON, version));
     }
     ServerMethodDefinition<?, ?> method =
         methods.get(
@@ -70,7 +70,7 @@ public final class JsonRoutes {
   }
 
   private static void call(
-      ServerMethodDefinition<?, ?> method, FullHttpRequest request, Answer answer) {
+      ServerMethodDefinition<?, ?> method, FullHttpRequest request, HttpResponder answer) {
     String token = request.headers().get(HttpHeaderNames.AUTHORIZATION);
     if (request.content().readableBytes() > AnonymousConnections.MAX_MESSAGE_BYTES
         && answer.session().isAnonymous()) {
@@ -119,7 +119,7 @@ public final class JsonRoutes {
             >= 0;
   }
 
-  private static void refuse(Answer answer, Status status) {
-    answer.whole(JsonErrors.httpStatus(status), Answer.JSON, JsonErrors.error(status));
+  private static void refuse(HttpResponder answer, Status status) {
+    answer.whole(JsonErrors.httpStatus(status), HttpResponder.JSON, JsonErrors.error(status));
   }
 }

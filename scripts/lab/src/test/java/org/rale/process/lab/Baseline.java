@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.util.List;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
 
 /**
  * The state of a working cluster, against which a test can later check that nothing has happened.

@@ -15,10 +15,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.postgres.Member;
-import org.rale.postgres.Successors;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.diagnosis.Successors;
 import org.rale.process.Until;
 
 /** Machines with raled, rale-pg and PostgreSQL, under a light load that is judged. */
@@ -334,10 +334,10 @@ public sealed class PgCluster implements Fixture permits PatroniCluster {
           List<String> warm =
               state.members().stream()
                   .filter(member -> mayBeWarm && member.streaming() && !member.isHotStandby())
-                  .map(Member::name)
+                  .map(AgentReport::name)
                   .toList();
           if (spec.isSynchronous()) {
-            long eligible = state.members().stream().filter(Member::mayLead).count() - 1;
+            long eligible = state.members().stream().filter(AgentReport::mayLead).count() - 1;
             long grantors = spec.isFast() ? eligible - warm.size() : 0;
             require(
                 state.syncPrimary().equals(primary.name())
@@ -347,7 +347,7 @@ public sealed class PgCluster implements Fixture permits PatroniCluster {
                 "the key sync is " + state.get(Key.SYNC));
           }
           for (Server server : servers()) {
-            Member member = state.member(server.name());
+            AgentReport member = state.member(server.name());
             require(
                 member != null && (server == primary || member.streaming()),
                 server + " does not report that it streams");

@@ -12,8 +12,8 @@ import java.util.Objects;
 import java.util.Properties;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
 import org.rale.process.Until;
 
 /** A machine that also runs rale-pg and PostgreSQL. */

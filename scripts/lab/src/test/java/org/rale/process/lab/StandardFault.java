@@ -7,7 +7,7 @@ import java.util.EnumSet;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.rale.postgres.Member;
+import org.rale.agentkeys.AgentReport;
 import org.rale.process.Until;
 
 /**
@@ -156,7 +156,7 @@ public enum StandardFault {
     boolean stalls =
         (this == DISK_HUNG || this == DISK_FULL || this == PORT_CLOSED)
             && (!cluster.spec().isFast()
-                || cluster.store().state().members().stream().noneMatch(Member::isHotStandby));
+                || cluster.store().state().members().stream().noneMatch(AgentReport::isHotStandby));
     return stalls
         || this == POWER_CUT
         || this == CRASH_TWICE

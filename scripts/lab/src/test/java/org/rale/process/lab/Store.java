@@ -8,10 +8,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Diagnosis;
-import org.rale.postgres.Entry;
-import org.rale.postgres.ProblemCode;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.StoredValue;
+import org.rale.agentkeys.diagnosis.Diagnosis;
 import org.rale.process.Until;
 
 /** The cluster's keys below pg/main/, through any raled that answers. Throws if none does. */
@@ -34,7 +34,7 @@ public final class Store {
 
   /** Returns the value of a key such as "sync"; empty if it is absent. */
   public String get(String key) {
-    return read(List.of(key)).getOrDefault(key, Entry.ABSENT).value();
+    return read(List.of(key)).getOrDefault(key, StoredValue.ABSENT).value();
   }
 
   public void put(String key, String value) {
@@ -81,14 +81,15 @@ public final class Store {
     Until.holds(code.word() + " is no longer reported", () -> !hasProblem(code));
   }
 
-  private Map<String, Entry> read(List<String> keys) {
+  private Map<String, StoredValue> read(List<String> keys) {
     var reads = keys.stream().map(key -> Map.of("command", "GET", "key", PREFIX + key)).toList();
-    Map<String, Entry> entries = new HashMap<>();
+    Map<String, StoredValue> entries = new HashMap<>();
     for (JsonNode result : ask(Map.of("command", "TXN", "then", reads)).path("results")) {
       if (result.path("found").asBoolean()) {
         String key = result.path("key").asText().substring(PREFIX.length());
         entries.put(
-            key, Entry.read(key, result.path("revision").asLong(), result.path("value").asText()));
+            key,
+            StoredValue.read(key, result.path("revision").asLong(), result.path("value").asText()));
       }
     }
     return entries;

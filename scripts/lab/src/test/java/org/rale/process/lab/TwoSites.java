@@ -13,10 +13,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Member;
-import org.rale.postgres.Problem;
-import org.rale.postgres.Severity;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.Severity;
 import org.rale.process.Until;
 
 /**
@@ -139,7 +139,7 @@ public final class TwoSites implements Fixture {
         () -> {
           ClusterState state = follower.store().state();
           return state.holder().isEmpty()
-              && state.members().stream().filter(Member::streaming).count()
+              && state.members().stream().filter(AgentReport::streaming).count()
                   == follower.servers().size();
         });
     sites.forEach(TwoSites::awaitNoCriticalProblem);

@@ -6,8 +6,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
 import org.rale.process.Until;
 
 /**

@@ -7,7 +7,7 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.rale.postgres.Pairing;
+import org.rale.agentkeys.Pairing;
 
 /**
  * A line of pg_hba.conf, and the connections that it matches. What only the server knows, such as

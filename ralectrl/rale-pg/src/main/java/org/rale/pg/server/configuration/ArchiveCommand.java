@@ -3,7 +3,7 @@ package org.rale.pg.server.configuration;
 import java.nio.file.Path;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.rale.postgres.BackupPolicy;
+import org.rale.agentkeys.BackupPolicy;
 
 /**
  * Keeps copies of the database from running {@link BackupPolicy#archiveCommand}. pgBackRest

@@ -8,7 +8,7 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.rale.pg.host.DrillOptions;
-import org.rale.pg.server.session.Row;
+import org.rale.pg.server.session.ResultRow;
 import org.rale.pg.server.session.SessionSettings;
 import org.rale.pg.server.session.SqlSession;
 
@@ -112,9 +112,9 @@ public record Configuration(
       """;
 
   public static Configuration read(SqlSession session) throws SQLException {
-    Row facts = session.row(FACTS);
+    ResultRow facts = session.row(FACTS);
     Map<String, String> hidden = new TreeMap<>();
-    for (Row row : session.query(FROM_FILES)) {
+    for (ResultRow row : session.query(FROM_FILES)) {
       String value =
           row.isTrue("is_timeout") ? inMilliseconds(row.text("value")) : row.text("value");
       if (!value.equals(row.text("boot_val"))) {

@@ -9,6 +9,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.host.DataDirectory;
 import org.rale.pg.host.Disk;
@@ -18,8 +20,6 @@ import org.rale.pg.host.Runner;
 import org.rale.pg.managers.ServerConfiguration;
 import org.rale.pg.server.configuration.ConfigurationReader.Reading;
 import org.rale.pg.server.configuration.Trials.Verdict;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
 
 /**
  * Keeps a broken configuration file from stopping commits, a failover or a start. It remembers the

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.rale.postgres.SharedConfiguration;
+import org.rale.agentkeys.SharedConfiguration;
 
 /**
  * The lines of postgresql.conf that the other site had shared when this server was first cloned. In

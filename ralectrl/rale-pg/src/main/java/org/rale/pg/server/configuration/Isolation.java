@@ -5,10 +5,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.rale.agentkeys.SharedConfiguration;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.managers.ServerConfiguration;
-import org.rale.postgres.SharedConfiguration;
 
 /**
  * Settings for a postmaster that reads a server's configuration, but must not act in that server's

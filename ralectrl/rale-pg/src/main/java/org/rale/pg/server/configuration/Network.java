@@ -8,7 +8,7 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.Text;
+import org.rale.agentkeys.Text;
 
 /**
  * The client addresses of an {@link AccessRule}.

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.UUID;
+import org.rale.agentkeys.Text;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
@@ -16,7 +17,6 @@ import org.rale.pg.host.Processes;
 import org.rale.pg.host.Runner;
 import org.rale.pg.server.session.Passfile;
 import org.rale.pg.server.session.SqlSession;
-import org.rale.postgres.Text;
 
 /**
  * The database in DATA.trial on which one or more {@link ConfigurationCheck}s run. It is empty, but

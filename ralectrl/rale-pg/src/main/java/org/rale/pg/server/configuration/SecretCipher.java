@@ -19,11 +19,11 @@ import javax.crypto.Mac;
 import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.SharedConfiguration;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Runner;
-import org.rale.postgres.SharedConfiguration;
 
 /**
  * Encrypts the {@link Secrets} of the shared configuration, since monitoring may read all keys of

@@ -10,8 +10,8 @@ import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.rale.postgres.BackupPolicy;
-import org.rale.postgres.SharedConfiguration;
+import org.rale.agentkeys.BackupPolicy;
+import org.rale.agentkeys.SharedConfiguration;
 
 /**
  * Recognizes the settings and access rules that may contain a password or a key. No pattern finds

@@ -8,7 +8,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.rale.postgres.SharedConfiguration;
+import org.rale.agentkeys.SharedConfiguration;
 
 /**
  * The part of postgresql.conf and of pg_hba.conf that holds the shared configuration. The lines

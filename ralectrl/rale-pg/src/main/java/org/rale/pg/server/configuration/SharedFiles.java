@@ -13,6 +13,10 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.ConfigurationReport;
+import org.rale.agentkeys.ConfigurationReport.LocalValue;
+import org.rale.agentkeys.ConfigurationReport.Source;
+import org.rale.agentkeys.SharedConfiguration;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.host.AutoConf;
 import org.rale.pg.host.Disk;
@@ -24,10 +28,6 @@ import org.rale.pg.host.RemoteSite;
 import org.rale.pg.host.Runner;
 import org.rale.pg.managers.ServerConfiguration;
 import org.rale.pg.server.session.SqlSession;
-import org.rale.postgres.ConfigurationReport;
-import org.rale.postgres.ConfigurationReport.LocalValue;
-import org.rale.postgres.ConfigurationReport.Source;
-import org.rale.postgres.SharedConfiguration;
 
 /**
  * Keeps the shared configuration in the local server's postgresql.conf and pg_hba.conf. One thread

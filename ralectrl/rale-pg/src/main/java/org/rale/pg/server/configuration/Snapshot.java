@@ -10,11 +10,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.Text;
 import org.rale.bytes.MalformedException;
 import org.rale.pg.host.DataDirectory;
 import org.rale.pg.host.Disk;
 import org.rale.pg.managers.ServerConfiguration;
-import org.rale.postgres.Text;
 import org.rale.protocol.JsonLine;
 import org.rale.protocol.JsonObject;
 

@@ -16,7 +16,7 @@ import org.rale.pg.host.DataDirectory;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.OperationException;
 
-/** Measures the disks for {@link Room}. It changes nothing. */
+/** Measures the disks for {@link DiskRoom}. It changes nothing. */
 public final class FreeSpace {
   public static final String ENLARGE = "free up space, or enlarge that file system";
 
@@ -53,7 +53,7 @@ public final class FreeSpace {
 
   /** For a database beside the running one. The remedy ends each message. */
   public static FreeSpace besideServer(DataDirectory data, String remedy) throws IOException {
-    return new FreeSpace(data, Room.RESERVE, remedy, List.of());
+    return new FreeSpace(data, DiskRoom.RESERVE, remedy, List.of());
   }
 
   public static FreeSpace forClone(DataDirectory data) throws IOException {
@@ -76,11 +76,11 @@ public final class FreeSpace {
 
   /** Returns what is lacking for a database of so many bytes, and what to do. */
   public Optional<String> shortage(long bytes, List<Tablespace> tablespaces) throws IOException {
-    List<Room.Tablespace> measured = new ArrayList<>();
+    List<DiskRoom.Tablespace> measured = new ArrayList<>();
     for (Tablespace each : tablespaces) {
-      measured.add(new Room.Tablespace(measure(each.location()), each.bytes()));
+      measured.add(new DiskRoom.Tablespace(measure(each.location()), each.bytes()));
     }
-    return Room.shortage(bytes, reserve, measure(Disk.parent(data.place())), measured)
+    return DiskRoom.shortage(bytes, reserve, measure(Disk.parent(data.place())), measured)
         .map(text -> text + ": " + remedy);
   }
 
@@ -108,9 +108,9 @@ public final class FreeSpace {
     }
   }
 
-  private Room.Place measure(Path directory) throws IOException {
+  private DiskRoom.Place measure(Path directory) throws IOException {
     FileStore store = fileSystem(directory);
-    return new Room.Place(
+    return new DiskRoom.Place(
         directory, store, store.getUsableSpace() + released.getOrDefault(store, 0L));
   }
 

@@ -7,13 +7,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.Text;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.host.DataDirectory;
 import org.rale.pg.host.DataLayout;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
-import org.rale.postgres.Text;
 
 /**
  * Replaces the data directory in a way that survives a crash.

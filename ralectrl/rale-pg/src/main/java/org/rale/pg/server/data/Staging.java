@@ -9,6 +9,10 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Cutover;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Text;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.host.AutoConf;
 import org.rale.pg.host.DataDirectory;
@@ -20,10 +24,6 @@ import org.rale.pg.host.Processes;
 import org.rale.pg.rules.Consent;
 import org.rale.pg.rules.Job;
 import org.rale.pg.rules.Server;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Cutover;
-import org.rale.postgres.Key;
-import org.rale.postgres.Text;
 
 /**
  * DATA.staging, where a restore or an upgrade builds its database while the server runs. A {@link
@@ -146,7 +146,7 @@ public final class Staging {
                   Stream.of(root),
                   new DataLayout(database()).links().stream().map(DataLayout.Link::target))
               .map(Path::toFile)
-              .anyMatch(place -> Room.isExhausted(place.getUsableSpace()) && place.exists());
+              .anyMatch(place -> DiskRoom.isExhausted(place.getUsableSpace()) && place.exists());
     } catch (IOException e) {
       return false; // The files are changing.
     }

@@ -11,7 +11,7 @@ import org.rale.pg.config.Settings;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.Processes;
-import org.rale.proc.Caller;
+import org.rale.proc.CallerEnvironment;
 
 /**
  * The agent's side of the caretaker, a process that keeps the lock and answers health checks while
@@ -60,7 +60,7 @@ public final class CaretakerProcess {
     String file = host.settings().file().toString();
     ProcessBuilder builder =
         host.inheritingProcess(List.of(launcher.toString(), "--config", file, VERB));
-    Caller.restoreLocale(builder.environment());
+    CallerEnvironment.restoreLocale(builder.environment());
     // An option that opens a port, as for JMX, would keep the next agent from starting.
     builder.environment().remove("RALE_PG_JAVA_OPTS");
     try {

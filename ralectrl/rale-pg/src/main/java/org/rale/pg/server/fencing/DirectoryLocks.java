@@ -12,14 +12,14 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.Text;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Processes;
 import org.rale.pg.rules.Action;
-import org.rale.postgres.Member;
-import org.rale.postgres.Text;
 
 /** Keeps other agents away from the data directory and the state directory. */
 public final class DirectoryLocks {
@@ -39,7 +39,7 @@ public final class DirectoryLocks {
     this.host = host;
   }
 
-  /** Takes both locks, and returns the instance: see {@link Member#instance}. */
+  /** Takes both locks, and returns the instance: see {@link AgentReport#instance}. */
   public String acquire() throws IOException, OperationException {
     sign(lock(host.data().beside(Sibling.LOCK), "data_directory"), SELF);
     predecessor = owner(lock(host.state("lock"), "state_directory"));

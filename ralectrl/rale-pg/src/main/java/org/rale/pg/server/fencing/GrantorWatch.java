@@ -8,6 +8,12 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.stream.Collectors;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.Text;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.Interval;
@@ -16,12 +22,6 @@ import org.rale.pg.host.Uptime;
 import org.rale.pg.rules.Action;
 import org.rale.pg.rules.Server;
 import org.rale.pg.server.session.SessionSettings;
-import org.rale.postgres.Address;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.Text;
 
 /**
  * Finds the standbys that the guard cannot ask for the short lease. The guard stops calling when

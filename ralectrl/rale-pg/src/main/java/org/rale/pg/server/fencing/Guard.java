@@ -12,6 +12,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.NearMisses;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.Text;
 import org.rale.pg.config.Settings;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.DrillOptions;
@@ -22,9 +25,6 @@ import org.rale.pg.host.Runner;
 import org.rale.pg.host.Uptime;
 import org.rale.pg.rules.Action;
 import org.rale.pg.rules.Agent;
-import org.rale.postgres.NearMisses;
-import org.rale.postgres.Problem;
-import org.rale.postgres.Text;
 import org.rale.proc.ProcessStatus;
 
 /**

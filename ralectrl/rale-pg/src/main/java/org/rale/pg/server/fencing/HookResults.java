@@ -7,11 +7,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
 
 /**
  * What the last runs of on_promote and on_demote have left to be done. It is kept in the state

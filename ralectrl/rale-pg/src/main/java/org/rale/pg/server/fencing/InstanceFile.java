@@ -8,15 +8,16 @@ import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.rale.agentkeys.AgentReport;
 import org.rale.pg.config.Settings;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
-import org.rale.postgres.Member;
 
 /**
- * Keeps the agent's {@link Member#instance} in {@code DATA.instance}, where it survives a reboot.
+ * Keeps the agent's {@link AgentReport#instance} in {@code DATA.instance}, where it survives a
+ * reboot.
  *
  * <p>Holding the {@link DirectoryLocks} proves that the recorded agent is dead, but only if it held
  * the same ones. The file therefore says where it was written: a copy of the files has another

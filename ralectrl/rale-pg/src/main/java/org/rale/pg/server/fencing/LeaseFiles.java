@@ -5,12 +5,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.NearMisses;
+import org.rale.agentkeys.Text;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.rules.Action;
-import org.rale.postgres.Address;
-import org.rale.postgres.NearMisses;
-import org.rale.postgres.Text;
 
 /** The files that the agent shares with scripts/postgresql/guard-lease, which documents them. */
 public final class LeaseFiles {

@@ -10,14 +10,14 @@ import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.Text;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.Processes;
 import org.rale.pg.host.WalDirectory;
 import org.rale.pg.rules.Server;
 import org.rale.pg.server.session.SqlSession;
-import org.rale.postgres.Address;
-import org.rale.postgres.Text;
 import org.rale.proc.ProcessStatus;
 
 /** One run of the postmaster below a guard, as /proc and postmaster.pid show it. */

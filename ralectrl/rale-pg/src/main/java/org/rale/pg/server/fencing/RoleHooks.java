@@ -8,7 +8,7 @@ import java.util.function.IntConsumer;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.Processes;
-import org.rale.proc.Caller;
+import org.rale.proc.CallerEnvironment;
 
 /** Runs on_promote and on_demote in the background, for at most ten seconds. It is thread-safe. */
 public final class RoleHooks {
@@ -76,8 +76,8 @@ public final class RoleHooks {
 
   /** Returns the words that start a hook's shell with what the agent was given. */
   static List<String> shell() {
-    String locale = Caller.locale();
-    List<String> words = new ArrayList<>(Caller.hookPrefix());
+    String locale = CallerEnvironment.locale();
+    List<String> words = new ArrayList<>(CallerEnvironment.hookPrefix());
     words.addAll(List.of("env", locale == null ? "-uLC_ALL" : "LC_ALL=" + locale, "sh"));
     return words;
   }

@@ -20,20 +20,20 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.KnownServer;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Uptime;
 import org.rale.pg.rules.Action;
-import org.rale.pg.rules.Input;
+import org.rale.pg.rules.AgentInput;
 import org.rale.pg.server.poolers.PoolerConsole.Reply;
-import org.rale.pg.server.session.Row;
+import org.rale.pg.server.session.ResultRow;
 import org.rale.pg.server.session.SqlSession;
-import org.rale.postgres.Address;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.postgres.KnownServer;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
 
 /**
  * Pauses and resumes the PgBouncers of the setting pgbouncers, all at once. One thread at a time
@@ -104,7 +104,7 @@ public final class PgBouncers {
   }
 
   /** See {@link Action.PausePoolers}. */
-  public Input.PoolersAnswered pause(long notAfter) {
+  public AgentInput.PoolersAnswered pause(long notAfter) {
     notWhollyPaused.clear();
     Map<Address, Pause> plans = new HashMap<>();
     try {
@@ -113,14 +113,14 @@ public final class PgBouncers {
               (survey, databases) ->
                   plans.put(survey.pooler(), new Pause(databases, survey.sharesPort())));
     } catch (OperationException e) {
-      return new Input.PoolersAnswered(e.text(), /* mayBePaused= */ false);
+      return new AgentInput.PoolersAnswered(e.text(), /* mayBePaused= */ false);
     }
     if (Uptime.now() > notAfter) {
-      return new Input.PoolersAnswered(
+      return new AgentInput.PoolersAnswered(
           "the agent was too slow to pause PgBouncer", /* mayBePaused= */ false);
     }
     paused.putAll(plans);
-    return new Input.PoolersAnswered(
+    return new AgentInput.PoolersAnswered(
         forEach(
             plans.keySet(),
             "pause",
@@ -203,7 +203,7 @@ public final class PgBouncers {
 
   private void findBackends(String inTheWay, Set<String> all, Set<String> inLongTransaction) {
     try (SqlSession session = SqlSession.open(host, SqlSession.DATABASE)) {
-      for (Row row : session.query(BACKENDS.formatted(inTheWay))) {
+      for (ResultRow row : session.query(BACKENDS.formatted(inTheWay))) {
         all.add(row.text("pid"));
         if (row.isTrue("in_long_transaction")) {
           inLongTransaction.add(row.text("pid"));
@@ -263,7 +263,7 @@ public final class PgBouncers {
   }
 
   /** See {@link Action.ResumePoolers}. */
-  public Input.PoolersAnswered resume() {
+  public AgentInput.PoolersAnswered resume() {
     ClusterState state = cluster.get();
     if (state.has(Key.POOLERS) && !state.poolersPausedBy().equals(host.settings().node())) {
       // Another agent has taken this one's pause over, and may have paused the whole pooler.
@@ -277,7 +277,7 @@ public final class PgBouncers {
     if (problem.isEmpty()) {
       paused.clear();
     }
-    return new Input.PoolersAnswered(problem, /* mayBePaused= */ !problem.isEmpty());
+    return new AgentInput.PoolersAnswered(problem, /* mayBePaused= */ !problem.isEmpty());
   }
 
   /** It ends whatever any agent may have paused for this cluster. */

@@ -8,12 +8,12 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
+import org.rale.agentkeys.Address;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Processes;
 import org.rale.pg.host.Runner;
 import org.rale.pg.host.Uptime;
-import org.rale.postgres.Address;
 
 /**
  * The admin console at one address of the setting pgbouncers. Several processes may listen there,

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import org.rale.postgres.Address;
+import org.rale.agentkeys.Address;
 
 /**
  * What one process of a PgBouncer shows of itself, and which of its databases are this cluster's.

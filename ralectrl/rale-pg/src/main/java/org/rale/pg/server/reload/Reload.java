@@ -9,19 +9,19 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.Answer;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ServerRequest;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Uptime;
-import org.rale.pg.rules.Input;
+import org.rale.pg.rules.AgentInput;
 import org.rale.pg.server.configuration.Configuration;
 import org.rale.pg.server.configuration.ConfigurationKeeper;
 import org.rale.pg.server.fencing.Postmaster;
 import org.rale.pg.server.session.Logins;
 import org.rale.pg.server.session.SqlSession;
-import org.rale.postgres.Answer;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ServerRequest;
 
 /**
  * Reloads PostgreSQL's configuration and rale-pg.conf, and reports success only if the server has
@@ -46,10 +46,13 @@ public final class Reload {
   private final Host host;
   private final ConfigurationKeeper configuration;
   private final Executor background;
-  private final Consumer<Input> inputs;
+  private final Consumer<AgentInput> inputs;
 
   public Reload(
-      Host host, ConfigurationKeeper configuration, Executor background, Consumer<Input> inputs) {
+      Host host,
+      ConfigurationKeeper configuration,
+      Executor background,
+      Consumer<AgentInput> inputs) {
     this.host = host;
     this.configuration = configuration;
     this.background = background;
@@ -58,7 +61,7 @@ public final class Reload {
 
   /**
    * Signals PostgreSQL. The rest may take seconds, so it runs in the background, and ends with
-   * {@link Input.Reloaded}.
+   * {@link AgentInput.Reloaded}.
    *
    * @param postmaster null if the server is stopped
    */
@@ -82,7 +85,7 @@ public final class Reload {
         postmaster == null
             ? STOPPED.answer(agent)
             : verify(agent, postmaster, signalledAt, cluster);
-    inputs.accept(new Input.Reloaded(agent.settings().policy(), answer));
+    inputs.accept(new AgentInput.Reloaded(agent.settings().policy(), answer));
   }
 
   private Answer verify(

@@ -7,12 +7,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
+import org.rale.agentkeys.Answer;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.Runner;
 import org.rale.pg.server.configuration.Configuration;
 import org.rale.pg.server.session.SqlSession;
-import org.rale.postgres.Answer;
 
 /**
  * What PostgreSQL made of its configuration files in a reload.

@@ -2,8 +2,8 @@ package org.rale.pg.server.reload;
 
 import java.util.Optional;
 import java.util.function.Function;
+import org.rale.agentkeys.Answer;
 import org.rale.pg.config.Settings;
-import org.rale.postgres.Answer;
 
 /**
  * The result of reading rale-pg.conf again.

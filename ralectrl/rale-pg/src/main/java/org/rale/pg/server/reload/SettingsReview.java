@@ -3,6 +3,11 @@ package org.rale.pg.server.reload;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.Update;
+import org.rale.client.output.Failure;
 import org.rale.pg.config.Settings;
 import org.rale.pg.host.Host;
 import org.rale.pg.rules.Policy;
@@ -10,11 +15,6 @@ import org.rale.pg.rules.StandbyChoice;
 import org.rale.pg.server.session.Logins;
 import org.rale.pg.store.ClusterStore;
 import org.rale.pg.store.StoreChannel;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Member;
-import org.rale.postgres.Problem;
-import org.rale.postgres.Update;
-import org.rale.ralectrl.output.Failure;
 
 /**
  * Finds the changes of rale-pg.conf that would stop writes, at once or at the next failover. What
@@ -33,7 +33,7 @@ record SettingsReview(Host host, ClusterState cluster) {
   }
 
   static Optional<String> toPolicy(Policy present, Policy next, ClusterState cluster) {
-    Member primary = cluster.leader();
+    AgentReport primary = cluster.leader();
     if (primary == null) {
       return Optional.empty();
     }

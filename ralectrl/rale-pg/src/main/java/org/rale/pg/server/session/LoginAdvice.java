@@ -5,9 +5,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import org.rale.agentkeys.Problem;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.LoginRole;
-import org.rale.postgres.Problem;
 
 /** Says what to do about a login that has failed. */
 final class LoginAdvice {

@@ -7,10 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.LoginRole;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
 
 /**
  * Looks up what keeps the agent's roles from logging in. PostgreSQL does not tell a client that its
@@ -79,7 +79,7 @@ public final class LoginRoles {
   private static List<LoginRole> query(Host host, SqlSession session, boolean privileged)
       throws SQLException {
     List<LoginRole> roles = new ArrayList<>();
-    for (Row row :
+    for (ResultRow row :
         session.query(
             ROLES.formatted(
                 privileged ? "pg_authid" : "pg_roles",

@@ -8,15 +8,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Runner;
 import org.rale.pg.rules.SiteReply;
-import org.rale.postgres.Address;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Member;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
 
 /** Tries the agent's logins to PostgreSQL, here and on the other servers. It may take seconds. */
 public final class Logins {
@@ -37,7 +37,7 @@ public final class Logins {
       }
       return peers;
     }
-    for (Member member : cluster.members()) {
+    for (AgentReport member : cluster.members()) {
       if (member.address() != null
           && !member.name().equals(host.settings().node())
           && ((member.streaming() && member.isHotStandby()) || member.acceptsWrites())) {

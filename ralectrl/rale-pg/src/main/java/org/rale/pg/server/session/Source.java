@@ -14,6 +14,10 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.Pairing;
+import org.rale.agentkeys.Position;
+import org.rale.agentkeys.Text;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.LibpqEnvironment;
@@ -25,10 +29,6 @@ import org.rale.pg.host.WalDirectory;
 import org.rale.pg.host.WalExcerpt;
 import org.rale.pg.rules.Job;
 import org.rale.pg.rules.Wal;
-import org.rale.postgres.Address;
-import org.rale.postgres.Pairing;
-import org.rale.postgres.Position;
-import org.rale.postgres.Text;
 
 /**
  * Another server, usually the primary, as the replication role sees it. It is asked through psql,

@@ -135,8 +135,8 @@ public final class SqlSession implements AutoCloseable {
   }
 
   /** Runs statements, and returns the rows of the last one that has a result. */
-  public List<Row> query(String sql) throws SQLException {
-    List<Row> rows = new ArrayList<>();
+  public List<ResultRow> query(String sql) throws SQLException {
+    List<ResultRow> rows = new ArrayList<>();
     try (Statement statement = connection.createStatement()) {
       statement.setEscapeProcessing(false);
       for (boolean isResult = statement.execute(sql);
@@ -150,19 +150,19 @@ public final class SqlSession implements AutoCloseable {
     return rows;
   }
 
-  /** Like {@link #query(String)}, with each row as a record: see {@link Row#as}. */
+  /** Like {@link #query(String)}, with each row as a record: see {@link ResultRow#as}. */
   public <T extends Record> List<T> query(String sql, Class<T> type) throws SQLException {
     return query(sql).stream().map(row -> row.as(type)).toList();
   }
 
   /** Like {@link #query(String)}, for statements that belong in an audit log. */
-  public List<Row> change(String sql) throws SQLException {
+  public List<ResultRow> change(String sql) throws SQLException {
     return query(AUDITED + sql);
   }
 
   /** Runs a query that returns exactly one row. */
-  public Row row(String sql) throws SQLException {
-    List<Row> rows = query(sql);
+  public ResultRow row(String sql) throws SQLException {
+    List<ResultRow> rows = query(sql);
     if (rows.size() != 1) {
       throw new SQLException("a query returned " + rows.size() + " rows instead of one");
     }
@@ -225,8 +225,8 @@ public final class SqlSession implements AutoCloseable {
     return String.valueOf(server != null ? server.getMessage() : cause.getMessage());
   }
 
-  private static List<Row> read(ResultSet result) throws SQLException {
-    List<Row> rows = new ArrayList<>();
+  private static List<ResultRow> read(ResultSet result) throws SQLException {
+    List<ResultRow> rows = new ArrayList<>();
     ResultSetMetaData description = result.getMetaData();
     int width = description.getColumnCount();
     List<String> names = new ArrayList<>(width);
@@ -238,7 +238,7 @@ public final class SqlSession implements AutoCloseable {
       for (int column = 1; column <= width; column++) {
         columns.add(Objects.requireNonNullElse(result.getString(column), ""));
       }
-      rows.add(new Row(names, columns));
+      rows.add(new ResultRow(names, columns));
     }
     return rows;
   }

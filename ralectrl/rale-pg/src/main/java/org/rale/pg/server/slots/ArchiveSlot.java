@@ -1,10 +1,10 @@
 package org.rale.pg.server.slots;
 
 import java.sql.SQLException;
-import org.rale.pg.server.session.Row;
+import org.rale.agentkeys.ArchiveBacklog;
+import org.rale.agentkeys.ArchiveRetention;
+import org.rale.pg.server.session.ResultRow;
 import org.rale.pg.server.session.SqlSession;
-import org.rale.postgres.ArchiveBacklog;
-import org.rale.postgres.ArchiveRetention;
 
 /** Finds out how much unarchived WAL the slot {@link SlotPlan#ARCHIVE} keeps on a standby. */
 public final class ArchiveSlot {
@@ -20,7 +20,7 @@ public final class ArchiveSlot {
 
   public static ArchiveRetention retention(SqlSession session, ArchiveBacklog backlog)
       throws SQLException {
-    Row row = session.row(FACTS);
+    ResultRow row = session.row(FACTS);
     long restart = row.number("restart");
     long segment = row.number("segment_size");
     if (restart > 0 && restart - restart % segment <= backlog.retained().firstFrom(0)) {

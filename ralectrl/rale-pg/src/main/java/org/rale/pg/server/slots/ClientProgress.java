@@ -8,11 +8,11 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.rale.agentkeys.Inventory;
+import org.rale.agentkeys.SlotClient;
+import org.rale.agentkeys.SlotClient.State;
+import org.rale.agentkeys.Text;
 import org.rale.pg.server.session.SqlSession;
-import org.rale.postgres.Inventory;
-import org.rale.postgres.SlotClient;
-import org.rale.postgres.SlotClient.State;
-import org.rale.postgres.Text;
 
 /**
  * Decides whether the clients of physical slots still follow the primary. A connection proves

@@ -9,17 +9,17 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Inventory;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.SlotClient;
+import org.rale.agentkeys.Text;
 import org.rale.pg.config.SlotLimits;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.server.session.SqlSession;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Inventory;
-import org.rale.postgres.Member;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.SlotClient;
-import org.rale.postgres.Text;
 
 /** The replication slots that one server has for other clients than rale-pg, at one moment. */
 public final class ClientSlots {
@@ -89,7 +89,7 @@ public final class ClientSlots {
   Set<String> copied(Inventory originals, ClusterState cluster) {
     Set<String> known = new TreeSet<>(host.data().autoConf().copiedSlots());
     known.addAll(originals.physicalSlots());
-    for (Member member : cluster.members()) {
+    for (AgentReport member : cluster.members()) {
       if (primary && !member.name().equals(host.settings().node())) {
         known.addAll(member.agent().inventory().physicalSlots());
       }

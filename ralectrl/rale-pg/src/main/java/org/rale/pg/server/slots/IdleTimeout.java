@@ -3,10 +3,10 @@ package org.rale.pg.server.slots;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
-import org.rale.pg.server.session.Row;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.pg.server.session.ResultRow;
 import org.rale.pg.server.session.SqlSession;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
 
 /**
  * Protects the agent's slots from idle_replication_slot_timeout, which PostgreSQL 18 introduced.
@@ -28,7 +28,8 @@ record IdleTimeout(long seconds) {
     if (seconds == 0) {
       return List.of();
     }
-    List<String> idle = session.query(IDLE.formatted(seconds)).stream().map(Row::text).toList();
+    List<String> idle =
+        session.query(IDLE.formatted(seconds)).stream().map(ResultRow::text).toList();
     return kept.stream()
         .filter(slot -> idle.contains(slot.name()) && !slot.active())
         .filter(slot -> slot.restart() > 0 && slot.restart() <= walEnd)

@@ -8,11 +8,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.rale.agentkeys.Inventory;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
-import org.rale.postgres.Inventory;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
 
 /**
  * Remembers the slots that a change of the primary has lost: those that this server lacked at its

@@ -2,12 +2,12 @@ package org.rale.pg.server.slots;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Position;
 import org.rale.pg.host.Host;
 import org.rale.pg.rules.SiteReply;
-import org.rale.postgres.Address;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Member;
-import org.rale.postgres.Position;
 
 /**
  * What the slots depend on in the report of another server, of either site.
@@ -15,7 +15,7 @@ import org.rale.postgres.Position;
  * @param slots those that it keeps for other servers
  */
 record PeerReport(
-    Member.State state,
+    AgentReport.State state,
     Position position,
     boolean acceptsWrites,
     boolean streaming,
@@ -23,9 +23,9 @@ record PeerReport(
 
   /** A server of the other site whose agent calls, but which can't answer yet. */
   private static final PeerReport CALLING =
-      new PeerReport(Member.State.CLONE, Position.ZERO, false, false, List.of());
+      new PeerReport(AgentReport.State.CLONE, Position.ZERO, false, false, List.of());
 
-  static @Nullable PeerReport of(@Nullable Member member) {
+  static @Nullable PeerReport of(@Nullable AgentReport member) {
     return member == null
         ? null
         : new PeerReport(
@@ -50,7 +50,7 @@ record PeerReport(
     if (address == null) {
       return null;
     }
-    for (Member member : cluster.members()) {
+    for (AgentReport member : cluster.members()) {
       if (address.equals(member.address())) {
         return of(member);
       }

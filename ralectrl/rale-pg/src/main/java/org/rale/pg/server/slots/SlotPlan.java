@@ -8,12 +8,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.Inventory;
+import org.rale.agentkeys.LsnRanges;
+import org.rale.agentkeys.Position;
+import org.rale.agentkeys.Text;
 import org.rale.pg.config.SlotLimits;
-import org.rale.postgres.Inventory;
-import org.rale.postgres.LsnRanges;
-import org.rale.postgres.Member;
-import org.rale.postgres.Position;
-import org.rale.postgres.Text;
 
 /**
  * Decides what to do about the physical slots that a server keeps for the other servers, for the
@@ -350,7 +350,7 @@ final class SlotPlan {
     if (member == null || member.position().timeline() != local.end().timeline()) {
       return 0;
     }
-    if (member.state() == Member.State.REPLICA) {
+    if (member.state() == AgentReport.State.REPLICA) {
       return Math.min(member.position().lsn(), local.end().lsn());
     }
     // After a failover, pg_rewind takes the primary back to the last checkpoint that both have.
@@ -403,7 +403,7 @@ final class SlotPlan {
   /** A standby that is far behind would move its new slot back, and lose it again at once. */
   private static boolean needsSlot(Local local, Peer peer, SlotLimits limits) {
     PeerReport member = peer.member();
-    if (member == null || member.state() != Member.State.REPLICA) {
+    if (member == null || member.state() != AgentReport.State.REPLICA) {
       return isPresent(member);
     }
     long lsn = member.position().lsn();

@@ -8,6 +8,9 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
 import org.rale.pg.config.SlotLimits;
 import org.rale.pg.host.AutoConf;
 import org.rale.pg.host.Host;
@@ -17,9 +20,6 @@ import org.rale.pg.managers.ServerConfiguration;
 import org.rale.pg.rules.Server;
 import org.rale.pg.server.fencing.Postmaster;
 import org.rale.pg.server.session.SqlSession;
-import org.rale.postgres.Address;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
 
 /**
  * Sets PostgreSQL's settings that concern slots, except those that the user has set. Only the poll

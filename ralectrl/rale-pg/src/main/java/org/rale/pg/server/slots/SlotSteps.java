@@ -3,11 +3,11 @@ package org.rale.pg.server.slots;
 import java.sql.SQLException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.Position;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
 import org.rale.pg.host.Host;
 import org.rale.pg.server.session.SqlSession;
-import org.rale.postgres.Position;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
 
 /** Takes the steps of a {@link SlotPlan}. */
 final class SlotSteps {

@@ -16,6 +16,19 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ArchiveBacklog;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Inventory;
+import org.rale.agentkeys.KeptSlots;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.KnownServer;
+import org.rale.agentkeys.LsnRanges;
+import org.rale.agentkeys.Pairing;
+import org.rale.agentkeys.Position;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.Quorum;
 import org.rale.pg.config.SlotLimits;
 import org.rale.pg.host.AutoConf;
 import org.rale.pg.host.Host;
@@ -27,19 +40,6 @@ import org.rale.pg.rules.Server;
 import org.rale.pg.server.configuration.Configuration;
 import org.rale.pg.server.fencing.Postmaster;
 import org.rale.pg.server.session.SqlSession;
-import org.rale.postgres.ArchiveBacklog;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Inventory;
-import org.rale.postgres.KeptSlots;
-import org.rale.postgres.Key;
-import org.rale.postgres.KnownServer;
-import org.rale.postgres.LsnRanges;
-import org.rale.postgres.Member;
-import org.rale.postgres.Pairing;
-import org.rale.postgres.Position;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.Quorum;
 
 /**
  * Keeps a physical slot for each other server of both sites and one for the archive, as {@link
@@ -145,7 +145,7 @@ public final class Slots {
     List<String> names = synchronous(primary.syncNamesInFile(), cluster);
     if (mode == Policy.Mode.OFF) {
       for (Server.Sender sender : primary.senders()) {
-        Member member = cluster.member(sender.name());
+        AgentReport member = cluster.member(sender.name());
         if (cluster.server(sender.name()) != null && (member == null || member.mayLead())) {
           names.add(sender.name());
         }
@@ -168,7 +168,7 @@ public final class Slots {
 
   /** Returns the primary's report if it is current, and this server is its standby. */
   private static Inventory originals(Report report, ClusterState cluster) {
-    Member leader = cluster.leader();
+    AgentReport leader = cluster.leader();
     return report.server() instanceof Server.Standby
             && leader != null
             && leader.acceptsWrites()
@@ -215,7 +215,7 @@ public final class Slots {
     now.addAll(List.of(cluster.has(Key.ARCHIVE_BACKLOG), stale.follows()));
     for (String node : host.remote().mark().other().servers().keySet()) {
       PeerReport remote = PeerReport.ofRemote(host, node, report.data().system());
-      now.addAll(List.of(node, remote == null ? Member.State.UNKNOWN : remote.state()));
+      now.addAll(List.of(node, remote == null ? AgentReport.State.UNKNOWN : remote.state()));
     }
     now.addAll(List.of(awaited(report, cluster), originals(report, cluster).physicalSlots()));
     boolean changed = !now.equals(circumstances);
@@ -360,7 +360,7 @@ public final class Slots {
     boolean follows = cluster.site().state().follows();
     boolean failover = rows.stream().anyMatch(row -> row.failover() && (row.synced() || !follows));
     kept = new KeptSlots(enabled ? List.copyOf(usable) : List.of(), enabled && failover, true);
-    Member leader = cluster.leader();
+    AgentReport leader = cluster.leader();
     logical =
         enabled
             && host.version() >= 17

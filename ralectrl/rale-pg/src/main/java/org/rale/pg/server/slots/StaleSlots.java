@@ -6,13 +6,13 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.KnownServer;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.rules.Report;
 import org.rale.pg.rules.Server;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Key;
-import org.rale.postgres.KnownServer;
 
 /**
  * Finds the logical slots of a former primary that could skip rows. Before PostgreSQL 16, they stay

@@ -8,18 +8,18 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.rale.agentkeys.ConfigurationReport.Result;
+import org.rale.agentkeys.Order;
+import org.rale.agentkeys.SharedConfiguration;
 import org.rale.pg.admin.ConfigurationText;
 import org.rale.pg.host.Runner;
 import org.rale.pg.managers.ServerConfiguration;
-import org.rale.pg.server.JobTests;
-import org.rale.pg.server.Layout;
-import org.rale.pg.server.TestCluster;
-import org.rale.pg.server.TestRepository;
-import org.rale.pg.server.TestServer;
 import org.rale.pg.server.session.SqlSession;
-import org.rale.postgres.ConfigurationReport.Result;
-import org.rale.postgres.Order;
-import org.rale.postgres.SharedConfiguration;
+import org.rale.pg.supervisor.JobTests;
+import org.rale.pg.supervisor.Layout;
+import org.rale.pg.supervisor.TestCluster;
+import org.rale.pg.supervisor.TestRepository;
+import org.rale.pg.supervisor.TestServer;
 
 @JobTests
 final class ArchiveCommandJobIT {

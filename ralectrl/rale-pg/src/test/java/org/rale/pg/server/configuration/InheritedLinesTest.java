@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.rale.postgres.SharedConfiguration;
-import org.rale.postgres.SiteOverrides;
+import org.rale.agentkeys.SharedConfiguration;
+import org.rale.agentkeys.SiteOverrides;
 
 final class InheritedLinesTest {
   private static final String OF_PRIMARY =

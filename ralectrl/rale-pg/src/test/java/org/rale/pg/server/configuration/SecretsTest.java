@@ -8,8 +8,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.rale.postgres.BackupPolicy;
-import org.rale.postgres.SharedConfiguration;
+import org.rale.agentkeys.BackupPolicy;
+import org.rale.agentkeys.SharedConfiguration;
 
 class SecretsTest {
   private static final SecretCipher CIPHER = cipher("a");

@@ -12,8 +12,8 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.rale.agentkeys.SharedConfiguration;
 import org.rale.pg.server.configuration.SharedBlock.Succession;
-import org.rale.postgres.SharedConfiguration;
 
 class SharedBlockTest {
   private static final String REPLICATION = "host replication replicator all scram-sha-256";

@@ -13,6 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.rale.agentkeys.Order;
 import org.rale.pg.host.CrashingDisk.Work;
 import org.rale.pg.host.DataLayout;
 import org.rale.pg.host.Disk;
@@ -23,13 +24,12 @@ import org.rale.pg.rules.Consent;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Job;
 import org.rale.pg.rules.Server;
-import org.rale.pg.server.Installation;
-import org.rale.pg.server.JobTests;
-import org.rale.pg.server.Layout;
-import org.rale.pg.server.TestCluster;
-import org.rale.pg.server.TestRepository;
-import org.rale.pg.server.TestServer;
-import org.rale.postgres.Order;
+import org.rale.pg.supervisor.Installation;
+import org.rale.pg.supervisor.JobTests;
+import org.rale.pg.supervisor.Layout;
+import org.rale.pg.supervisor.TestCluster;
+import org.rale.pg.supervisor.TestRepository;
+import org.rale.pg.supervisor.TestServer;
 
 /**
  * Wherever a job is interrupted, the server has the whole old or the whole new database, keeps its

@@ -12,7 +12,7 @@ import org.rale.pg.host.CrashingDisk;
 import org.rale.pg.host.CrashingDisk.Work;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.DiskImage;
-import org.rale.pg.server.TestServer;
+import org.rale.pg.supervisor.TestServer;
 
 /**
  * Interrupts work on a stopped server at each of its steps, and reads the databases that are left.

@@ -5,18 +5,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.Order;
 import org.rale.pg.host.ReinitRequest;
 import org.rale.pg.host.Runner;
+import org.rale.pg.rejoin.CloneCheck;
 import org.rale.pg.rules.Consent;
 import org.rale.pg.rules.Job;
-import org.rale.pg.server.JobTests;
-import org.rale.pg.server.Layout;
-import org.rale.pg.server.TestCluster;
-import org.rale.pg.server.TestRepository;
-import org.rale.pg.server.TestServer;
-import org.rale.pg.server.rejoin.CloneCheck;
-import org.rale.postgres.Address;
-import org.rale.postgres.Order;
+import org.rale.pg.supervisor.JobTests;
+import org.rale.pg.supervisor.Layout;
+import org.rale.pg.supervisor.TestCluster;
+import org.rale.pg.supervisor.TestRepository;
+import org.rale.pg.supervisor.TestServer;
 
 /** What a job in place refuses to overwrite, and how the former database returns (P-15). */
 @JobTests

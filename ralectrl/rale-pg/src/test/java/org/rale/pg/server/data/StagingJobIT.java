@@ -5,16 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.rale.agentkeys.BackupPolicy;
+import org.rale.agentkeys.Order;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.WalDirectory;
-import org.rale.pg.server.Installation;
-import org.rale.pg.server.JobTests;
-import org.rale.pg.server.Layout;
-import org.rale.pg.server.TestCluster;
-import org.rale.pg.server.TestRepository;
-import org.rale.pg.server.TestServer;
-import org.rale.postgres.BackupPolicy;
-import org.rale.postgres.Order;
+import org.rale.pg.supervisor.Installation;
+import org.rale.pg.supervisor.JobTests;
+import org.rale.pg.supervisor.Layout;
+import org.rale.pg.supervisor.TestCluster;
+import org.rale.pg.supervisor.TestRepository;
+import org.rale.pg.supervisor.TestServer;
 
 /** A database that is being prepared leaves the files of others alone. */
 @JobTests

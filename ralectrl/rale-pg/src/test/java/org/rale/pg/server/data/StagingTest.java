@@ -13,13 +13,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Cutover;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.StoredValue;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.PlainFiles;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Cutover;
-import org.rale.postgres.Entry;
-import org.rale.postgres.Key;
 
 /** When a cutover may replace the data of the server "a", and when its own files may go. */
 final class StagingTest {
@@ -64,13 +64,13 @@ final class StagingTest {
         new ClusterState(
             Map.of(
                 Key.CUTOVER.path(),
-                    new Entry(
+                    new StoredValue(
                         1,
                         "version=1 id=7f kind=%s phase=%s node=%s"
                             .formatted(kind.word(), phase, maker)),
-                Key.LAST.path(), new Entry(1, primary),
-                Key.ABANDONED.path(), new Entry(1, abandoned),
-                Key.SYSTEM.path(), new Entry(1, system)),
+                Key.LAST.path(), new StoredValue(1, primary),
+                Key.ABANDONED.path(), new StoredValue(1, abandoned),
+                Key.SYSTEM.path(), new StoredValue(1, system)),
             null);
 
     assertThat(staging.awaitingClone(cluster) != null).isEqualTo(cloned);

@@ -19,11 +19,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.rale.agentkeys.Text;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.DrillOptions;
 import org.rale.pg.host.Processes;
 import org.rale.pg.host.Uptime;
-import org.rale.postgres.Text;
 
 /** Runs scripts/postgresql/guard with sleep in the role of the postmaster. */
 public @Tag("slow") class GuardScriptTest {

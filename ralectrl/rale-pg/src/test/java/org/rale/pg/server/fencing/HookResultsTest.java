@@ -8,11 +8,11 @@ import java.nio.file.StandardOpenOption;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
 import org.rale.pg.config.Settings;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.PlainFiles;
-import org.rale.postgres.Problem;
-import org.rale.postgres.ProblemCode;
 
 class HookResultsTest {
   @Test

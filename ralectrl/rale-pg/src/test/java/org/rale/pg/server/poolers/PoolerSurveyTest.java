@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
-import org.rale.postgres.Address;
+import org.rale.agentkeys.Address;
 
 class PoolerSurveyTest {
   private static final List<Address> SERVERS =

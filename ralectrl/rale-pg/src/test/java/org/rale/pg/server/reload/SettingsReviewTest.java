@@ -6,11 +6,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.StoredValue;
+import org.rale.agentkeys.Traits;
 import org.rale.pg.rules.Policy;
-import org.rale.postgres.Address;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Entry;
-import org.rale.postgres.Traits;
 
 /** Server a is the primary, and the others stream from it. */
 class SettingsReviewTest {
@@ -44,14 +44,14 @@ class SettingsReviewTest {
   }
 
   private static String objection(Policy present, Policy next, Policy second, Policy third) {
-    Map<String, Entry> keys = new HashMap<>(Map.of("primary", new Entry(1, "a")));
+    Map<String, StoredValue> keys = new HashMap<>(Map.of("primary", new StoredValue(1, "a")));
     for (Policy server : List.of(present, second, third)) {
       String state = server.node().equals("a") ? "primary" : "replica streaming=1";
       String zone = "zone=" + server.traits().zone();
-      keys.put("server/" + server.node(), new Entry(1, zone));
+      keys.put("server/" + server.node(), new StoredValue(1, zone));
       keys.put(
           "node/" + server.node(),
-          new Entry(2, zone + " state=" + state + (server.mayLead() ? "" : " lead=off")));
+          new StoredValue(2, zone + " state=" + state + (server.mayLead() ? "" : " lead=off")));
     }
     return SettingsReview.toPolicy(present, next, new ClusterState(keys, null)).orElse("");
   }

@@ -11,14 +11,14 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.rale.agentkeys.Problem;
 import org.rale.pg.host.Runner;
 import org.rale.pg.rules.Server;
-import org.rale.pg.server.Installation;
-import org.rale.pg.server.JobTests;
-import org.rale.pg.server.Layout;
-import org.rale.pg.server.TestCluster;
-import org.rale.pg.server.TestServer;
-import org.rale.postgres.Problem;
+import org.rale.pg.supervisor.Installation;
+import org.rale.pg.supervisor.JobTests;
+import org.rale.pg.supervisor.Layout;
+import org.rale.pg.supervisor.TestCluster;
+import org.rale.pg.supervisor.TestServer;
 
 /** Logins that fail, or soon will. Each printed remedy is followed. */
 @JobTests

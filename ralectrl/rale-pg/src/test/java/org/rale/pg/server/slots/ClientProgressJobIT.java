@@ -8,17 +8,17 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.SlotClient;
+import org.rale.agentkeys.SlotClient.State;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Processes;
 import org.rale.pg.rules.Command;
-import org.rale.pg.server.JobTests;
-import org.rale.pg.server.Layout;
-import org.rale.pg.server.TestCluster;
-import org.rale.pg.server.TestServer;
 import org.rale.pg.server.session.SqlSession;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.SlotClient;
-import org.rale.postgres.SlotClient.State;
+import org.rale.pg.supervisor.JobTests;
+import org.rale.pg.supervisor.Layout;
+import org.rale.pg.supervisor.TestCluster;
+import org.rale.pg.supervisor.TestServer;
 import org.rale.process.Until;
 
 /** Real clients use the slot "far", and the test moves the clock. */

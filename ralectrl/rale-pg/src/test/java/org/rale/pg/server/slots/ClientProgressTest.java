@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.rale.agentkeys.Inventory;
+import org.rale.agentkeys.SlotClient;
+import org.rale.agentkeys.SlotClient.State;
 import org.rale.pg.server.slots.ClientProgress.Sample;
-import org.rale.postgres.Inventory;
-import org.rale.postgres.SlotClient;
-import org.rale.postgres.SlotClient.State;
 
 class ClientProgressTest {
   private ClientProgress progress = new ClientProgress(List.of(), List.of());

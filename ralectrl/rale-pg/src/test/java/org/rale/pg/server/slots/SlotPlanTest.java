@@ -7,6 +7,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Inventory;
+import org.rale.agentkeys.LsnRanges;
+import org.rale.agentkeys.Position;
+import org.rale.agentkeys.StoredValue;
 import org.rale.pg.config.SlotLimits;
 import org.rale.pg.server.slots.SlotPlan.Advance;
 import org.rale.pg.server.slots.SlotPlan.Create;
@@ -16,11 +21,6 @@ import org.rale.pg.server.slots.SlotPlan.NoRoom;
 import org.rale.pg.server.slots.SlotPlan.Peer;
 import org.rale.pg.server.slots.SlotPlan.Slot;
 import org.rale.pg.server.slots.SlotPlan.Step;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Entry;
-import org.rale.postgres.Inventory;
-import org.rale.postgres.LsnRanges;
-import org.rale.postgres.Position;
 
 class SlotPlanTest {
   private static final SlotLimits LIMITS = new SlotLimits(1000, 60_000);
@@ -32,7 +32,7 @@ class SlotPlanTest {
 
   private static Peer peer(String state, long timeline, long lsn) {
     String report = "state=%s tl=%s lsn=%s".formatted(state, timeline, lsn);
-    Map<String, Entry> entries = Map.of("node/a", new Entry(1, report));
+    Map<String, StoredValue> entries = Map.of("node/a", new StoredValue(1, report));
     return new Peer("a", PeerReport.of(new ClusterState(entries, null).member("a")), 0);
   }
 

@@ -11,19 +11,19 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.States;
+import org.rale.agentkeys.StoredValue;
 import org.rale.pg.host.AutoConf;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.PlainFiles;
 import org.rale.pg.rules.Policy;
 import org.rale.pg.rules.Server;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Entry;
-import org.rale.postgres.Key;
-import org.rale.postgres.States;
 
 final class SlotSettingsTest {
   private static final ClusterState CLUSTER =
-      new ClusterState(Map.of(Key.SYNC.path(), new Entry(1, "a b")), null);
+      new ClusterState(Map.of(Key.SYNC.path(), new StoredValue(1, "a b")), null);
   private AutoConf conf;
   private SlotSettings settings;
 

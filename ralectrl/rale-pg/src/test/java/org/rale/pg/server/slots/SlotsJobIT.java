@@ -7,13 +7,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.ProblemCode;
 import org.rale.pg.host.Processes;
-import org.rale.pg.server.JobTests;
-import org.rale.pg.server.Layout;
-import org.rale.pg.server.TestCluster;
-import org.rale.pg.server.TestServer;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.ProblemCode;
+import org.rale.pg.supervisor.JobTests;
+import org.rale.pg.supervisor.Layout;
+import org.rale.pg.supervisor.TestCluster;
+import org.rale.pg.supervisor.TestServer;
 
 @JobTests
 final class SlotsJobIT {

@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import org.junit.jupiter.api.Test;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.ProblemCode;
 import org.rale.pg.rules.Command;
-import org.rale.pg.server.JobTests;
-import org.rale.pg.server.Layout;
-import org.rale.pg.server.TestCluster;
-import org.rale.pg.server.TestServer;
-import org.rale.postgres.Key;
-import org.rale.postgres.ProblemCode;
+import org.rale.pg.supervisor.JobTests;
+import org.rale.pg.supervisor.Layout;
+import org.rale.pg.supervisor.TestCluster;
+import org.rale.pg.supervisor.TestServer;
 
 @JobTests
 final class StaleSlotsJobIT {

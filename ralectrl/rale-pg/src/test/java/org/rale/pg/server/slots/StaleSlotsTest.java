@@ -6,8 +6,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Entry;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.StoredValue;
 
 final class StaleSlotsTest {
   @ParameterizedTest
@@ -25,11 +25,11 @@ final class StaleSlotsTest {
             new TreeMap<>(
                 Map.of(
                     "last",
-                    new Entry(lockedAt, holder),
+                    new StoredValue(lockedAt, holder),
                     "position",
-                    new Entry(20, "3 9000"),
+                    new StoredValue(20, "3 9000"),
                     ClusterState.SERVER + reporter,
-                    new Entry(20, "conn=db:5432"))),
+                    new StoredValue(20, "conn=db:5432"))),
             null);
 
     assertThat(StaleSlots.isSuccessorsTimeline(timeline, "pg1", cluster)).isEqualTo(follows);

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.rale.process.lab.faults.BackupRestoreIT.REPOSITORY;
 import static org.rale.process.lab.faults.BackupRestoreIT.enableBackups;
 
-import org.rale.postgres.ProblemCode;
+import org.rale.agentkeys.ProblemCode;
 import org.rale.process.lab.Advice;
 import org.rale.process.lab.ClusterTest;
 import org.rale.process.lab.PgCluster;

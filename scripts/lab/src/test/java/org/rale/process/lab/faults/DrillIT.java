@@ -6,7 +6,7 @@ import static org.rale.process.lab.faults.SiteProcedures.demote;
 import static org.rale.process.lab.faults.SiteProcedures.promote;
 
 import java.util.List;
-import org.rale.postgres.ProblemCode;
+import org.rale.agentkeys.ProblemCode;
 import org.rale.process.Until;
 import org.rale.process.lab.ClusterTest;
 import org.rale.process.lab.Fault;

@@ -3,7 +3,7 @@ package org.rale.process.lab.faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.rale.process.lab.Server.DATA;
 
-import org.rale.postgres.ProblemCode;
+import org.rale.agentkeys.ProblemCode;
 import org.rale.process.Until;
 import org.rale.process.lab.Advice;
 import org.rale.process.lab.ClusterTest;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.rale.process.lab.Server.DATA;
 
 import java.time.Duration;
-import org.rale.postgres.ProblemCode;
+import org.rale.agentkeys.ProblemCode;
 import org.rale.process.Until;
 import org.rale.process.lab.ClusterTest;
 import org.rale.process.lab.Fault;

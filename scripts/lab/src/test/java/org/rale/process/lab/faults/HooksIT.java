@@ -3,7 +3,7 @@ package org.rale.process.lab.faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
-import org.rale.postgres.Key;
+import org.rale.agentkeys.Key;
 import org.rale.process.Until;
 import org.rale.process.lab.Advice;
 import org.rale.process.lab.Baseline;

@@ -2,8 +2,8 @@ package org.rale.process.lab.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.rale.postgres.Member;
-import org.rale.postgres.Progress;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.TaskProgress;
 import org.rale.process.Until;
 import org.rale.process.lab.ClusterTest;
 import org.rale.process.lab.Fault;
@@ -28,10 +28,10 @@ class ProgressIT {
     Fault slowDisk = former.disk().limitPageWrites(300);
     Fault slowLink = former.link().limit(20);
     former.startAgent();
-    awaitProgress(cluster, former, Progress.Task.CRASH_RECOVERY);
-    awaitProgress(cluster, former, Progress.Task.CHECKPOINT);
+    awaitProgress(cluster, former, TaskProgress.Task.CRASH_RECOVERY);
+    awaitProgress(cluster, former, TaskProgress.Task.CHECKPOINT);
     slowDisk.heal();
-    awaitProgress(cluster, former, Progress.Task.REWIND);
+    awaitProgress(cluster, former, TaskProgress.Task.REWIND);
     slowLink.heal();
     cluster.awaitHealthy();
     assertThat(former.cloneCount()).isZero();
@@ -40,7 +40,7 @@ class ProgressIT {
 
     former.link().limit(20);
     former.startRalePg("reinit");
-    awaitProgress(cluster, former, Progress.Task.CLONE);
+    awaitProgress(cluster, former, TaskProgress.Task.CLONE);
   }
 
   @ClusterTest
@@ -50,17 +50,17 @@ class ProgressIT {
     // The trial of the configuration comes first, and its initdb writes thousands of pages.
     Fault slow = primary.disk().limitPageWrites(400);
     Job restart = primary.startRalePg("restart");
-    awaitProgress(cluster, primary, Progress.Task.CHECKPOINT);
+    awaitProgress(cluster, primary, TaskProgress.Task.CHECKPOINT);
     slow.heal();
     restart.await().require();
   }
 
-  private static void awaitProgress(PgCluster cluster, Server server, Progress.Task task) {
+  private static void awaitProgress(PgCluster cluster, Server server, TaskProgress.Task task) {
     Until.holds(
         server + " reports progress of " + task,
         () -> {
-          Member member = cluster.store().state().member(server.name());
-          Progress progress = member == null ? null : member.agent().progress();
+          AgentReport member = cluster.store().state().member(server.name());
+          TaskProgress progress = member == null ? null : member.agent().progress();
           return progress != null && progress.task() == task && progress.done() > 0;
         });
   }

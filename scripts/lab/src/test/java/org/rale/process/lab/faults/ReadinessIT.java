@@ -5,7 +5,7 @@ import static org.rale.process.lab.Server.DATA;
 
 import java.util.List;
 import java.util.stream.Stream;
-import org.rale.postgres.ProblemCode;
+import org.rale.agentkeys.ProblemCode;
 import org.rale.process.lab.ClusterTest;
 import org.rale.process.lab.Fault;
 import org.rale.process.lab.PgCluster;

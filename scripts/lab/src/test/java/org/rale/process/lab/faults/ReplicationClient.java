@@ -2,7 +2,7 @@ package org.rale.process.lab.faults;
 
 import java.util.Map;
 import java.util.function.BooleanSupplier;
-import org.rale.postgres.ProblemCode;
+import org.rale.agentkeys.ProblemCode;
 import org.rale.process.Until;
 import org.rale.process.lab.ClientFile;
 import org.rale.process.lab.Machine;

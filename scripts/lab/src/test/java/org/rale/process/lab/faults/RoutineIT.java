@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Predicate;
-import org.rale.postgres.Member;
+import org.rale.agentkeys.AgentReport;
 import org.rale.process.Until;
 import org.rale.process.lab.Baseline;
 import org.rale.process.lab.ClusterTest;
@@ -135,11 +135,12 @@ class RoutineIT {
         server.release().script("postgresql/rale-pg"), "--config", "edited.conf", command);
   }
 
-  private static void awaitReport(PgCluster cluster, Server server, Predicate<Member> condition) {
+  private static void awaitReport(
+      PgCluster cluster, Server server, Predicate<AgentReport> condition) {
     Until.holds(
         server + " has reported the change",
         () -> {
-          Member member = cluster.store().state().member(server.name());
+          AgentReport member = cluster.store().state().member(server.name());
           return member != null && condition.test(member);
         });
   }

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.Severity;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.Severity;
 import org.rale.process.lab.Baseline;
 import org.rale.process.lab.ClusterTest;
 import org.rale.process.lab.Job;

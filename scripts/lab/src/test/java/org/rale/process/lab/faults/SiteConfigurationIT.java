@@ -2,8 +2,8 @@ package org.rale.process.lab.faults;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.rale.postgres.ProblemCode.SHARED_CONFIGURATION_NOT_APPLIED;
-import static org.rale.postgres.ProblemCode.SITE_CONFIGURATION_DIFFERS;
+import static org.rale.agentkeys.ProblemCode.SHARED_CONFIGURATION_NOT_APPLIED;
+import static org.rale.agentkeys.ProblemCode.SITE_CONFIGURATION_DIFFERS;
 import static org.rale.process.lab.faults.SiteProcedures.WATCH;
 
 import java.util.Base64;
@@ -11,7 +11,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.Stream;
 import java.util.zip.CRC32;
-import org.rale.postgres.SiteUnion;
+import org.rale.agentkeys.SiteUnion;
 import org.rale.process.Until;
 import org.rale.process.lab.ClusterTest;
 import org.rale.process.lab.Machine;

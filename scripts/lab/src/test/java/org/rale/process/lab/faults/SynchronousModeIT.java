@@ -2,7 +2,7 @@ package org.rale.process.lab.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.rale.postgres.ProblemCode;
+import org.rale.agentkeys.ProblemCode;
 import org.rale.process.Until;
 import org.rale.process.lab.ClusterTest;
 import org.rale.process.lab.Job;

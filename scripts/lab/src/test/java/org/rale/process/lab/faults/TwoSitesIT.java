@@ -9,8 +9,8 @@ import static org.rale.process.lab.faults.SiteProcedures.restoreStore;
 
 import java.util.List;
 import java.util.stream.Stream;
-import org.rale.postgres.ProblemCode;
-import org.rale.postgres.SiteState;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.SiteState;
 import org.rale.process.Until;
 import org.rale.process.lab.Baseline;
 import org.rale.process.lab.ClusterTest;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.rale.agentkeys.ArchiveBacklog;
+import org.rale.agentkeys.ProblemCode;
 import org.rale.pg.host.WalDirectory;
-import org.rale.postgres.ArchiveBacklog;
-import org.rale.postgres.ProblemCode;
 import org.rale.process.Until;
 import org.rale.process.lab.ClusterTest;
 import org.rale.process.lab.Fault;

@@ -1,0 +1,33 @@
+package org.rale.agentkeys;
+
+import java.util.Map;
+
+/**
+ * The value of {@link Key#UNITED}: while this site follows, it takes the {@link
+ * SharedConfiguration#common} configuration from the other. It lapses with the pairing.
+ */
+public final class SiteUnion {
+  private SiteUnion() {}
+
+  public static boolean exists(ClusterState state) {
+    Map<String, String> fields = Text.fields(state.get(Key.UNITED).value());
+    return state.site().isPaired()
+        && "1".equals(fields.get("version"))
+        && state.site().pairing().id().equals(fields.get("pairing"));
+  }
+
+  /** Returns whether the common configuration is changed at the other site, and not here. */
+  public static boolean receives(ClusterState state) {
+    return exists(state) && !state.site().state().writes();
+  }
+
+  /** Returns whether all running servers can give or take the common configuration. */
+  public static boolean isPossible(ClusterState state) {
+    // BESIDE-0.8: its agents report no release, and would ignore what the other site sends.
+    return state.members().stream().noneMatch(each -> each.traits().release().isEmpty());
+  }
+
+  public static Update addTo(Update update, Pairing pairing) {
+    return update.put(Key.UNITED, "version=1 pairing=" + pairing.id());
+  }
+}

@@ -1,0 +1,47 @@
+package org.rale.agentkeys;
+
+import java.util.Map;
+
+/**
+ * What the other agents need to know of a server's settings, and of its agent.
+ *
+ * @param zone its failure domain; empty if it has none
+ * @param priority the higher one is preferred among equally safe candidates
+ * @param httpPort its agent's port for health checks; 0 if there is none
+ * @param pauseToleranceMs its agent's pause_tolerance; 0 if it is not known
+ * @param release its agent's, such as 0.9.0; empty before that release
+ */
+public record Traits(
+    String zone, long priority, long httpPort, long pauseToleranceMs, String release) {
+  public static final Traits DEFAULT = new Traits("", 1, 0);
+
+  /** Creates traits without a tolerance and a release. */
+  public Traits(String zone, long priority, long httpPort) {
+    this(zone, priority, httpPort, 0, "");
+  }
+
+  static Traits parse(Map<String, String> fields) {
+    String zone = fields.getOrDefault("zone", "");
+    String release = fields.getOrDefault("release", "");
+    return new Traits(
+        Text.isName(zone) ? zone : "",
+        Math.max(DEFAULT.priority, Text.number(fields.getOrDefault("priority", ""))),
+        Math.max(0, Text.number(fields.getOrDefault("http", ""))),
+        Math.max(0, Text.number(fields.getOrDefault("tolerance", ""))),
+        release.length() < 64 && Text.consistsOf(release, ".-") ? release : "");
+  }
+
+  /** Returns the fields for a {@link AgentReport}, each after a blank. */
+  String encode() {
+    return (zone.isEmpty() ? "" : " zone=" + zone)
+        + (priority == DEFAULT.priority ? "" : " priority=" + priority)
+        + (httpPort == 0 ? "" : " http=" + httpPort)
+        + (pauseToleranceMs == 0 ? "" : " tolerance=" + pauseToleranceMs)
+        + (release.isEmpty() ? "" : " release=" + release);
+  }
+
+  /** Returns whether both servers have a zone, and not the same one. */
+  public boolean isApartFrom(Traits other) {
+    return !zone.isEmpty() && !other.zone.isEmpty() && !zone.equals(other.zone);
+  }
+}

@@ -1,0 +1,107 @@
+package org.rale.client.connection;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.OptionalInt;
+import org.rale.bytes.MalformedException;
+import org.rale.protocol.ReplyParser;
+import org.rale.protocol.RequestWriter;
+import org.rale.request.AccessRequest;
+import org.rale.request.AccessResponse;
+import org.rale.request.Request;
+import org.rale.request.Response;
+
+/** Converts requests to lines of JSON, and lines of JSON to replies. */
+final class Protocol {
+  /**
+   * The server gets a tenth less time than the client waits, so that its reply arrives before the
+   * client gives up.
+   */
+  private static final int MARGIN_DIVISOR = 10;
+
+  private static final int MIN_MARGIN_MS = 20;
+  private static final int MAX_MARGIN_MS = 500;
+  private static final int MAX_TIMEOUT_MS = 3_600_000;
+  private static final int MAX_SHOWN_BYTES = 40;
+
+  private Protocol() {}
+
+  /**
+   * Returns the request as one line, with its line end.
+   *
+   * @param leftMs how long the client waits for the reply, in milliseconds
+   */
+  static byte[] write(Request request, long leftMs) {
+    return withLineEnd(RequestWriter.toJson(request, OptionalInt.of(timeoutMs(leftMs))));
+  }
+
+  private static byte[] withLineEnd(byte[] line) {
+    byte[] withLineEnd = Arrays.copyOf(line, line.length + 1);
+    withLineEnd[line.length] = '\n';
+    return withLineEnd;
+  }
+
+  /** Returns a request about users as one line, with its line end. */
+  static byte[] write(AccessRequest request, long leftMs) {
+    return withLineEnd(RequestWriter.toJson(request, OptionalInt.of(timeoutMs(leftMs))));
+  }
+
+  private static int timeoutMs(long leftMs) {
+    long margin = Math.min(MAX_MARGIN_MS, Math.max(MIN_MARGIN_MS, leftMs / MARGIN_DIVISOR));
+    return (int) Math.min(MAX_TIMEOUT_MS, Math.max(1, leftMs - margin));
+  }
+
+  /**
+   * Parses the reply to the request.
+   *
+   * @throws IOException if the reply is malformed
+   */
+  static ServerReply read(Request request, byte[] line) throws IOException {
+    try {
+      Response response = new ReplyParser().parse(request, line);
+      return new ServerReply(response, new String(line, StandardCharsets.UTF_8));
+    } catch (MalformedException e) {
+      throw malformed(line, e);
+    }
+  }
+
+  /**
+   * Parses the reply to a request about users.
+   *
+   * @throws IOException if the reply is malformed
+   */
+  static AccessResponse read(AccessRequest request, byte[] line) throws IOException {
+    try {
+      return new ReplyParser().parse(request, line);
+    } catch (MalformedException e) {
+      throw malformed(line, e);
+    }
+  }
+
+  /** Thrown for the reply of an HTTP server, which can't have carried out the request. */
+  static final class HttpReplyException extends IOException {
+    HttpReplyException(MalformedException cause) {
+      super("this port speaks HTTP, not RALE's protocol", cause);
+    }
+  }
+
+  private static IOException malformed(byte[] line, MalformedException cause) {
+    String start =
+        new String(line, 0, Math.min(line.length, MAX_SHOWN_BYTES), StandardCharsets.UTF_8).strip();
+    if (start.startsWith("HTTP/")) {
+      return new HttpReplyException(cause);
+    }
+    return new IOException(
+        "could not parse the reply: "
+            + (start.startsWith("{")
+                ? cause.getMessage()
+                : "\"" + start + "\" is not RALE's protocol"),
+        cause);
+  }
+
+  /** Returns the field {@code last_applied} of a STATUS reply; 0 if it is missing. */
+  static long lastApplied(Response response) {
+    return response instanceof Response.StatusReport status ? status.number("last_applied") : 0;
+  }
+}

@@ -1,0 +1,49 @@
+package org.rale.client.output;
+
+/**
+ * Runs an action if INT, TERM or HUP terminates the process. The main thread keeps running until
+ * the process exits.
+ */
+public final class ShutdownAction {
+  private static volatile boolean used;
+
+  private final Thread hook;
+
+  /**
+   * Registers the action, until {@link #cancel} is called.
+   *
+   * @param action runs in a thread of its own, or at once if the process is already ending
+   */
+  public ShutdownAction(Runnable action) {
+    hook = new Thread(action, "ralectrl-interrupted");
+    try {
+      register(hook);
+    } catch (IllegalStateException e) {
+      action.run();
+    }
+  }
+
+  private static void register(Thread hook) {
+    used = true;
+    Runtime.getRuntime().addShutdownHook(hook);
+  }
+
+  /** Ends the process, after the actions that are registered or running. */
+  public static void exit(int code) {
+    if (used) {
+      System.exit(code);
+    }
+    // From Java 21 on, System.exit searches all jars for a logger, which takes 25 ms.
+    Runtime.getRuntime().halt(code);
+  }
+
+  /** Cancels the action. */
+  public void cancel() {
+    try {
+      Runtime.getRuntime().removeShutdownHook(hook);
+    } catch (IllegalStateException e) {
+      // The process is already ending, so the action is running.
+      return;
+    }
+  }
+}

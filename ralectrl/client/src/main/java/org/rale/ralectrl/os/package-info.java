@@ -1,5 +1,0 @@
-/** Child processes, systemd and start-up, for both ralectrl and rale-pg. */
-@NullMarked
-package org.rale.ralectrl.os;
-
-import org.jspecify.annotations.NullMarked;

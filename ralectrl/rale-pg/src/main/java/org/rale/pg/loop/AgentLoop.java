@@ -1,0 +1,449 @@
+package org.rale.pg.loop;
+
+import java.io.PrintStream;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.rale.InstalledFiles;
+import org.rale.agentkeys.Answer;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Problem;
+import org.rale.client.os.Preloader;
+import org.rale.client.output.ExitCode;
+import org.rale.client.output.Failure;
+import org.rale.pg.config.Settings;
+import org.rale.pg.config.StartupSettings;
+import org.rale.pg.health.HealthPort;
+import org.rale.pg.host.Uptime;
+import org.rale.pg.rules.Action;
+import org.rale.pg.rules.Agent;
+import org.rale.pg.rules.AgentInput;
+import org.rale.pg.rules.Command;
+import org.rale.pg.rules.Policy;
+import org.rale.pg.rules.Report;
+import org.rale.pg.rules.RoleStatus;
+import org.rale.pg.server.fencing.CaretakerProcess;
+import org.rale.pg.server.reload.SettingsReload;
+import org.rale.pg.store.ClusterStore;
+import org.rale.pg.store.StoreChannel;
+import org.rale.pg.supervisor.LocalServer;
+import org.rale.proc.SignalHandlers;
+import org.rale.settings.ReloadRequests;
+import org.slf4j.Logger;
+
+/**
+ * The command run: passes each input to the {@link Agent}, and hands its actions to the workers.
+ */
+public final class AgentLoop {
+  /** Set by the launcher: the directory of the guard. */
+  private static final String SCRIPTS = "rale.pg.scripts";
+
+  /** Java's clock stops while the machine is suspended, so no wait relies on it for longer. */
+  private static final long MAX_WAIT_MS = 1000;
+
+  private final Inbox inbox;
+  private final AgentLog output;
+  private final Logger log;
+  private final StoreThreads store;
+  private final LocalServer server;
+  private final HealthPort health;
+  private final RosterFile roster;
+  private final ConfigurationWatcher shared;
+  private volatile Settings settings;
+  private volatile List<Problem> skippedEndpoints;
+
+  /** What the caretaker has answered to health checks; null if there was none. */
+  private final @Nullable RoleStatus inheritedStatus;
+
+  /** Whether the caretaker has become ready; null unless a restart was requested. */
+  private @Nullable CompletableFuture<Boolean> caretaker;
+
+  private boolean restartPostponed;
+  private boolean restarting;
+  private boolean leavesCaretaker;
+
+  /** The callers of the reloads that are under way. */
+  private final Queue<ReloadRequests> reloads = new ConcurrentLinkedQueue<>();
+
+  /** The inputs that wait for the loop. */
+  private static final class Inbox {
+    final BlockingQueue<AgentInput> queue = new LinkedBlockingQueue<>();
+    final AtomicBoolean restart = new AtomicBoolean();
+
+    /** Adds an input without a result, unless an equal one is already waiting. */
+    void addOnce(AgentInput input) {
+      if (!queue.contains(input)) {
+        queue.add(input);
+      }
+    }
+  }
+
+  private AgentLoop(StartupSettings startup, Inbox inbox, AgentLog output) throws Failure {
+    this.settings = startup.settings();
+    this.skippedEndpoints = startup.skipped();
+    this.inbox = inbox;
+    this.output = output;
+    log = output.logger();
+    store = new StoreThreads(settings, log);
+    // A caretaker keeps the lock until it is relieved, so all that is slow comes before that.
+    boolean relieves = CaretakerProcess.find(settings) != 0;
+    ClusterState reported = relieves ? store.connect() : null;
+    server = LocalServer.open(settings, scripts(), log, inbox.queue::add, this::cluster);
+    roster = new RosterFile(settings.dataDirectory(), log);
+    shared =
+        new ConfigurationWatcher(
+            settings,
+            server.sharedFiles(),
+            new OrderWatcher(server.host()),
+            server.newSiteSharing(),
+            log);
+    health = new HealthPort(Uptime::now, server::frozen, log);
+    Agent.Inheritance inheritance = relieves ? server.inheritance() : null;
+    inheritedStatus =
+        inheritance == null
+            ? null
+            : RoleStatus.asReported(reported, 0, settings.policy(), inheritance);
+    if (inheritedStatus != null) {
+      var unusedActions = newAgent().step(new AgentInput.Tick(), Uptime.now(), 0);
+      health.prepare(settings);
+      health.publish(inheritedStatus, reported, List.of());
+    }
+    server.relieveCaretaker();
+    try {
+      health.configure(settings);
+    } catch (Failure e) {
+      server.close();
+      throw e;
+    }
+  }
+
+  /**
+   * Runs the agent until it ends, and returns the exit code.
+   *
+   * @throws Failure if the settings are invalid
+   */
+  public static int run(Path config, PrintStream out) throws Failure, InterruptedException {
+    Inbox inbox = new Inbox();
+    SignalHandlers signals = new SignalHandlers();
+    signals.on("TERM", () -> inbox.addOnce(new AgentInput.StopRequested()));
+    signals.on("INT", () -> inbox.addOnce(new AgentInput.StopRequested()));
+    signals.on("HUP", () -> inbox.addOnce(new AgentInput.ReloadRequested()));
+    signals.on(
+        "USR1",
+        () -> {
+          inbox.restart.set(true);
+          inbox.addOnce(new AgentInput.Tick());
+        });
+    Thread.setDefaultUncaughtExceptionHandler(AgentLoop::crash);
+    InstalledFiles.pin();
+    InstalledFiles.pinCryptography();
+    // Loads the native libraries for sockets now, even if no raled is there to connect to.
+    Preloader.SOCKETS.run();
+    StartupSettings startup = StartupSettings.read(config, LocalServer::canInherit);
+    try (AgentLog log =
+        new AgentLog(
+            out,
+            AgentLog.Destination.ofDescriptor(1),
+            startup.settings().node(),
+            startup.settings().logLevel())) {
+      return run(startup, inbox, log);
+    }
+  }
+
+  private static int run(StartupSettings startup, Inbox inbox, AgentLog output)
+      throws InterruptedException {
+    Logger log = output.logger();
+    Settings settings = startup.settings();
+    Policy policy = settings.policy();
+    log.info(
+        "the agent has started for cluster "
+            + settings.cluster()
+            + ", ttl "
+            + policy.ttlMs() / 1000
+            + " s, synchronous_mode "
+            + policy.mode().name().toLowerCase(Locale.ROOT));
+    startup.skipped().forEach(problem -> log.warn(problem.text()));
+    startup.settings().ofCluster().warnings().forEach(log::warn);
+    AgentLoop loop;
+    try {
+      loop = new AgentLoop(startup, inbox, output);
+    } catch (Failure e) {
+      log.error(e.sentence());
+      return e.exitCode();
+    }
+    int code = loop.loop();
+    loop.health.close();
+    if (loop.restarting) {
+      loop.server.handOver(loop.leavesCaretaker);
+    } else {
+      loop.server.close();
+    }
+    return code;
+  }
+
+  public static Path scripts() {
+    return Path.of(System.getProperty(SCRIPTS, "."));
+  }
+
+  /** The guard stops a primary at its deadline, unless the next agent takes over before. */
+  static void crash(Thread thread, Throwable error) {
+    try {
+      System.err.println("rale-pg: internal error in thread " + thread.getName());
+      error.printStackTrace(System.err);
+    } finally {
+      Runtime.getRuntime().halt(ExitCode.FAILED);
+    }
+  }
+
+  private Agent newAgent() {
+    return new Agent(
+        settings.policy(),
+        server.instance(),
+        server.formerInstance(),
+        server.inheritance(),
+        roster.read(),
+        server.host().remote().mark());
+  }
+
+  private int loop() throws InterruptedException {
+    Agent agent = newAgent();
+    store.start(() -> inbox.addOnce(new AgentInput.StoreChanged()));
+    boolean stopping = false;
+    AgentInput input = new AgentInput.Tick();
+    while (true) {
+      for (Action action : agent.step(input, Uptime.now(), System.currentTimeMillis())) {
+        if (action instanceof Action.Exit exit) {
+          if (exit.revoke() != 0) {
+            store.revoke(exit.revoke());
+          }
+          return exit.code();
+        }
+        perform(action);
+      }
+      RoleStatus status =
+          inheritedStatus != null && agent.isTakingOver() ? inheritedStatus : agent.roleStatus();
+      health.publish(status, agent.cluster(), store.history());
+      input = next(agent.wakeAt());
+      if (input instanceof AgentInput.Exchanged exchanged) {
+        server.rememberLease(exchanged.lease());
+        shared.useLease(exchanged.lease());
+        server.observe(exchanged.cluster());
+        store.observe(exchanged.cluster());
+      } else if (input instanceof AgentInput.Reloaded reloaded) {
+        Answer answer = reloaded.answer();
+        reloads.remove().answer(answer.outcome() == Answer.Outcome.DONE, List.of(answer.message()));
+      }
+      stopping |= input instanceof AgentInput.StopRequested;
+      if (!stopping && isReadyToRestart(agent)) {
+        log.info("exiting for a restart of the agent; PostgreSQL keeps running");
+        restarting = true;
+        return ExitCode.DONE;
+      }
+    }
+  }
+
+  /** Begins a restart that was requested, and returns whether the agent may exit for it now. */
+  private boolean isReadyToRestart(Agent agent) {
+    if (inbox.restart.get() && server.isRewriting()) {
+      if (!restartPostponed) {
+        log.info("the restart of the agent waits for pg_rewind, which is changing the data");
+      }
+      restartPostponed = true;
+      return false;
+    }
+    if (inbox.restart.getAndSet(false) && caretaker == null) {
+      if (!canRestart()) {
+        inbox.addOnce(new AgentInput.StopRequested());
+        return false;
+      }
+      if (!agent.keepsServer()) {
+        return true;
+      }
+      caretaker = server.startCaretaker();
+      var unused = caretaker.thenRun(() -> inbox.addOnce(new AgentInput.Tick()));
+    }
+    if (caretaker == null || !caretaker.isDone()) {
+      return false;
+    }
+    if (!caretaker.join()) {
+      log.warn("no caretaker has started, so health checks fail until the next agent runs");
+    }
+    leavesCaretaker = caretaker.join() && agent.keepsServer();
+    return true;
+  }
+
+  private AgentInput next(long wakeAt) throws InterruptedException {
+    while (true) {
+      long waitMs = wakeAt - Uptime.now();
+      AgentInput input = inbox.queue.poll(Math.min(waitMs, MAX_WAIT_MS), TimeUnit.MILLISECONDS);
+      if (input instanceof AgentInput.Polled polled) {
+        return new AgentInput.Polled(withStoreWarnings(polled.report()));
+      } else if (input != null) {
+        return input;
+      } else if (waitMs <= 0) {
+        return new AgentInput.Tick();
+      }
+    }
+  }
+
+  private Report withStoreWarnings(Report report) {
+    Report.Notes notes = report.notes();
+    List<Problem> warnings = new ArrayList<>(notes.warnings());
+    warnings.addAll(server.diskWarnings());
+    warnings.addAll(skippedEndpoints);
+    warnings.addAll(store.warnings());
+    warnings.addAll(shared.warnings());
+    return new Report(
+        report.server(),
+        report.data(),
+        report.sessions(),
+        report.reinit(),
+        report.consent(),
+        report.scanningArchive(),
+        report.examined(),
+        report.failure(),
+        new Report.Notes(
+            notes.pendingRestart(),
+            notes.settings(),
+            notes.archived(),
+            warnings,
+            notes.durabilityRisks(),
+            notes.mayAwaitReplay(),
+            notes.slots(),
+            notes.crowding(),
+            notes.inventory().withSettings(settings.ofCluster().values()),
+            notes.freezes()));
+  }
+
+  private void perform(Action action) {
+    if (action instanceof Action.Exchange exchange) {
+      store.exchange(exchange, settings.policy().ttlMs(), inbox.queue::add);
+    } else if (action instanceof Action.AskWitnesses) {
+      store.askWitnesses(inbox.queue::add);
+    } else if (action instanceof Action.Poll poll) {
+      poll.commands().stream()
+          .filter(Command.Reload.class::isInstance)
+          .forEach(
+              each -> reloads.add(ReloadRequests.find(System.getenv(), settings.stateDirectory())));
+      server.poll(poll.commands(), this::reload);
+    } else if (action instanceof Action.Deadline deadline) {
+      server.deadline(deadline.at());
+    } else if (action instanceof Action.ShortLease lease) {
+      server.shortLease(lease);
+    } else if (action instanceof Action.Fence) {
+      server.fence();
+    } else if (action instanceof Action.ProbeDisk) {
+      server.probeDisk();
+    } else if (action instanceof Action.PausePoolers pause) {
+      server.pausePoolers(pause.notAfter());
+    } else if (action instanceof Action.ResumePoolers) {
+      server.resumePoolers();
+    } else if (action instanceof Action.AskSite ask) {
+      server.sites().ask(ask.server());
+    } else if (action instanceof Action.PublishSite publish) {
+      server.sites().publish(publish.mark(), publish.report());
+    } else if (action instanceof Action.Run run) {
+      server.run(run.job());
+    } else if (action instanceof Action.Cancel) {
+      server.cancel();
+    } else if (action instanceof Action.Promoted promoted) {
+      server.promoted(promoted.token());
+    } else if (action instanceof Action.RememberSync remember) {
+      server.rememberSync(remember.obeyed());
+    } else if (action instanceof Action.Remember remember) {
+      roster.write(remember.roster());
+    } else if (action instanceof Action.Transition transition) {
+      log.debug(transition.message());
+    } else {
+      Action.Log entry = (Action.Log) action;
+      log.atLevel(entry.level()).log(entry.message());
+    }
+  }
+
+  /** Reads the cluster for the checks at the start; returns null if no raled answers. */
+  private @Nullable ClusterState cluster() {
+    try (StoreChannel channel = new StoreChannel(settings.storeWithMembers(), log::warn)) {
+      return new ClusterStore(channel, settings.cluster()).read();
+    } catch (Failure e) {
+      return null;
+    }
+  }
+
+  /** A file with an error, or with a change that is harmful or needs a restart, changes nothing. */
+  private SettingsReload reload(Function<Settings, Optional<String>> objection) {
+    Settings old = settings;
+    String postgres = "PostgreSQL's configuration was reloaded, but ";
+    Settings read;
+    try {
+      read = Settings.read(old.file());
+    } catch (Failure e) {
+      return new SettingsReload(
+          old,
+          Answer.Outcome.INVALID_CONFIGURATION,
+          postgres + "not rale-pg's, which has a mistake: " + e.sentence());
+    }
+    if (!read.fixed().equals(old.fixed())) {
+      return new SettingsReload(
+          old,
+          Answer.Outcome.AGENT_RESTART_NEEDED,
+          postgres
+              + old.file()
+              + " needs a restart of rale-pg, and none of its changes apply until then:"
+              + " systemctl restart rale-pg will also restart PostgreSQL");
+    }
+    Optional<String> harm = objection.apply(read);
+    if (harm.isPresent()) {
+      return new SettingsReload(
+          old,
+          Answer.Outcome.INVALID_CONFIGURATION,
+          postgres + "not rale-pg's, whose change is refused: " + harm.get());
+    }
+    try {
+      health.configure(read);
+    } catch (Failure e) {
+      return new SettingsReload(
+          old, Answer.Outcome.INVALID_CONFIGURATION, postgres + "not rale-pg's: " + e.sentence());
+    }
+    settings = read;
+    output.setLevel(read.logLevel());
+    skippedEndpoints = List.of();
+    read.ofCluster().warnings().forEach(log::warn);
+    store.configure(read);
+    shared.configure(read);
+    return new SettingsReload(
+        read,
+        Answer.Outcome.DONE,
+        old.file()
+            + " and PostgreSQL's configuration were reloaded, the latter from "
+            + read.dataDirectory()
+            + read.ofCluster().warnings().stream()
+                .map(text -> "; warning: " + text)
+                .collect(Collectors.joining()));
+  }
+
+  /** Returns whether the next agent will be able to take over the running PostgreSQL. */
+  private boolean canRestart() {
+    try {
+      Settings next = StartupSettings.read(settings.file(), LocalServer::canInherit).settings();
+      if (next.fixed().equals(settings.fixed())) {
+        return true;
+      }
+      log.warn(settings.file() + " has a change that needs a restart of PostgreSQL too");
+    } catch (Failure e) {
+      log.warn("stopping PostgreSQL too, because the next agent would not start: " + e.sentence());
+    }
+    return false;
+  }
+}

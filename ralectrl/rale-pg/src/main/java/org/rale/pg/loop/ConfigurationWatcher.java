@@ -1,0 +1,232 @@
+package org.rale.pg.loop;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.ConfigurationReport;
+import org.rale.agentkeys.ConfigurationReport.Result;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.SharedConfiguration;
+import org.rale.agentkeys.Update;
+import org.rale.bytes.Bytes;
+import org.rale.client.connection.Deadline;
+import org.rale.client.output.Failure;
+import org.rale.pg.config.Settings;
+import org.rale.pg.config.StoreSettings;
+import org.rale.pg.host.RemoteSite;
+import org.rale.pg.server.configuration.SharedFiles;
+import org.rale.pg.site.SiteSharing;
+import org.rale.pg.store.ClusterStore;
+import org.rale.pg.store.ConfigurationStore;
+import org.rale.pg.store.StoreChannel;
+import org.rale.pg.store.StoreWatch;
+import org.slf4j.Logger;
+
+/**
+ * The agent's thread for {@code rale-pg config}: it tests proposals, applies the current version,
+ * and reports both. No decision of the agent waits for it.
+ */
+final class ConfigurationWatcher {
+  /** How often the files are compared with the current version. */
+  private static final Duration INTERVAL = Duration.ofSeconds(5);
+
+  /** Most failures pass, and are no warning until they repeat. */
+  private static final int TOLERATED_FAILURES = 2;
+
+  /**
+   * A version that has failed often is tried only every so many rounds, since a trial is costly.
+   */
+  private static final int ROUNDS_PER_RETRY = 6;
+
+  private static final Duration ORDER_INTERVAL = Duration.ofMillis(250);
+
+  private final SharedFiles files;
+  private final OrderWatcher orders;
+  private final SiteSharing sites;
+  private final Logger log;
+  private final Semaphore reconfigured = new Semaphore(0);
+  private volatile Settings settings;
+  private volatile long lease;
+  private volatile List<Problem> warnings = List.of();
+
+  private @Nullable Connection connection;
+  private Result current = Result.NONE;
+  private Result proposal = Result.NONE;
+  private int failures;
+  private String reported = "";
+  private long reportedOn;
+
+  private record Connection(StoreSettings settings, StoreChannel channel, StoreWatch watch) {}
+
+  ConfigurationWatcher(
+      Settings settings, SharedFiles files, OrderWatcher orders, SiteSharing sites, Logger log) {
+    this.sites = sites;
+    this.orders = orders;
+    this.settings = settings;
+    this.files = files;
+    this.log = log;
+  }
+
+  /**
+   * Takes the agent's lease. The thread starts with the first, when the store is known to answer.
+   */
+  void useLease(long next) {
+    boolean first = lease == 0;
+    lease = next;
+    if (first) {
+      StoreThreads.repeat("shared-configuration", this::round);
+    }
+  }
+
+  void configure(Settings reloaded) {
+    settings = reloaded;
+    reconfigured.release();
+  }
+
+  List<Problem> warnings() {
+    return Stream.of(warnings, orders.warnings(), sites.warnings()).flatMap(List::stream).toList();
+  }
+
+  private void round() throws InterruptedException {
+    Settings now = settings;
+    if (!now.sharedConfiguration() && reported.isEmpty()) {
+      warnings = List.of();
+      orders.stop();
+      if (sites.isDue()) {
+        compareSites(now);
+      }
+      var unused = reconfigured.tryAcquire(INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+      return;
+    }
+    Connection open = connect(now);
+    ClusterStore cluster = new ClusterStore(open.channel(), now.cluster());
+    String path = ConfigurationReport.path(now.node());
+    try {
+      long held = lease;
+      String report =
+          now.sharedConfiguration()
+              ? follow(cluster, new ConfigurationStore(open.channel(), now.cluster())).encode()
+              : "";
+      if (!report.equals(reported) || held != reportedOn) {
+        cluster.write(
+            report.isEmpty() ? Update.NONE.delete(path) : Update.NONE.put(path, report, held));
+        reported = report;
+        reportedOn = held;
+      }
+      Deadline nextRound = Deadline.in(INTERVAL);
+      while (now.sharedConfiguration()
+          && orders.step(new ConfigurationStore(open.channel(), now.cluster()), cluster, lease)) {
+        if (open.watch().await(ORDER_INTERVAL) || nextRound.isOver()) {
+          return;
+        }
+      }
+    } catch (Failure e) {
+      // The agent reports an unreachable store by itself.
+    }
+    open.watch().await(INTERVAL);
+  }
+
+  /** A server that obeys no shared configuration could take over too. */
+  private void compareSites(Settings now) throws InterruptedException {
+    try {
+      ClusterStore cluster = new ClusterStore(connect(now).channel(), now.cluster());
+      sites.observe(cluster);
+      var unused = sites.fetch();
+      sites.publish(cluster, SiteSharing.Progress.NONE, null);
+    } catch (Failure e) {
+      // The agent reports an unreachable store by itself.
+    }
+  }
+
+  private Connection connect(Settings now) {
+    StoreSettings wanted = now.storeWithMembers();
+    if (connection != null && !connection.settings().equals(wanted)) {
+      connection.watch().close();
+      connection.channel().close();
+      connection = null;
+    }
+    if (connection == null) {
+      StoreChannel channel = new StoreChannel(wanted, warning -> {});
+      connection =
+          new Connection(
+              wanted,
+              channel,
+              new StoreWatch(() -> channel, Bytes.utf8(ConfigurationStore.prefix(now.cluster()))));
+    }
+    return connection;
+  }
+
+  private ConfigurationReport follow(ClusterStore cluster, ConfigurationStore store)
+      throws InterruptedException {
+    SharedConfiguration version = SharedConfiguration.NONE;
+    // Between retries, the last failure stands.
+    boolean failed = true;
+    try {
+      sites.observe(cluster);
+      ConfigurationStore.Stored stored = sites.receive(cluster, store);
+      version = stored.version();
+      if (stored.revision() != current.revision()) {
+        failures = 0;
+      }
+      if (stored.revision() == 0) {
+        // The block of a new clone is about to be replaced.
+        if (!sites.receives()) {
+          files.disown();
+        }
+        current = Result.NONE;
+        failed = false;
+      } else if (failures <= TOLERATED_FAILURES || failures % ROUNDS_PER_RETRY == 0) {
+        SharedFiles.Outcome outcome = files.apply(new RemoteSite.Shared(version, stored.seal()));
+        current = new Result(stored.revision(), outcome.reason());
+        failed = outcome instanceof SharedFiles.Outcome.Failed;
+      }
+      if (sites.isDue()) {
+        String lasting = failed && failures >= TOLERATED_FAILURES ? current.error() : "";
+        sites.publish(
+            cluster,
+            new SiteSharing.Progress(version, current.error().isEmpty(), lasting),
+            store.instructions().policy());
+      }
+      ConfigurationStore.Stored proposed = store.proposal();
+      if (proposed.revision() != 0 && proposed.revision() != proposal.revision()) {
+        proposal = new Result(proposed.revision(), files.test(proposed.version()));
+      }
+    } catch (Failure e) {
+      current = new Result(0, e.sentence());
+      failed = true;
+    }
+    failures = failed ? failures + 1 : 0;
+    warn();
+    return files.report(version, current, proposal);
+  }
+
+  private void warn() {
+    List<Problem> found =
+        failures <= TOLERATED_FAILURES
+            ? List.of()
+            : List.of(
+                Problem.of(
+                    ProblemCode.SHARED_CONFIGURATION_NOT_APPLIED,
+                    "the shared configuration is not applied here (" + current.error() + ")",
+                    remedy()));
+    if (warnings.isEmpty()) {
+      found.forEach(problem -> log.warn(problem.text()));
+    }
+    warnings = found;
+  }
+
+  private String remedy() {
+    if (current.revision() == 0) {
+      return "if raled refuses the agent, let its role read "
+          + ConfigurationStore.prefix(settings.cluster());
+    }
+    return sites.receives()
+        ? "correct the cause, override the setting with rale-pg config set --this-site, or undo the"
+            + " change at the writing site"
+        : "correct the cause, or run rale-pg config rollback";
+  }
+}

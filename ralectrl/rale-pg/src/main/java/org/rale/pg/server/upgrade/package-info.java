@@ -1,5 +1,0 @@
-/** Rehearses and prepares a major upgrade, and runs pg_upgrade. Start with {@code Upgrade}. */
-@NullMarked
-package org.rale.pg.server.upgrade;
-
-import org.jspecify.annotations.NullMarked;

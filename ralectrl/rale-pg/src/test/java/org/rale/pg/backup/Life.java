@@ -1,0 +1,288 @@
+package org.rale.pg.backup;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeSet;
+import org.rale.agentkeys.Order;
+import org.rale.pg.backup.Ledger.Moment;
+import org.rale.pg.host.Disk;
+import org.rale.pg.host.Runner;
+import org.rale.pg.host.TimelineHistory;
+import org.rale.pg.host.WalDirectory;
+import org.rale.pg.rules.Command;
+import org.rale.pg.rules.Server;
+import org.rale.pg.server.data.PrivateServer;
+import org.rale.pg.server.session.Tools;
+import org.rale.pg.supervisor.Initdb;
+import org.rale.pg.supervisor.Layout;
+import org.rale.pg.supervisor.TestCluster;
+import org.rale.pg.supervisor.TestRepository;
+import org.rale.pg.supervisor.TestServer;
+import org.rale.process.Until;
+
+/** What happens to a database and its repository. Every step is entered in a {@link Ledger}. */
+final class Life {
+  /** The last part of a segment's name is zero at each multiple of this. */
+  private static final long FOUR_GB = 1L << 32;
+
+  final Ledger ledger = new Ledger();
+  final List<String> story = new ArrayList<>();
+
+  private final TestCluster cluster;
+  private final SplittableRandom random;
+  private final Initdb initdb;
+  private final Set<Path> seen = new HashSet<>();
+  private TestRepository repository;
+  private Set<String> contents = new TreeSet<>();
+  private long timeline = 1;
+
+  Life(TestCluster cluster, SplittableRandom random) throws Exception {
+    this.cluster = cluster;
+    this.random = random;
+    int megabytes = any(List.of(1, 1, 2, 2, 4, 16, 32));
+    long size = (long) megabytes << 20;
+    long boundary = random.nextInt(3) * FOUR_GB;
+    initdb = new Initdb(megabytes, random.nextBoolean(), Math.max(0, boundary - (8 << 20) - size));
+    story.add(initdb.toString());
+    cluster.use(initdb);
+    repository = TestRepository.create(cluster, Layout.PLAIN);
+    createOrDrop("database");
+    long firstBackup = boundary - any(List.of(0, 0, 0, 2)) * size;
+    while (TimelineHistory.parseLsn(primary().value("select pg_current_wal_lsn()")) < firstBackup) {
+      repository.archiveWal();
+    }
+    backUp(true);
+  }
+
+  TestRepository repository() {
+    return repository;
+  }
+
+  TestServer primary() {
+    return repository.primary();
+  }
+
+  <T> T any(List<T> choices) {
+    return choices.get(random.nextInt(choices.size()));
+  }
+
+  void insert() throws Exception {
+    String word = "row" + ledger.moments.size();
+    primary().insert(word);
+    contents.add(word);
+    enter("insert", null);
+  }
+
+  /** Drops the "table" or "database" if there is one, and otherwise creates one. */
+  void createOrDrop(String kind) throws Exception {
+    String name =
+        contents.stream()
+            .filter(each -> each.startsWith(kind))
+            .findFirst()
+            .orElse(kind + ledger.moments.size());
+    String statement = "drop " + kind + " " + name;
+    if (!contents.remove(name)) {
+      contents.add(name);
+      statement = "create " + kind + " " + name + (kind.equals("table") ? " ()" : "");
+    }
+    primary().sql(statement);
+    enter(statement, null);
+  }
+
+  /** The third full backup makes the first expire. */
+  void backUp(boolean full) throws Exception {
+    Catalog.Backup backup = takeBackup(full);
+    enter("backup " + backup.label(), directory(backup));
+  }
+
+  /** Takes a backup that no commit follows. Its moment is the end that a listing prints. */
+  void backUpQuietly(boolean full) throws Exception {
+    Catalog.Backup backup = takeBackup(full);
+    ledger.quiet.add(ledger.moments.size());
+    enter("quiet backup " + backup.label(), ledger.last(), directory(backup), backup.ended());
+  }
+
+  private Path directory(Catalog.Backup backup) {
+    return Path.of(repository.policy().path(), "backup/main", backup.label());
+  }
+
+  private Catalog.Backup takeBackup(boolean full) throws Exception {
+    Order.Reply reply =
+        primary().complete(Order.Task.TAKE_BACKUP, repository.argument(), "full=" + full);
+    Until.holds(
+        "the backup's last second is over",
+        () -> Instant.now().getEpochSecond() >= reply.number("ended"));
+    Catalog.Backup backup = backup(reply.text("backup"));
+    String first = WalDirectory.segmentAt(timeline, backup.begin(), initdb.segmentSize());
+    // The WAL before the backup expires without harming it.
+    List<Path> before =
+        segments().stream()
+            .filter(file -> Disk.name(file).compareTo(first) < 0 && seen.add(file))
+            .toList();
+    ledger.last().wal().addAll(before);
+    return backup;
+  }
+
+  /**
+   * @param diverging whether commits are archived that the successor lacks, at times on a timeline
+   *     that it has never seen
+   */
+  void failOver(boolean diverging) throws Exception {
+    TestServer former = primary();
+    TestServer successor = cluster.standbyOf(former);
+    enter("clone", null);
+    Moment shared = ledger.last();
+    successor.catchUp(former);
+    successor.stop();
+    if (diverging) {
+      if (random.nextInt(3) == 0) {
+        failOver(false);
+        former = primary();
+      }
+      insert();
+      // Nothing could show the loss of a timeline's last segment, so this one is never harmed.
+      seen.add(repository.archiveWal());
+    }
+    former.kill();
+    cluster.forget(former);
+    // With all of the archive, it would fetch the commit that it is meant to lack.
+    successor.configure(
+        "restore_command = 'echo %f | grep -q history && "
+            + repository.policy().restoreCommand()
+            + "'");
+    successor.poll(new Command.Start(former.address(), ""));
+    successor.await("it is a standby", () -> successor.poll().server() instanceof Server.Standby);
+    timeline = nextTimeline();
+    successor.promote(timeline);
+    successor.awaitBackground(
+        "each timeline has a history file",
+        () -> successor.poll().notes().archived().timeline() == timeline);
+    repository = new TestRepository(repository.policy(), successor);
+    contents = new TreeSet<>(shared.contents());
+    enter(diverging ? "failover that loses a commit" : "failover", shared, null);
+  }
+
+  /** Installs the restore that the primary has prepared. */
+  void cutOver(Moment target) throws Exception {
+    timeline = nextTimeline();
+    primary().cutOver();
+    contents = new TreeSet<>(target.contents());
+    Set<Path> replayed = ledger.walAfter(target);
+    enter("restore to " + target.number(), target, null);
+    ledger.last().wal().addAll(replayed);
+  }
+
+  /** Someone restores a copy by hand and writes to it, and it archives, as under release 0.5. */
+  void openStrayCopy(Moment target) throws Exception {
+    Optional<String> label = ledger.backupFor(target);
+    if (label.isEmpty()) {
+      return;
+    }
+    Tools tools = new Tools(primary().host(), new Runner(primary().host()));
+    Path copy = cluster.shared("stray").resolve("data");
+    Repository.of(tools, repository.policy())
+        .restore(backup(label.get()), copy, Map.of(), /* delta= */ false, percent -> {});
+    Disk.replace(copy.resolve("postgresql.auto.conf"), "");
+    String pgbackrest =
+        "pgbackrest " + String.join(" ", repository.policy().options()) + " --pg1-path=" + copy;
+    // The ledger's next commit may be on a later timeline.
+    Moment next = ledger.moments.get(Math.min(target.number() + 1, ledger.last().number()));
+    List<String> settings =
+        List.of(
+            "hot_standby=off",
+            "recovery_target_action=promote",
+            "recovery_target_timeline=" + (target.timeline() == 1 ? "current" : target.timeline()),
+            "recovery_target_time="
+                + (next.number() > target.number() && next.timeline() == target.timeline()
+                    ? target.time().toString().replace('T', ' ').replace("Z", "+00")
+                    : ""),
+            "restore_command=" + pgbackrest + " archive-get %f %p",
+            "archive_command=" + pgbackrest + " archive-push %p");
+    List<Path> before = segments();
+    try (PrivateServer server = PrivateServer.start(tools, copy, copy, settings)) {
+      server.awaitReady(segment -> {});
+      server.query("insert into public.ledger (word) values ('stray')");
+      server.stop();
+    }
+    Disk.delete(copy);
+    segments().stream().filter(file -> !before.contains(file)).forEach(seen::add);
+    ledger.disputedFrom = Math.min(ledger.disputedFrom, target.number());
+    story.add("stray copy of " + target.number());
+  }
+
+  /** A commit follows, because nothing can show the loss of the archive's last segment. */
+  void harmSegment(boolean lose) throws Exception {
+    Path file = any(List.copyOf(any(ledger.moments).wal()));
+    if (lose) {
+      Files.deleteIfExists(file);
+    } else if (Files.exists(file)) {
+      Files.writeString(file, "damaged");
+      ledger.damaged.add(file);
+    }
+    story.add((lose ? "lost " : "damaged ") + Disk.name(file).substring(0, 24));
+    insert();
+  }
+
+  void damageLastBackup() throws Exception {
+    List<Catalog.Backup> backups = repository.backups();
+    Path backup = directory(backups.get(backups.size() - 1));
+    for (Path file : Disk.list(backup.resolve("pg_data/global"))) {
+      Files.writeString(file, "damaged");
+    }
+    ledger.damaged.add(backup);
+    story.add("damaged " + Disk.name(backup));
+  }
+
+  long nextTimeline() throws IOException {
+    return 1
+        + segments().stream()
+            .mapToLong(file -> WalDirectory.timelineOf(Disk.name(file)))
+            .max()
+            .orElseThrow();
+  }
+
+  Catalog.Backup backup(String label) throws Exception {
+    return repository.backups().stream()
+        .filter(each -> each.label().equals(label))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private List<Path> segments() throws IOException {
+    Until.holds(
+        "the archiver is idle",
+        () -> new WalDirectory(primary().data().file("pg_wal")).ready().isEmpty());
+    return repository.archived("0").stream()
+        .filter(file -> Disk.name(file).indexOf('-') == 24)
+        .toList();
+  }
+
+  private void enter(String event, Path backup) throws Exception {
+    enter(event, ledger.moments.isEmpty() ? null : ledger.last(), backup);
+  }
+
+  private void enter(String event, Moment parent, Path backup) throws Exception {
+    repository.archiveWal();
+    enter(event, parent, backup, Instant.now().truncatedTo(ChronoUnit.MICROS));
+  }
+
+  private void enter(String event, Moment parent, Path backup, Instant now) throws Exception {
+    Set<Path> wal = new TreeSet<>(segments());
+    wal.removeIf(file -> !seen.add(file));
+
+    story.add("%d: %s, timeline %d, %s".formatted(ledger.moments.size(), event, timeline, now));
+    ledger.moments.add(
+        new Moment(
+            ledger.moments.size(), parent, now, timeline, Set.copyOf(contents), wal, backup));
+  }
+}

@@ -1,0 +1,33 @@
+package org.rale.pg.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.rale.pg.host.PlainFiles.write;
+
+import java.nio.file.Path;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.rale.pg.host.Host;
+import org.rale.pg.host.PlainFiles;
+import org.rale.pg.managers.ServerConfiguration;
+import org.rale.pg.server.data.Staging;
+
+final class RestoredSettingsTest {
+  @ParameterizedTest
+  @CsvSource({"true, on, push", "false, off, ''"})
+  void onlyTheClustersOwnDatabaseGoesOnArchiving(
+      boolean ownDatabase, String mode, String command, @TempDir Path home) throws Exception {
+    Host host = PlainFiles.host(home);
+    Path restored = new Staging(host).database();
+    write(restored.resolve("postgresql.conf"), "archive_mode = on\n");
+    write(restored.resolve("postgresql.auto.conf"), "archive_command = 'push'\n");
+    write(restored.resolve("pg_hba.conf"), "");
+
+    ServerConfiguration files =
+        ServerConfiguration.ofData(
+            RestoredSettings.configure(host, /* ownSettings= */ false, ownDatabase));
+
+    assertThat(files.value("archive_mode")).isEqualTo(mode);
+    assertThat(files.value("archive_command")).isEqualTo(command);
+  }
+}

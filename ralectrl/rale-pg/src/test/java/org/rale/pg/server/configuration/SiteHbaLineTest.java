@@ -1,0 +1,45 @@
+package org.rale.pg.server.configuration;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.rale.agentkeys.SharedConfiguration;
+
+final class SiteHbaLineTest {
+  private static final List<String> CLIENTS =
+      List.of("host replication all 10.0.0.0/8 reject", "host all all all md5");
+  private static final String FILE = String.join("\n", CLIENTS) + "\n";
+
+  @Test
+  void ruleIsAddedOnceAndRemovedWithoutATrace() {
+    String paired = SiteHbaLine.in(FILE, true);
+
+    assertThat(paired).startsWith("hostssl replication,postgres rale_site all scram-sha-256");
+    assertThat(SiteHbaLine.in(paired, true)).isEqualTo(paired);
+    assertThat(SiteHbaLine.in(paired, false)).isEqualTo(FILE);
+  }
+
+  @Test
+  void narrowerRuleOfTheAdministratorReplacesIt() {
+    String narrowed = "hostssl replication,postgres rale_site 10.1.0.0/16 scram-sha-256\n" + FILE;
+
+    assertThat(SiteHbaLine.in(narrowed, true)).isEqualTo(narrowed);
+    assertThat(SiteHbaLine.in(narrowed, false)).isEqualTo(narrowed);
+  }
+
+  @Test
+  void ruleStaysAboveTheSharedOnesAndRaisesNoWarning() {
+    String paired = SiteHbaLine.in(FILE, true);
+    List<String> toShare = SharedBlock.rulesToShare(paired, "replicator");
+    String shared =
+        SharedBlock.withRules(
+            paired, SharedConfiguration.NONE.with(Map.of(), toShare), "replicator");
+
+    assertThat(toShare).containsExactly("host all all all md5");
+    assertThat(SharedBlock.above(shared)).contains("rale_site");
+    assertThat(SharedBlock.localRules(shared, "replicator")).isEmpty();
+    assertThat(HiddenRules.among(AccessRule.in(shared), "replicator")).isEmpty();
+  }
+}

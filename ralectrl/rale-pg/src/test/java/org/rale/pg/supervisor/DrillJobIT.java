@@ -1,0 +1,87 @@
+package org.rale.pg.supervisor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.rale.pg.host.Disk;
+import org.rale.pg.host.Runner;
+import org.rale.pg.rules.Command;
+import org.rale.pg.rules.Server;
+import org.rale.pg.server.configuration.Configuration;
+
+/** The settings with which PostgreSQL runs for a drill, and that none of them outlasts it. */
+@JobTests
+final class DrillJobIT {
+  private static final String LAUNCHERS =
+      "select count(*) from pg_stat_activity where backend_type = 'logical replication launcher'";
+
+  @Test
+  void drillIsReadOnlyByDefaultAndNeitherSubscribesNorArchives(TestCluster cluster)
+      throws Exception {
+    Path archive = cluster.shared("archive");
+    TestServer production = cluster.primary(Layout.PLAIN);
+    TestServer server = cluster.standbyOf(production);
+    server.stop();
+    production.stop();
+    server.configure(
+        "archive_mode = always",
+        "archive_command = 'cp %p " + archive + "/%f'",
+        "max_logical_replication_workers = 3",
+        "default_transaction_read_only = off");
+
+    start(server, /* drill= */ true);
+    server.promote(2);
+    server.sql("select pg_reload_conf()");
+    server.insert("test");
+    server.switchWal();
+    server.sql("checkpoint");
+
+    assertThat(connects(server, "target_session_attrs=read-write")).isFalse();
+    assertThat(connects(server, "target_session_attrs=primary")).isTrue();
+    assertThat(
+            connects(
+                server,
+                "target_session_attrs=read-write options='-c default_transaction_read_only=off'"))
+        .isTrue();
+    assertThat(server.value(LAUNCHERS)).isEqualTo("0");
+    assertThat(server.value("show archive_mode")).isEqualTo("off");
+    assertThat(Disk.list(archive)).isEmpty();
+    // What the files say instead is neither a mistake nor a reason for a restart.
+    assertThat(server.sql("select name from pg_file_settings where " + Configuration.HAS_ERROR))
+        .isEmpty();
+    server.await("it has read its settings", () -> !server.poll().notes().settings().isEmpty());
+    assertThat(server.poll().notes().pendingRestart()).isEmpty();
+
+    server.stop();
+    start(server, /* drill= */ false);
+    server.promote(3);
+    String segment = server.switchWal();
+
+    assertThat(connects(server, "target_session_attrs=read-write")).isTrue();
+    server.await("subscriptions can run", () -> server.value(LAUNCHERS).equals("1"));
+    server.await("it archives", () -> Files.exists(archive.resolve(segment)));
+    assertThat(server.rows()).contains("test");
+  }
+
+  private static void start(TestServer server, boolean drill) {
+    assertThat(server.poll(new Command.Start(null, "", false, drill)).failure()).isEmpty();
+    server.await(
+        "it is a standby",
+        () -> server.poll().server() instanceof Server.Standby standby && standby.hot());
+  }
+
+  private static boolean connects(TestServer server, String parameters) throws Exception {
+    String target =
+        "host=%s port=%d dbname=postgres user=%s %s"
+            .formatted(
+                server.host().settings().socketDirectory(),
+                server.address().port(),
+                server.host().settings().superuser(),
+                parameters);
+    List<String> command = List.of(server.host().program("psql"), "-Xw", "-c", "select", target);
+    return new Runner(server.host()).run(30, command.toArray(String[]::new)).succeeded();
+  }
+}
