@@ -160,6 +160,8 @@ class SetupTest {
         "node_id =\n");
     assertThat(NodeFile.author(machine)).isEqualTo(Author.NOBODY);
     assertThat(authorOf(machine, "node_id =\n")).isEqualTo(Author.NOBODY);
+    String former = Files.readString(Path.of("src/test/resources/template-0.8.conf"));
+    assertThat(authorOf(machine, former)).isEqualTo(Author.NOBODY);
     assertThat(authorOf(machine, "node_id =\n# mine\n")).isEqualTo(Author.USER);
 
     new NodeFile(1, "a", "127.0.0.1", null, 1, 2, 0, directory).write(machine);

@@ -40,7 +40,7 @@ public record NodeFile(
 
   /** The checksums of the templates of earlier packages, which an upgrade leaves in place. */
   private static final Set<String> FORMER_TEMPLATES =
-      Set.of("5ed24d4d69133857", "4554e80e31ba7ddc");
+      Set.of("5ed24d4d69133857", "4554e80e31ba7ddc", "c577cc811a393680");
 
   /** Who wrote a configuration file. */
   public enum Author {

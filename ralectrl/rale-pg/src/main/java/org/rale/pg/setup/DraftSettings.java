@@ -31,7 +31,8 @@ final class DraftSettings {
           "74e91baca0550f02",
           "faddbf99f1078df5",
           "88f1e516a36fe891",
-          "1bb4df9f85be85ec");
+          "1bb4df9f85be85ec",
+          "248338aedb7a8812");
 
   /** The setting that each option gives. */
   private static final Map<String, String> OPTIONS =
