@@ -223,6 +223,7 @@ class PgSetupIT {
               "wal_sender_timeout changes from '60000'",
               "wal_keep_size changes from '0' to '256'",
               "ssl changes from 'off' to 'on'",
+              "restore_command gets a wrapper",
               "Type yes")
           .doesNotContain("hot_standby", "full_page_writes");
 

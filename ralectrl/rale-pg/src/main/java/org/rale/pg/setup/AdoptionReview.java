@@ -163,7 +163,25 @@ record AdoptionReview(
           SlotSettings.KEEP_SIZE
               + " gets a limit by slot_size, as long as all replication slots are rale-pg's");
     }
+    notes.addAll(failoverSlots(database, draft.settings()));
+    notes.add(
+        "restore_command gets a wrapper of rale-pg's, which runs any command of yours from the"
+            + " configuration files");
     return notes;
+  }
+
+  /** Announces what {@link SlotSettings} does once it sees such a slot, here or on the primary. */
+  static List<String> failoverSlots(Database database, Settings agent) throws Failure {
+    int version = database.programs().version();
+    // From PostgreSQL 19 on, a logical slot raises the level by itself.
+    boolean possible =
+        version >= 19 || (version >= 17 && database.setting("wal_level").equals("logical"));
+    return possible && agent.slots().enabled()
+        ? List.of(
+            "if a logical slot has the option failover, the primary gets"
+                + " synchronized_standby_slots, and the standbys get sync_replication_slots and"
+                + " hot_standby_feedback = on, unless you have set them")
+        : List.of();
   }
 
   /** Announces what {@link Subscriptions} will do. */
@@ -222,7 +240,7 @@ record AdoptionReview(
   void verify(SetupListener listener) {
     try {
       Map<String, String> after = new TreeMap<>(EffectiveSettings.of(database.adopted()).values());
-      // The agent wraps the first, and the plan has announced the others without their values.
+      // The plan has announced these without their values.
       after
           .keySet()
           .removeIf(

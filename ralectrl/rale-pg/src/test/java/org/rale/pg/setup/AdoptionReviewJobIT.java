@@ -11,21 +11,12 @@ import org.rale.pg.supervisor.TestCluster;
 import org.rale.pg.supervisor.TestServer;
 
 @JobTests
-final class AdoptedSubscriptionsJobIT {
+final class AdoptionReviewJobIT {
   @Test
   void planListsTheSubscriptionsThatTheAgentWillChange(TestCluster cluster) throws Exception {
     TestServer server = cluster.primary(Layout.PLAIN);
     Settings agent = server.host().settings();
-    Path data = server.data().path();
-    Database database =
-        new Database(
-            Account.SELF,
-            new Installation(
-                Path.of(server.host().program("postgres")).getParent(), server.host().version()),
-            data,
-            data,
-            null,
-            Superuser.of(agent, ""));
+    Database database = databaseOf(server);
     server.stop();
     assertThat(AdoptionReview.subscriptions(database, agent)).isEmpty();
 
@@ -46,5 +37,34 @@ final class AdoptedSubscriptionsJobIT {
         .singleElement()
         .asString()
         .startsWith("each subscription");
+  }
+
+  @Test
+  void planListsTheSettingsForFailoverSlots(TestCluster cluster) throws Exception {
+    TestServer server = cluster.primary(Layout.PLAIN);
+    Settings agent = server.host().settings();
+    int version = server.host().version();
+    Database database = databaseOf(server);
+    server.stop();
+
+    server.data().autoConf().set("wal_level", "replica");
+    assertThat(AdoptionReview.failoverSlots(database, agent)).hasSize(version >= 19 ? 1 : 0);
+
+    server.data().autoConf().set("wal_level", "logical");
+    assertThat(AdoptionReview.failoverSlots(databaseOf(server), agent))
+        .hasSize(version >= 17 ? 1 : 0)
+        .allMatch(note -> note.contains("synchronized_standby_slots"));
+  }
+
+  private static Database databaseOf(TestServer server) throws Exception {
+    Path data = server.data().path();
+    return new Database(
+        Account.SELF,
+        new Installation(
+            Path.of(server.host().program("postgres")).getParent(), server.host().version()),
+        data,
+        data,
+        null,
+        Superuser.of(server.host().settings(), ""));
   }
 }
