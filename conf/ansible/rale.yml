@@ -1,5 +1,5 @@
 ---
-# Takes the Debian machines of the group "rale" to the cluster of start/SETUP.md, and can be repeated. See start/ANSIBLE.md.
+# Takes the Debian machines of the group "rale" to the cluster of start/SETUP.md, and can be repeated.
 - name: Set up PostgreSQL with RALE
   hosts: rale
   become: true

@@ -91,7 +91,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} has seen {{ $value | humanize }} changes of leader in 15 minutes"
-          runbook: "Compare round trips, loss and syncs of the nodes for a bad network, a slow disk or an overloaded host; store/ELECTIONS.md explains when to raise the timeouts."
+          runbook: "Compare round trips, loss and syncs of the nodes for a bad network, a slow disk or an overloaded host; store/CONFIGURATION.md explains when to raise the timeouts."
 
       - alert: RaleCertificateExpires
         expr: rale_certificate_expiry_timestamp_seconds - time() < 30 * 86400

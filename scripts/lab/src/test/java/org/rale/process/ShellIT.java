@@ -14,23 +14,26 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The examples of docs/store/EXAMPLES.md, verbatim. They need OpenBSD's nc. */
+/** The manual's examples for the shell, verbatim. They need OpenBSD's nc. */
 @Timeout(value = 400, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ShellIT {
+  private static final Path COMMANDS = Checkout.ROOT.resolve("docs/store/RALECTRL.md");
+  private static final Path FUNCTION = Checkout.ROOT.resolve("docs/store/PROTOCOL.md");
+
   @TempDir static Path home;
 
   /** The exit code and output of a script. */
   private record Ended(int exitCode, String output) {}
 
   private static String function() throws Exception {
-    String text = Files.readString(Checkout.ROOT.resolve("docs/store/EXAMPLES.md"));
+    String text = Files.readString(FUNCTION);
     int from = text.indexOf("rale_tcp() ");
     return text.substring(from, text.indexOf("\n}\n", from) + 3);
   }
 
   /** The function with its extension for TLS. */
   private static String functionWithTls() throws Exception {
-    String text = Files.readString(Checkout.ROOT.resolve("docs/store/EXAMPLES.md"));
+    String text = Files.readString(FUNCTION);
     int from = text.lastIndexOf("rale_tcp() ");
     return function() + text.substring(from, text.indexOf("\n}\n", from) + 3);
   }
@@ -64,11 +67,12 @@ class ShellIT {
 
   /** Returns the block of code that has this text. */
   private static String example(String text) throws Exception {
-    String page = Files.readString(Checkout.ROOT.resolve("docs/store/EXAMPLES.md"));
+    String page = Files.readString(COMMANDS);
     int at = page.indexOf(text);
-    while (page.lastIndexOf("```sh\n", at) < page.lastIndexOf("```\n", at)) {
+    while (at >= 0 && page.lastIndexOf("```sh\n", at) <= page.lastIndexOf("```\n", at)) {
       at = page.indexOf(text, at + 1);
     }
+    assertThat(at).as("an example with %s", text).isNotNegative();
     return page.substring(page.lastIndexOf("```sh\n", at) + 6, page.indexOf("```", at));
   }
 
@@ -81,8 +85,8 @@ class ShellIT {
 
   @Test
   void everyExampleIsTestedHere() throws Exception {
-    String page = Files.readString(Checkout.ROOT.resolve("docs/store/EXAMPLES.md"));
-    assertThat(page.split("```sh\n")).as("test a new example through a restart").hasSize(1 + 8);
+    String pages = Files.readString(COMMANDS) + Files.readString(FUNCTION);
+    assertThat(pages.split("```sh\n")).as("test a new example through a restart").hasSize(1 + 8);
   }
 
   @Test

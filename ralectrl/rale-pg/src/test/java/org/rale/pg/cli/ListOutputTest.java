@@ -151,7 +151,12 @@ class ListOutputTest {
 
   @Test
   void manualShowsTheRealOutput() throws IOException {
-    assertThat(Path.of("../../README.md")).content().contains(list(recorded("healthy")));
+    // The README's commands enable no backups.
+    String afterSetup =
+        recorded("healthy")
+            .replaceAll("(?m)^key (last-backup|archived|archive-backlog) .*\n", "")
+            .replace("\"unarchived_seconds\":0,", "");
+    assertThat(Path.of("../../README.md")).content().contains(list(afterSetup));
     assertThat(Path.of("../../docs/repair/DIAGNOSIS.md"))
         .content()
         .contains(list(recorded("dead-machine")));

@@ -24,7 +24,7 @@ import org.rale.process.lab.WithCluster;
 
 /**
  * Real clients with the files that rale-pg client-config prints. The waits in
- * docs/start/APPLICATIONS.md are those that this class notes in test.log.
+ * docs/reference/PERFORMANCE.md are those that this class notes in test.log.
  */
 @WithCluster(failover = "fast")
 class ApplicationsIT {
