@@ -32,7 +32,7 @@ public record Summary(Settings settings, ClusterState state, Origin origin) {
       primary is lost, and has every acknowledged commit. While no standby streams, the primary goes on
       alone, and there is no failover until one has caught up. Commits that don't wait for the standby
       (synchronous_commit = local or off) can be lost, and a primary whose machine was suspended can
-      serve stale reads for a moment; see operate/FAILOVER.md.
+      serve stale reads for a moment; see reference/GUARANTEES.md.
       """;
 
   private static final String PAUSES =
@@ -81,7 +81,7 @@ public record Summary(Settings settings, ClusterState state, Origin origin) {
         policy.mode() == Policy.Mode.ON && state.members().stream().allMatch(AgentReport::fast)
             ? GUARANTEE
             : "The guarantees depend on synchronous_mode and failover of all servers: see"
-                + " reference/POSTGRESQL.md.\n");
+                + " reference/GUARANTEES.md.\n");
     if (policy.fast() && policy.pauseToleranceMs() == Policy.SHORTEST_TOLERANCE_MS) {
       text.append(PAUSES);
     }

@@ -54,7 +54,7 @@ public final class Server extends Machine {
     startAgent();
   }
 
-  /** A primary that wakes up may answer until its guard has run, as operate/FAILOVER.md says. */
+  /** A primary that wakes up may answer until its guard has run; see reference/GUARANTEES.md. */
   @Override
   public Fault pause() {
     Fault pause = super.pause();
