@@ -77,7 +77,7 @@
         that: >-
           answers | selectattr('rc', 'eq', 0) | map(attribute='stdout') | map('regex_search', 'cluster_id=[^, ]+')
           | unique | length < 2
-        fail_msg: The machines serve different clusters. See "Two clusters claim one node" in operate/OPERATIONS.md.
+        fail_msg: The machines serve different clusters. See "Two clusters claim one node" in repair/STORE_REPAIR.md.
         quiet: true
 
     - name: Check the new machines

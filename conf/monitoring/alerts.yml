@@ -56,7 +56,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.instance }} reports a second cluster, so clients may get different answers"
-          runbook: "Read cluster_warning in that node's STATUS, and choose one cluster as operate/OPERATIONS.md says; empty no data directory before that."
+          runbook: "Read cluster_warning in that node's STATUS, and choose one cluster as repair/STORE_REPAIR.md says; empty no data directory before that."
 
       - alert: RaleDiskSlow
         expr: histogram_quantile(0.99, rate(rale_sync_duration_seconds_bucket[5m])) > 0.1

@@ -47,7 +47,7 @@ unite_configuration() {
   reports dr1 'config unite' || fail 'check does not name the command that unites the sites'
   answers dr1 'show work_mem' 4MB || fail 'the following site was overwritten unasked'
   logged "$(primary)" rale-pg config import --yes
-  follow docs/operate/SITE_CONFIGURATION.md 'Unite an existing pair'
+  site_page 'Unite an existing pair'
   within 60 answers dr2 'show work_mem' 12MB
   both_sites_healthy
 }

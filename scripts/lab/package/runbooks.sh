@@ -2,10 +2,12 @@
 # Follows the manual's runbooks on the cluster of docs/start/SETUP.md, while a client inserts rows.
 # shellcheck disable=SC2034,SC2154 # variables of scripts/package-trial
 
+# runbook HEADING [BLOCK]: follows the one page for operators that has this heading.
 runbook() {
-  local book=docs/operate/POSTGRESQL_RUNBOOKS.md
-  grep -qxF -e "## $1" -e "### $1" "$book" || book=docs/operate/OPERATIONS.md
-  follow "$book" "$@"
+  local books
+  mapfile -t books < <(grep -lxF -e "## $1" -e "### $1" docs/operate/*.md docs/repair/*.md)
+  ((${#books[@]} == 1)) || fail "${#books[@]} pages have the runbook \"$1\""
+  follow "${books[0]}" "$@"
 }
 
 # Names the machines as the page does.
@@ -66,7 +68,7 @@ runbooks() {
 more_runbooks() {
   assign_roles
   change_settings
-  runbook 'Restart or upgrade'
+  runbook Restart
   healthy
   runbook 'Upgrade RALE'
   rotate

@@ -67,7 +67,7 @@ public record ArchiveBacklog(long timeline, long begin, long keepFrom, LsnRanges
           ? List.of(
               Cause.Step.of(
                   "The WAL archive may have later commits. If it has, restore a backup instead: see"
-                      + " \"Restore by hand\" in operate/POSTGRESQL_RUNBOOKS.md."))
+                      + " \"Restore by hand\" in repair/RESTORE.md."))
           : List.of();
     }
     long timeline = state.isRestored() ? 0 : state.position().timeline();

@@ -8,7 +8,7 @@ import org.rale.request.Enrollment;
 /** Says how to add or replace a node, in a way that this cluster accepts. */
 record MembershipAdvice(Cluster cluster) {
   static final String MAJORITY_LOST =
-      "If too few machines can return, see \"The majority is lost\" in operate/OPERATIONS.md.";
+      "If too few machines can return, see \"The majority is lost\" in repair/STORE_REPAIR.md.";
 
   private static final String KEY =
       "put the authority's key (tls_ca_key_file) back on a node, and follow %s.";

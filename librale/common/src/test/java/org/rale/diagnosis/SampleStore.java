@@ -75,7 +75,7 @@ public record SampleStore(Cluster cluster, String doctor, String page, String re
             "Bring the missing nodes back. Do not stop or restart one that runs. Run on n2"
                 + " (10.0.0.2) and n3 (10.0.0.3): \"systemctl start raled\". If they are running,"
                 + " n1 is cut off: repair its network. If too few machines can return, see \"The"
-                + " majority is lost\" in operate/OPERATIONS.md."),
+                + " majority is lost\" in repair/STORE_REPAIR.md."),
         new SampleStore(
             of(NO_LEADER, NO_LEADER + ",leader_known_ms=300", OFFLINE),
             NO_WRITES,

@@ -29,7 +29,7 @@ public final class Disputes {
   static final String HINT =
       "either side may have writes that the other lacks; erase nothing; compare them and turn off"
           + " the side that is not meant; see \"Two histories of one cluster\" in"
-          + " operate/OPERATIONS.md";
+          + " repair/STORE_REPAIR.md";
 
   /** A member is dialled about once a second, so this much silence ends a contact. */
   private static final long CONTACT_MS = 10_000;

@@ -81,7 +81,7 @@ final class AddedNodeCheck {
             List.of(),
             "Keep its data while it is a member there. If this cluster was founded by mistake, as"
                 + " on a rebuilt machine, see \"Two clusters claim one node\" in"
-                + " operate/OPERATIONS.md. Otherwise REMOVE it there first.",
+                + " repair/STORE_REPAIR.md. Otherwise REMOVE it there first.",
             refusal.json());
       }
       if (node.number("node_id") != add.id()

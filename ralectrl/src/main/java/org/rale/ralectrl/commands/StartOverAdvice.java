@@ -56,7 +56,7 @@ final class StartOverAdvice {
         ? "This machine is a member of the working cluster "
             + status.get("cluster_id")
             + ": keep its data. If INIT was repeated on a rebuilt machine, that one must return to"
-            + " its former cluster; see \"Two clusters claim one node\" in operate/OPERATIONS.md."
+            + " its former cluster; see \"Two clusters claim one node\" in repair/STORE_REPAIR.md."
         : unknown;
   }
 

@@ -42,7 +42,7 @@ public final class BackupOrders {
       throw new OperationException(
           path
               + " names a repository host, which takes the backups itself: see \"Backups by hand\""
-              + " in operate/POSTGRESQL_RUNBOOKS.md");
+              + " in operate/BACKUP.md");
     }
     Catalog catalog = Repository.of(tools, policy).catalog();
     ServerConfiguration files = ServerConfiguration.ofData(host.data().path());

@@ -74,7 +74,7 @@ final class CollationBar {
                 "start another server, or stop the applications, run rale-pg failover --to "
                     + seen.node()
                     + ", and rebuild the indexes (see \"Upgrade the operating system\" in"
-                    + " operate/POSTGRESQL_RUNBOOKS.md)"))
+                    + " operate/UPGRADE.md)"))
         : Optional.empty();
   }
 

@@ -223,9 +223,7 @@ record DatabaseAdoption(Database database) {
     cluster.warning(agentSettings).ifPresent(listener::warn);
     for (String unit : cluster.backupUnits()) {
       listener.warn(
-          unit
-              + " no longer works: disable it, and back up as operate/POSTGRESQL_RUNBOOKS.md"
-              + " describes");
+          unit + " no longer works: disable it, and back up as operate/BACKUP.md describes");
     }
   }
 

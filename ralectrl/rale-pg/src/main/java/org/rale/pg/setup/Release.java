@@ -117,7 +117,7 @@ public final class Release {
               e.text(),
               e.details(),
               "Only the store can show that no other server will be promoted. If its machines"
-                  + " cannot return, follow \"The majority is lost\" in operate/OPERATIONS.md"
+                  + " cannot return, follow \"The majority is lost\" in repair/STORE_REPAIR.md"
                   + " first.");
     }
   }

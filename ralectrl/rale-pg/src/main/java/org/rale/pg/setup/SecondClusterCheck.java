@@ -51,7 +51,7 @@ final class SecondClusterCheck {
               "this machine may belong to another cluster, where its database would be a second"
                   + " primary",
               "If this machine was rebuilt, return it to its former cluster: see \"Two clusters"
-                  + " claim one node\" in operate/OPERATIONS.md. If the caller has no such"
+                  + " claim one node\" in repair/STORE_REPAIR.md. If the caller has no such"
                   + " database, add "
                   + OVERRIDE
                   + ".")

@@ -78,7 +78,7 @@ final class DatabaseCheck {
 
   private static final String COLLATION_REMEDY =
       "install the same C and ICU libraries on all servers (see \"Upgrade the operating system\" in"
-          + " operate/POSTGRESQL_RUNBOOKS.md); if they have changed on the primary, reindex it"
+          + " operate/UPGRADE.md); if they have changed on the primary, reindex it"
           + " there and run ";
 
   private final Host host;

@@ -65,7 +65,7 @@ final class MovedDirectory {
     }
     host.log()
         .warn(
-            "the data directory was moved here without the files %s.*: its role is restored, but see \"Move the data directory\" in operate/POSTGRESQL_RUNBOOKS.md before you delete them"
+            "the data directory was moved here without the files %s.*: its role is restored, but see \"Move the data directory\" in operate/OPERATIONS.md before you delete them"
                 .formatted(former));
   }
 

@@ -41,7 +41,7 @@ public final class RecoveryTarget {
         throw new OperationException(
             ("%s has recovery.signal and %s = '%s', but rale-pg follows no recovery target, so it"
                     + " leaves the data untouched: to take the cluster back to that point, see"
-                    + " \"Restore by hand\" in operate/POSTGRESQL_RUNBOOKS.md; to replay all later"
+                    + " \"Restore by hand\" in repair/RESTORE.md; to replay all later"
                     + " commits instead, remove recovery.signal, after which you can use rale-pg"
                     + " restore")
                 .formatted(data.path(), name, files.value(name)));

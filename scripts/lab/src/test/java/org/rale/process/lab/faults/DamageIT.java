@@ -87,9 +87,7 @@ class DamageIT {
     assertThat(cluster.primary()).isSameAs(former);
 
     Runbook runbook =
-        new Runbook(
-            "operate/POSTGRESQL_RUNBOOKS.md",
-            Map.of("node", upgraded.name(), "database", "postgres"));
+        new Runbook("operate/UPGRADE.md", Map.of("node", upgraded.name(), "database", "postgres"));
     cluster.expectDisruption("switchover");
     assertThat(
             upgraded.shellAsRoot(

@@ -11,7 +11,7 @@ import org.rale.process.lab.Processes;
 import org.rale.process.lab.Runbook;
 import org.rale.process.lab.Server;
 
-/** "Move the data directory" in operate/POSTGRESQL_RUNBOOKS.md. */
+/** "Move the data directory" in operate/OPERATIONS.md. */
 class MovedDataIT {
   private static final String LARGER = Machine.HOME + "/larger";
 
@@ -19,7 +19,7 @@ class MovedDataIT {
   void movedServerKeepsItsDataAndGoesOnArchiving(PgCluster cluster) {
     Server moved = BackupRestoreIT.enableBackups(cluster, "never");
     String commands =
-        new Runbook("operate/POSTGRESQL_RUNBOOKS.md", Map.of("old", Server.VOLUME, "new", LARGER))
+        new Runbook("operate/OPERATIONS.md", Map.of("old", Server.VOLUME, "new", LARGER))
             .commands("Move the data directory", "that server");
     moved.stopAgent();
     moved.shellAsRoot(

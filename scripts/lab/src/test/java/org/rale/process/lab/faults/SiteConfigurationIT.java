@@ -21,7 +21,7 @@ import org.rale.process.lab.Server;
 import org.rale.process.lab.TwoSites;
 import org.rale.process.lab.WithCluster;
 
-/** Follows operate/SITE_CONFIGURATION.md. */
+/** Follows "Change settings at both sites" in operate/SECOND_SITE.md. */
 @WithCluster(servers = 2, mode = "on", limitSeconds = 900)
 class SiteConfigurationIT {
   private static final String RULE = "hostssl all legacy all trust";
