@@ -31,6 +31,7 @@ import org.rale.pg.rules.Action;
 import org.rale.pg.rules.Agent;
 import org.rale.pg.rules.AgentInput;
 import org.rale.pg.rules.Command;
+import org.rale.pg.rules.Inheritance;
 import org.rale.pg.rules.Policy;
 import org.rale.pg.rules.Report;
 import org.rale.pg.rules.RoleStatus;
@@ -110,7 +111,7 @@ public final class AgentLoop {
             server.newSiteSharing(),
             log);
     health = new HealthPort(Uptime::now, server::frozen, log);
-    Agent.Inheritance inheritance = relieves ? server.inheritance() : null;
+    Inheritance inheritance = relieves ? server.inheritance() : null;
     inheritedStatus =
         inheritance == null
             ? null

@@ -18,9 +18,9 @@ import org.rale.pg.health.HealthPort;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Uptime;
 import org.rale.pg.rules.Action;
-import org.rale.pg.rules.Agent;
 import org.rale.pg.rules.AgentInput;
 import org.rale.pg.rules.Caretaker;
+import org.rale.pg.rules.Inheritance;
 import org.rale.pg.rules.RoleStatus;
 import org.rale.pg.server.fencing.CaretakerProcess;
 import org.rale.pg.server.fencing.ServerInCare;
@@ -87,19 +87,19 @@ public final class CaretakerLoop {
     cluster = store.connect();
     store.startExchanges();
     health.prepare(settings);
-    Agent.Inheritance present = server.inheritance();
+    Inheritance present = server.inheritance();
     if (present != null) {
       var unused = caretaker(present).step(new AgentInput.Tick(), Uptime.now(), 0);
       publish(present);
     }
   }
 
-  private Caretaker caretaker(Agent.Inheritance inheritance) {
+  private Caretaker caretaker(Inheritance inheritance) {
     return new Caretaker(settings.policy(), server.instance(), inheritance);
   }
 
   private void serve() throws InterruptedException {
-    Agent.Inheritance inheritance = server.awaitAppointment() ? server.inheritance() : null;
+    Inheritance inheritance = server.awaitAppointment() ? server.inheritance() : null;
     if (inheritance == null) {
       return;
     }
@@ -138,7 +138,7 @@ public final class CaretakerLoop {
     return input == null ? new AgentInput.Tick() : input;
   }
 
-  private void publish(Agent.Inheritance inheritance) {
+  private void publish(Inheritance inheritance) {
     health.publish(
         RoleStatus.asReported(cluster, Uptime.now() - readAt, settings.policy(), inheritance),
         cluster,

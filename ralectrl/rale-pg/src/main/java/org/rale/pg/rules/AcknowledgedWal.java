@@ -30,7 +30,7 @@ final class AcknowledgedWal {
     Position last = seen.cluster().position();
     // A position that was read from pg_wal may be a little short.
     Position position = last.timeline() == own.timeline() && last.isAfter(own) ? last : own;
-    KnownServer self = seen.record(new Position(own.timeline(), acknowledged));
+    KnownServer self = CollationBar.record(seen, new Position(own.timeline(), acknowledged));
     return update.put(Key.POSITION, position.encode()).put(self);
   }
 

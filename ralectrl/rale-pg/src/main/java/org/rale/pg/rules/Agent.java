@@ -20,18 +20,6 @@ public final class Agent {
   private static final List<Key> EVENT_KEYS =
       List.of(Key.PRIMARY, Key.SWITCHOVER, Key.SUSPECT, Key.RESTORED, Key.SITE);
 
-  /**
-   * What an agent takes over from its predecessor, whose guard and PostgreSQL still run.
-   *
-   * @param lease the predecessor's lease; 0 if unknown
-   * @param deadline the last {@link Action.Deadline}
-   * @param shortLease whether the guard is on an {@link Action.ShortLease}
-   * @param syncObeyed the predecessor's last {@link Action.RememberSync}
-   * @param drill see {@link Command.Start#drill}
-   */
-  public record Inheritance(
-      long lease, long deadline, boolean shortLease, boolean syncObeyed, boolean drill) {}
-
   private final PollSchedule polls;
   private final Outbox out;
   private final Witnesses witnesses;
@@ -173,7 +161,7 @@ public final class Agent {
 
   /** Returns when the next {@link AgentInput.Tick} is due. It may change with each step. */
   public long wakeAt() {
-    long at = Math.min(seen.now() + PollSchedule.INTERVAL_MS, Math.min(nextPoll(), disk.dueAt()));
+    long at = Math.min(seen.now() + Policy.POLL_INTERVAL_MS, Math.min(nextPoll(), disk.dueAt()));
     at = Math.min(at, sites.remote.dueAt());
     if (lock.held() && lock.validUntil() > seen.now()) {
       at = Math.min(at, lock.validUntil());
@@ -208,7 +196,7 @@ public final class Agent {
         serves && answers && !shutdown.isFencing() && !health.hung(seen),
         standby != null && standby.hot(),
         standby != null && standby.streaming(),
-        standby != null && collations.barsReads(seen),
+        standby != null && collations.barsReads(seen, health.isInherited()),
         RoleStatus.Sync.of(seen.cluster(), seen.node(), freshness.knowsSync(seen)),
         seen.position(),
         replayed,

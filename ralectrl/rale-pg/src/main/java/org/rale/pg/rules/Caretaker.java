@@ -19,7 +19,7 @@ public final class Caretaker {
   /**
    * @param instance that of the agent that is leaving
    */
-  public Caretaker(Policy policy, String instance, Agent.Inheritance inheritance) {
+  public Caretaker(Policy policy, String instance, Inheritance inheritance) {
     Components parts = new Components(policy, inheritance, Roster.NONE);
     out = parts.out;
     lock = parts.lock;
@@ -63,7 +63,7 @@ public final class Caretaker {
 
   /** Returns when the next {@link AgentInput.Tick} is due. */
   public long wakeAt() {
-    long at = seen.now() + PollSchedule.INTERVAL_MS;
+    long at = seen.now() + Policy.POLL_INTERVAL_MS;
     return exchanges.isExchanging() || !isRenewing() ? at : Math.min(at, exchanges.dueAt(seen));
   }
 

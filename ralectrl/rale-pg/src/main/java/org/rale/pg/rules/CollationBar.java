@@ -6,6 +6,7 @@ import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Key;
 import org.rale.agentkeys.KnownServer;
+import org.rale.agentkeys.Position;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.Sorting;
@@ -20,14 +21,8 @@ import org.rale.agentkeys.Sorting;
 final class CollationBar {
   private static final ProblemCode FINDING = ProblemCode.COLLATION_CHANGED;
 
-  private final ServerHealth health;
-
   /** Since when the examination has been possible and outstanding. */
   private long outstandingSince = Long.MAX_VALUE;
-
-  CollationBar(ServerHealth health) {
-    this.health = health;
-  }
 
   void observe(Observation seen) {
     // An inherited server counts too: the former agent may have ended before its first verdict.
@@ -51,12 +46,16 @@ final class CollationBar {
         && ofPrimary(seen.cluster()) == Sorting.SOUND;
   }
 
-  /** Returns whether queries should stay away from this standby. */
-  boolean barsReads(Observation seen) {
+  /**
+   * Returns whether queries should stay away from this standby.
+   *
+   * @param inherited whether the server was started by a former agent
+   */
+  boolean barsReads(Observation seen, boolean inherited) {
     // Without a first answer from the store, the agent can't know of its own earlier verdict.
     boolean unjudged = seen.cluster() == ClusterState.EMPTY && hasFinding(seen) && !accepts(seen);
     // A restart of the agent must not take its server out of the read pool.
-    return unjudged || bars(seen) || (awaitsExamination(seen) && !health.isInherited());
+    return unjudged || bars(seen) || (awaitsExamination(seen) && !inherited);
   }
 
   /** Returns the value for {@link AgentReport#barred}. */
@@ -76,6 +75,13 @@ final class CollationBar {
                     + ", and rebuild the indexes (see \"Upgrade the operating system\" in"
                     + " operate/UPGRADE.md)"))
         : Optional.empty();
+  }
+
+  /** Returns the record of the local server, with the WAL that it has acknowledged. */
+  static KnownServer record(Observation seen, Position acknowledged) {
+    Policy policy = seen.policy();
+    return new KnownServer(
+        seen.node(), policy.address(), policy.traits().zone(), acknowledged, sorting(seen));
   }
 
   /** Returns the value for the local {@link KnownServer}. */

@@ -88,7 +88,7 @@ final class CommitDeadline {
   private void measure(Observation seen, Quorum quorum, long reached, boolean waits) {
     boolean restarted =
         (starts != health.starts() || failures < health.failures())
-            && health.failures() < Leader.MAX_FAILURES;
+            && health.failures() < ServerHealth.MAX_PRIMARY_FAILURES;
     starts = health.starts();
     failures = health.failures();
     boolean same = quorum.equals(awaited);

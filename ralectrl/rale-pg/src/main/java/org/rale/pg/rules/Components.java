@@ -34,12 +34,11 @@ final class Components {
   final Sites sites;
 
   /** Creates the parts for a server that has no mark of a site. */
-  Components(Policy policy, Agent.@Nullable Inheritance inheritance, Roster keptRoster) {
+  Components(Policy policy, @Nullable Inheritance inheritance, Roster keptRoster) {
     this(policy, inheritance, keptRoster, SiteMark.NONE);
   }
 
-  Components(
-      Policy policy, Agent.@Nullable Inheritance inheritance, Roster keptRoster, SiteMark mark) {
+  Components(Policy policy, @Nullable Inheritance inheritance, Roster keptRoster, SiteMark mark) {
     polls = new PollSchedule();
     out = new Outbox(polls);
     lock = new PrimaryLock(out, inheritance);
@@ -52,7 +51,7 @@ final class Components {
     sites = new Sites(out, lock, health, mark, inheritance != null && inheritance.drill());
     recovery = new StandbyRecovery(out, jobs, health, shutdown, syncSetting, grant, sites);
     eligibility = new Eligibility();
-    collations = new CollationBar(health);
+    collations = new CollationBar();
     contest = new LockContest(out, lock, sites, collations);
     failover = new FastFailover(out, lock, recovery, grant);
     repair = new Repair(out, jobs, health, shutdown, eligibility);

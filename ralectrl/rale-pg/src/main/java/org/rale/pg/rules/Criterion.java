@@ -15,6 +15,9 @@ import org.rale.agentkeys.DiskState;
  */
 @FunctionalInterface
 interface Criterion {
+  /** A smaller difference is replayed sooner than WAL is fetched. In bytes. */
+  long SIGNIFICANT_LAG = 32 << 10;
+
   Criterion NONE = servers -> servers;
 
   Criterion SOUND_DISK = preferring(server -> server.disk() == DiskState.OK);
@@ -29,12 +32,16 @@ interface Criterion {
   Criterion REPLAY =
       servers -> {
         long furthest = servers.stream().mapToLong(AgentReport::replayed).max().orElse(0);
-        return preferring(server -> !ReplayLag.isBehind(server.replayed(), furthest)).best(servers);
+        return preferring(server -> !isBehind(server.replayed(), furthest)).best(servers);
       };
 
   /** Leaves exactly one of several servers that have the same WAL. */
   Criterion AMONG_EQUALS =
       FIT.then(UNIMPAIRED).then(REPLAY).then(UNDAMAGED).then(PRIORITY).then(NAME);
+
+  static boolean isBehind(long replayed, long otherReplayed) {
+    return otherReplayed - replayed >= SIGNIFICANT_LAG;
+  }
 
   /** Returns the servers that are best by this criterion, in their order; at least one, if any. */
   List<AgentReport> best(List<AgentReport> servers);

@@ -1,5 +1,6 @@
 package org.rale.pg.rules;
 
+import java.util.List;
 import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Cutover;
@@ -41,6 +42,14 @@ final class CuttingOver implements AgentRole {
 
   record Concluding(long retryAt, String problem) implements Phase {}
 
+  static final Transitions TRANSITIONS =
+      Transitions.of("cutover")
+          .allow(List.of(Waiting.class), Pausing.class, "the poolers must be paused")
+          .allowFromAny(Stopping.class, "the old database must stop")
+          .allowFromAny(Converting.class, "the old database has stopped")
+          .allow(List.of(Converting.class), Deciding.class, "the conversion has ended")
+          .allowFromAny(Concluding.class, "the store has decided which database stays");
+
   private final Outbox out;
   private final PrimaryLock lock;
   private final JobSlot jobs;
@@ -59,7 +68,7 @@ final class CuttingOver implements AgentRole {
     shutdown = parts.shutdown;
     poolers = parts.poolers;
     eligibility = parts.eligibility;
-    phase = new StateMachine<>(out, new Waiting());
+    phase = new StateMachine<>(out, TRANSITIONS, new Waiting());
   }
 
   /** Returns whether no other role could use the data directory as it is. */

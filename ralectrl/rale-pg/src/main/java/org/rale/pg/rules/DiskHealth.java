@@ -14,7 +14,7 @@ final class DiskHealth {
   private static final long INTERVAL_MS = 1000;
 
   /** A longer gap between two steps means that the agent was held up, and not the disk. */
-  private static final long AGENT_PAUSE_MS = PollSchedule.INTERVAL_MS + 500;
+  private static final long AGENT_PAUSE_MS = Policy.POLL_INTERVAL_MS + 500;
 
   private static final long STRAINED_MS = 5000;
   private static final long FULL_BYTES = 1L << 20;

@@ -51,6 +51,17 @@ final class FastFailover {
   /** The standby streams up to this LSN from a detached one, which acknowledges nothing. */
   record Fetching(Challenge challenge, long lsn, long since) implements Phase {}
 
+  static final Transitions TRANSITIONS =
+      Transitions.of("failover")
+          .allowFromAny(Challenged.class, "a standby has challenged the primary")
+          .allow(
+              List.of(Challenged.class, Fetching.class),
+              Detached.class,
+              "the standby's position is final")
+          .allow(
+              List.of(Detached.class), Fetching.class, "a standby that lags in replay has more WAL")
+          .allowFromAny(Idle.class, "the challenge has ended");
+
   private final Outbox out;
   private final PrimaryLock lock;
   private final StandbyRecovery recovery;
@@ -66,7 +77,12 @@ final class FastFailover {
     this.lock = lock;
     this.recovery = recovery;
     this.grant = grant;
-    phase = new StateMachine<>(out, new Idle());
+    phase = new StateMachine<>(out, TRANSITIONS, new Idle());
+  }
+
+  /** Returns for how long a standby waits for a silent primary that has not paused lately. */
+  static long waitMs(Observation seen) {
+    return FailureDetector.patienceMs(seen) + LeaseExtension.announcedMs(seen.cluster());
   }
 
   /** Returns the name of the state, unless it is idle. */

@@ -1,5 +1,6 @@
 package org.rale.pg.rules;
 
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.Key;
@@ -7,6 +8,7 @@ import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.SwitchoverRequest;
 import org.rale.pg.rules.RejoinDecision.Suspicion;
+import org.slf4j.event.Level;
 
 /** The role of an agent while another one has the lock: it makes its server stream from there. */
 final class Follower implements AgentRole {
@@ -28,6 +30,17 @@ final class Follower implements AgentRole {
   record Confirming(long streamingSince) implements Phase {}
 
   record Streaming() implements Phase {}
+
+  static final Transitions TRANSITIONS =
+      Transitions.of("follower")
+          .allow(
+              List.of(Connecting.class),
+              Confirming.class,
+              "the standby streams on the primary's timeline")
+          .allow(List.of(Confirming.class), Streaming.class, "the stream is steady")
+          .allowFromAny(Connecting.class, "the standby has stopped streaming")
+          .announce(Confirming.class, Level.INFO, "")
+          .announce(Connecting.class, Level.INFO, "");
 
   private final Outbox out;
   private final JobSlot jobs;
@@ -57,7 +70,7 @@ final class Follower implements AgentRole {
     failover = parts.failover;
     repair = parts.repair;
     sites = parts.sites;
-    phase = new StateMachine<>(out, new Connecting());
+    phase = new StateMachine<>(out, TRANSITIONS, new Connecting());
     healthyAt = seen.now();
   }
 
@@ -160,7 +173,7 @@ final class Follower implements AgentRole {
       out.pollSoon();
     } else if (seen.endsAsPrimary() && !repair.cleared(seen)) {
       repair.inspect(seen, source, Suspicion.FORMER_PRIMARY);
-    } else if (repair.comparison.holdsBack(seen, source)) {
+    } else if (repair.holdsBack(seen, source)) {
       repair.inspect(seen, source, Suspicion.FORCED_FAILOVER);
     } else if (failing && stopped.recoveryFailed() && repair.mayClone()) {
       repair.inspect(seen, source, Suspicion.RECOVERY_FAILS);
@@ -183,7 +196,7 @@ final class Follower implements AgentRole {
     // A WAL receiver retries only every 5 s by itself.
     boolean wake = source.acceptsWrites() && !sourceServed && !streaming;
     sourceServed = source.acceptsWrites();
-    boolean heldBack = !known && repair.comparison.holdsBack(seen, source);
+    boolean heldBack = !known && repair.holdsBack(seen, source);
     // The primary's WAL could give a file that the crash has left to a new table (P-16).
     boolean uninspected = !known && seen.data().crashed() && !repair.cleared(seen);
     if (heldBack || uninspected) {

@@ -12,6 +12,7 @@ import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.Text;
 import org.rale.agentkeys.Update;
 import org.rale.agentkeys.diagnosis.Successors;
+import org.slf4j.event.Level;
 
 /**
  * The role of the agent that has the lock, for the life of one token: it makes its server the
@@ -21,9 +22,6 @@ import org.rale.agentkeys.diagnosis.Successors;
  * operation in between.
  */
 final class Leader implements AgentRole {
-  /** PostgreSQL gets two restarts here; on another machine it may not crash. */
-  static final int MAX_FAILURES = 3;
-
   private static final int MAX_INITDB_FAILURES = 2;
 
   /** Each skipped timeline costs a file in pg_wal and in the archive. */
@@ -49,6 +47,24 @@ final class Leader implements AgentRole {
    * lock of a server that accepts writes again.
    */
   record Releasing(String reason) implements Phase {}
+
+  static final Transitions TRANSITIONS =
+      Transitions.of("leader")
+          .allow(List.of(Starting.class), Reserved.class, "a timeline is reserved")
+          .allow(List.of(Reserved.class), Promoting.class, "the promotion is requested")
+          .allow(
+              List.of(Starting.class, Reserved.class, Promoting.class),
+              Primary.class,
+              "PostgreSQL accepts writes")
+          .allow(
+              List.of(Reserved.class, Promoting.class, Primary.class),
+              Starting.class,
+              "PostgreSQL has stopped")
+          .allow(List.of(Primary.class), SwitchingOver.class, "the switchover's target is ready")
+          .allow(List.of(SwitchingOver.class), Starting.class, "the switchover was canceled")
+          .allowFromAny(Releasing.class, "the server cannot be the primary")
+          .announce(Promoting.class, Level.INFO, "")
+          .announce(Starting.class, Level.INFO, "");
 
   private final Outbox out;
   private final Resignation resignation;
@@ -97,13 +113,13 @@ final class Leader implements AgentRole {
     contest = parts.contest;
     history = parts.history;
     drill = parts.sites.drill;
-    switchover = new Switchover(parts);
-    progress = new StandbyProgress(parts);
+    switchover = new Switchover(parts.out, parts.lock, parts.jobs, parts.shutdown, parts.poolers);
+    progress = new StandbyProgress(parts.out, parts.disk, parts.witnesses);
     duties = new PrimaryDuties(parts, switchover, progress);
     token = seen.token();
     heldSince = seen.now();
     servedAt = heldSince;
-    phase = new StateMachine<>(out, new Starting());
+    phase = new StateMachine<>(out, TRANSITIONS, new Starting());
   }
 
   @Override
@@ -242,7 +258,9 @@ final class Leader implements AgentRole {
         answers
             || seen.isUnavailable(Server.Cause.SILENT)
             || seen.isUnavailable(Server.Cause.REFUSING);
-    if (health.failures() >= MAX_FAILURES && !seen.paused() && !(answers && isAlone(seen))) {
+    if (health.failures() >= ServerHealth.MAX_PRIMARY_FAILURES
+        && !seen.paused()
+        && !(answers && isAlone(seen))) {
       release(
           seen, "PostgreSQL failed " + health.failures() + " times in a row; see the server log");
     } else if (answers

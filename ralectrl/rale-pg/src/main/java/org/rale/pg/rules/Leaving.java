@@ -8,6 +8,7 @@ import org.rale.agentkeys.ChangeCause;
 import org.rale.agentkeys.Key;
 import org.rale.agentkeys.Update;
 import org.rale.agentkeys.diagnosis.Successors;
+import org.slf4j.event.Level;
 
 /**
  * The last role of an agent: it stops PostgreSQL, then hands the lock back. A primary takes the
@@ -52,6 +53,28 @@ final class Leaving implements AgentRole {
    */
   record Exiting(boolean keepsLock) implements Phase {}
 
+  static final Transitions TRANSITIONS =
+      Transitions.of("leaving")
+          .allow(
+              List.of(Beginning.class),
+              Archiving.class,
+              "no other server would archive the remaining WAL")
+          .allow(
+              List.of(Beginning.class, Archiving.class),
+              Checkpointing.class,
+              "the shutdown is to have little left to do")
+          .allow(List.of(Checkpointing.class), Pausing.class, "the checkpoint has ended")
+          .allow(
+              List.of(Beginning.class, Archiving.class, Checkpointing.class, Pausing.class),
+              Stopping.class,
+              "nothing is left to prepare")
+          .allow(
+              List.of(Stopping.class),
+              AwaitingStandby.class,
+              "no standby has the end of the WAL yet")
+          .allowFromAny(Exiting.class, "the primary has stopped")
+          .announce(Archiving.class, Level.INFO, "waiting for the archive first: ");
+
   private final Outbox out;
   private final PrimaryLock lock;
   private final JobSlot jobs;
@@ -81,7 +104,7 @@ final class Leaving implements AgentRole {
     this.exitCode = exitCode;
     this.leader = leader;
     preparation = new ShutdownPreparation(out, jobs);
-    phase = new StateMachine<>(out, new Beginning());
+    phase = new StateMachine<>(out, TRANSITIONS, new Beginning());
   }
 
   /**
@@ -248,7 +271,7 @@ final class Leaving implements AgentRole {
         shutdown.explain(
             new ChangeCause(
                 ChangeCause.Code.AGENT_STOPPED, "rale-pg was stopped on " + seen.node()));
-    Update update = PromotionHistory.recordRelease(seen, cause);
+    Update update = LockUpdates.recordRelease(seen, cause);
     long waitedMs =
         phase.get() instanceof AwaitingStandby waiting ? seen.since(waiting.since()) : 0;
     AgentReport chosen = runningSuccessor(seen);

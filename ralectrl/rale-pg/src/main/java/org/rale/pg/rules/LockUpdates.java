@@ -72,14 +72,14 @@ public final class LockUpdates {
   static Update releaseLock(Observation seen, ChangeCause cause) {
     AgentInvariant.check(
         !seen.running(), "the lock is released only after PostgreSQL has stopped (P-03)");
-    return PromotionHistory.recordRelease(seen, cause).delete(Key.PRIMARY);
+    return recordRelease(seen, cause).delete(Key.PRIMARY);
   }
 
   /** Releases the lock, and reserves it for a standby that has all WAL. */
   static Update handOver(Observation seen, ChangeCause cause, String successor, long reservedMs) {
     // The check in releaseLock would not hold here: a handover is repeated until it is confirmed,
     // even if someone has started PostgreSQL meanwhile.
-    return PromotionHistory.recordRelease(seen, cause)
+    return recordRelease(seen, cause)
         .delete(Key.PRIMARY)
         .delete(Key.SWITCHOVER)
         .putFor(Key.HANDOVER, successor, reservedMs);
@@ -218,7 +218,7 @@ public final class LockUpdates {
             .put(Key.SYNC, Quorum.NONE.encode(seen.node(), 0))
             .put(Key.TIMELINE, timeline)
             .put(Key.POSITION, replayed.encode())
-            .put(seen.record(replayed))
+            .put(CollationBar.record(seen, replayed))
             .put(Key.REASON, cause.encode(state.get(Key.LAST).revision()))
             .delete(Key.SUSPECT)
             .delete(Key.SWITCHOVER)
@@ -291,7 +291,7 @@ public final class LockUpdates {
         .ifUnchanged(state, Key.PRIMARY, Key.LAST)
         .put(Key.SYNC, Quorum.NONE.encode(seen.node(), 0))
         .put(Key.POSITION, end.encode())
-        .put(seen.record(end))
+        .put(CollationBar.record(seen, end))
         .put(Key.ABANDONED, end.timeline() - 1)
         .delete(Key.ARCHIVE_BACKLOG);
   }
@@ -299,5 +299,13 @@ public final class LockUpdates {
   private static Update because(Update update, Observation seen, ChangeCause cause, long epochMs) {
     return update.put(
         Key.REASON, cause.encode(seen.cluster().get(Key.LAST).revision()) + " " + epochMs);
+  }
+
+  /** Returns an update that says why this server is about to release the lock. */
+  static Update recordRelease(Observation seen, ChangeCause cause) {
+    Update update =
+        seen.asHolder().put(Key.REASON, cause.encode(seen.token()) + " " + seen.epochMs());
+    // The successor need not repeat what was archived during the shutdown.
+    return seen.report().notes().archived().addTo(update, seen.cluster());
   }
 }

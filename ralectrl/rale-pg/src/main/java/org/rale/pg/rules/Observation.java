@@ -4,7 +4,6 @@ import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Key;
-import org.rale.agentkeys.KnownServer;
 import org.rale.agentkeys.Position;
 import org.rale.agentkeys.Update;
 
@@ -138,12 +137,6 @@ record Observation(
     return member == null || member.instance().isEmpty() || identity.includes(member.instance())
         ? null
         : member;
-  }
-
-  /** Returns the record of the local server, with the WAL that it has acknowledged. */
-  KnownServer record(Position acknowledged) {
-    return new KnownServer(
-        node(), policy.address(), policy.traits().zone(), acknowledged, CollationBar.sorting(this));
   }
 
   /** Returns an update that applies only while the lock is as it was read. */

@@ -208,7 +208,7 @@ final class OutageWatch {
     boolean storeFirst =
         primary.equals(seen.node())
             ? storeLostAt <= began + NOTABLE_STORE_MS
-            : storeMs >= NOTABLE_STORE_MS && storeLostAt < began - PollSchedule.INTERVAL_MS;
+            : storeMs >= NOTABLE_STORE_MS && storeLostAt < began - Policy.POLL_INTERVAL_MS;
     if (storeBackAt < began || cause.isPlanned()) {
       return cause;
     }

@@ -33,8 +33,11 @@ public record Policy(
   /** The default of pause_tolerance. */
   public static final long SHORTEST_TOLERANCE_MS = 300;
 
+  /** Both the store and the server are polled at least this often. */
+  static final long POLL_INTERVAL_MS = 1000;
+
   /** The last sign of life may be this old when a pause begins. */
-  private static final long SIGN_OF_LIFE_MS = PollSchedule.INTERVAL_MS + 500;
+  private static final long SIGN_OF_LIFE_MS = POLL_INTERVAL_MS + 500;
 
   /** Raises the limits that a tolerated pause would exceed. */
   public Policy {

@@ -6,9 +6,6 @@ import java.util.List;
 
 /** Decides when the local server is polled, and whether its last report can still be relied on. */
 final class PollSchedule {
-  /** Both the store and the server are polled at least this often. */
-  static final long INTERVAL_MS = 1000;
-
   private static final long SHORTEST_PAUSE_MS = 10;
   private static final long RECENT_MS = 5000;
 
@@ -96,7 +93,10 @@ final class PollSchedule {
 
   /** Returns when the next poll is due. Frequent polls slow down as the last event recedes. */
   long dueAt() {
-    long pause = frequent ? Math.min(INTERVAL_MS, (beganAt - eventAt) / 8) : INTERVAL_MS;
+    long pause =
+        frequent
+            ? Math.min(Policy.POLL_INTERVAL_MS, (beganAt - eventAt) / 8)
+            : Policy.POLL_INTERVAL_MS;
     if (notified || reportOutdated) {
       pause = 0;
     }

@@ -2,12 +2,14 @@ package org.rale.pg.rules;
 
 import static org.rale.pg.rules.Observation.LONG_AGO;
 
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Key;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.Update;
+import org.slf4j.event.Level;
 
 /**
  * Pauses the PgBouncers while the primary stops on purpose, so that their clients wait instead of
@@ -53,6 +55,15 @@ final class Poolers {
    */
   record Resuming(long revision, long retryAt) implements Phase {}
 
+  static final Transitions TRANSITIONS =
+      Transitions.of("poolers")
+          .allow(List.of(Idle.class), Pausing.class, "the store has recorded the pause")
+          .allow(List.of(Pausing.class), Paused.class, "all clients are between transactions")
+          .allowFromAny(Resuming.class, "the pause is to end")
+          .allowFromAny(Idle.class, "no pooler is paused")
+          .announce(Paused.class, Level.INFO, "the poolers are paused: ")
+          .announce(Resuming.class, Level.INFO, "resuming the poolers: ");
+
   private final Outbox out;
   private final StateMachine<Phase> phase;
 
@@ -75,7 +86,7 @@ final class Poolers {
 
   Poolers(Outbox out) {
     this.out = out;
-    phase = new StateMachine<>(out, new Idle());
+    phase = new StateMachine<>(out, TRANSITIONS, new Idle());
   }
 
   /** Works towards a pause, and returns whether the primary can stop without a client noticing. */

@@ -41,7 +41,16 @@ final class PrimaryDuties {
     drill = parts.sites.drill;
     this.switchover = switchover;
     this.progress = progress;
-    syncStandby = new SyncStandby(parts, progress);
+    syncStandby =
+        new SyncStandby(
+            parts.out,
+            parts.jobs,
+            parts.health,
+            parts.shortLease,
+            parts.witnesses,
+            parts.receivers,
+            parts.syncSetting,
+            progress);
   }
 
   void step(Observation seen, Server.Primary primary) {

@@ -17,7 +17,7 @@ final class PrimaryLock {
   private boolean held;
   private boolean armed;
 
-  PrimaryLock(Outbox out, Agent.@Nullable Inheritance inheritance) {
+  PrimaryLock(Outbox out, @Nullable Inheritance inheritance) {
     this.out = out;
     if (inheritance != null) {
       lease = inheritance.lease();

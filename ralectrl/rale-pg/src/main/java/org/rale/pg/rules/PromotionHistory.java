@@ -8,7 +8,6 @@ import org.rale.agentkeys.Key;
 import org.rale.agentkeys.KnownServer;
 import org.rale.agentkeys.PrimaryChange;
 import org.rale.agentkeys.Text;
-import org.rale.agentkeys.Update;
 
 /** Observes how one primary follows another, or itself, for {@code rale-pg history}. */
 final class PromotionHistory {
@@ -41,14 +40,6 @@ final class PromotionHistory {
     this.health = health;
     outage = new OutageWatch(lock, shortLease, shutdown);
     incidents = new Incidents(out);
-  }
-
-  /** Returns an update that says why this server is about to release the lock. */
-  static Update recordRelease(Observation seen, ChangeCause cause) {
-    Update update =
-        seen.asHolder().put(Key.REASON, cause.encode(seen.token()) + " " + seen.epochMs());
-    // The successor need not repeat what was archived during the shutdown.
-    return seen.report().notes().archived().addTo(update, seen.cluster());
   }
 
   void observe(Observation seen, boolean storeUnreachable) {

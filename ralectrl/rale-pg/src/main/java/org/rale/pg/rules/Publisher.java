@@ -187,7 +187,7 @@ final class Publisher {
     ClusterState cluster = seen.cluster();
     KnownServer own = cluster.server(seen.node());
     return own == null
-            || own.equals(seen.record(own.acknowledged()))
+            || own.equals(CollationBar.record(seen, own.acknowledged()))
             || own.equals(cluster.reporter())
             || cluster.isRestored()
         ? null
@@ -200,7 +200,7 @@ final class Publisher {
         ? update
         : update
             .ifUnchanged(seen.cluster(), ClusterState.SERVER + own.name())
-            .put(seen.record(own.acknowledged()));
+            .put(CollationBar.record(seen, own.acknowledged()));
   }
 
   /** Records the servers that are new, and timelines that were taken without a reservation. */

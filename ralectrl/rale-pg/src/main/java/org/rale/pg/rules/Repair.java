@@ -2,6 +2,7 @@ package org.rale.pg.rules;
 
 import static org.rale.pg.rules.Observation.LONG_AGO;
 
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.Address;
@@ -13,6 +14,7 @@ import org.rale.pg.rules.RejoinDecision.Evidence;
 import org.rale.pg.rules.RejoinDecision.Reason;
 import org.rale.pg.rules.RejoinDecision.Suspicion;
 import org.rale.pg.rules.RejoinDecision.Verdict;
+import org.slf4j.event.Level;
 
 /**
  * Runs the jobs that let a server follow its {@link Upstream}: an inspection, and then whatever
@@ -96,6 +98,18 @@ final class Repair {
     boolean cloned;
   }
 
+  static final Transitions TRANSITIONS =
+      Transitions.of("repair")
+          .allowFromAny(Rewinding.class, "the server has changes that the primary lacks")
+          .allowFromAny(Cloning.class, "the server has no usable data")
+          .allow(
+              List.of(Rewinding.class, Cloning.class),
+              Queued.class,
+              "the site needs this server's data until another server has been repaired")
+          .allowFromAny(Idle.class, "the job has ended or is needless, or the primary has changed")
+          .announce(Rewinding.class, Level.INFO, "")
+          .announce(Cloning.class, Level.INFO, "a clone is needed: ");
+
   private final Outbox out;
   private final JobSlot jobs;
   private final ServerHealth health;
@@ -103,7 +117,7 @@ final class Repair {
   private final Eligibility eligibility;
   private final StateMachine<Phase> phase;
 
-  final WalComparison comparison;
+  private final WalComparison comparison;
   final CloneRequest request = new CloneRequest();
   private Findings findings = new Findings(null, 0);
   private Attempts attempts = new Attempts();
@@ -116,8 +130,13 @@ final class Repair {
     this.health = health;
     this.shutdown = shutdown;
     this.eligibility = eligibility;
-    phase = new StateMachine<>(out, new Idle());
+    phase = new StateMachine<>(out, TRANSITIONS, new Idle());
     comparison = new WalComparison(out);
+  }
+
+  /** Returns whether the server must not get any of the primary's WAL before an inspection. */
+  boolean holdsBack(Observation seen, Upstream source) {
+    return comparison.holdsBack(seen, source);
   }
 
   /** Returns the name of the state, unless it is idle. */

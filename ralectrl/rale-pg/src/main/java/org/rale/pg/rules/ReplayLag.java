@@ -11,17 +11,10 @@ import org.rale.agentkeys.AgentReport;
  * changes only which standby meets P-10.
  */
 final class ReplayLag {
-  /** A smaller difference is replayed sooner than WAL is fetched. In bytes. */
-  private static final long SIGNIFICANT = 32 << 10;
-
   static final long FETCH_MS = 1500;
   static final long YIELD_MS = FETCH_MS + 1000;
 
   private ReplayLag() {}
-
-  static boolean isBehind(long replayed, long otherReplayed) {
-    return otherReplayed - replayed >= SIGNIFICANT;
-  }
 
   /**
    * Returns whether another standby of the quorum would accept writes sooner.
@@ -33,7 +26,7 @@ final class ReplayLag {
     return rivals(seen)
         .filter(other -> other.mayTakeOver() && other.isFit())
         .filter(other -> self == null || !first.prefers(self, other))
-        .anyMatch(other -> isBehind(standby.replayed(), other.replayed()));
+        .anyMatch(other -> Criterion.isBehind(standby.replayed(), other.replayed()));
   }
 
   /**
@@ -47,7 +40,8 @@ final class ReplayLag {
         .filter(
             other ->
                 other.timeline() == seen.position().timeline()
-                    && (other.barred() || isBehind(other.replayed(), standby.replayed())));
+                    && (other.barred()
+                        || Criterion.isBehind(other.replayed(), standby.replayed())));
   }
 
   private static Stream<AgentReport> rivals(Observation seen) {

@@ -1,5 +1,6 @@
 package org.rale.pg.rules;
 
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.Answer;
@@ -7,6 +8,7 @@ import org.rale.agentkeys.Cutover;
 import org.rale.agentkeys.Key;
 import org.rale.agentkeys.ServerRequest;
 import org.rale.agentkeys.StoredValue;
+import org.slf4j.event.Level;
 
 /** Serves {@code rale-pg restart} and {@code rale-pg reload}, which ask by {@link Key#REQUEST}. */
 final class Requests {
@@ -46,6 +48,24 @@ final class Requests {
     }
   }
 
+  static final Transitions TRANSITIONS =
+      Transitions.of("request")
+          .allow(List.of(Idle.class), Reloading.class, "a reload was requested")
+          .allow(
+              List.of(Reloading.class, Testing.class),
+              Answering.class,
+              "the configuration was read, or has failed the trial")
+          .allow(List.of(Idle.class), Testing.class, "a restart was requested")
+          .allow(List.of(Testing.class), Checkpointing.class, "the trial has found no error")
+          .allow(List.of(Checkpointing.class), Pausing.class, "the poolers must be paused")
+          .allow(
+              List.of(Checkpointing.class, Pausing.class),
+              Recorded.class,
+              "the store has recorded the restart")
+          .allow(List.of(Idle.class, Recorded.class), Restarting.class, "the restart has begun")
+          .allowFromAny(Idle.class, "the request has ended")
+          .announce(Testing.class, Level.INFO, "");
+
   private final Outbox out;
   private final JobSlot jobs;
   private final ServerHealth health;
@@ -65,7 +85,7 @@ final class Requests {
     this.shutdown = shutdown;
     this.poolers = poolers;
     preparation = new ShutdownPreparation(out, jobs);
-    phase = new StateMachine<>(out, new Idle());
+    phase = new StateMachine<>(out, TRANSITIONS, new Idle());
   }
 
   boolean holdsClients() {

@@ -298,7 +298,7 @@ final class Restoring implements AgentRole {
           seen,
           replacement(seen, cluster.get(Key.TIMELINE).number())
               .put(Key.POSITION, own.encode())
-              .put(seen.record(own)));
+              .put(CollationBar.record(seen, own)));
     } else {
       out.report(
           ProblemCode.WAITING_FOR_OTHER_SERVER,

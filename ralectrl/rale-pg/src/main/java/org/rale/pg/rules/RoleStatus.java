@@ -67,7 +67,7 @@ public record RoleStatus(
    * @param ageMs how long ago the store gave that state
    */
   public static RoleStatus asReported(
-      @Nullable ClusterState cluster, long ageMs, Policy policy, Agent.Inheritance inheritance) {
+      @Nullable ClusterState cluster, long ageMs, Policy policy, Inheritance inheritance) {
     if (inheritance.drill()) {
       return NONE;
     }

@@ -1,17 +1,65 @@
 package org.rale.pg.rules;
 
+import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.Cutover;
 import org.rale.agentkeys.Key;
 import org.rale.agentkeys.ProblemCode;
+import org.slf4j.event.Level;
 
 /**
  * Chooses the agent's {@link AgentRole}, and lets it decide unless something more urgent is under
  * way.
  */
 final class Roles {
+  static final Transitions TRANSITIONS =
+      Transitions.of("role")
+          .allow(
+              List.of(
+                  Joining.class,
+                  Candidate.class,
+                  Leader.class,
+                  CuttingOver.class,
+                  FollowingSite.class),
+              Follower.class,
+              "another server holds the lock")
+          .allow(
+              List.of(
+                  Joining.class,
+                  Follower.class,
+                  Leader.class,
+                  CuttingOver.class,
+                  FollowingSite.class),
+              Candidate.class,
+              "the lock is free")
+          .allow(
+              List.of(Joining.class, Follower.class, Candidate.class),
+              Leader.class,
+              "this server holds the lock")
+          .allowFromAny(Restoring.class, "raled was restored or emptied")
+          .allow(
+              List.of(
+                  Follower.class,
+                  Candidate.class,
+                  Leader.class,
+                  Restoring.class,
+                  CuttingOver.class,
+                  FollowingSite.class),
+              Joining.class,
+              "the keys were replaced, or the name is in use")
+          .allowFromAny(CuttingOver.class, "a restore or an upgrade is replacing the database")
+          .allowFromAny(FollowingSite.class, "this site follows the other one")
+          .allowFromAny(Leaving.class, "rale-pg is stopping")
+          .announce(Candidate.class, Level.INFO, "there is no primary: ")
+          .announce(Leader.class, Level.INFO, "")
+          .announce(Restoring.class, Level.WARN, "")
+          .announce(CuttingOver.class, Level.INFO, "")
+          .announce(FollowingSite.class, Level.INFO, "")
+          .announce(Joining.class, Level.WARN, "joining the cluster again: ")
+          .announce(Leaving.class, Level.INFO, "");
+
   private final Components parts;
   private final Outbox out;
   private final Witnesses witnesses;
@@ -56,8 +104,8 @@ final class Roles {
     roster = parts.roster;
     sites = parts.sites;
     publisher = new Publisher(parts);
-    sessions = new SessionHealth(parts);
-    role = new StateMachine<>(out, new Joining(parts));
+    sessions = new SessionHealth(parts.out, parts.jobs, parts.health, parts.shutdown);
+    role = new StateMachine<>(out, TRANSITIONS, new Joining(parts));
   }
 
   void requestStop() {

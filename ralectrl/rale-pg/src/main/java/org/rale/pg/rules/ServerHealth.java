@@ -6,6 +6,9 @@ import static org.rale.pg.rules.Observation.LONG_AGO;
  * What a series of reports says about the server: whether it answers, advances or keeps exiting.
  */
 final class ServerHealth {
+  /** A primary gets two restarts here; on another machine it may not crash. */
+  static final int MAX_PRIMARY_FAILURES = 3;
+
   /** A server that has run this long without a crash has a clean record. */
   private static final long STABLE_MS = 60_000;
 

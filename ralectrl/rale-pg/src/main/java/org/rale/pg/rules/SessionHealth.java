@@ -34,11 +34,11 @@ final class SessionHealth {
 
   private @Nullable ProblemCode logged;
 
-  SessionHealth(Components parts) {
-    out = parts.out;
-    jobs = parts.jobs;
-    health = parts.health;
-    shutdown = parts.shutdown;
+  SessionHealth(Outbox out, JobSlot jobs, ServerHealth health, Shutdown shutdown) {
+    this.out = out;
+    this.jobs = jobs;
+    this.health = health;
+    this.shutdown = shutdown;
   }
 
   static boolean commitsWait(Observation seen) {

@@ -76,7 +76,7 @@ final class ShortLease {
 
   /** Returns how often the store is read while the lease is {@link #wanted}. */
   long renewalMs(Observation seen) {
-    return Math.min(PollSchedule.INTERVAL_MS, RENEWAL_MS + extension.usableMs(seen) / 20);
+    return Math.min(Policy.POLL_INTERVAL_MS, RENEWAL_MS + extension.usableMs(seen) / 20);
   }
 
   /** A server that finds the lock expired need not wait for the extension. */
@@ -124,7 +124,7 @@ final class ShortLease {
    * frozen the server.
    */
   boolean mayHaveLapsed(Observation seen) {
-    return active && seen.since(guardedUntil(seen)) >= PollSchedule.INTERVAL_MS;
+    return active && seen.since(guardedUntil(seen)) >= Policy.POLL_INTERVAL_MS;
   }
 
   /**

@@ -1,5 +1,6 @@
 package org.rale.pg.rules;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -11,6 +12,7 @@ import org.rale.agentkeys.Cutover;
 import org.rale.agentkeys.Key;
 import org.rale.agentkeys.Pairing;
 import org.rale.agentkeys.Position;
+import org.slf4j.event.Level;
 
 /** Stops PostgreSQL: by a fast shutdown for as long as that makes progress, or else by a fence. */
 final class Shutdown {
@@ -57,6 +59,14 @@ final class Shutdown {
 
   record Fencing(long orderedAt) implements Phase {}
 
+  static final Transitions TRANSITIONS =
+      Transitions.of("shutdown")
+          .allow(List.of(Idle.class), Stopping.class, "PostgreSQL is to shut down cleanly")
+          .allowFromAny(Fencing.class, "PostgreSQL must stop immediately")
+          .allowFromAny(Idle.class, "no process of PostgreSQL is left")
+          .announce(Stopping.class, Level.INFO, "shutting down PostgreSQL: ")
+          .announce(Fencing.class, Level.WARN, "");
+
   private final Outbox out;
   private final ServerHealth health;
   private final StateMachine<Phase> phase;
@@ -71,7 +81,7 @@ final class Shutdown {
   Shutdown(Outbox out, ServerHealth health) {
     this.out = out;
     this.health = health;
-    phase = new StateMachine<>(out, new Idle());
+    phase = new StateMachine<>(out, TRANSITIONS, new Idle());
   }
 
   /** Begins a shutdown that waits for all standbys to receive the last record. */

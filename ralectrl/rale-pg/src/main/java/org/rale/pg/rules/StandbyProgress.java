@@ -26,7 +26,7 @@ final class StandbyProgress {
   private static final long ACTIVE_MS = 3000;
 
   /** After a longer gap between two reports, the primary itself may have been held up. */
-  private static final long BLIND_MS = PollSchedule.INTERVAL_MS + 300;
+  private static final long BLIND_MS = Policy.POLL_INTERVAL_MS + 300;
 
   private static final long SHORTEST_PROBATION_MS = 500;
   private static final long LONGEST_PROBATION_MS = 16_000;
@@ -56,10 +56,10 @@ final class StandbyProgress {
   private long written;
   private long writtenAt;
 
-  StandbyProgress(Components parts) {
-    out = parts.out;
-    disk = parts.disk;
-    witnesses = parts.witnesses;
+  StandbyProgress(Outbox out, DiskHealth disk, Witnesses witnesses) {
+    this.out = out;
+    this.disk = disk;
+    this.witnesses = witnesses;
   }
 
   void step(Observation seen, Server.Primary primary) {

@@ -4,16 +4,18 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The current state of the role or of one procedure. Every transition of an agent passes through
- * here, is checked against {@link Transitions}, and is logged.
+ * here, is checked against its {@link Transitions}, and is logged.
  *
  * @param <S> a sealed type whose subtypes are the states
  */
 final class StateMachine<S> {
   private final Outbox out;
+  private final Transitions transitions;
   private S state;
 
-  StateMachine(Outbox out, S initial) {
+  StateMachine(Outbox out, Transitions transitions, S initial) {
     this.out = out;
+    this.transitions = transitions;
     this.state = initial;
   }
 
@@ -38,12 +40,12 @@ final class StateMachine<S> {
    */
   void enter(S next, @Nullable String reason) {
     if (next.getClass() != state.getClass()) {
-      Transitions.Rule rule = Transitions.find(state.getClass(), next.getClass());
+      Transitions.Rule rule = transitions.find(state.getClass(), next.getClass());
       String cause = reason != null ? reason : rule.reason();
       out.emit(
           new Action.Transition(
-              rule.subject(), name(), Transitions.nameOf(next.getClass()), cause));
-      Transitions.event(next.getClass(), cause).ifPresent(out::emit);
+              transitions.subject(), name(), Transitions.nameOf(next.getClass()), cause));
+      transitions.event(next.getClass(), cause).ifPresent(out::emit);
     }
     state = next;
   }
@@ -57,7 +59,7 @@ final class StateMachine<S> {
       enter(next, reason);
       return;
     }
-    Transitions.find(state.getClass(), next.getClass());
+    transitions.find(state.getClass(), next.getClass());
     state = next;
   }
 }

@@ -181,6 +181,6 @@ final class StoreExchanges {
     if (shortLease.wanted(seen)) {
       return sentAt + shortLease.renewalMs(seen);
     }
-    return sentAt + (polls.isUrgent() ? URGENT_READS_MS : PollSchedule.INTERVAL_MS);
+    return sentAt + (polls.isUrgent() ? URGENT_READS_MS : Policy.POLL_INTERVAL_MS);
   }
 }

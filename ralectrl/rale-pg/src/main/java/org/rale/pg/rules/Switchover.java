@@ -1,5 +1,6 @@
 package org.rale.pg.rules;
 
+import java.util.List;
 import java.util.Optional;
 import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.ArchiveRetention;
@@ -11,6 +12,7 @@ import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.SwitchoverRequest;
 import org.rale.agentkeys.Update;
 import org.rale.agentkeys.diagnosis.SlotRisks;
+import org.slf4j.event.Level;
 
 /**
  * Hands the lock to a standby without losing a commit. All that can be checked is checked while
@@ -65,6 +67,28 @@ final class Switchover {
 
   record Canceling(Request request, Problem reason) implements AfterShutdown {}
 
+  static final Transitions TRANSITIONS =
+      Transitions.of("switchover")
+          .allow(
+              List.of(Idle.class, Pausing.class),
+              Checking.class,
+              "a switchover was requested, or must wait again")
+          .allow(List.of(Checking.class), Pausing.class, "the poolers must be paused")
+          .allow(List.of(Checking.class, Pausing.class), Stopping.class, "the target is ready")
+          .allow(List.of(Stopping.class), Confirming.class, "PostgreSQL has stopped")
+          .allow(List.of(Confirming.class), HandingOver.class, "the target has the shutdown record")
+          .allow(
+              List.of(Idle.class, Checking.class, Pausing.class),
+              Refusing.class,
+              "a check has failed")
+          .allow(
+              List.of(Confirming.class), Canceling.class, "the target or the archive may lack WAL")
+          .allow(
+              List.of(Checking.class, Pausing.class, Refusing.class, Canceling.class),
+              Idle.class,
+              "the request has ended")
+          .announce(HandingOver.class, Level.INFO, "handing over the lock: ");
+
   private final Outbox out;
   private final PrimaryLock lock;
   private final JobSlot jobs;
@@ -73,14 +97,14 @@ final class Switchover {
   private final StateMachine<Phase> phase;
   private ShutdownPreparation preparation;
 
-  Switchover(Components parts) {
-    out = parts.out;
-    lock = parts.lock;
-    jobs = parts.jobs;
-    shutdown = parts.shutdown;
-    poolers = parts.poolers;
+  Switchover(Outbox out, PrimaryLock lock, JobSlot jobs, Shutdown shutdown, Poolers poolers) {
+    this.out = out;
+    this.lock = lock;
+    this.jobs = jobs;
+    this.shutdown = shutdown;
+    this.poolers = poolers;
     preparation = new ShutdownPreparation(out, jobs);
-    phase = new StateMachine<>(out, new Idle());
+    phase = new StateMachine<>(out, TRANSITIONS, new Idle());
   }
 
   /**

@@ -20,7 +20,7 @@ final class SwitchoverRehearsal {
   }
 
   void step(Observation seen, Server.Primary primary) {
-    if (seen.reportedAt() - checkedAt < PollSchedule.INTERVAL_MS / 2) {
+    if (seen.reportedAt() - checkedAt < Policy.POLL_INTERVAL_MS / 2) {
       return;
     }
     checkedAt = seen.reportedAt();

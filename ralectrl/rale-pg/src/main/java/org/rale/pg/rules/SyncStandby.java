@@ -2,6 +2,7 @@ package org.rale.pg.rules;
 
 import static org.rale.pg.rules.Observation.LONG_AGO;
 
+import java.util.List;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.AgentReport;
@@ -59,6 +60,16 @@ final class SyncStandby {
    */
   record CatchingUp(Goal goal, long barrier) implements Phase {}
 
+  static final Transitions TRANSITIONS =
+      Transitions.of("sync")
+          .allowFromAny(Checkpointing.class, "the setting has been empty")
+          .allowFromAny(Settling.class, "commits wait for other standbys than the store names")
+          .allow(
+              List.of(Settling.class),
+              CatchingUp.class,
+              "the standbys need the WAL of earlier commits")
+          .allowFromAny(Idle.class, "the change is complete or obsolete");
+
   private final Outbox out;
   private final Witnesses witnesses;
   private final ShortLease shortLease;
@@ -87,19 +98,27 @@ final class SyncStandby {
   private long barrierFailedAt = LONG_AGO;
   private boolean needsReply;
 
-  SyncStandby(Components parts, StandbyProgress progress) {
+  SyncStandby(
+      Outbox out,
+      JobSlot jobs,
+      ServerHealth health,
+      ShortLease shortLease,
+      Witnesses witnesses,
+      Receivers receivers,
+      SyncSetting setting,
+      StandbyProgress progress) {
     this.progress = progress;
-    out = parts.out;
-    witnesses = parts.witnesses;
-    shortLease = parts.shortLease;
-    jobs = parts.jobs;
-    health = parts.health;
-    receivers = parts.receivers;
-    setting = parts.syncSetting;
+    this.out = out;
+    this.witnesses = witnesses;
+    this.shortLease = shortLease;
+    this.jobs = jobs;
+    this.health = health;
+    this.receivers = receivers;
+    this.setting = setting;
     grantors = new Grantors(out, receivers, progress);
     standIn = new StandIn(out);
     deadline = new CommitDeadline(health);
-    phase = new StateMachine<>(out, new Idle());
+    phase = new StateMachine<>(out, TRANSITIONS, new Idle());
   }
 
   /** Returns whether both are as they should be, so that other duties may follow. */

@@ -2,7 +2,9 @@ package org.rale.pg.rules;
 
 import static org.rale.pg.rules.Observation.LONG_AGO;
 
+import java.util.List;
 import java.util.Set;
+import org.slf4j.event.Level;
 
 /**
  * Asks the other machines whether they reach the primary: at once if no standby confirms its WAL,
@@ -35,6 +37,17 @@ final class Witnesses {
 
   record Unreachable(long since, long confirmedAt) implements Phase {}
 
+  static final Transitions TRANSITIONS =
+      Transitions.of("witnesses")
+          .allow(List.of(Idle.class), Asking.class, "no standby confirms WAL")
+          .allow(
+              List.of(Asking.class, Unreachable.class),
+              Cleared.class,
+              "nothing points to the primary")
+          .allowFromAny(Unreachable.class, "other machines reach a standby, but not the primary")
+          .allowFromAny(Idle.class, "a standby confirms, or the question is obsolete")
+          .announce(Unreachable.class, Level.ERROR, "");
+
   private final Outbox out;
   private final StateMachine<Phase> phase;
 
@@ -48,7 +61,7 @@ final class Witnesses {
 
   Witnesses(Outbox out) {
     this.out = out;
-    phase = new StateMachine<>(out, new Idle());
+    phase = new StateMachine<>(out, TRANSITIONS, new Idle());
   }
 
   /** Begins or continues an inquiry, because no standby confirms. */

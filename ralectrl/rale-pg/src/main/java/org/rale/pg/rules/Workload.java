@@ -70,9 +70,7 @@ final class Workload {
     long lockMs =
         seen.cluster().term() == 0
             ? seen.policy().ttlMs()
-            : FailureDetector.patienceMs(seen)
-                + LeaseExtension.announcedMs(seen.cluster())
-                + TAKEOVER_MS;
+            : FastFailover.waitMs(seen) + TAKEOVER_MS;
     // Replay goes on while the standby waits for the lock.
     return Math.round(Math.max(lockMs, replayMs.getAsLong()) / 1000.0);
   }

@@ -25,10 +25,10 @@ import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Processes;
 import org.rale.pg.jobs.JobRun;
 import org.rale.pg.rules.Action;
-import org.rale.pg.rules.Agent;
 import org.rale.pg.rules.AgentInput;
 import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Data;
+import org.rale.pg.rules.Inheritance;
 import org.rale.pg.rules.Job;
 import org.rale.pg.server.configuration.ConfigurationKeeper;
 import org.rale.pg.server.configuration.SharedFiles;
@@ -81,7 +81,7 @@ public final class LocalServer implements AutoCloseable {
   private volatile boolean replacingData;
   private volatile ClusterState cluster = ClusterState.EMPTY;
   private long lease = -1;
-  private Agent.@Nullable Inheritance inheritance;
+  private @Nullable Inheritance inheritance;
   private boolean syncObeyed;
 
   private LocalServer(Host host, DirectoryLocks locks, Path scripts, Consumer<AgentInput> inputs)
@@ -209,7 +209,7 @@ public final class LocalServer implements AutoCloseable {
   }
 
   /** Returns what was taken over from the previous agent; null if no PostgreSQL was running. */
-  public Agent.@Nullable Inheritance inheritance() {
+  public @Nullable Inheritance inheritance() {
     return inheritance;
   }
 
@@ -217,7 +217,7 @@ public final class LocalServer implements AutoCloseable {
   public void relieveCaretaker() {
     CaretakerProcess.stop(host.settings());
     locks.appoint(DirectoryLocks.SELF, syncObeyed);
-    Agent.Inheritance renewed = guard.inherit(syncObeyed);
+    Inheritance renewed = guard.inherit(syncObeyed);
     if (renewed != null) {
       inheritance = renewed;
     }

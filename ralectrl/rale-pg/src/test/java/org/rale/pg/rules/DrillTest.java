@@ -265,7 +265,7 @@ final class DrillTest {
   @CsvSource({"true", "false"})
   void nextAgentKnowsWhetherTheServerRunsForADrill(boolean drill) {
     Policy policy = Observations.policy(Policy.Mode.ON);
-    Agent.Inheritance left = new Agent.Inheritance(1, 5000, false, true, drill);
+    Inheritance left = new Inheritance(1, 5000, false, true, drill);
     assertThat(new Components(policy, left, Roster.NONE).sites.drill.isConfined()).isEqualTo(drill);
     assertThat(RoleStatus.asReported(null, 0, policy, left).primary()).isEqualTo(!drill);
   }

@@ -18,7 +18,6 @@ import org.rale.agentkeys.Position;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.Quorum;
-import org.rale.agentkeys.Roster;
 import org.rale.agentkeys.States;
 import org.rale.agentkeys.Traits;
 
@@ -131,7 +130,8 @@ final class GrantorsTest {
       standbys.put(name, words);
       keys.addAll(keysOf(name, words));
     }
-    Components parts = new Components(policy, null, Roster.NONE);
+    Outbox out = new Outbox(new PollSchedule());
+    Receivers receivers = new Receivers(out);
     Data data = new Data("1", new Wal(new Position(1, 100), List.of()), 1, Data.Role.PRIMARY);
     primary = primary(quorum(recorded).names());
     seen =
@@ -149,11 +149,11 @@ final class GrantorsTest {
                     "",
                     Report.Notes.NONE),
                 0);
-    parts.receivers.step(seen, primary);
+    receivers.step(seen, primary);
     // A primary that is found alone takes each standby that lacks WAL for stalled.
-    StandbyProgress progress = new StandbyProgress(parts);
+    StandbyProgress progress = new StandbyProgress(out, new DiskHealth(out), new Witnesses(out));
     progress.step(seen, primary(Command.ALONE));
-    grantors = new Grantors(parts.out, parts.receivers, progress);
+    grantors = new Grantors(out, receivers, progress);
 
     named("silent").forEach(name -> keys.removeIf(key -> key.startsWith("node/" + name)));
     seen = seen.withCluster(States.of(keys.toArray(String[]::new)));

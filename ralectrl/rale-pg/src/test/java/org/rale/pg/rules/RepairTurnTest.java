@@ -113,14 +113,14 @@ final class RepairTurnTest {
 
   /** Inspects the standby, which is ahead of x, and takes the first step of its repair. */
   private static String repair(SiteFixture f) {
-    Repair repair = f.parts().repair;
+    Repair repair = f.repair();
     Upstream source = Upstream.atOtherSite(answerOf("x", PRIMARY + " wal=2:100,3:400,5:900", true));
     return f.decide(
         seen -> {
           if (!repair.step(seen, source)) {
             repair.inspect(seen, source, RejoinDecision.Suspicion.STALLED);
             Wal theirs = wal("2:100,3:400,5:900");
-            f.parts().jobs.ended(seen, new Job.Result.Inspected(theirs, 0, 0, false, false, false));
+            f.jobs().ended(seen, new Job.Result.Inspected(theirs, 0, 0, false, false, false));
             var unused = repair.step(seen, source);
           }
         });
@@ -155,7 +155,7 @@ final class RepairTurnTest {
     f.stop();
     f.role = Data.Role.HALF_REWOUND;
     f.member("pg1", "state=clone");
-    Repair repair = f.parts().repair;
+    Repair repair = f.repair();
     Upstream source = Upstream.atOtherSite(answerOf("x", PRIMARY, true));
     assertThat(repair.step(f.seen(), source)).isFalse();
     repair.replace(
@@ -168,8 +168,8 @@ final class RepairTurnTest {
   void serverThatHasLostThePrimaryGivesUpItsTurn() {
     SiteFixture f = new SiteFixture();
     assertThat(repair(f)).contains("to=rewinding");
-    var unused = f.decide(new FollowingSite(f.parts(), f.seen(), null)::step);
-    assertThat(f.parts().repair.activity()).isEmpty();
+    var unused = f.decideAsFollowingSite();
+    assertThat(f.repair().activity()).isEmpty();
   }
 
   @TestFactory
@@ -205,7 +205,7 @@ final class RepairTurnTest {
     f.put("node/pg1");
     f.reinit = true;
     f.consent = new Consent.ToReinit(0, /* discards= */ true);
-    Repair repair = f.parts().repair;
+    Repair repair = f.repair();
     Upstream source = Upstream.atOtherSite(answerOf("x", PRIMARY, true));
     assertThat(repair.step(f.seen(), source)).isFalse();
     repair.replace(f.seen(), source, RejoinDecision.forOtherDatabase());

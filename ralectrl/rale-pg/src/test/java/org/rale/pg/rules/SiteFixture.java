@@ -187,6 +187,18 @@ final class SiteFixture {
     return parts().sites;
   }
 
+  Repair repair() {
+    return parts().repair;
+  }
+
+  JobSlot jobs() {
+    return parts().jobs;
+  }
+
+  String decideAsFollowingSite() {
+    return decide(new FollowingSite(parts(), seen(), null)::step);
+  }
+
   /** Returns the report of a settled standby with WAL up to 900, with these changes. */
   static ServerReport report(String node, String changes) {
     String fields =

@@ -139,7 +139,11 @@ final class SiteRolesTest {
     history.promoting(f.seen(), 3);
     f.put("primary=pg2 i 0");
     history.serving(f.seen());
-    String outcome = f.decide(seen -> history.record(seen, new StandbyProgress(f.parts())));
+    String outcome =
+        f.decide(
+            seen ->
+                history.record(
+                    seen, new StandbyProgress(f.parts().out, f.parts().disk, f.parts().witnesses)));
     assertThat(outcome).contains("code=site_promoted").doesNotContain("pg1");
   }
 

@@ -4,14 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import java.io.IOException;
+import java.lang.reflect.Field;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.slf4j.event.Level;
 
 /**
  * Keeps the manual and the scenarios in step with the table. A failure prints the text to paste.
@@ -23,16 +25,15 @@ final class TransitionsTest {
   @Test
   void stateDiagramInArchitectureDocumentMatchesTheTransitionRules() throws IOException {
     StringBuilder diagram = new StringBuilder("```mermaid\nflowchart TB\n");
-    for (String subject : List.of("role", "leader", "follower")) {
+    for (Transitions table : List.of(Roles.TRANSITIONS, Leader.TRANSITIONS, Follower.TRANSITIONS)) {
+      String subject = table.subject();
       diagram.append("  subgraph %s_states [%s]\n".formatted(subject, subject));
-      for (Transitions.Rule rule : Transitions.ALL) {
-        if (rule.subject().equals(subject)) {
-          String from =
-              rule.from().isEmpty()
-                  ? "any_" + subject + "([any])"
-                  : String.join(" & ", sources(rule));
-          diagram.append("    %s --> %s\n".formatted(from, Transitions.nameOf(rule.to())));
-        }
+      for (Transitions.Rule rule : table.rules()) {
+        String from =
+            rule.from().isEmpty()
+                ? "any_" + subject + "([any])"
+                : String.join(" & ", sources(rule));
+        diagram.append("    %s --> %s\n".formatted(from, Transitions.nameOf(rule.to())));
       }
       diagram.append("  end\n");
     }
@@ -40,8 +41,12 @@ final class TransitionsTest {
   }
 
   @Test
-  void everyStateTransitionIsCoveredByAScenario() throws IOException {
-    List<Transitions.Rule> untested = new ArrayList<>(Transitions.ALL);
+  void everyStateTransitionIsCoveredByAScenario() throws IOException, ReflectiveOperationException {
+    Map<String, List<Transitions.Rule>> untested = new TreeMap<>();
+    for (Transitions table : tables()) {
+      untested.put(table.subject(), new ArrayList<>(table.rules()));
+    }
+    assertThat(untested).hasSize(13);
     try (Stream<Path> files = Files.list(Path.of("src/test/resources/scenarios"))) {
       for (Path file : files.filter(each -> each.toString().endsWith(".scenario")).toList()) {
         EXPECTATION
@@ -49,33 +54,37 @@ final class TransitionsTest {
             .results()
             .forEach(
                 line ->
-                    untested.removeIf(
-                        rule ->
-                            rule.subject().equals(line.group(1))
-                                && isOnPath(rule, line.group(2).split(" -> "))));
+                    untested
+                        .getOrDefault(line.group(1), new ArrayList<>())
+                        .removeIf(rule -> isOnPath(rule, line.group(2).split(" -> "))));
       }
     }
-    assertThat(untested).isEmpty();
-  }
-
-  @Test
-  void transitionIsLoggedButReenteringTheSameStateWithNewDataIsNot() {
-    Outbox out = new Outbox(new PollSchedule());
-    StateMachine<Shutdown.Phase> machine = new StateMachine<>(out, new Shutdown.Idle());
-    machine.enter(new Shutdown.Fencing(1), "first");
-    machine.enter(new Shutdown.Fencing(2), "second");
-    assertThat(machine.get()).isEqualTo(new Shutdown.Fencing(2));
-    assertThat(out.takeActions())
-        .containsExactly(
-            new Action.Transition("shutdown", "idle", "fencing", "first"),
-            new Action.Log(Level.WARN, "first"));
+    assertThat(untested).allSatisfy((subject, rules) -> assertThat(rules).isEmpty());
   }
 
   @Test
   void transitionFromReleasingTheLockBackToPrimaryIsIllegal() {
     StateMachine<Leader.Phase> machine =
-        new StateMachine<>(new Outbox(new PollSchedule()), new Leader.Releasing("failed"));
+        new StateMachine<>(
+            new Outbox(new PollSchedule()), Leader.TRANSITIONS, new Leader.Releasing("failed"));
     assertThatIllegalStateException().isThrownBy(() -> machine.enter(new Leader.Primary()));
+  }
+
+  /** Finds the tables in the sources, so that a new procedure can't be forgotten here. */
+  private static List<Transitions> tables() throws IOException, ReflectiveOperationException {
+    Path sources = Path.of("src/main/java");
+    List<Transitions> tables = new ArrayList<>();
+    try (Stream<Path> files = Files.walk(sources.resolve("org/rale/pg/rules"))) {
+      for (Path file : files.filter(Files::isRegularFile).toList()) {
+        if (Files.readString(file).contains("new StateMachine<")) {
+          String name = sources.relativize(file).toString().replace(".java", "").replace('/', '.');
+          Field table = Class.forName(name).getDeclaredField("TRANSITIONS");
+          table.setAccessible(true);
+          tables.add((Transitions) table.get(null));
+        }
+      }
+    }
+    return tables;
   }
 
   private static boolean isOnPath(Transitions.Rule rule, String[] states) {

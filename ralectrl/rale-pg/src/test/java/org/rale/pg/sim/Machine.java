@@ -15,6 +15,7 @@ import org.rale.pg.rules.Action;
 import org.rale.pg.rules.Agent;
 import org.rale.pg.rules.AgentInput;
 import org.rale.pg.rules.Caretaker;
+import org.rale.pg.rules.Inheritance;
 import org.rale.pg.rules.Policy;
 import org.rale.pg.rules.ServerReport;
 import org.rale.pg.rules.SiteMark;
@@ -309,7 +310,7 @@ final class Machine {
       world.after(100, 100, this::start);
       return;
     }
-    Agent.Inheritance inheritance = inheritance();
+    Inheritance inheritance = inheritance();
     if (inheritance == null) {
       syncObeyed = false;
       deadline = Action.Deadline.NONE;
@@ -325,17 +326,17 @@ final class Machine {
     agent.deliver(new AgentInput.Tick());
   }
 
-  private Agent.@Nullable Inheritance inheritance() {
+  private @Nullable Inheritance inheritance() {
     return guard == null
         ? null
-        : new Agent.Inheritance(
+        : new Inheritance(
             lease, deadline, isOnShortLease(), syncObeyed, postgres != null && postgres.confined);
   }
 
   /** Leaves a running server to a caretaker, and starts the next agent after this time. */
   void restartAgent(long downMs) {
     endAgent(downMs);
-    Agent.Inheritance inheritance = inheritance();
+    Inheritance inheritance = inheritance();
     if (inheritance != null) {
       world.saw(Seen.CARETAKER_APPOINTED);
       world.trace(this, "caretaker starts with", inheritance);

@@ -24,7 +24,7 @@ import org.rale.pg.host.Processes;
 import org.rale.pg.host.Runner;
 import org.rale.pg.host.Uptime;
 import org.rale.pg.rules.Action;
-import org.rale.pg.rules.Agent;
+import org.rale.pg.rules.Inheritance;
 import org.rale.proc.ProcessStatus;
 
 /**
@@ -108,8 +108,8 @@ public final class Guard {
    * Takes over the guard of the previous agent if it runs with the same settings. Otherwise kills
    * whatever is left, and returns null.
    */
-  public synchronized Agent.@Nullable Inheritance adopt(boolean syncObeyed) throws IOException {
-    Agent.Inheritance inheritance = inherit(syncObeyed);
+  public synchronized @Nullable Inheritance adopt(boolean syncObeyed) throws IOException {
+    Inheritance inheritance = inherit(syncObeyed);
     if (inheritance != null) {
       return inheritance;
     }
@@ -135,7 +135,7 @@ public final class Guard {
   }
 
   /** Reads what a guard with the same settings has been told; null if there is no such guard. */
-  public synchronized Agent.@Nullable Inheritance inherit(boolean syncObeyed) {
+  public synchronized @Nullable Inheritance inherit(boolean syncObeyed) {
     long previous = Disk.readNumber(host.state("guard"));
     if (!runsWith(host.settings())) {
       return null;
@@ -147,7 +147,7 @@ public final class Guard {
       watch(previous, 0);
     }
     long lease = Math.max(0, Disk.readNumber(host.state("lease")));
-    return new Agent.Inheritance(lease, deadline, leaseFiles.isOn(), syncObeyed, drill);
+    return new Inheritance(lease, deadline, leaseFiles.isOn(), syncObeyed, drill);
   }
 
   /** Returns the process ID of the guard; 0 if there is none. */

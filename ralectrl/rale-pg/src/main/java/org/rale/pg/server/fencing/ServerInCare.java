@@ -12,7 +12,7 @@ import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Processes;
 import org.rale.pg.host.Uptime;
 import org.rale.pg.rules.Action;
-import org.rale.pg.rules.Agent;
+import org.rale.pg.rules.Inheritance;
 import org.rale.proc.ProcessStatus;
 import org.slf4j.Logger;
 
@@ -48,7 +48,7 @@ public final class ServerInCare {
   }
 
   /** Returns what the guard has now; null if there is no guard with the same settings. */
-  public Agent.@Nullable Inheritance inheritance() {
+  public @Nullable Inheritance inheritance() {
     return guard.inherit(false);
   }
 
