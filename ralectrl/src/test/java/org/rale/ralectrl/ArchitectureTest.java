@@ -1,5 +1,7 @@
 package org.rale.ralectrl;
 
+import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackages;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
@@ -14,6 +16,13 @@ import com.tngtech.archunit.lang.ArchRule;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
+import org.rale.pg.rules.lock.LockUpdates;
+import org.rale.pg.rules.sites.DrillSwitch;
+import org.rale.pg.rules.sites.SiteAdvice;
+import org.rale.pg.rules.sites.SitePairing;
+import org.rale.pg.rules.sites.SiteReplies;
+import org.rale.pg.rules.sites.SiteSwitch;
+import org.rale.pg.rules.sync.StandbyChoice;
 
 /**
  * Which package of the client library, ralectrl and rale-pg may use which. Each package-info.java
@@ -26,7 +35,14 @@ final class ArchitectureTest {
   /** From the bottom up. A package may use only those of earlier lines, so there is no cycle. */
   private static final List<List<String>> LAYERS =
       List.of(
-          List.of("client.output", "pg.rules"),
+          List.of("pg.rules.model"),
+          List.of("pg.rules.cycle"),
+          List.of("pg.rules.lock"),
+          List.of("pg.rules.health"),
+          List.of("pg.rules.sync", "pg.rules.sites"),
+          List.of("pg.rules.repair", "pg.rules.switchover", "pg.rules.history"),
+          List.of("pg.rules.failover"),
+          List.of("pg.rules", "client.output"),
           List.of("client.os", "client.tls", "client.syntax"),
           List.of("client.connection"),
           List.of("client.config"),
@@ -98,6 +114,36 @@ final class ArchitectureTest {
           .haveNameMatching(
               "java\\.(lang\\.(System|Runtime|Thread.*|Process.*)|util\\.(.*Random.*|Timer.*|Date))")
           .because("the simulator can only test decisions that depend on their inputs alone");
+
+  /** Java can't restrict a public class to the packages of the rules. */
+  @ArchTest
+  static final ArchRule proceduresOfTheRulesStayInternal =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage("org.rale.pg.rules..")
+          .should()
+          .dependOnClassesThat(
+              resideInAnyPackage("org.rale.pg.rules.*")
+                  .and(resideOutsideOfPackages("org.rale.pg.rules.model"))
+                  .and(
+                      not(
+                          belongToAnyOf(
+                              LockUpdates.class,
+                              StandbyChoice.class,
+                              SiteSwitch.class,
+                              DrillSwitch.class,
+                              SitePairing.class,
+                              SiteAdvice.class,
+                              SiteReplies.class))));
+
+  @ArchTest
+  static final ArchRule agentDoesNotUseRalectrl =
+      noClasses()
+          .that()
+          .resideInAnyPackage("org.rale.pg..", "org.rale.client..")
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage("org.rale.ralectrl..");
 
   @ArchTest
   static final ArchRule operationsDoNotPrint =

@@ -19,7 +19,7 @@ import org.rale.agentkeys.Update;
 import org.rale.agentkeys.diagnosis.Successors;
 import org.rale.client.connection.Deadline;
 import org.rale.client.output.Failure;
-import org.rale.pg.rules.LockUpdates;
+import org.rale.pg.rules.lock.LockUpdates;
 
 /**
  * Begins a {@link Cutover} that the servers have prepared, and sees it through. The agents don't

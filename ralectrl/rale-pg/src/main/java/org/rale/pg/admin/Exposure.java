@@ -2,7 +2,7 @@ package org.rale.pg.admin;
 
 import java.util.List;
 import java.util.Optional;
-import org.rale.pg.rules.SiteReply;
+import org.rale.pg.rules.model.SiteReply;
 
 /**
  * What in the database would let a second writable copy of it harm production. A list is absent if

@@ -13,7 +13,7 @@ import org.rale.agentkeys.Text;
 import org.rale.agentkeys.Update;
 import org.rale.agentkeys.diagnosis.Successors;
 import org.rale.client.output.Failure;
-import org.rale.pg.rules.LockUpdates;
+import org.rale.pg.rules.lock.LockUpdates;
 
 /**
  * The promotion of a standby that may lack commits.

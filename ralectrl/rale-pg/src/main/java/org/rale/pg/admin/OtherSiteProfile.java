@@ -9,7 +9,7 @@ import org.rale.agentkeys.SharedConfiguration;
 import org.rale.agentkeys.SiteUnion;
 import org.rale.client.connection.Deadline;
 import org.rale.client.output.Failure;
-import org.rale.pg.rules.SiteReply;
+import org.rale.pg.rules.model.SiteReply;
 import org.rale.pg.site.SiteLink;
 import org.rale.pg.site.SiteProfile;
 

@@ -23,8 +23,8 @@ import org.rale.pg.host.OperationException;
 import org.rale.pg.host.ReinitRequest;
 import org.rale.pg.host.Runner;
 import org.rale.pg.rejoin.CloneCheck;
-import org.rale.pg.rules.Consent;
-import org.rale.pg.rules.Job;
+import org.rale.pg.rules.model.Consent;
+import org.rale.pg.rules.model.Job;
 import org.rale.pg.server.session.BadPages;
 import org.slf4j.helpers.NOPLogger;
 

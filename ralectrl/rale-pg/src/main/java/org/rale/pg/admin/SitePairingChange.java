@@ -24,9 +24,9 @@ import org.rale.agentkeys.SiteUnion;
 import org.rale.agentkeys.Text;
 import org.rale.client.connection.Deadline;
 import org.rale.client.output.Failure;
-import org.rale.pg.rules.SitePairing;
-import org.rale.pg.rules.SiteReply;
-import org.rale.pg.rules.SiteSwitch;
+import org.rale.pg.rules.model.SiteReply;
+import org.rale.pg.rules.sites.SitePairing;
+import org.rale.pg.rules.sites.SiteSwitch;
 import org.rale.pg.site.LinkCertificate;
 
 /** Begins and ends a pairing at the site that writes, and changes its password. */

@@ -18,8 +18,8 @@ import org.rale.agentkeys.SiteState;
 import org.rale.agentkeys.diagnosis.SiteSummary;
 import org.rale.client.connection.Deadline;
 import org.rale.client.output.Failure;
-import org.rale.pg.rules.SiteReply;
-import org.rale.pg.rules.SiteSwitch;
+import org.rale.pg.rules.model.SiteReply;
+import org.rale.pg.rules.sites.SiteSwitch;
 
 /**
  * Carries out what {@link SiteSwitch} decides. It reads the store, then asks the servers, and then

@@ -18,8 +18,8 @@ import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.OtherSite;
 import org.rale.agentkeys.Pairing;
 import org.rale.client.connection.Deadline;
-import org.rale.pg.rules.SiteReplies;
-import org.rale.pg.rules.SiteReply;
+import org.rale.pg.rules.model.SiteReply;
+import org.rale.pg.rules.sites.SiteReplies;
 import org.rale.pg.site.SiteLink;
 
 /** Asks the servers of one site at the same time, and keeps the sessions for the next round. */

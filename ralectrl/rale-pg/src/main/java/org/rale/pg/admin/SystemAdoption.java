@@ -10,7 +10,7 @@ import org.rale.agentkeys.Key;
 import org.rale.client.output.Failure;
 import org.rale.owner.Root;
 import org.rale.pg.config.Settings;
-import org.rale.pg.rules.LockUpdates;
+import org.rale.pg.rules.lock.LockUpdates;
 
 /**
  * Makes the local data the cluster's database, as pg_upgrade requires.

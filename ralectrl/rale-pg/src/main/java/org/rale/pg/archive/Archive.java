@@ -16,9 +16,9 @@ import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Processes;
 import org.rale.pg.host.Runner;
 import org.rale.pg.host.TimelineHistory;
-import org.rale.pg.rules.Command;
-import org.rale.pg.rules.Data;
-import org.rale.pg.rules.Wal;
+import org.rale.pg.rules.model.Command;
+import org.rale.pg.rules.model.Data;
+import org.rale.pg.rules.model.Wal;
 import org.rale.text.Shell;
 
 /**

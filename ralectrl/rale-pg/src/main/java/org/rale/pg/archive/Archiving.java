@@ -22,9 +22,9 @@ import org.rale.pg.host.Host;
 import org.rale.pg.host.InheritedWal;
 import org.rale.pg.host.Segments;
 import org.rale.pg.host.WalDirectory;
-import org.rale.pg.rules.Data;
-import org.rale.pg.rules.Report;
-import org.rale.pg.rules.Wal;
+import org.rale.pg.rules.model.Data;
+import org.rale.pg.rules.model.Report;
+import org.rale.pg.rules.model.Wal;
 
 /** Looks after the WAL archive during one run of a primary. One thread at a time may use it. */
 public final class Archiving {

@@ -10,9 +10,9 @@ import org.rale.agentkeys.Problem;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Uptime;
-import org.rale.pg.rules.Data;
-import org.rale.pg.rules.Report;
-import org.rale.pg.rules.Wal;
+import org.rale.pg.rules.model.Data;
+import org.rale.pg.rules.model.Report;
+import org.rale.pg.rules.model.Wal;
 import org.rale.pg.server.session.SqlSession;
 
 /**

@@ -13,7 +13,7 @@ import org.rale.agentkeys.StoredValue;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.TimelineHistory;
 import org.rale.pg.host.WalDirectory;
-import org.rale.pg.rules.Report;
+import org.rale.pg.rules.model.Report;
 
 /**
  * Gives the archive a history file for every number up to the primary's timeline. Recovery looks

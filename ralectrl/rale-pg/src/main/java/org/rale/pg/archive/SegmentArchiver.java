@@ -12,7 +12,7 @@ import org.rale.agentkeys.LsnRanges;
 import org.rale.agentkeys.Position;
 import org.rale.pg.host.Segments;
 import org.rale.pg.host.WalDirectory;
-import org.rale.pg.rules.Wal;
+import org.rale.pg.rules.model.Wal;
 
 /**
  * Works out the {@link ArchiveBacklog} of a primary, and submits the part that earlier primaries

@@ -14,7 +14,7 @@ import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Segments;
 import org.rale.pg.host.WalDirectory;
-import org.rale.pg.rules.Data;
+import org.rale.pg.rules.model.Data;
 import org.rale.pg.server.session.Source;
 
 /**

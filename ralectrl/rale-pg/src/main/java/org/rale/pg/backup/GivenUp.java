@@ -16,7 +16,7 @@ import org.rale.agentkeys.Site;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.TimelineHistory;
-import org.rale.pg.rules.Wal;
+import org.rale.pg.rules.model.Wal;
 
 /**
  * Tells which histories in a cluster's own repository were given up (B-01, B-03). That is decided

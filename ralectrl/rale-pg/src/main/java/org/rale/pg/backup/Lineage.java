@@ -13,7 +13,7 @@ import org.rale.agentkeys.Position;
 import org.rale.pg.host.Segments;
 import org.rale.pg.host.TimelineHistory;
 import org.rale.pg.host.WalDirectory;
-import org.rale.pg.rules.Wal;
+import org.rale.pg.rules.model.Wal;
 
 /** The backups and the archived WAL that lead to one timeline. */
 public final class Lineage {

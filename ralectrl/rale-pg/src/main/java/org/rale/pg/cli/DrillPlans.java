@@ -6,8 +6,8 @@ import org.rale.agentkeys.ClusterState;
 import org.rale.pg.admin.Exposure;
 import org.rale.pg.admin.SiteRoleChange.Proposal;
 import org.rale.pg.admin.SiteSurvey;
-import org.rale.pg.rules.DrillSwitch;
-import org.rale.pg.rules.SiteReply;
+import org.rale.pg.rules.model.SiteReply;
+import org.rale.pg.rules.sites.DrillSwitch;
 
 /** What the plans of {@code rale-pg site} say about drills. */
 final class DrillPlans {

@@ -24,11 +24,11 @@ import org.rale.pg.admin.SiteRoleChange;
 import org.rale.pg.admin.SiteRoleChange.Kind;
 import org.rale.pg.admin.SiteRoleChange.Proposal;
 import org.rale.pg.admin.SiteSurvey;
-import org.rale.pg.rules.SiteAdvice;
-import org.rale.pg.rules.SiteReplies;
-import org.rale.pg.rules.SiteReply;
-import org.rale.pg.rules.SiteSwitch;
-import org.rale.pg.rules.SiteSwitch.Risk;
+import org.rale.pg.rules.model.SiteReply;
+import org.rale.pg.rules.sites.SiteAdvice;
+import org.rale.pg.rules.sites.SiteReplies;
+import org.rale.pg.rules.sites.SiteSwitch;
+import org.rale.pg.rules.sites.SiteSwitch.Risk;
 
 /** The plans, questions and results of a change of the site's role. */
 final class SiteDialog implements SiteRoleChange.Consent {

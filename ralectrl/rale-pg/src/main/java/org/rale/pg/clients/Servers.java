@@ -11,7 +11,7 @@ import org.rale.agentkeys.KnownServer;
 import org.rale.agentkeys.OtherSite;
 import org.rale.agentkeys.Pairing;
 import org.rale.pg.config.Settings;
-import org.rale.pg.rules.Policy;
+import org.rale.pg.rules.model.Policy;
 
 /**
  * The database servers of a cluster, including those that are down, ordered by name.

@@ -18,7 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.rale.agentkeys.Address;
 import org.rale.agentkeys.Inventory;
-import org.rale.pg.rules.Policy;
+import org.rale.pg.rules.model.Policy;
 import org.rale.settings.Kind;
 import org.rale.settings.Kinds;
 import org.rale.settings.Unit;

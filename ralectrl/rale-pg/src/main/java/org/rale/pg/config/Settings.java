@@ -13,7 +13,7 @@ import org.rale.agentkeys.Address;
 import org.rale.agentkeys.Traits;
 import org.rale.client.output.Failure;
 import org.rale.client.tls.TlsFiles;
-import org.rale.pg.rules.Policy;
+import org.rale.pg.rules.model.Policy;
 import org.slf4j.event.Level;
 
 /**

@@ -19,7 +19,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.config.Sibling;
-import org.rale.pg.rules.Data;
+import org.rale.pg.rules.model.Data;
 
 /**
  * The data directory, and the marks that record what its database has been. The marks lie beside

@@ -11,7 +11,7 @@ import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.Text;
 import org.rale.pg.config.Settings;
 import org.rale.pg.config.Sibling;
-import org.rale.pg.rules.Consent;
+import org.rale.pg.rules.model.Consent;
 
 /**
  * A request of {@code rale-pg reinit}. It is the file DATA.reinit, empty unless it has a {@link

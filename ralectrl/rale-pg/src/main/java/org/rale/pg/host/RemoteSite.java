@@ -10,8 +10,8 @@ import org.rale.agentkeys.Pairing;
 import org.rale.agentkeys.SharedConfiguration;
 import org.rale.agentkeys.Site;
 import org.rale.pg.config.Sibling;
-import org.rale.pg.rules.SiteMark;
-import org.rale.pg.rules.SiteReply;
+import org.rale.pg.rules.model.SiteMark;
+import org.rale.pg.rules.model.SiteReply;
 
 /** What the work on the local server needs to know of the other site. It is thread-safe. */
 public final class RemoteSite {

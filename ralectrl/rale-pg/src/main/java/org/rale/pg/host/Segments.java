@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.OptionalLong;
 import org.rale.agentkeys.LsnRanges;
 import org.rale.agentkeys.Position;
-import org.rale.pg.rules.Wal;
+import org.rale.pg.rules.model.Wal;
 
 /**
  * The segment files that recovery reads along one history. A segment in which a timeline begins

@@ -16,7 +16,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Executor;
 import org.rale.agentkeys.Position;
-import org.rale.pg.rules.Wal;
+import org.rale.pg.rules.model.Wal;
 import org.rale.settings.FileStamp;
 
 /**

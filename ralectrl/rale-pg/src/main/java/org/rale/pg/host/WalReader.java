@@ -13,7 +13,7 @@ import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.Position;
-import org.rale.pg.rules.Wal;
+import org.rale.pg.rules.model.Wal;
 
 /**
  * Finds the end of the valid records in pg_wal, as recovery would. pg_waldump can't serve for that:

@@ -27,7 +27,7 @@ import org.rale.pg.host.ReinitRequest;
 import org.rale.pg.host.Runner;
 import org.rale.pg.host.TimelineHistory;
 import org.rale.pg.managers.ServerConfiguration;
-import org.rale.pg.rules.Job;
+import org.rale.pg.rules.model.Job;
 import org.rale.pg.server.configuration.SecretCipher;
 import org.rale.pg.server.data.ConfigurationFiles;
 import org.rale.pg.server.data.PrivateServer;

@@ -20,8 +20,8 @@ import org.rale.pg.host.Runner;
 import org.rale.pg.host.StallWatch;
 import org.rale.pg.host.WalDirectory;
 import org.rale.pg.host.WalReader;
-import org.rale.pg.rules.Data;
-import org.rale.pg.rules.Job;
+import org.rale.pg.rules.model.Data;
+import org.rale.pg.rules.model.Job;
 
 /**
  * Brings a crashed primary to the clean shutdown that pg_rewind requires. pg_rewind would do that

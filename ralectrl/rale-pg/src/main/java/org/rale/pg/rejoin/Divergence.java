@@ -25,8 +25,8 @@ import org.rale.pg.host.TimelineHistory;
 import org.rale.pg.host.WalDirectory;
 import org.rale.pg.host.WalExcerpt;
 import org.rale.pg.host.WalReader;
-import org.rale.pg.rules.Data;
-import org.rale.pg.rules.Job;
+import org.rale.pg.rules.model.Data;
+import org.rale.pg.rules.model.Job;
 import org.rale.pg.server.session.Source;
 
 /**

@@ -14,7 +14,7 @@ import org.rale.pg.host.Runner;
 import org.rale.pg.host.Segments;
 import org.rale.pg.host.WalDirectory;
 import org.rale.pg.host.WalReader;
-import org.rale.pg.rules.Job;
+import org.rale.pg.rules.model.Job;
 import org.rale.pg.server.session.Source;
 
 /** Carries out a {@link Job.SupplyWal}. */

@@ -22,7 +22,7 @@ import org.rale.pg.host.Segments;
 import org.rale.pg.host.TimelineHistory;
 import org.rale.pg.host.WalDirectory;
 import org.rale.pg.host.WalReader;
-import org.rale.pg.rules.Wal;
+import org.rale.pg.rules.model.Wal;
 import org.rale.pg.server.session.Source;
 
 /**

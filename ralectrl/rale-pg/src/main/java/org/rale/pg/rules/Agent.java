@@ -6,6 +6,31 @@ import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Key;
 import org.rale.agentkeys.Roster;
+import org.rale.pg.rules.cycle.JobSlot;
+import org.rale.pg.rules.cycle.Observation;
+import org.rale.pg.rules.cycle.Outbox;
+import org.rale.pg.rules.cycle.PollSchedule;
+import org.rale.pg.rules.health.DiskHealth;
+import org.rale.pg.rules.health.Poolers;
+import org.rale.pg.rules.health.ServerHealth;
+import org.rale.pg.rules.health.Shutdown;
+import org.rale.pg.rules.health.Witnesses;
+import org.rale.pg.rules.lock.CollationBar;
+import org.rale.pg.rules.lock.Eligibility;
+import org.rale.pg.rules.lock.PrimaryLock;
+import org.rale.pg.rules.lock.ShortLease;
+import org.rale.pg.rules.model.Action;
+import org.rale.pg.rules.model.AgentInput;
+import org.rale.pg.rules.model.Command;
+import org.rale.pg.rules.model.Inheritance;
+import org.rale.pg.rules.model.Policy;
+import org.rale.pg.rules.model.Report;
+import org.rale.pg.rules.model.Server;
+import org.rale.pg.rules.model.SiteMark;
+import org.rale.pg.rules.repair.Repair;
+import org.rale.pg.rules.sites.Sites;
+import org.rale.pg.rules.switchover.Requests;
+import org.rale.pg.rules.sync.SyncSetting;
 
 /**
  * The decisions of one agent.

@@ -2,6 +2,7 @@ package org.rale.pg.rules;
 
 import java.util.List;
 import org.rale.agentkeys.Problem;
+import org.rale.pg.rules.cycle.Observation;
 
 /**
  * What an agent is to its cluster. {@link Roles} creates a new object whenever the role changes, so

@@ -6,6 +6,19 @@ import org.rale.agentkeys.Key;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.StoredValue;
+import org.rale.pg.rules.cycle.JobSlot;
+import org.rale.pg.rules.cycle.Observation;
+import org.rale.pg.rules.cycle.Outbox;
+import org.rale.pg.rules.failover.FastFailover;
+import org.rale.pg.rules.failover.LockContest;
+import org.rale.pg.rules.health.ServerHealth;
+import org.rale.pg.rules.lock.Eligibility;
+import org.rale.pg.rules.lock.PrimaryLock;
+import org.rale.pg.rules.model.Consent;
+import org.rale.pg.rules.model.Data;
+import org.rale.pg.rules.model.Server;
+import org.rale.pg.rules.repair.CloneRequest;
+import org.rale.pg.rules.repair.StandbyRecovery;
 
 /**
  * The role of an agent while the lock is free: it takes it, if it may and no server has more WAL.

@@ -2,6 +2,14 @@ package org.rale.pg.rules;
 
 import java.util.List;
 import org.rale.agentkeys.Roster;
+import org.rale.pg.rules.cycle.Observation;
+import org.rale.pg.rules.cycle.Outbox;
+import org.rale.pg.rules.lock.PrimaryLock;
+import org.rale.pg.rules.lock.ShortLease;
+import org.rale.pg.rules.model.Action;
+import org.rale.pg.rules.model.AgentInput;
+import org.rale.pg.rules.model.Inheritance;
+import org.rale.pg.rules.model.Policy;
 
 /**
  * The decisions of the process that bridges a restart of the agent. It renews the lease that it has

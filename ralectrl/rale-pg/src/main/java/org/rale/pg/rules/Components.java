@@ -2,6 +2,32 @@ package org.rale.pg.rules;
 
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.Roster;
+import org.rale.pg.rules.cycle.JobSlot;
+import org.rale.pg.rules.cycle.Outbox;
+import org.rale.pg.rules.cycle.PollSchedule;
+import org.rale.pg.rules.failover.FastFailover;
+import org.rale.pg.rules.failover.LockContest;
+import org.rale.pg.rules.health.DiskHealth;
+import org.rale.pg.rules.health.Poolers;
+import org.rale.pg.rules.health.ServerHealth;
+import org.rale.pg.rules.health.Shutdown;
+import org.rale.pg.rules.health.Witnesses;
+import org.rale.pg.rules.history.PromotionHistory;
+import org.rale.pg.rules.lock.CollationBar;
+import org.rale.pg.rules.lock.Eligibility;
+import org.rale.pg.rules.lock.PrimaryLock;
+import org.rale.pg.rules.lock.ShortLease;
+import org.rale.pg.rules.model.Inheritance;
+import org.rale.pg.rules.model.Policy;
+import org.rale.pg.rules.model.SiteMark;
+import org.rale.pg.rules.repair.Grant;
+import org.rale.pg.rules.repair.Repair;
+import org.rale.pg.rules.repair.StandbyRecovery;
+import org.rale.pg.rules.sites.Sites;
+import org.rale.pg.rules.switchover.Requests;
+import org.rale.pg.rules.sync.Receivers;
+import org.rale.pg.rules.sync.Resignation;
+import org.rale.pg.rules.sync.SyncSetting;
 
 /**
  * Creates the parts of an agent that outlast its roles. Each keeps its state private, and can use

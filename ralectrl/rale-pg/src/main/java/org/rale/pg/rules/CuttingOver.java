@@ -8,6 +8,19 @@ import org.rale.agentkeys.Key;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.Update;
 import org.rale.agentkeys.diagnosis.Successors;
+import org.rale.pg.rules.cycle.JobSlot;
+import org.rale.pg.rules.cycle.Observation;
+import org.rale.pg.rules.cycle.Outbox;
+import org.rale.pg.rules.cycle.StateMachine;
+import org.rale.pg.rules.cycle.Transitions;
+import org.rale.pg.rules.health.Poolers;
+import org.rale.pg.rules.health.ServerHealth;
+import org.rale.pg.rules.health.Shutdown;
+import org.rale.pg.rules.lock.Eligibility;
+import org.rale.pg.rules.lock.LockUpdates;
+import org.rale.pg.rules.lock.PrimaryLock;
+import org.rale.pg.rules.model.Job;
+import org.rale.pg.rules.model.Server;
 
 /**
  * The role of every agent during a {@link Cutover} (P-14). No server takes the lock meanwhile.

@@ -7,7 +7,26 @@ import org.rale.agentkeys.Key;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.SwitchoverRequest;
-import org.rale.pg.rules.RejoinDecision.Suspicion;
+import org.rale.pg.rules.cycle.JobSlot;
+import org.rale.pg.rules.cycle.Observation;
+import org.rale.pg.rules.cycle.Outbox;
+import org.rale.pg.rules.cycle.StateMachine;
+import org.rale.pg.rules.cycle.Transitions;
+import org.rale.pg.rules.failover.FastFailover;
+import org.rale.pg.rules.failover.LockContest;
+import org.rale.pg.rules.health.ServerHealth;
+import org.rale.pg.rules.lock.Eligibility;
+import org.rale.pg.rules.model.Command;
+import org.rale.pg.rules.model.Data;
+import org.rale.pg.rules.model.Policy;
+import org.rale.pg.rules.model.Server;
+import org.rale.pg.rules.repair.CloneRequest;
+import org.rale.pg.rules.repair.RejoinDecision;
+import org.rale.pg.rules.repair.RejoinDecision.Suspicion;
+import org.rale.pg.rules.repair.Repair;
+import org.rale.pg.rules.repair.StandbyRecovery;
+import org.rale.pg.rules.repair.Upstream;
+import org.rale.pg.rules.sites.Sites;
 import org.slf4j.event.Level;
 
 /** The role of an agent while another one has the lock: it makes its server stream from there. */

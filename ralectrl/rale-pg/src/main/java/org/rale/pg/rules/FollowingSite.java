@@ -14,6 +14,25 @@ import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.Text;
 import org.rale.agentkeys.Update;
+import org.rale.pg.rules.cycle.JobSlot;
+import org.rale.pg.rules.cycle.Observation;
+import org.rale.pg.rules.cycle.Outbox;
+import org.rale.pg.rules.health.Shutdown;
+import org.rale.pg.rules.health.ShutdownPreparation;
+import org.rale.pg.rules.lock.LockUpdates;
+import org.rale.pg.rules.lock.PrimaryLock;
+import org.rale.pg.rules.model.Data;
+import org.rale.pg.rules.model.Server;
+import org.rale.pg.rules.model.ServerReport;
+import org.rale.pg.rules.model.SiteReply;
+import org.rale.pg.rules.repair.CloneRequest;
+import org.rale.pg.rules.repair.Grant;
+import org.rale.pg.rules.repair.RejoinDecision;
+import org.rale.pg.rules.repair.Repair;
+import org.rale.pg.rules.repair.StandbyRecovery;
+import org.rale.pg.rules.repair.Upstream;
+import org.rale.pg.rules.sites.SiteReplies;
+import org.rale.pg.rules.sites.Sites;
 
 /**
  * The role of every agent while its site follows the other one (P-17, P-18). No server takes the

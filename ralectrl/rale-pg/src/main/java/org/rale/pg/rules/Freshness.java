@@ -1,8 +1,11 @@
 package org.rale.pg.rules;
 
-import static org.rale.pg.rules.Observation.LONG_AGO;
+import static org.rale.pg.rules.cycle.Observation.LONG_AGO;
 
 import org.rale.agentkeys.Position;
+import org.rale.pg.rules.cycle.Observation;
+import org.rale.pg.rules.model.Policy;
+import org.rale.pg.rules.model.Server;
 
 /**
  * Decides for how long a standby may tell load balancers that it is synchronous, or how far it lags

@@ -3,6 +3,10 @@ package org.rale.pg.rules;
 import java.util.List;
 import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.ProblemCode;
+import org.rale.pg.rules.cycle.JobSlot;
+import org.rale.pg.rules.cycle.Observation;
+import org.rale.pg.rules.cycle.Outbox;
+import org.rale.pg.rules.health.Shutdown;
 
 /**
  * The role of an agent that has not read the store yet, or finds its name in use there (P-08). The

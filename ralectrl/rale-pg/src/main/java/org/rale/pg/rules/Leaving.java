@@ -8,6 +8,25 @@ import org.rale.agentkeys.ChangeCause;
 import org.rale.agentkeys.Key;
 import org.rale.agentkeys.Update;
 import org.rale.agentkeys.diagnosis.Successors;
+import org.rale.pg.rules.cycle.JobSlot;
+import org.rale.pg.rules.cycle.Observation;
+import org.rale.pg.rules.cycle.Outbox;
+import org.rale.pg.rules.cycle.StateMachine;
+import org.rale.pg.rules.cycle.Transitions;
+import org.rale.pg.rules.failover.LockContest;
+import org.rale.pg.rules.health.Poolers;
+import org.rale.pg.rules.health.ServerHealth;
+import org.rale.pg.rules.health.Shutdown;
+import org.rale.pg.rules.health.ShutdownPreparation;
+import org.rale.pg.rules.lock.AcknowledgedWal;
+import org.rale.pg.rules.lock.LockUpdates;
+import org.rale.pg.rules.lock.PrimaryLock;
+import org.rale.pg.rules.model.Command;
+import org.rale.pg.rules.model.Server;
+import org.rale.pg.rules.switchover.Switchover;
+import org.rale.pg.rules.switchover.SwitchoverChecks;
+import org.rale.pg.rules.sync.StandbyChoice;
+import org.rale.pg.rules.sync.SyncStandby;
 import org.slf4j.event.Level;
 
 /**

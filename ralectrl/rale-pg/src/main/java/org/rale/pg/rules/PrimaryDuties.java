@@ -6,6 +6,22 @@ import org.rale.agentkeys.Key;
 import org.rale.agentkeys.Position;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
+import org.rale.pg.rules.cycle.JobSlot;
+import org.rale.pg.rules.cycle.Observation;
+import org.rale.pg.rules.cycle.Outbox;
+import org.rale.pg.rules.health.ServerHealth;
+import org.rale.pg.rules.history.PromotionHistory;
+import org.rale.pg.rules.model.Action;
+import org.rale.pg.rules.model.Command;
+import org.rale.pg.rules.model.Job;
+import org.rale.pg.rules.model.Server;
+import org.rale.pg.rules.repair.Repair;
+import org.rale.pg.rules.sites.Drill;
+import org.rale.pg.rules.switchover.Switchover;
+import org.rale.pg.rules.switchover.SwitchoverRehearsal;
+import org.rale.pg.rules.sync.Receivers;
+import org.rale.pg.rules.sync.StandbyProgress;
+import org.rale.pg.rules.sync.SyncStandby;
 
 /** What a {@link Leader} does while its server accepts writes. */
 final class PrimaryDuties {

@@ -1,6 +1,6 @@
 package org.rale.pg.rules;
 
-import static org.rale.pg.rules.Observation.LONG_AGO;
+import static org.rale.pg.rules.cycle.Observation.LONG_AGO;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -16,6 +16,24 @@ import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.Text;
 import org.rale.agentkeys.Update;
+import org.rale.pg.rules.cycle.JobSlot;
+import org.rale.pg.rules.cycle.Observation;
+import org.rale.pg.rules.cycle.Outbox;
+import org.rale.pg.rules.failover.LockContest;
+import org.rale.pg.rules.health.DiskHealth;
+import org.rale.pg.rules.health.ServerHealth;
+import org.rale.pg.rules.history.PromotionHistory;
+import org.rale.pg.rules.lock.AcknowledgedWal;
+import org.rale.pg.rules.lock.CollationBar;
+import org.rale.pg.rules.lock.Eligibility;
+import org.rale.pg.rules.lock.PrimaryLock;
+import org.rale.pg.rules.lock.ShortLease;
+import org.rale.pg.rules.model.Command;
+import org.rale.pg.rules.model.Job;
+import org.rale.pg.rules.model.Report;
+import org.rale.pg.rules.model.Server;
+import org.rale.pg.rules.sites.Sites;
+import org.rale.pg.rules.sync.Receivers;
 
 /** Tells the store what the other agents and {@code rale-pg status} need to know of this server. */
 final class Publisher {

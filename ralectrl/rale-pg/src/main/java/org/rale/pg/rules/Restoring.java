@@ -14,6 +14,18 @@ import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.Site;
 import org.rale.agentkeys.Update;
+import org.rale.pg.rules.cycle.JobSlot;
+import org.rale.pg.rules.cycle.Observation;
+import org.rale.pg.rules.cycle.Outbox;
+import org.rale.pg.rules.failover.LockContest;
+import org.rale.pg.rules.lock.CollationBar;
+import org.rale.pg.rules.lock.Criterion;
+import org.rale.pg.rules.lock.Eligibility;
+import org.rale.pg.rules.lock.LockUpdates;
+import org.rale.pg.rules.model.Data;
+import org.rale.pg.rules.model.Server;
+import org.rale.pg.rules.repair.Grant;
+import org.rale.pg.rules.repair.StandbyRecovery;
 
 /**
  * The role of every agent while the keys may be out of date, because the store was restored, forced
@@ -32,7 +44,7 @@ import org.rale.agentkeys.Update;
  * used. The servers listed in {@code DATA.servers} must report too.
  *
  * <p>A site that follows needs no primary. It only waits until each server has had the chance to
- * correct the site's state from its {@link SiteMark} (P-17).
+ * correct the site's state from its {@code SiteMark} (P-17).
  *
  * <p>The key {@code restored} begins this role. {@code --restore} and {@code --force-new-cluster}
  * write it, and so does an agent whose database the store does not know.

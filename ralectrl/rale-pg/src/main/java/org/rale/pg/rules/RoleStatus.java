@@ -6,6 +6,9 @@ import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Key;
 import org.rale.agentkeys.Position;
+import org.rale.pg.rules.model.Action;
+import org.rale.pg.rules.model.Inheritance;
+import org.rale.pg.rules.model.Policy;
 
 /**
  * What a load balancer may know of the local server.
@@ -16,7 +19,7 @@ import org.rale.agentkeys.Position;
  * @param replayed the end of a standby's replayed WAL, in bytes
  * @param lagBytes how much of the WAL that the primary last reported a standby has not replayed;
  *     {@link #UNKNOWN_LAG} if it has not heard of a primary lately
- * @param forks see {@link Wal}
+ * @param forks see {@code Wal}
  */
 public record RoleStatus(
     boolean primary,

@@ -7,6 +7,28 @@ import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.Cutover;
 import org.rale.agentkeys.Key;
 import org.rale.agentkeys.ProblemCode;
+import org.rale.pg.rules.cycle.JobSlot;
+import org.rale.pg.rules.cycle.Observation;
+import org.rale.pg.rules.cycle.Outbox;
+import org.rale.pg.rules.cycle.StateMachine;
+import org.rale.pg.rules.cycle.Transitions;
+import org.rale.pg.rules.failover.FastFailover;
+import org.rale.pg.rules.failover.LockContest;
+import org.rale.pg.rules.health.DiskHealth;
+import org.rale.pg.rules.health.Poolers;
+import org.rale.pg.rules.health.ServerHealth;
+import org.rale.pg.rules.health.SessionHealth;
+import org.rale.pg.rules.health.Shutdown;
+import org.rale.pg.rules.health.Witnesses;
+import org.rale.pg.rules.history.PromotionHistory;
+import org.rale.pg.rules.lock.PrimaryLock;
+import org.rale.pg.rules.lock.ShortLease;
+import org.rale.pg.rules.model.Job;
+import org.rale.pg.rules.model.Server;
+import org.rale.pg.rules.repair.Repair;
+import org.rale.pg.rules.repair.StandbyRecovery;
+import org.rale.pg.rules.sites.Sites;
+import org.rale.pg.rules.switchover.Requests;
 import org.slf4j.event.Level;
 
 /**

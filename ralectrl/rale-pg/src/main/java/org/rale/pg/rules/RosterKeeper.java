@@ -1,6 +1,9 @@
 package org.rale.pg.rules;
 
 import org.rale.agentkeys.Roster;
+import org.rale.pg.rules.cycle.Observation;
+import org.rale.pg.rules.cycle.Outbox;
+import org.rale.pg.rules.model.Action;
 
 /**
  * Keeps the {@link Roster} on the agent's disk up to date, for use after a restore of the store.

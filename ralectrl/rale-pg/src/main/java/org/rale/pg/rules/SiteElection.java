@@ -14,6 +14,18 @@ import org.rale.agentkeys.Position;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.Site;
+import org.rale.pg.rules.cycle.JobSlot;
+import org.rale.pg.rules.cycle.Observation;
+import org.rale.pg.rules.cycle.Outbox;
+import org.rale.pg.rules.failover.FastFailover;
+import org.rale.pg.rules.lock.Criterion;
+import org.rale.pg.rules.lock.Eligibility;
+import org.rale.pg.rules.lock.LockUpdates;
+import org.rale.pg.rules.model.Data;
+import org.rale.pg.rules.model.Job;
+import org.rale.pg.rules.model.Server;
+import org.rale.pg.rules.repair.StandbyRecovery;
+import org.rale.pg.rules.sites.Sites;
 
 /**
  * Chooses the first primary of a site that has been promoted (P-18). The keys say nothing about who

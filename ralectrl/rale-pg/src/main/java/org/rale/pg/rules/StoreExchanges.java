@@ -1,10 +1,22 @@
 package org.rale.pg.rules;
 
-import static org.rale.pg.rules.Observation.LONG_AGO;
+import static org.rale.pg.rules.cycle.Observation.LONG_AGO;
 
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.Key;
 import org.rale.agentkeys.ProblemCode;
+import org.rale.pg.rules.cycle.Observation;
+import org.rale.pg.rules.cycle.Outbox;
+import org.rale.pg.rules.cycle.PollSchedule;
+import org.rale.pg.rules.failover.FastFailover;
+import org.rale.pg.rules.health.ServerHealth;
+import org.rale.pg.rules.health.Shutdown;
+import org.rale.pg.rules.health.Witnesses;
+import org.rale.pg.rules.lock.PrimaryLock;
+import org.rale.pg.rules.lock.ShortLease;
+import org.rale.pg.rules.model.Action;
+import org.rale.pg.rules.model.AgentInput;
+import org.rale.pg.rules.model.Policy;
 
 /** Sends one {@link Action.Exchange} at a time, and passes its result on. */
 final class StoreExchanges {
@@ -14,7 +26,7 @@ final class StoreExchanges {
   /** The short lease needs only reads, and a renewal with each would double raled's work. */
   private static final long RENEWAL_MS = 500;
 
-  /** A slower store gets a renewal with every read, so that {@link LeaseExtension} times both. */
+  /** A slower store gets a renewal with every read, so that {@code LeaseExtension} times both. */
   private static final long PROMPT_MS = 20;
 
   private final PollSchedule polls;

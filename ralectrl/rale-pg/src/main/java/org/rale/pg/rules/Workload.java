@@ -4,6 +4,11 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.TaskProgress;
 import org.rale.agentkeys.Text;
+import org.rale.pg.rules.cycle.JobSlot;
+import org.rale.pg.rules.cycle.Observation;
+import org.rale.pg.rules.failover.FastFailover;
+import org.rale.pg.rules.model.Job;
+import org.rale.pg.rules.model.Server;
 
 /** Tells {@code rale-pg status} of the server's long work. No decision depends on it. */
 final class Workload {

@@ -1,7 +1,7 @@
 /**
  * The decisions of rale-pg. {@link org.rale.pg.rules.Agent} takes an {@link
- * org.rale.pg.rules.AgentInput} and returns {@link org.rale.pg.rules.Action}s. It has no clock,
- * thread, file or socket, so the simulator runs the same code as the daemon.
+ * org.rale.pg.rules.model.AgentInput} and returns {@link org.rale.pg.rules.model.Action}s. It has
+ * no clock, thread, file or socket, so the simulator runs the same code as the daemon.
  *
  * <p>Each decision starts from an immutable {@code Observation} of the cluster and the server, and
  * puts its actions into the {@code Outbox}. {@code Roles} chooses a {@code AgentRole} from the
@@ -18,46 +18,21 @@
  *
  * <h2>The classes</h2>
  *
- * <p>Begin each group with its first class. docs/dev/ARCHITECTURE.md follows a failover, a
- * switchover, a rejoin, a restore and a switch of sites through them.
+ * <p>This package has the roles, and what drives them. Its subpackages have the procedures that the
+ * roles use. docs/dev/ARCHITECTURE.md lists them, and follows a failover, a switchover, a rejoin, a
+ * restore and a switch of sites through the classes. The entry classes of a subpackage are public
+ * only for the other rules; {@code ArchitectureTest} names the few that the rest of the agent may
+ * use.
  *
  * <ul>
- *   <li><b>The cycle:</b> {@code Agent}, {@code Caretaker}, {@code Components}, {@code Outbox},
- *       {@code PollSchedule}, {@code StoreExchanges}, {@code JobSlot}, {@code StateMachine}, {@code
- *       Transitions}, {@code AgentInvariant}
- *   <li><b>What an agent is told:</b> {@code AgentInput}, {@code Observation}, {@code Policy},
- *       {@code Report}, {@code Server}, {@code SessionState}, {@code Data}, {@code Wal}, {@code
- *       Consent}
- *   <li><b>What an agent asks for:</b> {@code Action}, {@code Command}, {@code Job}
+ *   <li><b>The cycle:</b> {@code Agent}, {@code Caretaker}, {@code Components}, {@code
+ *       StoreExchanges}
  *   <li><b>The roles:</b> {@code Roles}, {@code AgentRole}, {@code Joining}, {@code Candidate},
- *       {@code Follower}, {@code Leader}, {@code Restoring}, {@code CuttingOver}, {@code
- *       FollowingSite}, {@code Leaving}
- *   <li><b>The lock, and who may take it:</b> {@code PrimaryLock}, {@code LockUpdates}, {@code
- *       LockContest}, {@code Eligibility}, {@code CollationBar}, {@code Criterion}, {@code
- *       AcknowledgedWal}, {@code RosterKeeper}
- *   <li><b>Fast failover, on a standby:</b> {@code FastFailover}, {@code FailureDetector}, {@code
- *       Grant}, {@code ReplayLag}
- *   <li><b>Fast failover, on the primary:</b> {@code ShortLease}, {@code LeaseExtension}, {@code
- *       Grantors}
- *   <li><b>The primary and its synchronous standbys:</b> {@code PrimaryDuties}, {@code
- *       SyncStandby}, {@code QuorumChange}, {@code StandbyChoice}, {@code SyncSetting}, {@code
- *       Receivers}, {@code StandIn}
- *   <li><b>Faults of a server that still runs:</b> {@code ServerHealth}, {@code SessionHealth},
- *       {@code DiskHealth}, {@code StandbyProgress}, {@code CommitDeadline}, {@code Witnesses},
- *       {@code Resignation}
- *   <li><b>Switchovers, restarts and stops:</b> {@code Switchover}, {@code SwitchoverChecks},
- *       {@code SwitchoverRehearsal}, {@code Requests}, {@code ShutdownPreparation}, {@code
- *       Shutdown}, {@code Poolers}
- *   <li><b>Following and rejoining:</b> {@code Upstream}, {@code StandbyRecovery}, {@code Repair},
- *       {@code RejoinDecision}, {@code StallDecision}, {@code WalComparison}, {@code CloneRequest}
- *   <li><b>Two sites, in the agent:</b> {@code Sites}, {@code SiteMark}, {@code SiteFiles}, {@code
- *       RemoteServers}, {@code ServerReport}, {@code SiteReply}, {@code SiteElection}, {@code
- *       SiteLag}, {@code Drill}
- *   <li><b>Two sites, in the commands:</b> {@code SiteSwitch}, {@code DrillSwitch}, {@code
- *       SitePairing}
- *   <li><b>Status and history:</b> {@code Publisher}, {@code RoleStatus}, {@code Freshness}, {@code
- *       Workload}, {@code ReplayMeter}, {@code PromotionHistory}, {@code OutageWatch}, {@code
- *       Incidents}
+ *       {@code Follower}, {@code Leader} with {@code PrimaryDuties}, {@code Restoring} with {@code
+ *       RosterKeeper}, {@code CuttingOver}, {@code FollowingSite} with {@code SiteElection}, {@code
+ *       Leaving}
+ *   <li><b>What the agent reports:</b> {@code Publisher}, {@code RoleStatus}, {@code Freshness},
+ *       {@code Workload}, {@code ReplayMeter}
  * </ul>
  *
  * <h2>Safety rules</h2>

@@ -16,8 +16,8 @@ import org.rale.client.output.Failure;
 import org.rale.pg.config.DurabilityExceptions;
 import org.rale.pg.config.Settings;
 import org.rale.pg.managers.ServerConfiguration;
-import org.rale.pg.rules.Command;
-import org.rale.pg.rules.Policy;
+import org.rale.pg.rules.model.Command;
+import org.rale.pg.rules.model.Policy;
 import org.rale.pg.server.slots.SlotSettings;
 import org.rale.pg.supervisor.Subscriptions;
 

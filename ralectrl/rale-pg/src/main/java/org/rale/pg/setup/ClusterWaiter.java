@@ -15,7 +15,7 @@ import org.rale.client.connection.Deadline;
 import org.rale.client.os.Subprocess;
 import org.rale.client.output.Failure;
 import org.rale.pg.config.Settings;
-import org.rale.pg.rules.Policy;
+import org.rale.pg.rules.model.Policy;
 import org.rale.pg.server.session.BadPages;
 import org.rale.pg.server.session.Passfile;
 import org.rale.pg.store.ClusterStore;

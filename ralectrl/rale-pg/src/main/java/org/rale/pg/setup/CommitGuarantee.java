@@ -6,8 +6,8 @@ import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.rale.agentkeys.Text;
-import org.rale.pg.rules.Command;
-import org.rale.pg.rules.Policy;
+import org.rale.pg.rules.model.Command;
+import org.rale.pg.rules.model.Policy;
 
 /**
  * What the commits of a database wait for before its adoption.

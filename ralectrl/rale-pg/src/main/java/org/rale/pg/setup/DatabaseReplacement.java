@@ -9,7 +9,7 @@ import org.rale.agentkeys.KnownServer;
 import org.rale.agentkeys.SetupClaim;
 import org.rale.agentkeys.Update;
 import org.rale.client.output.Failure;
-import org.rale.pg.rules.LockUpdates;
+import org.rale.pg.rules.lock.LockUpdates;
 
 /**
  * The option --replace: an adopted database takes the place of the one that the cluster has.

@@ -11,7 +11,7 @@ import org.rale.agentkeys.Text;
 import org.rale.client.output.Failure;
 import org.rale.pg.host.Disk;
 import org.rale.pg.managers.Program;
-import org.rale.pg.rules.Policy;
+import org.rale.pg.rules.model.Policy;
 import org.rale.settings.ValueSyntax;
 
 /**

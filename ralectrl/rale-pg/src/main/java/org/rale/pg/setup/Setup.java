@@ -22,7 +22,7 @@ import org.rale.pg.config.StoreSettings;
 import org.rale.pg.host.Disk;
 import org.rale.pg.managers.DebianCluster;
 import org.rale.pg.managers.Program;
-import org.rale.pg.rules.Policy;
+import org.rale.pg.rules.model.Policy;
 import org.rale.pg.site.SiteDirectory;
 import org.rale.pg.store.ClusterStore;
 import org.rale.pg.store.ConfigurationStore;

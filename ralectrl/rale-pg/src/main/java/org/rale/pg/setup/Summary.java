@@ -7,7 +7,7 @@ import org.rale.agentkeys.ClusterState;
 import org.rale.pg.clients.Connection;
 import org.rale.pg.clients.Servers;
 import org.rale.pg.config.Settings;
-import org.rale.pg.rules.Policy;
+import org.rale.pg.rules.model.Policy;
 import org.rale.protocol.JsonLine;
 
 /**

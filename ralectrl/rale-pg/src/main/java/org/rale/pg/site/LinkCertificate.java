@@ -15,7 +15,7 @@ import java.util.Optional;
 import javax.net.ssl.SSLSocket;
 import org.postgresql.ssl.NonValidatingFactory;
 import org.rale.agentkeys.Address;
-import org.rale.pg.rules.SiteReply;
+import org.rale.pg.rules.model.SiteReply;
 
 /**
  * Finds the certificates with which no {@link SiteLink} can log in. Channel binding uses the hash

@@ -16,7 +16,7 @@ import org.rale.agentkeys.Text;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.OperationException;
-import org.rale.pg.rules.SiteMark;
+import org.rale.pg.rules.model.SiteMark;
 
 /**
  * The private directory beside the data in which a server keeps its {@link SiteMark} and the sites'

@@ -15,7 +15,7 @@ import org.rale.agentkeys.Pairing;
 import org.rale.agentkeys.Problem;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.Interval;
-import org.rale.pg.rules.SiteMark;
+import org.rale.pg.rules.model.SiteMark;
 import org.rale.pg.server.session.LoginRoles;
 import org.rale.pg.server.session.Passfile;
 import org.rale.pg.server.session.ResultRow;

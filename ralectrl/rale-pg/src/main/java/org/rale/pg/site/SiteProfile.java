@@ -20,7 +20,7 @@ import org.rale.bytes.Bytes;
 import org.rale.bytes.MalformedException;
 import org.rale.pg.host.Disk;
 import org.rale.pg.managers.ServerConfiguration;
-import org.rale.pg.rules.SiteReply;
+import org.rale.pg.rules.model.SiteReply;
 import org.rale.pg.server.configuration.AccessRule;
 import org.rale.pg.server.configuration.InheritedLines;
 import org.rale.pg.server.configuration.RuleDifferences;
@@ -31,8 +31,8 @@ import org.rale.protocol.JsonObject;
 
 /**
  * What an agent tells the other site about its server's configuration. Like the {@link
- * org.rale.pg.rules.ServerReport}, it lies in a file that PostgreSQL serves. An agent of release
- * 0.8 writes none, so a missing file says nothing.
+ * org.rale.pg.rules.model.ServerReport}, it lies in a file that PostgreSQL serves. An agent of
+ * release 0.8 writes none, so a missing file says nothing.
  *
  * @param token the fencing token with which a primary has written it; otherwise 0
  * @param common that part of the site's version, with its secrets encrypted. A primary has it only

@@ -28,7 +28,7 @@ import org.rale.pg.host.OperationException;
 import org.rale.pg.host.RemoteSite;
 import org.rale.pg.host.Uptime;
 import org.rale.pg.managers.ServerConfiguration;
-import org.rale.pg.rules.SiteReply;
+import org.rale.pg.rules.model.SiteReply;
 import org.rale.pg.server.configuration.ArchiveCommand;
 import org.rale.pg.server.configuration.SharedFiles;
 import org.rale.pg.site.SiteProfile.InForce;

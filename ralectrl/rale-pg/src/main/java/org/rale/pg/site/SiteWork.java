@@ -21,11 +21,11 @@ import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Processes;
-import org.rale.pg.rules.Action;
-import org.rale.pg.rules.AgentInput;
-import org.rale.pg.rules.ServerReport;
-import org.rale.pg.rules.SiteMark;
-import org.rale.pg.rules.SiteReply;
+import org.rale.pg.rules.model.Action;
+import org.rale.pg.rules.model.AgentInput;
+import org.rale.pg.rules.model.ServerReport;
+import org.rale.pg.rules.model.SiteMark;
+import org.rale.pg.rules.model.SiteReply;
 import org.rale.pg.site.SiteDirectory.Password;
 
 /**

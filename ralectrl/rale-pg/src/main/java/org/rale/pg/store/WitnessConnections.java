@@ -10,7 +10,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.rale.client.connection.Deadline;
-import org.rale.pg.rules.AgentInput;
+import org.rale.pg.rules.model.AgentInput;
 import org.rale.request.Request;
 import org.rale.request.Response;
 import org.rale.request.Response.Probed;

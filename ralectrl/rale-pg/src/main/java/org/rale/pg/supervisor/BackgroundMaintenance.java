@@ -31,9 +31,9 @@ import org.rale.pg.host.Runner;
 import org.rale.pg.managers.ServerConfiguration;
 import org.rale.pg.rejoin.RepeatedReplay;
 import org.rale.pg.rejoin.StrayFiles;
-import org.rale.pg.rules.Data;
-import org.rale.pg.rules.Server;
-import org.rale.pg.rules.SiteMark;
+import org.rale.pg.rules.model.Data;
+import org.rale.pg.rules.model.Server;
+import org.rale.pg.rules.model.SiteMark;
 import org.rale.pg.server.configuration.ConfigurationKeeper;
 import org.rale.pg.server.configuration.SiteHbaLine;
 import org.rale.pg.server.data.Replacement;
@@ -262,7 +262,7 @@ final class BackgroundMaintenance {
     }
   }
 
-  /** See {@link org.rale.pg.rules.Report#examined}. */
+  /** See {@link org.rale.pg.rules.model.Report#examined}. */
   boolean hasExamined(Postmaster postmaster) {
     return rehearsal.hasExamined(postmaster);
   }

@@ -25,8 +25,8 @@ import org.rale.agentkeys.ProblemCode;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.OperationException;
-import org.rale.pg.rules.Action;
-import org.rale.pg.rules.AgentInput;
+import org.rale.pg.rules.model.Action;
+import org.rale.pg.rules.model.AgentInput;
 
 /**
  * Carries out {@link Action.ProbeDisk} by appending to {@code DATA.probe}. If the data, the WAL or

@@ -9,7 +9,7 @@ import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.pg.config.DurabilityExceptions;
 import org.rale.pg.config.Settings;
-import org.rale.pg.rules.Policy;
+import org.rale.pg.rules.model.Policy;
 import org.rale.pg.server.session.ResultRow;
 import org.rale.pg.server.session.SessionSettings;
 import org.rale.pg.server.session.SqlSession;

@@ -10,7 +10,7 @@ import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Processes;
 import org.rale.pg.host.Segments;
 import org.rale.pg.host.WalDirectory;
-import org.rale.pg.rules.Server;
+import org.rale.pg.rules.model.Server;
 import org.rale.pg.server.fencing.Guard;
 import org.rale.pg.server.fencing.Postmaster;
 import org.rale.pg.server.session.SqlSession;

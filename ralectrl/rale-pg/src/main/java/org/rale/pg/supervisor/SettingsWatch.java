@@ -9,7 +9,7 @@ import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.pg.host.Host;
 import org.rale.pg.managers.ServerConfiguration;
-import org.rale.pg.rules.Policy;
+import org.rale.pg.rules.model.Policy;
 import org.rale.pg.server.session.ResultRow;
 import org.rale.pg.server.session.SqlSession;
 

@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import org.rale.pg.config.DurabilityExceptions;
 import org.rale.pg.host.Host;
-import org.rale.pg.rules.Policy;
+import org.rale.pg.rules.model.Policy;
 import org.rale.pg.server.session.SqlSession;
 
 /**

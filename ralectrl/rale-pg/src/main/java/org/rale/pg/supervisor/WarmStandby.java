@@ -15,7 +15,7 @@ import org.rale.pg.host.Processes;
 import org.rale.pg.host.Uptime;
 import org.rale.pg.host.WalDirectory;
 import org.rale.pg.host.WalReader;
-import org.rale.pg.rules.Server;
+import org.rale.pg.rules.model.Server;
 import org.rale.pg.server.fencing.Postmaster;
 
 /**

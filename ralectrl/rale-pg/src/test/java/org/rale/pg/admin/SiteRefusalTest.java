@@ -21,7 +21,7 @@ import org.rale.agentkeys.Text;
 import org.rale.agentkeys.Update;
 import org.rale.client.connection.Deadline;
 import org.rale.client.output.Failure;
-import org.rale.pg.rules.SiteSwitch;
+import org.rale.pg.rules.sites.SiteSwitch;
 
 /** When the commands refuse or keep waiting because of the two sites. */
 final class SiteRefusalTest {

@@ -10,8 +10,8 @@ import org.rale.agentkeys.OtherSite;
 import org.rale.agentkeys.Pairing;
 import org.rale.agentkeys.SiteState;
 import org.rale.agentkeys.States;
-import org.rale.pg.rules.ServerReport;
-import org.rale.pg.rules.SiteReply;
+import org.rale.pg.rules.model.ServerReport;
+import org.rale.pg.rules.model.SiteReply;
 
 /** The keys, answers and token of a pairing, for the tests of the commands. */
 public final class SiteStates {

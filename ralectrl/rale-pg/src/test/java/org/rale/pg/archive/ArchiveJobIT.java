@@ -11,7 +11,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.rale.agentkeys.Key;
 import org.rale.agentkeys.ProblemCode;
-import org.rale.pg.rules.Job;
+import org.rale.pg.rules.model.Job;
 import org.rale.pg.supervisor.JobTests;
 import org.rale.pg.supervisor.Layout;
 import org.rale.pg.supervisor.TestCluster;

@@ -31,8 +31,8 @@ import org.rale.pg.host.Host;
 import org.rale.pg.host.PlainFiles;
 import org.rale.pg.host.Segments;
 import org.rale.pg.host.WalDirectory;
-import org.rale.pg.rules.Data;
-import org.rale.pg.rules.Wal;
+import org.rale.pg.rules.model.Data;
+import org.rale.pg.rules.model.Wal;
 import org.slf4j.helpers.NOPLogger;
 
 /** The primary is on timeline 3, which began in segment 8, and is writing segment 10. */

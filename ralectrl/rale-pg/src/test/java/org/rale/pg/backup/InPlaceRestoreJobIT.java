@@ -11,7 +11,7 @@ import org.rale.agentkeys.Key;
 import org.rale.agentkeys.Order;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.pg.config.Sibling;
-import org.rale.pg.rules.Job;
+import org.rale.pg.rules.model.Job;
 import org.rale.pg.server.data.Staging;
 import org.rale.pg.supervisor.JobTests;
 import org.rale.pg.supervisor.Layout;

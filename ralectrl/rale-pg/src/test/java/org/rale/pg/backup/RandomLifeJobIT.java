@@ -22,7 +22,7 @@ import org.rale.agentkeys.Order;
 import org.rale.pg.backup.Ledger.Moment;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Runner;
-import org.rale.pg.rules.Job;
+import org.rale.pg.rules.model.Job;
 import org.rale.pg.server.data.PrivateServer;
 import org.rale.pg.server.data.Staging;
 import org.rale.pg.server.session.Tools;

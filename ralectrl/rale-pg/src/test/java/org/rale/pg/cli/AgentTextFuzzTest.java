@@ -21,7 +21,7 @@ import org.rale.pg.host.Host;
 import org.rale.pg.host.PlainFiles;
 import org.rale.pg.host.ReinitRequest;
 import org.rale.pg.host.TimelineHistory;
-import org.rale.pg.rules.Consent;
+import org.rale.pg.rules.model.Consent;
 import org.rale.pg.server.configuration.AccessRule;
 import org.rale.pg.server.configuration.HiddenRules;
 import org.rale.pg.server.configuration.SecretCipher;

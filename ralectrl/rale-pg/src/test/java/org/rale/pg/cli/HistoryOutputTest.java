@@ -11,7 +11,7 @@ import org.rale.agentkeys.Incident.Kind;
 import org.rale.agentkeys.PrimaryChange;
 import org.rale.agentkeys.States;
 import org.rale.agentkeys.Update;
-import org.rale.pg.rules.LockUpdates;
+import org.rale.pg.rules.lock.LockUpdates;
 
 class HistoryOutputTest {
   private static final HistoryOutput HISTORY =

@@ -17,7 +17,7 @@ import org.rale.pg.admin.Reinit;
 import org.rale.pg.config.Settings;
 import org.rale.pg.host.PlainFiles;
 import org.rale.pg.host.ReinitRequest;
-import org.rale.pg.rules.Consent;
+import org.rale.pg.rules.model.Consent;
 
 final class ReinitCommandTest {
   @ParameterizedTest

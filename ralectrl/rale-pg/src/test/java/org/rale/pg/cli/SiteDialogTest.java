@@ -29,8 +29,8 @@ import org.rale.pg.admin.PlannedLosses;
 import org.rale.pg.admin.SiteRoleChange;
 import org.rale.pg.admin.SiteRoleChange.Kind;
 import org.rale.pg.admin.SiteRoleChange.Proposal;
-import org.rale.pg.rules.SiteSwitch;
-import org.rale.pg.rules.SiteSwitch.Risk;
+import org.rale.pg.rules.sites.SiteSwitch;
+import org.rale.pg.rules.sites.SiteSwitch.Risk;
 
 final class SiteDialogTest {
   private static final Proposal SILENT =

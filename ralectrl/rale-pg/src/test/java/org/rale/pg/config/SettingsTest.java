@@ -23,7 +23,7 @@ import org.rale.agentkeys.Address;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.Traits;
 import org.rale.client.output.Failure;
-import org.rale.pg.rules.Policy;
+import org.rale.pg.rules.model.Policy;
 import org.rale.request.AccessRequest;
 import org.rale.request.Secret;
 

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.rale.pg.rules.Data;
+import org.rale.pg.rules.model.Data;
 
 /** The marks decide whether the data may have commits that no other server has. */
 final class DataDirectoryTest {

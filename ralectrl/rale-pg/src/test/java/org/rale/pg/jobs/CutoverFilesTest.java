@@ -25,8 +25,8 @@ import org.rale.pg.host.Host;
 import org.rale.pg.host.PlainFiles;
 import org.rale.pg.host.ReinitRequest;
 import org.rale.pg.host.Runner;
-import org.rale.pg.rules.Data;
-import org.rale.pg.rules.Job;
+import org.rale.pg.rules.model.Data;
+import org.rale.pg.rules.model.Job;
 import org.rale.pg.server.data.Staging;
 
 /** What the steps of a cutover keep and refuse, on a database that is prepared for a restore. */

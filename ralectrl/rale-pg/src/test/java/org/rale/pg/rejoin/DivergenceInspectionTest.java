@@ -30,8 +30,8 @@ import org.rale.pg.host.Host;
 import org.rale.pg.host.PlainFiles;
 import org.rale.pg.host.Runner;
 import org.rale.pg.host.WalDirectory;
-import org.rale.pg.rules.Data;
-import org.rale.pg.rules.Wal;
+import org.rale.pg.rules.model.Data;
+import org.rale.pg.rules.model.Wal;
 import org.rale.pg.server.session.Source;
 
 /**

@@ -18,8 +18,8 @@ import org.rale.pg.host.OperationException;
 import org.rale.pg.host.PlainFiles;
 import org.rale.pg.host.Runner;
 import org.rale.pg.host.WalDirectory;
-import org.rale.pg.rules.Data;
-import org.rale.pg.rules.Wal;
+import org.rale.pg.rules.model.Data;
+import org.rale.pg.rules.model.Wal;
 import org.rale.pg.server.session.Source;
 
 /** The server is on timeline 3, which began in segment 4. The primary left 2 in segment 3. */

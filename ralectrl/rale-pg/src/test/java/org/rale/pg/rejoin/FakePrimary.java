@@ -11,7 +11,7 @@ import org.rale.pg.host.FakeWal;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.PlainFiles;
 import org.rale.pg.host.Runner;
-import org.rale.pg.rules.Wal;
+import org.rale.pg.rules.model.Wal;
 import org.rale.pg.server.session.Source;
 
 /**

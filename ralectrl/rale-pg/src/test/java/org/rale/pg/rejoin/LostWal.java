@@ -2,8 +2,8 @@ package org.rale.pg.rejoin;
 
 import java.util.List;
 import org.rale.pg.host.Processes;
-import org.rale.pg.rules.Command;
-import org.rale.pg.rules.Server;
+import org.rale.pg.rules.model.Command;
+import org.rale.pg.rules.model.Server;
 import org.rale.pg.server.session.SqlSession;
 import org.rale.pg.supervisor.TestServer;
 

@@ -26,7 +26,7 @@ import org.rale.pg.host.OperationException;
 import org.rale.pg.host.PlainFiles;
 import org.rale.pg.host.Runner;
 import org.rale.pg.host.WalDirectory;
-import org.rale.pg.rules.Job;
+import org.rale.pg.rules.model.Job;
 
 /**
  * Timelines 2 and 3 begin in segment 3, and the primary has only the file of timeline 3. The

@@ -7,6 +7,11 @@ import org.junit.jupiter.api.Test;
 import org.rale.agentkeys.ChangeCause;
 import org.rale.agentkeys.Roster;
 import org.rale.agentkeys.States;
+import org.rale.pg.rules.cycle.Observation;
+import org.rale.pg.rules.cycle.Observations;
+import org.rale.pg.rules.lock.LockUpdates;
+import org.rale.pg.rules.model.Data;
+import org.rale.pg.rules.model.Job;
 
 /** No input breaks an invariant, so these tests call the parts as a faulty rule would. */
 final class AgentInvariantTest {

@@ -18,6 +18,9 @@ import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.AgentStatus;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
+import org.rale.pg.rules.model.Data;
+import org.rale.pg.rules.model.SiteReply;
+import org.rale.pg.rules.sites.SiteSwitch;
 
 /** When a server of a writing site may take the lock (P-20). */
 final class ColdBootTest {

@@ -27,6 +27,16 @@ import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.Roster;
 import org.rale.agentkeys.Site;
+import org.rale.pg.rules.cycle.Observations;
+import org.rale.pg.rules.model.Action;
+import org.rale.pg.rules.model.Inheritance;
+import org.rale.pg.rules.model.Policy;
+import org.rale.pg.rules.model.SiteMark;
+import org.rale.pg.rules.model.SiteReply;
+import org.rale.pg.rules.sites.DrillSwitch;
+import org.rale.pg.rules.sites.SiteAdvice;
+import org.rale.pg.rules.sites.SitePairing;
+import org.rale.pg.rules.sites.SiteSwitch;
 
 /** The guards that keep a drill from reaching production (P-24). */
 final class DrillTest {

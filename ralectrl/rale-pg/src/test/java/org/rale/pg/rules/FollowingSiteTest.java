@@ -18,6 +18,11 @@ import org.rale.agentkeys.Address;
 import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
+import org.rale.pg.rules.model.Data;
+import org.rale.pg.rules.model.Job;
+import org.rale.pg.rules.model.Policy;
+import org.rale.pg.rules.model.Server;
+import org.rale.pg.rules.model.SiteReply;
 
 final class FollowingSiteTest {
   private static final String FOLLOWS_X = "Follow[source=x:5432]";

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.DynamicTest;
  * A table of cases for one decision. Each case changes a {@link SiteFixture} in which the decision
  * would otherwise be another, and names a part of the outcome.
  */
-final class Guarded {
+public final class Guarded {
   private final Consumer<SiteFixture> setUp;
   private final Function<SiteFixture, Object> decision;
   private final Stream.Builder<DynamicTest> tests = Stream.builder();
@@ -20,7 +20,8 @@ final class Guarded {
   /**
    * @param usual a part of the outcome without any change
    */
-  Guarded(String usual, Consumer<SiteFixture> setUp, Function<SiteFixture, Object> decision) {
+  public Guarded(
+      String usual, Consumer<SiteFixture> setUp, Function<SiteFixture, Object> decision) {
     this.usual = usual;
     this.setUp = setUp;
     this.decision = decision;
@@ -28,17 +29,17 @@ final class Guarded {
   }
 
   /** The change prevents the usual outcome. */
-  Guarded unless(String name, Consumer<SiteFixture> change) {
+  public Guarded unless(String name, Consumer<SiteFixture> change) {
     return add("not if " + name, change, usual, false);
   }
 
   /** The change does not affect the usual outcome. */
-  Guarded evenIf(String name, Consumer<SiteFixture> change) {
+  public Guarded evenIf(String name, Consumer<SiteFixture> change) {
     return add("even if " + name, change, usual, true);
   }
 
   /** The change leads to another outcome. */
-  Guarded but(String outcome, String name, Consumer<SiteFixture> change) {
+  public Guarded but(String outcome, String name, Consumer<SiteFixture> change) {
     return add(outcome + " if " + name, change, outcome, true);
   }
 
@@ -56,7 +57,7 @@ final class Guarded {
     return this;
   }
 
-  Stream<DynamicTest> tests() {
+  public Stream<DynamicTest> tests() {
     return tests.build();
   }
 }

@@ -7,6 +7,10 @@ import org.junit.jupiter.api.Test;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Roster;
 import org.rale.agentkeys.States;
+import org.rale.pg.rules.cycle.Observation;
+import org.rale.pg.rules.cycle.Observations;
+import org.rale.pg.rules.model.Action;
+import org.rale.pg.rules.model.Policy;
 
 final class JoiningTest {
   private final Components parts =

@@ -19,6 +19,9 @@ import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.ChangeCause;
 import org.rale.agentkeys.Key;
 import org.rale.agentkeys.Position;
+import org.rale.pg.rules.model.Data;
+import org.rale.pg.rules.model.Job;
+import org.rale.pg.rules.model.Server;
 
 final class SiteElectionTest {
   private static final String OPENS = "writes handover=pg2";

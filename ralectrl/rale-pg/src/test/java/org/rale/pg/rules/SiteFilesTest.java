@@ -16,6 +16,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.rale.agentkeys.Address;
 import org.rale.agentkeys.AgentReport;
+import org.rale.pg.rules.model.Command;
+import org.rale.pg.rules.model.Data;
+import org.rale.pg.rules.model.Policy;
+import org.rale.pg.rules.model.Server;
+import org.rale.pg.rules.model.ServerReport;
 
 final class SiteFilesTest {
   private static String report(SiteFixture f, AgentReport.State state) {

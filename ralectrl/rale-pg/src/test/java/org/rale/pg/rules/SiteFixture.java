@@ -15,33 +15,52 @@ import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.Roster;
 import org.rale.agentkeys.States;
 import org.rale.agentkeys.Update;
+import org.rale.pg.rules.cycle.JobSlot;
+import org.rale.pg.rules.cycle.Observation;
+import org.rale.pg.rules.cycle.Observations;
+import org.rale.pg.rules.cycle.Outbox;
+import org.rale.pg.rules.model.Action;
+import org.rale.pg.rules.model.AgentInput;
+import org.rale.pg.rules.model.Consent;
+import org.rale.pg.rules.model.Data;
+import org.rale.pg.rules.model.Job;
+import org.rale.pg.rules.model.Policy;
+import org.rale.pg.rules.model.Report;
+import org.rale.pg.rules.model.Server;
+import org.rale.pg.rules.model.ServerReport;
+import org.rale.pg.rules.model.SessionState;
+import org.rale.pg.rules.model.SiteMark;
+import org.rale.pg.rules.model.SiteReply;
+import org.rale.pg.rules.model.Wal;
+import org.rale.pg.rules.repair.Repair;
+import org.rale.pg.rules.sites.Sites;
 
 /**
  * The agent of pg2, for tests of the guards that the simulator seldom reaches. At first its site is
  * the second one and follows, and its server is a detached standby with WAL up to 500 on timeline
  * 3. The other site has the servers x and y.
  */
-final class SiteFixture {
-  static final Address X = new Address("x", 5432);
-  static final String FOLLOWING = "role=following number=2";
-  static final String WRITING = "role=writing number=4";
+public final class SiteFixture {
+  public static final Address X = new Address("x", 5432);
+  public static final String FOLLOWING = "role=following number=2";
+  public static final String WRITING = "role=writing number=4";
   static final String FORCED = WRITING + " required-tl=0 required-lsn=0";
 
   /** The report of the other site's primary, as a change for {@link #answer}. */
-  static final String PRIMARY = "state=primary token=9 settled=0";
+  public static final String PRIMARY = "state=primary token=9 settled=0";
 
-  Server server = standby(null, false);
-  String system = "7";
-  Wal wal = wal("2:100,3:500");
-  Data.Role role = Data.Role.STANDBY;
+  public Server server = standby(null, false);
+  public String system = "7";
+  public Wal wal = wal("2:100,3:500");
+  public Data.Role role = Data.Role.STANDBY;
   boolean crashed;
-  boolean reinit;
-  Consent consent = Consent.NONE;
+  public boolean reinit;
+  public Consent consent = Consent.NONE;
   List<Problem> warnings = List.of();
   boolean fresh = true;
-  boolean mayLead = true;
+  public boolean mayLead = true;
   Policy.Mode mode = Policy.Mode.ON;
-  long now = 1_000_000;
+  public long now = 1_000_000;
 
   /** The mark with which the agent starts; null for that of the store. */
   @Nullable SiteMark mark;
@@ -49,7 +68,7 @@ final class SiteFixture {
   private final List<String> keys = new ArrayList<>();
   private @Nullable Components parts;
 
-  SiteFixture() {
+  public SiteFixture() {
     put("system=7", "timeline=3", "sync=other.site");
     site(FOLLOWING);
     other("role=writing number=3");
@@ -58,11 +77,11 @@ final class SiteFixture {
   }
 
   /** See {@link States#of}. */
-  void put(String... changes) {
+  public void put(String... changes) {
     keys.addAll(List.of(changes));
   }
 
-  void site(String fields) {
+  public void site(String fields) {
     put("site=" + siteText(fields));
   }
 
@@ -70,15 +89,15 @@ final class SiteFixture {
     return change("version=1 serial=1 pairing=id side=second paired-on=2 followed=1", changes);
   }
 
-  void other(String state) {
+  public void other(String state) {
     put("other-site=version=1 " + state + " servers=x/x:5432,y/y:5432");
   }
 
-  void member(String name, String fields) {
+  public void member(String name, String fields) {
     member(name, fields, status("following-site/connecting", null));
   }
 
-  void member(String name, String fields, AgentStatus status) {
+  public void member(String name, String fields, AgentStatus status) {
     String address = "conn=" + name.replace("pg", "db") + ":5432";
     put("server/" + name + "=" + address);
     put("node/" + name + "=" + change(address + " tl=3 lsn=500 release=0.9.0", fields));
@@ -87,11 +106,11 @@ final class SiteFixture {
         .forEach(each -> put(ClusterState.DETAIL + "node/" + name + "=" + each.value()));
   }
 
-  static AgentStatus status(String state, @Nullable Problem problem) {
+  public static AgentStatus status(String state, @Nullable Problem problem) {
     return status(state, problem, AgentSiteView.NONE);
   }
 
-  static AgentStatus status(String state, @Nullable Problem problem, AgentSiteView site) {
+  public static AgentStatus status(String state, @Nullable Problem problem, AgentSiteView site) {
     return new AgentStatus(state, problem, List.of(), null, -1, Inventory.NONE, -1, null, site);
   }
 
@@ -103,12 +122,12 @@ final class SiteFixture {
     return text.strip();
   }
 
-  static Wal wal(String history) {
+  public static Wal wal(String history) {
     return report("x", "wal=" + history).wal();
   }
 
   /** Returns a standby that has replayed up to 400. It is detached unless it has a source. */
-  static Server.Standby standby(@Nullable Address source, boolean streaming) {
+  public static Server.Standby standby(@Nullable Address source, boolean streaming) {
     boolean alone = source == null;
     Server.UpstreamLink link = new Server.UpstreamLink(0, 0, -1, alone, alone, !alone);
     return standby(source, streaming, Server.Replay.IDLE, link);
@@ -120,23 +139,23 @@ final class SiteFixture {
     return new Server.Standby(vitals, true, 400, streaming, 0, replay, false, false, link);
   }
 
-  static Server writable() {
+  public static Server writable() {
     Server.Vitals vitals = new Server.Vitals(0, 0, 0, 0, 0, null, 0);
     return new Server.Unavailable(vitals, Server.Cause.REFUSING, true, "", 0);
   }
 
-  void stop() {
+  public void stop() {
     server = new Server.Stopped(Server.Ending.IN_RECOVERY, false, false, 0);
   }
 
-  void empty() {
+  public void empty() {
     server = new Server.Empty();
     system = "";
     wal = Wal.NONE;
   }
 
   /** Makes the server the primary of its site. */
-  void serve() {
+  public void serve() {
     put("primary=pg2 i 0");
     server = writable();
     parts().lock.read(seen());
@@ -144,7 +163,7 @@ final class SiteFixture {
     parts().health.markAnnounced();
   }
 
-  Observation seen() {
+  public Observation seen() {
     Report.Notes none = Report.Notes.NONE;
     Report.Notes notes =
         new Report.Notes(
@@ -183,41 +202,41 @@ final class SiteFixture {
     return started;
   }
 
-  Sites sites() {
+  public Sites sites() {
     return parts().sites;
   }
 
-  Repair repair() {
+  public Repair repair() {
     return parts().repair;
   }
 
-  JobSlot jobs() {
+  public JobSlot jobs() {
     return parts().jobs;
   }
 
-  String decideAsFollowingSite() {
+  public String decideAsFollowingSite() {
     return decide(new FollowingSite(parts(), seen(), null)::step);
   }
 
   /** Returns the report of a settled standby with WAL up to 900, with these changes. */
-  static ServerReport report(String node, String changes) {
+  public static ServerReport report(String node, String changes) {
     String fields =
         "version=1 pairing=id side=first role=writing number=3 servers=x/x:5432,y/y:5432 node=%s"
             + " state=replica system=7 settled=1 wal=2:100,3:900";
     return ServerReport.parse(change(fields.formatted(node), changes)).orElseThrow();
   }
 
-  static SiteReply.Answer answerOf(String node, String changes, boolean writable) {
+  public static SiteReply.Answer answerOf(String node, String changes, boolean writable) {
     return new SiteReply.Answer(
         new Address(node, 5432), report(node, changes), writable, 0, 0, 0, 0, false);
   }
 
   /** Lets a server of the other site answer; see {@link #report}. */
-  void answer(String node, String changes) {
+  public void answer(String node, String changes) {
     reply(answerOf(node, changes, changes.contains("state=primary")));
   }
 
-  void reply(SiteReply reply) {
+  public void reply(SiteReply reply) {
     sites().ask(seen());
     sites().replied(reply);
     sites().ask(seen());
@@ -244,7 +263,7 @@ final class SiteFixture {
   }
 
   /** Returns all that a decision does and reports, as text. */
-  String decide(Consumer<Observation> decision) {
+  public String decide(Consumer<Observation> decision) {
     Outbox out = parts().out;
     var unused = drain(out);
     var poll = parts().polls.begin(List.of());
@@ -274,11 +293,11 @@ final class SiteFixture {
     parts().jobs.runOnData(seen(), job, (later, result) -> {});
   }
 
-  static Job.Clone cloneBy(Job.Clone.Method method) {
+  public static Job.Clone cloneBy(Job.Clone.Method method) {
     return new Job.Clone(X, null, false, method);
   }
 
-  static Job.Rewind rewind() {
+  public static Job.Rewind rewind() {
     return new Job.Rewind(X, new Position(3, 400));
   }
 }

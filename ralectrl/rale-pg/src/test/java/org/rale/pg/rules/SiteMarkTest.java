@@ -22,8 +22,11 @@ import org.rale.agentkeys.Site;
 import org.rale.agentkeys.SiteState;
 import org.rale.agentkeys.States;
 import org.rale.agentkeys.Update;
+import org.rale.pg.rules.lock.LockUpdates;
+import org.rale.pg.rules.model.SiteMark;
+import org.rale.pg.rules.sites.SitePairing;
 
-/** The rules by which {@link Sites} keeps the keys, the mark and the answers in agreement. */
+/** The rules by which {@code Sites} keeps the keys, the mark and the answers in agreement. */
 final class SiteMarkTest {
   private static SiteMark mark(String site, String other) {
     return new SiteMark(

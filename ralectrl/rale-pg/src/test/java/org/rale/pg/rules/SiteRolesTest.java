@@ -21,6 +21,12 @@ import org.rale.agentkeys.Key;
 import org.rale.agentkeys.OtherSite;
 import org.rale.agentkeys.Position;
 import org.rale.agentkeys.Update;
+import org.rale.pg.rules.history.PromotionHistory;
+import org.rale.pg.rules.lock.LockUpdates;
+import org.rale.pg.rules.model.Job;
+import org.rale.pg.rules.model.Server;
+import org.rale.pg.rules.model.SiteMark;
+import org.rale.pg.rules.sync.StandbyProgress;
 
 /** What the roles of any cluster do differently at one of two sites. */
 final class SiteRolesTest {

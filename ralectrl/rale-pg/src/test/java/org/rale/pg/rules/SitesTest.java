@@ -9,6 +9,12 @@ import org.rale.agentkeys.Key;
 import org.rale.agentkeys.Roster;
 import org.rale.agentkeys.States;
 import org.rale.agentkeys.Update;
+import org.rale.pg.rules.cycle.Observation;
+import org.rale.pg.rules.cycle.Observations;
+import org.rale.pg.rules.model.Data;
+import org.rale.pg.rules.model.ServerReport;
+import org.rale.pg.rules.model.SiteMark;
+import org.rale.pg.rules.model.SiteReply;
 
 final class SitesTest {
   private static final String OWN = "version=1 role=writing number=1 pairing=id side=first";

@@ -14,6 +14,10 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.rale.pg.rules.cycle.Outbox;
+import org.rale.pg.rules.cycle.PollSchedule;
+import org.rale.pg.rules.cycle.StateMachine;
+import org.rale.pg.rules.cycle.Transitions;
 
 /**
  * Keeps the manual and the scenarios in step with the table. A failure prints the text to paste.

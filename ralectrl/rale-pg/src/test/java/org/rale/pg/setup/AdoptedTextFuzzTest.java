@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.rale.client.output.Failure;
-import org.rale.pg.rules.Policy;
+import org.rale.pg.rules.model.Policy;
 import org.rale.pg.server.configuration.AccessRule;
 
 /** Text that setup reads from a server that it adopts. Every parser gets the whole input. */

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.rale.client.output.Failure;
-import org.rale.pg.rules.Policy;
+import org.rale.pg.rules.model.Policy;
 
 class CommitGuaranteeTest {
   @ParameterizedTest

@@ -5,11 +5,11 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.rale.dstore.Origin;
 import org.rale.dstore.StoreCommand;
-import org.rale.pg.rules.Action;
 import org.rale.pg.rules.Agent;
-import org.rale.pg.rules.AgentInput;
 import org.rale.pg.rules.Caretaker;
 import org.rale.pg.rules.RoleStatus;
+import org.rale.pg.rules.model.Action;
+import org.rale.pg.rules.model.AgentInput;
 
 /** One life of an agent or its caretaker: gives it its inputs, and carries out its actions. */
 final class AgentProcess {

@@ -2,7 +2,7 @@ package org.rale.pg.sim;
 
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.Address;
-import org.rale.pg.rules.Command;
+import org.rale.pg.rules.model.Command;
 
 /**
  * The agent's settings in postgresql.auto.conf. A reload that PostgreSQL ignores leaves the changed

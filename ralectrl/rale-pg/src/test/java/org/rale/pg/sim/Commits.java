@@ -9,8 +9,8 @@ import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Key;
 import org.rale.agentkeys.Position;
 import org.rale.agentkeys.Quorum;
-import org.rale.pg.rules.Command;
-import org.rale.pg.rules.Policy;
+import org.rale.pg.rules.model.Command;
+import org.rale.pg.rules.model.Policy;
 import org.rale.sim.SimFailure;
 
 /** Demands that a new primary has the commits that the synchronous mode promises. */

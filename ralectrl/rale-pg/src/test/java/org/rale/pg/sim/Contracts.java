@@ -2,11 +2,11 @@ package org.rale.pg.sim;
 
 import org.jspecify.annotations.Nullable;
 import org.rale.dstore.StoreCommand;
-import org.rale.pg.rules.Action;
-import org.rale.pg.rules.AgentInput;
-import org.rale.pg.rules.Data;
-import org.rale.pg.rules.Job;
-import org.rale.pg.rules.Server;
+import org.rale.pg.rules.model.Action;
+import org.rale.pg.rules.model.AgentInput;
+import org.rale.pg.rules.model.Data;
+import org.rale.pg.rules.model.Job;
+import org.rale.pg.rules.model.Server;
 import org.rale.sim.SimFailure;
 
 /** Demands that an agent keeps the rules of its actions, does not spin, and lets promotions end. */

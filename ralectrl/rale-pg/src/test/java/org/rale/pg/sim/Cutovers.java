@@ -13,11 +13,11 @@ import org.rale.agentkeys.Position;
 import org.rale.agentkeys.RestoreGoal;
 import org.rale.agentkeys.Update;
 import org.rale.agentkeys.diagnosis.Successors;
-import org.rale.pg.rules.Consent;
-import org.rale.pg.rules.Data;
-import org.rale.pg.rules.Job;
-import org.rale.pg.rules.LockUpdates;
-import org.rale.pg.rules.Server;
+import org.rale.pg.rules.lock.LockUpdates;
+import org.rale.pg.rules.model.Consent;
+import org.rale.pg.rules.model.Data;
+import org.rale.pg.rules.model.Job;
+import org.rale.pg.rules.model.Server;
 import org.rale.sim.SimFailure;
 
 /**

@@ -1,8 +1,8 @@
 package org.rale.pg.sim;
 
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.rules.Data;
-import org.rale.pg.rules.Server;
+import org.rale.pg.rules.model.Data;
+import org.rale.pg.rules.model.Server;
 
 /** A data directory that contains a database. */
 final class Disk {

@@ -2,10 +2,10 @@ package org.rale.pg.sim;
 
 import java.util.HashSet;
 import java.util.Set;
-import org.rale.pg.rules.Action;
 import org.rale.pg.rules.RoleStatus;
-import org.rale.pg.rules.SiteReply;
-import org.rale.pg.rules.SiteSwitch;
+import org.rale.pg.rules.model.Action;
+import org.rale.pg.rules.model.SiteReply;
+import org.rale.pg.rules.sites.SiteSwitch;
 import org.rale.sim.SimFailure;
 
 /** Judges that a drill cannot hurt production: DRILL_IGNORED and DRILL_APART of sites.pml. */

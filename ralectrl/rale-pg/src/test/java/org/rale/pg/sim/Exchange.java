@@ -4,8 +4,8 @@ import org.rale.agentkeys.Update;
 import org.rale.client.output.Failure;
 import org.rale.dstore.Outcome;
 import org.rale.dstore.StoreCommand;
-import org.rale.pg.rules.Action;
-import org.rale.pg.rules.AgentInput;
+import org.rale.pg.rules.model.Action;
+import org.rale.pg.rules.model.AgentInput;
 import org.rale.request.Request;
 import org.rale.request.Response;
 

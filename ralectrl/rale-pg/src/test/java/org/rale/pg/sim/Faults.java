@@ -10,8 +10,8 @@ import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Cutover;
 import org.rale.agentkeys.Key;
 import org.rale.agentkeys.Update;
-import org.rale.pg.rules.AgentInput;
-import org.rale.pg.rules.Policy;
+import org.rale.pg.rules.model.AgentInput;
+import org.rale.pg.rules.model.Policy;
 import org.rale.sim.Dice;
 
 /** Strikes with the faults of the plan, at random times and at delicate moments. */

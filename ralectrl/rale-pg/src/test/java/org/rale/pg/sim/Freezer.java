@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.rale.agentkeys.Address;
-import org.rale.pg.rules.Action;
+import org.rale.pg.rules.model.Action;
 
 /** The part of a guard that enforces an {@link Action.ShortLease}. */
 final class Freezer {

@@ -1,7 +1,7 @@
 package org.rale.pg.sim;
 
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.rules.Server;
+import org.rale.pg.rules.model.Server;
 
 /** What a standby tells the guard of a primary, and when it was last asked. */
 final class Grantor {

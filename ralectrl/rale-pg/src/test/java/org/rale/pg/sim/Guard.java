@@ -1,6 +1,6 @@
 package org.rale.pg.sim;
 
-import org.rale.pg.rules.Action;
+import org.rale.pg.rules.model.Action;
 
 /** The postmaster's parent. It lives as long as its PostgreSQL, unless it is killed. */
 final class Guard {

@@ -20,9 +20,9 @@ import org.rale.agentkeys.diagnosis.Causes;
 import org.rale.agentkeys.diagnosis.Diagnosis;
 import org.rale.client.output.Failure;
 import org.rale.pg.admin.SiteRefusal;
-import org.rale.pg.rules.SiteAdvice;
-import org.rale.pg.rules.SiteReply;
-import org.rale.pg.rules.SiteSwitch;
+import org.rale.pg.rules.model.SiteReply;
+import org.rale.pg.rules.sites.SiteAdvice;
+import org.rale.pg.rules.sites.SiteSwitch;
 import org.rale.pg.sim.SiteCommand.Kind;
 import org.rale.sim.SimFailure;
 

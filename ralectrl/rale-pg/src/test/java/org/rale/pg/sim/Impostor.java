@@ -1,7 +1,7 @@
 package org.rale.pg.sim;
 
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.rules.Server;
+import org.rale.pg.rules.model.Server;
 import org.rale.sim.SimFailure;
 
 /**

@@ -8,11 +8,11 @@ import org.rale.agentkeys.Address;
 import org.rale.agentkeys.Position;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.TaskProgress;
-import org.rale.pg.rules.AgentInput;
-import org.rale.pg.rules.Data;
-import org.rale.pg.rules.Job;
-import org.rale.pg.rules.Server;
-import org.rale.pg.rules.Wal;
+import org.rale.pg.rules.model.AgentInput;
+import org.rale.pg.rules.model.Data;
+import org.rale.pg.rules.model.Job;
+import org.rale.pg.rules.model.Server;
+import org.rale.pg.rules.model.Wal;
 import org.rale.sim.SimFailure;
 
 /** Runs the jobs of an agent. They end with it. */

@@ -3,8 +3,8 @@ package org.rale.pg.sim;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.KnownServer;
 import org.rale.agentkeys.Position;
-import org.rale.pg.rules.Data;
-import org.rale.pg.rules.Job;
+import org.rale.pg.rules.model.Data;
+import org.rale.pg.rules.model.Job;
 import org.rale.sim.SimFailure;
 
 /**

@@ -1,7 +1,7 @@
 package org.rale.pg.sim;
 
 import org.rale.agentkeys.Pairing;
-import org.rale.pg.rules.Server;
+import org.rale.pg.rules.model.Server;
 
 /** A WAL sender and its receiver. If the network is cut, neither notices the other's end. */
 final class Link {

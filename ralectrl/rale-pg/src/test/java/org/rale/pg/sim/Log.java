@@ -1,7 +1,7 @@
 package org.rale.pg.sim;
 
 import org.rale.agentkeys.Position;
-import org.rale.pg.rules.Wal;
+import org.rale.pg.rules.model.Wal;
 
 /** The WAL from the creation of a database up to {@code end}, which lies in {@code stint}. */
 record Log(Stint stint, long end) {

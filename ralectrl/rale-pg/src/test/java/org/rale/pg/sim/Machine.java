@@ -11,14 +11,14 @@ import org.rale.agentkeys.ArchiveRetention;
 import org.rale.agentkeys.Inventory;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.Roster;
-import org.rale.pg.rules.Action;
 import org.rale.pg.rules.Agent;
-import org.rale.pg.rules.AgentInput;
 import org.rale.pg.rules.Caretaker;
-import org.rale.pg.rules.Inheritance;
-import org.rale.pg.rules.Policy;
-import org.rale.pg.rules.ServerReport;
-import org.rale.pg.rules.SiteMark;
+import org.rale.pg.rules.model.Action;
+import org.rale.pg.rules.model.AgentInput;
+import org.rale.pg.rules.model.Inheritance;
+import org.rale.pg.rules.model.Policy;
+import org.rale.pg.rules.model.ServerReport;
+import org.rale.pg.rules.model.SiteMark;
 
 /** One server: its clock, its disk and its processes. */
 final class Machine {

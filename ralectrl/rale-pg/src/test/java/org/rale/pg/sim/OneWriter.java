@@ -1,6 +1,6 @@
 package org.rale.pg.sim;
 
-import org.rale.pg.rules.Action;
+import org.rale.pg.rules.model.Action;
 import org.rale.sim.SimFailure;
 
 /** Demands that no two servers accept writes at the same moment. */

@@ -6,8 +6,8 @@ import org.rale.agentkeys.Key;
 import org.rale.agentkeys.Position;
 import org.rale.agentkeys.StoredValue;
 import org.rale.agentkeys.Update;
-import org.rale.pg.rules.AgentInput;
-import org.rale.pg.rules.Policy;
+import org.rale.pg.rules.model.AgentInput;
+import org.rale.pg.rules.model.Policy;
 
 /** Does what the commands of rale-pg do to the store and to the configuration. */
 final class Operator {

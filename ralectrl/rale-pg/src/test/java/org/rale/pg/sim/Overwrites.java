@@ -11,9 +11,9 @@ import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Key;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
-import org.rale.pg.rules.Consent;
-import org.rale.pg.rules.Data;
-import org.rale.pg.rules.Job;
+import org.rale.pg.rules.model.Consent;
+import org.rale.pg.rules.model.Data;
+import org.rale.pg.rules.model.Job;
 import org.rale.sim.SimFailure;
 
 /** Does what the option --in-place does, and judges every overwriting against P-15. */

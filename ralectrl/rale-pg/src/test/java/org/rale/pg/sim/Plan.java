@@ -6,7 +6,7 @@ import java.util.List;
 import org.rale.Build;
 import org.rale.agentkeys.Address;
 import org.rale.agentkeys.Traits;
-import org.rale.pg.rules.Policy;
+import org.rale.pg.rules.model.Policy;
 import org.rale.sim.Dice;
 
 /**

@@ -11,14 +11,14 @@ import org.rale.agentkeys.NearMisses;
 import org.rale.agentkeys.Position;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
-import org.rale.pg.rules.Action;
-import org.rale.pg.rules.AgentInput;
-import org.rale.pg.rules.Command;
-import org.rale.pg.rules.Data;
-import org.rale.pg.rules.Report;
-import org.rale.pg.rules.Server;
-import org.rale.pg.rules.SessionState;
-import org.rale.pg.rules.Wal;
+import org.rale.pg.rules.model.Action;
+import org.rale.pg.rules.model.AgentInput;
+import org.rale.pg.rules.model.Command;
+import org.rale.pg.rules.model.Data;
+import org.rale.pg.rules.model.Report;
+import org.rale.pg.rules.model.Server;
+import org.rale.pg.rules.model.SessionState;
+import org.rale.pg.rules.model.Wal;
 
 /** Carries out the commands of an agent, and reports on its server. */
 final class Polls {

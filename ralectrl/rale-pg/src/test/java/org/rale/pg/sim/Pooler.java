@@ -1,8 +1,8 @@
 package org.rale.pg.sim;
 
 import org.rale.agentkeys.Key;
-import org.rale.pg.rules.AgentInput;
-import org.rale.pg.rules.Command;
+import org.rale.pg.rules.model.AgentInput;
+import org.rale.pg.rules.model.Command;
 import org.rale.sim.SimFailure;
 
 /** The cluster's PgBouncer. Demands that the store always knows when it is paused (P-13). */

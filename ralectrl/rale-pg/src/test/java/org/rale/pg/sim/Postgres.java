@@ -7,10 +7,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.Address;
 import org.rale.agentkeys.Position;
-import org.rale.pg.rules.AgentInput;
-import org.rale.pg.rules.Command;
-import org.rale.pg.rules.Data;
-import org.rale.pg.rules.Server;
+import org.rale.pg.rules.model.AgentInput;
+import org.rale.pg.rules.model.Command;
+import org.rale.pg.rules.model.Data;
+import org.rale.pg.rules.model.Server;
 import org.rale.sim.SimFailure;
 
 /** A postmaster and its children, from one start to their end. */

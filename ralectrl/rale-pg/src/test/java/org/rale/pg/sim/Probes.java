@@ -2,8 +2,8 @@ package org.rale.pg.sim;
 
 import java.util.Set;
 import java.util.TreeSet;
-import org.rale.pg.rules.Action;
-import org.rale.pg.rules.AgentInput;
+import org.rale.pg.rules.model.Action;
+import org.rale.pg.rules.model.AgentInput;
 
 /** Answers an agent's probes of its disk, and of the servers' ports. */
 final class Probes {

@@ -3,7 +3,7 @@ package org.rale.pg.sim;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Key;
 import org.rale.agentkeys.Update;
-import org.rale.pg.rules.Data;
+import org.rale.pg.rules.model.Data;
 import org.rale.sim.SimFailure;
 
 /** Restores the store while the agents run, and judges how they get a primary again. */

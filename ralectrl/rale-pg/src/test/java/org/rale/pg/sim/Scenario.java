@@ -17,10 +17,10 @@ import org.rale.agentkeys.Key;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.Update;
-import org.rale.pg.rules.Data;
-import org.rale.pg.rules.Policy;
-import org.rale.pg.rules.SiteMark;
-import org.rale.pg.rules.SitePairing;
+import org.rale.pg.rules.model.Data;
+import org.rale.pg.rules.model.Policy;
+import org.rale.pg.rules.model.SiteMark;
+import org.rale.pg.rules.sites.SitePairing;
 import org.rale.sim.SimFailure;
 
 /**

@@ -17,9 +17,9 @@ import org.rale.agentkeys.Severity;
 import org.rale.agentkeys.SiteSplit;
 import org.rale.agentkeys.TaskProgress;
 import org.rale.agentkeys.diagnosis.Diagnosis;
-import org.rale.pg.rules.Action;
 import org.rale.pg.rules.RoleStatus;
-import org.rale.pg.rules.Server;
+import org.rale.pg.rules.model.Action;
+import org.rale.pg.rules.model.Server;
 
 /** What a {@link Scenario} can say after "expect" and "hold". */
 final class ScenarioConditions {

@@ -1,7 +1,7 @@
 package org.rale.pg.sim;
 
 import java.util.List;
-import org.rale.pg.rules.Policy;
+import org.rale.pg.rules.model.Policy;
 import org.rale.sim.SimFailure;
 
 /**

@@ -8,11 +8,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.Address;
 import org.rale.agentkeys.SiteState;
-import org.rale.pg.rules.Action;
-import org.rale.pg.rules.AgentInput;
-import org.rale.pg.rules.ServerReport;
-import org.rale.pg.rules.SiteMark;
-import org.rale.pg.rules.SiteReply;
+import org.rale.pg.rules.model.Action;
+import org.rale.pg.rules.model.AgentInput;
+import org.rale.pg.rules.model.ServerReport;
+import org.rale.pg.rules.model.SiteMark;
+import org.rale.pg.rules.model.SiteReply;
 import org.rale.sim.SimFailure;
 
 /** Carries out what one agent does for the two sites: it asks, is asked, and writes its files. */

@@ -8,8 +8,8 @@ import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.KnownServer;
 import org.rale.agentkeys.Pairing;
 import org.rale.agentkeys.Update;
-import org.rale.pg.rules.SiteReply;
-import org.rale.pg.rules.SiteSwitch;
+import org.rale.pg.rules.model.SiteReply;
+import org.rale.pg.rules.sites.SiteSwitch;
 
 /**
  * One run of {@code rale-pg site demote}, {@code promote} or {@code confirm}: it reads, asks, and

@@ -5,7 +5,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.rules.Data;
+import org.rale.pg.rules.model.Data;
 import org.rale.sim.SimFailure;
 
 /**

@@ -3,7 +3,7 @@ package org.rale.pg.sim;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import org.rale.pg.rules.Policy;
+import org.rale.pg.rules.model.Policy;
 import org.rale.sim.Dice;
 
 /** Strikes two sites with faults and commands, at random times and just after a site's change. */

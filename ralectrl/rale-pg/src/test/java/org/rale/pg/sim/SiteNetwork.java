@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 import org.rale.agentkeys.Address;
 import org.rale.agentkeys.Pairing;
-import org.rale.pg.rules.SiteReply;
+import org.rale.pg.rules.model.SiteReply;
 
 /** The link between two sites, and the questions that servers answer over it. */
 final class SiteNetwork {

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.AgentReport;
-import org.rale.pg.rules.SiteReply;
+import org.rale.pg.rules.model.SiteReply;
 import org.rale.sim.Coverage;
 import org.rale.sim.SimFailure;
 

@@ -5,7 +5,7 @@ import java.util.stream.Stream;
 import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.SiteState;
-import org.rale.pg.rules.SiteSwitch;
+import org.rale.pg.rules.sites.SiteSwitch;
 import org.rale.sim.Dice;
 import org.rale.sim.SimFailure;
 

@@ -6,7 +6,7 @@ import org.rale.agentkeys.Key;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.SiteState;
 import org.rale.agentkeys.Update;
-import org.rale.pg.rules.SiteReply;
+import org.rale.pg.rules.model.SiteReply;
 import org.rale.sim.SimFailure;
 
 /**

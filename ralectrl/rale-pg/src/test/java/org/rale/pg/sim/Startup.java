@@ -2,7 +2,7 @@ package org.rale.pg.sim;
 
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.Address;
-import org.rale.pg.rules.Server;
+import org.rale.pg.rules.model.Server;
 
 /** The startup process and the WAL receiver of a standby. */
 final class Startup {

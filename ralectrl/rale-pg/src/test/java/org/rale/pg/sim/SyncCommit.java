@@ -3,8 +3,8 @@ package org.rale.pg.sim;
 import java.util.List;
 import java.util.Optional;
 import org.rale.agentkeys.Quorum;
-import org.rale.pg.rules.Command;
-import org.rale.pg.rules.Server;
+import org.rale.pg.rules.model.Command;
+import org.rale.pg.rules.model.Server;
 import org.rale.sim.SimFailure;
 
 /**

@@ -2,7 +2,7 @@ package org.rale.pg.sim;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.rules.Policy;
+import org.rale.pg.rules.model.Policy;
 
 /**
  * A combination of faults that a free choice would draw too rarely. Each theme has a block of 50

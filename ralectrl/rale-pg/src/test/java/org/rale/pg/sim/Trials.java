@@ -6,8 +6,8 @@ import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Cutover;
 import org.rale.agentkeys.Key;
 import org.rale.agentkeys.ProblemCode;
-import org.rale.pg.rules.Data;
-import org.rale.pg.rules.Policy;
+import org.rale.pg.rules.model.Data;
+import org.rale.pg.rules.model.Policy;
 import org.rale.sim.Dice;
 import org.rale.sim.SimFailure;
 

@@ -12,8 +12,8 @@ import org.rale.agentkeys.Pairing;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.SiteState;
-import org.rale.pg.rules.ServerReport;
-import org.rale.pg.rules.SitePairing;
+import org.rale.pg.rules.model.ServerReport;
+import org.rale.pg.rules.sites.SitePairing;
 import org.rale.sim.Coverage;
 import org.rale.sim.SimFailure;
 

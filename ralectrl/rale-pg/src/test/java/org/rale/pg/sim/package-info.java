@@ -67,9 +67,9 @@
  * <p>{@code SiteSimulation} is a run with {@code TwoSites}. Each is a {@code World} with its own
  * store, archive and judges, and their servers have the same names. {@code SiteNetwork} carries the
  * questions, {@code SiteChannel} writes the mark and the report, and {@code SiteCommand} runs the
- * real {@link org.rale.pg.rules.SiteSwitch}. {@code SiteFaults} cuts and slows the link, takes a
- * site away, restores a database, and runs commands whose writes may arrive late. The model has no
- * slots, passwords or upgrades at two sites, and no pairing is ended.
+ * real {@link org.rale.pg.rules.sites.SiteSwitch}. {@code SiteFaults} cuts and slows the link,
+ * takes a site away, restores a database, and runs commands whose writes may arrive late. The model
+ * has no slots, passwords or upgrades at two sites, and no pairing is ended.
  *
  * <ul>
  *   <li>{@code SiteWriters}: after a planned promotion, the other site does not write until it is

@@ -20,7 +20,7 @@ import org.rale.pg.admin.SiteStates;
 import org.rale.pg.config.Settings;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.PlainFiles;
-import org.rale.pg.rules.SiteMark;
+import org.rale.pg.rules.model.SiteMark;
 import org.rale.pg.server.configuration.ConfigurationKeeper;
 import org.rale.pg.server.configuration.SharedFiles;
 import org.rale.pg.site.SiteSharing.Progress;

@@ -25,8 +25,8 @@ import org.rale.agentkeys.SiteOverrides;
 import org.rale.agentkeys.Text;
 import org.rale.pg.admin.SiteStates;
 import org.rale.pg.managers.ServerConfiguration;
-import org.rale.pg.rules.ServerReport;
-import org.rale.pg.rules.SiteReply;
+import org.rale.pg.rules.model.ServerReport;
+import org.rale.pg.rules.model.SiteReply;
 import org.rale.pg.site.SiteProfile.InForce;
 import org.rale.pg.site.SiteProfile.Union;
 

@@ -15,7 +15,7 @@ import org.rale.agentkeys.OtherSite;
 import org.rale.agentkeys.Pairing;
 import org.rale.agentkeys.Site;
 import org.rale.agentkeys.SiteState;
-import org.rale.pg.rules.SiteMark;
+import org.rale.pg.rules.model.SiteMark;
 
 final class SiteDirectoryTest {
   private static final SiteMark MARK =

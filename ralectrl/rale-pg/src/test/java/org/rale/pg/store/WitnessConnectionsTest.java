@@ -14,7 +14,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.rale.client.connection.Deadline;
 import org.rale.pg.config.StoreSettings;
-import org.rale.pg.rules.AgentInput.Witnessed;
+import org.rale.pg.rules.model.AgentInput.Witnessed;
 import org.rale.ralectrl.FakeServer;
 
 @Timeout(60)

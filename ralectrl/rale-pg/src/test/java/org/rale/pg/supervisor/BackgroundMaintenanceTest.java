@@ -17,8 +17,8 @@ import org.rale.pg.archive.UnarchivedWal;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.PlainFiles;
-import org.rale.pg.rules.Data;
-import org.rale.pg.rules.Server;
+import org.rale.pg.rules.model.Data;
+import org.rale.pg.rules.model.Server;
 import org.rale.pg.server.configuration.ConfigurationKeeper;
 import org.rale.pg.server.data.Replacement;
 

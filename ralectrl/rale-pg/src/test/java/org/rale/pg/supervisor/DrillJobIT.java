@@ -8,8 +8,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Runner;
-import org.rale.pg.rules.Command;
-import org.rale.pg.rules.Server;
+import org.rale.pg.rules.model.Command;
+import org.rale.pg.rules.model.Server;
 import org.rale.pg.server.configuration.Configuration;
 
 /** The settings with which PostgreSQL runs for a drill, and that none of them outlasts it. */

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
-import org.rale.pg.rules.Command;
+import org.rale.pg.rules.model.Command;
 import org.rale.pg.server.fencing.Postmaster;
 import org.rale.pg.server.session.SqlSession;
 

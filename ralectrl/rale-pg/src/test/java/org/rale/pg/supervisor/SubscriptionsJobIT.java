@@ -9,7 +9,7 @@ import java.sql.SQLException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.rale.pg.config.Settings;
-import org.rale.pg.rules.Command;
+import org.rale.pg.rules.model.Command;
 import org.rale.pg.server.session.SqlSession;
 
 @JobTests

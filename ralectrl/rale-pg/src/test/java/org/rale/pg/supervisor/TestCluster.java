@@ -15,8 +15,8 @@ import org.rale.agentkeys.Position;
 import org.rale.agentkeys.States;
 import org.rale.agentkeys.StoredValue;
 import org.rale.pg.host.Disk;
-import org.rale.pg.rules.Report;
-import org.rale.pg.rules.Server;
+import org.rale.pg.rules.model.Report;
+import org.rale.pg.rules.model.Server;
 import org.rale.process.Ports;
 import org.rale.process.Until;
 

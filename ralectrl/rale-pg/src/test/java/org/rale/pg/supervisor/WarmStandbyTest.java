@@ -27,7 +27,7 @@ import org.rale.pg.host.Host;
 import org.rale.pg.host.PlainFiles;
 import org.rale.pg.host.Processes;
 import org.rale.pg.host.WalDirectory;
-import org.rale.pg.rules.Server;
+import org.rale.pg.rules.model.Server;
 import org.rale.pg.server.fencing.Postmaster;
 import org.rale.process.Until;
 

@@ -14,7 +14,7 @@ import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Runner;
-import org.rale.pg.rules.Job;
+import org.rale.pg.rules.model.Job;
 import org.rale.pg.server.configuration.SecretCipher;
 import org.rale.pg.server.data.Staging;
 import org.rale.pg.supervisor.Installation;

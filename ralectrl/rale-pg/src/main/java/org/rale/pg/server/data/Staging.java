@@ -21,9 +21,9 @@ import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Processes;
-import org.rale.pg.rules.Consent;
-import org.rale.pg.rules.Job;
-import org.rale.pg.rules.Server;
+import org.rale.pg.rules.model.Consent;
+import org.rale.pg.rules.model.Job;
+import org.rale.pg.rules.model.Server;
 
 /**
  * DATA.staging, where a restore or an upgrade builds its database while the server runs. A {@link

@@ -19,7 +19,7 @@ import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Processes;
-import org.rale.pg.rules.Action;
+import org.rale.pg.rules.model.Action;
 
 /** Keeps other agents away from the data directory and the state directory. */
 public final class DirectoryLocks {

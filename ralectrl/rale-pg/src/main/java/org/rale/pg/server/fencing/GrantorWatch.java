@@ -19,8 +19,8 @@ import org.rale.pg.host.Host;
 import org.rale.pg.host.Interval;
 import org.rale.pg.host.Runner;
 import org.rale.pg.host.Uptime;
-import org.rale.pg.rules.Action;
-import org.rale.pg.rules.Server;
+import org.rale.pg.rules.model.Action;
+import org.rale.pg.rules.model.Server;
 import org.rale.pg.server.session.SessionSettings;
 
 /**

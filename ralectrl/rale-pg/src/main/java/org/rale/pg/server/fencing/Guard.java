@@ -23,8 +23,8 @@ import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Processes;
 import org.rale.pg.host.Runner;
 import org.rale.pg.host.Uptime;
-import org.rale.pg.rules.Action;
-import org.rale.pg.rules.Inheritance;
+import org.rale.pg.rules.model.Action;
+import org.rale.pg.rules.model.Inheritance;
 import org.rale.proc.ProcessStatus;
 
 /**

@@ -10,7 +10,7 @@ import org.rale.agentkeys.NearMisses;
 import org.rale.agentkeys.Text;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
-import org.rale.pg.rules.Action;
+import org.rale.pg.rules.model.Action;
 
 /** The files that the agent shares with scripts/postgresql/guard-lease, which documents them. */
 public final class LeaseFiles {

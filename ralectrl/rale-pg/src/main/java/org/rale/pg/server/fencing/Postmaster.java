@@ -16,7 +16,7 @@ import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.Processes;
 import org.rale.pg.host.WalDirectory;
-import org.rale.pg.rules.Server;
+import org.rale.pg.rules.model.Server;
 import org.rale.pg.server.session.SqlSession;
 import org.rale.proc.ProcessStatus;
 

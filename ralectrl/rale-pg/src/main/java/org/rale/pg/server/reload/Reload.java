@@ -16,7 +16,7 @@ import org.rale.agentkeys.ServerRequest;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Uptime;
-import org.rale.pg.rules.AgentInput;
+import org.rale.pg.rules.model.AgentInput;
 import org.rale.pg.server.configuration.Configuration;
 import org.rale.pg.server.configuration.ConfigurationKeeper;
 import org.rale.pg.server.fencing.Postmaster;

@@ -13,7 +13,7 @@ import org.postgresql.PGConnection;
 import org.postgresql.copy.CopyDual;
 import org.postgresql.replication.LogSequenceNumber;
 import org.postgresql.util.PSQLState;
-import org.rale.pg.rules.Command;
+import org.rale.pg.rules.model.Command;
 
 /**
  * A WAL receiver that acknowledges all that the local server sends, and keeps nothing. It never

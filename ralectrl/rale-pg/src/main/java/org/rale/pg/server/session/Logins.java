@@ -16,7 +16,7 @@ import org.rale.agentkeys.ProblemCode;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Runner;
-import org.rale.pg.rules.SiteReply;
+import org.rale.pg.rules.model.SiteReply;
 
 /** Tries the agent's logins to PostgreSQL, here and on the other servers. It may take seconds. */
 public final class Logins {

@@ -27,8 +27,8 @@ import org.rale.pg.host.Segments;
 import org.rale.pg.host.TimelineHistory;
 import org.rale.pg.host.WalDirectory;
 import org.rale.pg.host.WalExcerpt;
-import org.rale.pg.rules.Job;
-import org.rale.pg.rules.Wal;
+import org.rale.pg.rules.model.Job;
+import org.rale.pg.rules.model.Wal;
 
 /**
  * Another server, usually the primary, as the replication role sees it. It is asked through psql,

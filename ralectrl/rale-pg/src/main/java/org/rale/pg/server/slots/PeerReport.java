@@ -7,7 +7,7 @@ import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Position;
 import org.rale.pg.host.Host;
-import org.rale.pg.rules.SiteReply;
+import org.rale.pg.rules.model.SiteReply;
 
 /**
  * What the slots depend on in the report of another server, of either site.

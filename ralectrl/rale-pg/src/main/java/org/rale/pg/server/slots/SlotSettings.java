@@ -17,7 +17,7 @@ import org.rale.pg.host.Host;
 import org.rale.pg.host.Interval;
 import org.rale.pg.host.Uptime;
 import org.rale.pg.managers.ServerConfiguration;
-import org.rale.pg.rules.Server;
+import org.rale.pg.rules.model.Server;
 import org.rale.pg.server.fencing.Postmaster;
 import org.rale.pg.server.session.SqlSession;
 

@@ -11,8 +11,8 @@ import org.rale.agentkeys.Key;
 import org.rale.agentkeys.KnownServer;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
-import org.rale.pg.rules.Report;
-import org.rale.pg.rules.Server;
+import org.rale.pg.rules.model.Report;
+import org.rale.pg.rules.model.Server;
 
 /**
  * Finds the logical slots of a former primary that could skip rows. Before PostgreSQL 16, they stay

@@ -23,7 +23,7 @@ import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.PlainFiles;
 import org.rale.pg.host.ReinitRequest;
-import org.rale.pg.rules.Consent;
+import org.rale.pg.rules.model.Consent;
 
 /** What a clone and a rewind may delete, tried on directories that only look like databases. */
 class DataFilesTest {

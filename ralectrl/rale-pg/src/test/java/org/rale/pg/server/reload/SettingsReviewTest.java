@@ -10,7 +10,7 @@ import org.rale.agentkeys.Address;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.StoredValue;
 import org.rale.agentkeys.Traits;
-import org.rale.pg.rules.Policy;
+import org.rale.pg.rules.model.Policy;
 
 /** Server a is the primary, and the others stream from it. */
 class SettingsReviewTest {

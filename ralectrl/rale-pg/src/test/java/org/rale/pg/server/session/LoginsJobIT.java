@@ -13,7 +13,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.rale.agentkeys.Problem;
 import org.rale.pg.host.Runner;
-import org.rale.pg.rules.Server;
+import org.rale.pg.rules.model.Server;
 import org.rale.pg.supervisor.Installation;
 import org.rale.pg.supervisor.JobTests;
 import org.rale.pg.supervisor.Layout;

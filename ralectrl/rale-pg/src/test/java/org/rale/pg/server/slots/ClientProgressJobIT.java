@@ -13,7 +13,7 @@ import org.rale.agentkeys.SlotClient;
 import org.rale.agentkeys.SlotClient.State;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Processes;
-import org.rale.pg.rules.Command;
+import org.rale.pg.rules.model.Command;
 import org.rale.pg.server.session.SqlSession;
 import org.rale.pg.supervisor.JobTests;
 import org.rale.pg.supervisor.Layout;

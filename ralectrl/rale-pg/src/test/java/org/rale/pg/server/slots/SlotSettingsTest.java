@@ -18,8 +18,8 @@ import org.rale.agentkeys.StoredValue;
 import org.rale.pg.host.AutoConf;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.PlainFiles;
-import org.rale.pg.rules.Policy;
-import org.rale.pg.rules.Server;
+import org.rale.pg.rules.model.Policy;
+import org.rale.pg.rules.model.Server;
 
 final class SlotSettingsTest {
   private static final ClusterState CLUSTER =

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import org.junit.jupiter.api.Test;
 import org.rale.agentkeys.Key;
 import org.rale.agentkeys.ProblemCode;
-import org.rale.pg.rules.Command;
+import org.rale.pg.rules.model.Command;
 import org.rale.pg.supervisor.JobTests;
 import org.rale.pg.supervisor.Layout;
 import org.rale.pg.supervisor.TestCluster;

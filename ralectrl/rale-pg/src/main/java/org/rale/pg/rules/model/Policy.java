@@ -1,0 +1,92 @@
+package org.rale.pg.rules.model;
+
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.Traits;
+
+/**
+ * The settings that decisions depend on. docs/reference/POSTGRESQL.md explains each.
+ *
+ * @param address where the other servers reach this one
+ * @param maximumLag in bytes
+ * @param fast whether failover is fast; never in mode off
+ * @param standIn whether a primary that is alone may use the {@code StandIn}
+ * @param poolers a hash of the setting pgbouncers; empty if that lists none
+ * @param waitsForOtherSite whether a {@code ColdBoot} waits for the other site
+ */
+public record Policy(
+    String node,
+    Address address,
+    long ttlMs,
+    long fenceMarginMs,
+    Mode mode,
+    long healthTimeoutMs,
+    long stallTimeoutMs,
+    long startTimeoutMs,
+    long maximumLag,
+    boolean mayLead,
+    boolean fast,
+    boolean standIn,
+    Traits traits,
+    String poolers,
+    boolean waitsForOtherSite) {
+
+  /** The default of pause_tolerance. */
+  public static final long SHORTEST_TOLERANCE_MS = 300;
+
+  /** Both the store and the server are polled at least this often. */
+  public static final long POLL_INTERVAL_MS = 1000;
+
+  /** The last sign of life may be this old when a pause begins. */
+  private static final long SIGN_OF_LIFE_MS = POLL_INTERVAL_MS + 500;
+
+  /** Raises the limits that a tolerated pause would exceed. */
+  public Policy {
+    healthTimeoutMs = Math.max(healthTimeoutMs, traits.pauseToleranceMs() + SIGN_OF_LIFE_MS);
+    stallTimeoutMs = Math.max(stallTimeoutMs, traits.pauseToleranceMs());
+  }
+
+  public Policy withoutPoolers() {
+    return new Policy(
+        node,
+        address,
+        ttlMs,
+        fenceMarginMs,
+        mode,
+        healthTimeoutMs,
+        stallTimeoutMs,
+        startTimeoutMs,
+        maximumLag,
+        mayLead,
+        fast,
+        standIn,
+        traits,
+        "",
+        waitsForOtherSite);
+  }
+
+  public long pauseToleranceMs() {
+    return traits.pauseToleranceMs();
+  }
+
+  /** Returns whether the stand-in appears when the last standby is lost. */
+  public boolean usesStandIn() {
+    return standIn && mode == Mode.ON;
+  }
+
+  /** Returns how long the guard may be silent. */
+  public long guardTimeoutMs() {
+    return Math.max(ttlMs / 2, pauseToleranceMs() + SIGN_OF_LIFE_MS);
+  }
+
+  /** Returns from when on a sync or a confirmation counts as slow. */
+  public long slowMs() {
+    return stallTimeoutMs / 3;
+  }
+
+  /** The values of synchronous_mode. */
+  public enum Mode {
+    OFF,
+    ON,
+    STRICT
+  }
+}
