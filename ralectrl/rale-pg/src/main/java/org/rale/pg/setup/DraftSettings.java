@@ -32,7 +32,7 @@ final class DraftSettings {
           "faddbf99f1078df5",
           "88f1e516a36fe891",
           "1bb4df9f85be85ec",
-          "248338aedb7a8812");
+          "b08acce0274ce259");
 
   /** The setting that each option gives. */
   private static final Map<String, String> OPTIONS =
