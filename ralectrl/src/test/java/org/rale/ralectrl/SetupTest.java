@@ -109,14 +109,25 @@ class SetupTest {
   }
 
   @Test
-  void tokenFileMayHaveUtf16AndLineBreaks() throws Exception {
+  void tokenFileInUtf16IsRefusedWithItsConversion() throws Exception {
+    Path file = Files.writeString(directory.resolve("token"), token(Ports.free()), UTF_16);
+    Program.Run run = run("JOIN", "@" + file);
+    assertThat(run.err()).contains(file + ": the file is not UTF-8 text", "iconv -f UTF-16");
+    assertThat(run.exit()).isEqualTo(2);
+  }
+
+  @Test
+  void tokenFileMayHaveByteOrderMarkAndLineBreaks() throws Exception {
     int server = Ports.free();
     String token = token(server);
     Path file =
         Files.writeString(
             directory.resolve("token"),
-            "  ralectrl JOIN " + token.substring(0, 30) + "\r\n" + token.substring(30) + "\r\n",
-            UTF_16);
+            "\uFEFF  ralectrl JOIN "
+                + token.substring(0, 30)
+                + "\r\n"
+                + token.substring(30)
+                + "\r\n");
     Program.Run run =
         run("JOIN", "@" + file, "--rale-port=" + Ports.free(), "--dstore-port=" + Ports.free());
     assertThat(run.err())

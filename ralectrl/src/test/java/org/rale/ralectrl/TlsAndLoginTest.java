@@ -324,7 +324,7 @@ class TlsAndLoginTest {
     Program.Run run =
         new Program().run("PING", "-s", FakeServer.closedAddress(), "--tls-cert-file", file);
     assertThat(run.exit()).isEqualTo(2);
-    assertThat(run.err()).contains("Convert it: openssl pkcs12 -in " + file);
+    assertThat(run.err()).contains(file, "PKCS#12: openssl pkcs12 -nodes -in FILE");
   }
 
   @Test

@@ -78,10 +78,12 @@ class UsersTest {
   }
 
   @Test
-  void passwordOnStandardInputMayBeUtf16ButNotLatin1() throws IOException {
+  void passwordOnStandardInputMustBeUtf8() throws IOException {
     try (FakeServer server = FakeServer.tcp(DONE)) {
       Program wide = new Program().reading("grün\r\n".getBytes(StandardCharsets.UTF_16));
-      run(server, wide, "USER", "add", "bob").printed("it was done\n");
+      assertThat(run(server, wide, "USER", "add", "bob").err()).contains("iconv -f UTF-16");
+      Program marked = new Program().reading("\uFEFFgrün\r\n".getBytes(StandardCharsets.UTF_8));
+      run(server, marked, "USER", "add", "bob").printed("it was done\n");
       Program latin = new Program().reading("grün".getBytes(StandardCharsets.ISO_8859_1));
       assertThat(run(server, latin, "USER", "add", "bob").err()).contains("not UTF-8");
       assertThat(server.requests()).singleElement().asString().contains("\"password\":\"grün\"");

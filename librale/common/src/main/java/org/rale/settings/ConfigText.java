@@ -61,8 +61,7 @@ public final class ConfigText {
    */
   public static List<Line> parse(String source, String text, List<Problem> problems) {
     String unix = text.replace("\r\n", "\n");
-    String withoutMark = unix.startsWith("\uFEFF") ? unix.substring(1) : unix;
-    ConfigText parser = new ConfigText(source, withoutMark, problems, /* literal= */ false);
+    ConfigText parser = new ConfigText(source, unix, problems, /* literal= */ false);
     while (parser.at < parser.text.length()) {
       parser.line();
     }

@@ -1,5 +1,8 @@
 package org.rale.settings;
 
+import java.util.function.Predicate;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -15,14 +18,19 @@ import java.util.Optional;
 import org.rale.owner.Root;
 
 /**
- * A configuration file as editors save it: in UTF-8 or UTF-16, with the line ends of Unix, of
- * Windows, or a lone carriage return.
+ * A configuration file as editors save it: in UTF-8, with or without a byte order mark, and with
+ * the line ends of Unix, of Windows, or a lone carriage return.
  */
 public final class EditorText {
   /** A configuration file has a page or two, so a larger file is something else. */
   private static final int MAX_FILE_BYTES = 1 << 20;
 
   private static final String NAME_THE_FILE = "Specify the configuration file with --config.";
+
+  private static final String BYTE_ORDER_MARK = "\uFEFF";
+
+  /** What {@link String} decodes invalid UTF-8 to. */
+  private static final char REPLACEMENT = '\uFFFD';
 
   private EditorText() {}
 
@@ -36,16 +44,27 @@ public final class EditorText {
     return read(file, NAME_THE_FILE, problems);
   }
 
-  /** Like {@link #read(Path, List)}, but replaces bytes that are not text instead of failing. */
-  public static Optional<String> readLeniently(Path file, List<Problem> problems) {
-    Place place = new Place(file.toString(), 0);
+  /**
+   * Like {@link #read(Path, List)}, but the text that does not count may hold any bytes.
+   *
+   * @param usable whether the caller can use a text that was decoded with replacements. It asks
+   *     {@link #isIntact} about the parts that count
+   */
+  public static Optional<String> readLeniently(
+      Path file, Predicate<String> usable, List<Problem> problems) {
     return bytes(file, NAME_THE_FILE, problems)
         .flatMap(
-            bytes ->
-                bytes.length > MAX_FILE_BYTES
-                    ? text(bytes, place, problems)
-                    : text(bytes, place, new ArrayList<>())
-                        .or(() -> Optional.of(unix(new String(bytes, StandardCharsets.UTF_8)))));
+            bytes -> {
+              String text = normalized(new String(bytes, UTF_8));
+              return bytes.length <= MAX_FILE_BYTES && usable.test(text)
+                  ? Optional.of(text)
+                  : text(bytes, new Place(file.toString(), 0), problems);
+            });
+  }
+
+  /** Whether this part of a leniently decoded text has neither a replacement nor a NUL. */
+  public static boolean isIntact(String part) {
+    return part.indexOf(REPLACEMENT) < 0 && part.indexOf('\0') < 0;
   }
 
   /**
@@ -82,41 +101,54 @@ public final class EditorText {
     return text(in.readNBytes(MAX_FILE_BYTES + 1), place, problems);
   }
 
-  static Optional<String> text(byte[] bytes, Place place, List<Problem> problems) {
+  private static Optional<String> text(byte[] bytes, Place place, List<Problem> problems) {
     if (bytes.length > MAX_FILE_BYTES) {
       problems.add(
           Problem.error(
               place, "the file is larger than 1 MiB", "Expected a text file of settings.", null));
       return Optional.empty();
     }
-    Charset charset = charset(bytes);
+    String replaced = new String(bytes, UTF_8);
+    if (replaced.indexOf('\0') >= 0) {
+      problems.add(nulByteIn(place));
+      return Optional.empty();
+    }
     try {
-      return Optional.of(unix(charset.newDecoder().decode(ByteBuffer.wrap(bytes)).toString()));
+      return Optional.of(normalized(UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString()));
     } catch (CharacterCodingException e) {
-      String wrong =
-          charset.equals(StandardCharsets.UTF_8)
-              ? "the file is not UTF-8 text"
-              : "the file begins like UTF-16, but is not valid UTF-16 text";
-      problems.add(Problem.error(place, wrong, null, null));
+      long line = replaced.substring(0, replaced.indexOf(REPLACEMENT) + 1).lines().count();
+      problems.add(
+          notUtf8(place, "line " + line + " has another encoding, such as Latin-1", "LATIN1"));
       return Optional.empty();
     }
   }
 
-  private static String unix(String text) {
-    return text.replace("\r\n", "\n").replace('\r', '\n');
+  /** Returns the error for a file with a NUL byte. UTF-16 has one in each ASCII character. */
+  public static Problem nulByteIn(Place place) {
+    return notUtf8(place, "it has a NUL byte, as UTF-16 does", "UTF-16");
   }
 
-  /** Recognizes UTF-16 by its byte order mark, or by the zero byte in each ASCII character. */
-  private static Charset charset(byte[] bytes) {
-    if (bytes.length < 2 || bytes[0] == bytes[1]) {
-      return StandardCharsets.UTF_8;
-    }
-    if (bytes[1] == 0 || (bytes[0] == (byte) 0xff && bytes[1] == (byte) 0xfe)) {
-      return StandardCharsets.UTF_16LE;
-    }
-    if (bytes[0] == 0 || (bytes[0] == (byte) 0xfe && bytes[1] == (byte) 0xff)) {
-      return StandardCharsets.UTF_16BE;
-    }
-    return StandardCharsets.UTF_8;
+  private static Problem notUtf8(Place place, String cause, String encoding) {
+    return Problem.error(
+        place,
+        "the file is not UTF-8 text: " + cause,
+        null,
+        "Save it as UTF-8. This prints the converted text: iconv -f %s -t UTF-8 FILE"
+            .formatted(encoding));
+  }
+
+  /** Returns the text without a leading byte order mark, and with Unix line ends. */
+  public static String normalized(String text) {
+    String unmarked = text.startsWith(BYTE_ORDER_MARK) ? text.substring(1) : text;
+    return unmarked.replace("\r\n", "\n").replace('\r', '\n');
+  }
+
+  /**
+   * Removes every byte order mark, such as those of files that were joined with cat. Secrets depend
+   * on where this is called: a mark has never counted in a file of secrets or passwords, and has
+   * always counted inside a secret in raled.conf.
+   */
+  public static String withoutMarks(String text) {
+    return text.replace(BYTE_ORDER_MARK, "");
   }
 }

@@ -26,6 +26,16 @@ public final class PemFile {
   private static final Pattern BLOCK =
       Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----([^-]*)-----END \\1-----");
 
+  private static final Pattern BEGINNING =
+      Pattern.compile("-----BEGIN [A-Z0-9 ]*(CERTIFICATE|PRIVATE KEY)");
+
+  private static final String CONVERSIONS =
+      "If it has another format or encoding, convert it. PKCS#12: openssl pkcs12 -nodes -in FILE"
+          + " -out NEW; DER certificate: openssl x509 -inform DER -in FILE -out NEW; DER key:"
+          + " openssl pkey -inform DER -in FILE -out NEW; PKCS#7: openssl pkcs7 -print_certs -in"
+          + " FILE -out NEW, with -inform DER if it is binary; UTF-16: iconv -f UTF-16 -t UTF-8"
+          + " FILE >NEW";
+
   private static final List<String> KEY_ALGORITHMS = List.of("RSA", "EC", "EdDSA", "RSASSA-PSS");
 
   /** The algorithm that {@code RSA PRIVATE KEY} stands for: rsaEncryption, without parameters. */
@@ -53,26 +63,22 @@ public final class PemFile {
    * Reads a file.
    *
    * @param ifMissing the hint if there is no such file
-   * @param problems receives the reason if the result is empty. For a file in another format, its
-   *     hint is the command that converts the file
+   * @param problems receives the reason if the result is empty
    */
   public static Optional<PemFile> read(Path file, String ifMissing, List<Problem> problems) {
-    Optional<byte[]> bytes = EditorText.bytes(file, ifMissing, problems);
-    if (bytes.isEmpty()) {
-      return Optional.empty();
-    }
-    Place place = new Place(file.toString(), 0);
     // The text around the blocks may be in any encoding.
-    String raw = new String(bytes.get(), StandardCharsets.ISO_8859_1);
-    Optional<OtherFormat> other = OtherFormat.of(raw);
-    if (other.isPresent()) {
-      problems.add(other.get().problem(place));
+    Optional<String> text =
+        EditorText.bytes(file, ifMissing, problems).map(PemFile::withoutInvisible);
+    if (text.isPresent() && !BEGINNING.matcher(text.get()).find()) {
+      problems.add(
+          Problem.error(
+              new Place(file.toString(), 0),
+              "the file contains no PEM certificate or key",
+              null,
+              CONVERSIONS));
       return Optional.empty();
     }
-    return (raw.contains("-----BEGIN")
-            ? Optional.of(withoutInvisible(bytes.get()))
-            : EditorText.text(bytes.get(), place, problems).map(Invisible::cleaned))
-        .map(text -> new PemFile(file, text));
+    return text.map(found -> new PemFile(file, found));
   }
 
   /** Returns one character for each byte that remains, whatever the encoding. */

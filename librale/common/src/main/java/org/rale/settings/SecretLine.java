@@ -9,7 +9,7 @@ public final class SecretLine {
    * empty.
    */
   public static String stripped(String line) {
-    return Invisible.cleaned(line).isBlank() ? "" : line.replace("\uFEFF", "").strip();
+    return Invisible.cleaned(line).isBlank() ? "" : EditorText.withoutMarks(line).strip();
   }
 
   /** Returns the secret, or an empty string. Surrounding quotes are removed, as in raled.conf. */

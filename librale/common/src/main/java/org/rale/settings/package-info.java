@@ -8,7 +8,7 @@
  * org.rale.settings.ValueSyntax} parses values, for options too. {@link org.rale.settings.Problem}
  * describes an error. {@link org.rale.settings.AtomicFile} replaces a file.
  *
- * <p>A file is UTF-8 or UTF-16 text of at most 1 MiB.
+ * <p>A file is UTF-8 text of at most 1 MiB.
  */
 @NullMarked
 package org.rale.settings;

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.StoreNodes;
+import org.rale.client.config.ConfigFile;
 import org.rale.client.config.Passwords;
 import org.rale.client.connection.ConnectionSecurity;
 import org.rale.client.output.ExitCode;
@@ -126,12 +127,13 @@ final class JoinCommand implements Subcommand {
       }
       text = EditorText.read(context.input(), new Place("standard input", 0), problems).orElse("");
     } else if (argument.startsWith("@")) {
-      text = EditorText.read(ValueParser.path("@FILE", argument.substring(1)), problems).orElse("");
+      Path file = ValueParser.path("@FILE", argument.substring(1));
+      text =
+          EditorText.read(file, "Specify a text file that contains the token.", problems)
+              .orElse("");
     }
     if (!problems.isEmpty()) {
-      throw Failure.usage(
-          problems.get(0).place() + ": " + problems.get(0).message(),
-          "Specify a text file that contains the token.");
+      throw ConfigFile.invalid(problems.get(0));
     }
     try {
       // A terminal or a mail may have wrapped the word, or the whole command was copied.

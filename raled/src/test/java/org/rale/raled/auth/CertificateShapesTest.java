@@ -21,6 +21,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -175,26 +177,26 @@ class CertificateShapesTest {
 
   @ParameterizedTest
   @CsvSource({
-    "x509 -in n1.crt -outform DER, binary, n1.key, NEW.crt",
-    "pkey -in n1.key -outform DER, n1.crt, binary, NEW.key",
-    "pkcs12 -export -in n1.crt -inkey n1.key -passout pass:, binary, binary, NEW.pem",
-    "crl2pkcs7 -nocrl -certfile n1.crt, binary, n1.key, NEW.crt",
-    "crl2pkcs7 -nocrl -certfile n1.crt -outform DER, binary, n1.key, NEW.crt",
+    "x509 -in n1.crt -outform DER, binary, n1.key, DER certificate, ''",
+    "pkey -in n1.key -outform DER, n1.crt, binary, DER key, ''",
+    "pkcs12 -export -in n1.crt -inkey n1.key -passout pass:, binary, binary, PKCS#12, ' -passin"
+        + " pass:'",
+    "crl2pkcs7 -nocrl -certfile n1.crt, binary, n1.key, PKCS#7, ''",
+    "crl2pkcs7 -nocrl -certfile n1.crt -outform DER, binary, n1.key, PKCS#7, ' -inform DER'",
   })
   void fileInUnsupportedFormatLoadsAfterTheSuggestedConversion(
-      String making, String certificate, String key, String converted) throws Exception {
+      String making, String certificate, String key, String format, String more) throws Exception {
     files.openssl(making + " -out binary");
     sh("chmod 600 " + files.file("binary"));
-    String hint = load(certificate, key, "ca.crt").errors().get(0).hint();
-    assertThat(hint).startsWith("Convert it: openssl ");
-    files.openssl(
-        hint.substring("Convert it: openssl ".length())
-            + (converted.endsWith(".pem") ? " -passin pass:" : ""));
+    Problem problem = load(certificate, key, "ca.crt").errors().get(0);
+    assertThat(problem.render())
+        .startsWith(files.file("binary") + ": error: the file contains no PEM certificate");
+    Matcher command = Pattern.compile(format + ": openssl ([^;,]+)").matcher(problem.render());
+    assertThat(command.find()).isTrue();
+    Files.deleteIfExists(files.file("NEW"));
+    files.openssl(command.group(1).replace("FILE", "binary") + more);
     assertThat(
-            load(
-                    certificate.replace("binary", converted),
-                    key.replace("binary", converted),
-                    "ca.crt")
+            load(certificate.replace("binary", "NEW"), key.replace("binary", "NEW"), "ca.crt")
                 .errors())
         .isEmpty();
   }

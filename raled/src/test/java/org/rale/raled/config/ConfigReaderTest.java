@@ -95,16 +95,13 @@ class ConfigReaderTest {
   }
 
   @Test
-  void fileMayUseByteOrderMarkUtf16OrAnyLineEnding(@TempDir Path dir) throws IOException {
+  void fileMayUseByteOrderMarkOrAnyLineEnding(@TempDir Path dir) throws IOException {
     String text = "# node 3 \u2013 the third\nnode_id = 3  # of three\npath = /var/lib/rale\n";
     Map<String, byte[]> saved =
         Map.of(
             "utf-8 with a mark", ("\ufeff" + text).getBytes(StandardCharsets.UTF_8),
             "windows", text.replace("\n", "\r\n").getBytes(StandardCharsets.UTF_8),
-            "old mac", text.replace('\n', '\r').getBytes(StandardCharsets.UTF_8),
-            "notepad", ("\ufeff" + text).getBytes(StandardCharsets.UTF_16LE),
-            "big end first", ("\ufeff" + text).getBytes(StandardCharsets.UTF_16BE),
-            "without a mark", text.replace("\n", "\r\n").getBytes(StandardCharsets.UTF_16LE));
+            "old mac", text.replace('\n', '\r').getBytes(StandardCharsets.UTF_8));
     for (Map.Entry<String, byte[]> each : saved.entrySet()) {
       Path file = Files.write(dir.resolve(each.getKey()), each.getValue());
       Loaded loaded = ConfigReader.read(file, Map.of());
@@ -114,6 +111,21 @@ class ConfigReaderTest {
           .as(each.getKey())
           .isEqualTo(Path.of("/var/lib/rale"));
     }
+  }
+
+  @Test
+  void fileInAnotherEncodingIsRefusedWithItsConversion(@TempDir Path dir) throws IOException {
+    String text = "node_id = 3\n# f\u00fcr sp\u00e4ter\n";
+    for (String charset : List.of("UTF-16", "x-UTF-16LE-BOM", "UTF-16LE", "UTF-16BE")) {
+      Path file = Files.write(dir.resolve(charset), text.getBytes(charset));
+      assertThat(only(file))
+          .startsWith(file + ": error: the file is not UTF-8 text: it has a NUL byte, as UTF-16")
+          .endsWith("iconv -f UTF-16 -t UTF-8 FILE");
+    }
+    assertThat(only(Files.write(dir.resolve("latin"), text.getBytes(StandardCharsets.ISO_8859_1))))
+        .contains("line 2 has another encoding")
+        .endsWith("iconv -f LATIN1 -t UTF-8 FILE");
+    assertThat(only(Files.writeString(dir.resolve("nul"), text + "# \0"))).contains("NUL byte");
   }
 
   @Test

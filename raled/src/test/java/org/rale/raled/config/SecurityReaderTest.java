@@ -58,6 +58,13 @@ class SecurityReaderTest {
         .containsExactly(new SharedSecret(SECRET), new SharedSecret("another-secret-1"));
   }
 
+  @Test
+  void byteOrderMarksOfJoinedFilesAreNoPartOfASecret() throws IOException {
+    Loaded loaded = readSecrets("\uFEFF" + SECRET + "\n\uFEFFanother-\uFEFFsecret-1\n");
+    assertThat(loaded.config().orElseThrow().security().secrets())
+        .containsExactly(new SharedSecret(SECRET), new SharedSecret("another-secret-1"));
+  }
+
   @ParameterizedTest
   @ValueSource(
       strings = {

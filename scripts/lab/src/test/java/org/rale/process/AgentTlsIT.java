@@ -98,7 +98,8 @@ class AgentTlsIT {
       assertThat(node.ask("USER ADD bob no:line-end admin")).startsWith("OK");
 
       assertThat(status(node, "ca=ca.crt", "login=right")).startsWith("cluster main");
-      assertThat(status(node, "ca=ca.utf16", "login=right")).startsWith("cluster main");
+      assertThat(status(node, "ca=ca.utf16", "login=right"))
+          .contains(home.resolve("ca.utf16").toString(), "iconv -f UTF-16");
       assertThat(status(node, "ca=ca.crt", "login=wrong")).contains("correct rale_login_file");
       assertThat(status(node, "ca=ca.crt"))
           .contains("Set rale_login_file")
@@ -106,9 +107,9 @@ class AgentTlsIT {
       assertThat(status(node)).contains("set rale_ca_file").doesNotContain("ralectrl");
       assertThat(status(node, "ca=other.crt")).contains("certificate is refused", "rale_ca_file");
       assertThat(status(node, "ca=ca.der"))
-          .contains("Convert it: openssl x509 -inform DER -in " + home.resolve("ca.der"));
+          .contains(home.resolve("ca.der").toString(), "openssl x509 -inform DER -in FILE");
       assertThat(status(node, "ca=ca.crt", "cert=node1.p12"))
-          .contains("Convert it: openssl pkcs12 -in " + home.resolve("node1.p12"));
+          .contains(home.resolve("node1.p12").toString(), "openssl pkcs12 -nodes -in FILE");
     }
     try (Daemon plain = new Daemon(Files.createTempDirectory(home, "d"), 1).start()) {
       assertThat(status(plain, "ca=ca.crt"))

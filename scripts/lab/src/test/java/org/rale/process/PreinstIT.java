@@ -1,5 +1,8 @@
 package org.rale.process;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_16;
+import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -125,6 +128,26 @@ class PreinstIT {
     cluster.node(2).kill9();
     cluster.node(3).kill9();
     assertThat(preinst(own.config(), agent).findings()).isEmpty();
+  }
+
+  @Test
+  void refusesConfigurationFilesInUtf16() throws Exception {
+    Path node = Files.writeString(home.resolve("raled.conf"), "node_id = 1\r\n", UTF_16);
+    Path agent = Files.writeString(home.resolve("rale-pg.conf"), "node = pg1\n", UTF_16LE);
+    Path client = Files.writeString(home.resolve("ralectrl.conf"), "server = a:1\n", UTF_16);
+    Path running = Files.writeString(home.resolve("running.conf"), "node = pg2\n# \0\n");
+    Path foreign = Files.writeString(home.resolve("notes.conf"), "a = b\n", UTF_16);
+    Path latin = Files.writeString(home.resolve("latin.conf"), "node = pg3 # grün\n", ISO_8859_1);
+    Path marked = Files.writeString(home.resolve("marked.conf"), "\uFEFFnode = pg4\r\n");
+    assertThat(preinst(foreign, latin, marked)).isEqualTo(new Outcome(0, ""));
+
+    pose(prefix, "0.8.0", AGENT, "--config", "" + running, "run");
+    Outcome outcome = preinst(node, agent, client, foreign, latin, marked);
+
+    assertThat(outcome.status()).isEqualTo(1);
+    assertThat(outcome.output().lines().filter(line -> line.startsWith("  ")).map(String::strip))
+        .containsExactlyInAnyOrder("" + node, "" + agent, "" + client, "" + running);
+    assertThat(outcome.output()).contains("nothing was replaced", "iconv -f UTF-16 -t UTF-8");
   }
 
   @Test

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import org.rale.client.output.Failure;
 import org.rale.settings.EditorText;
 import org.rale.settings.Invisible;
@@ -62,7 +63,7 @@ public final class Passwords {
    */
   public static String in(Path file) throws Failure {
     List<Problem> problems = new ArrayList<>();
-    String text = EditorText.read(file, problems).orElse("");
+    String text = EditorText.read(file, EXPECTED, problems).orElse("");
     requireNone(file.toString(), problems);
     requirePrivate(file);
     return onlyLine(file.toString(), text);
@@ -70,7 +71,9 @@ public final class Passwords {
 
   private static void requireNone(String source, List<Problem> problems) throws Failure {
     if (!problems.isEmpty()) {
-      throw Failure.usage(source + ": " + problems.get(0).message(), EXPECTED);
+      Problem problem = problems.get(0);
+      throw Failure.usage(
+          source + ": " + problem.message(), Objects.requireNonNullElse(problem.hint(), EXPECTED));
     }
   }
 
@@ -81,7 +84,7 @@ public final class Passwords {
    */
   public static String onlyLine(String source, String text) throws Failure {
     List<String> lines =
-        text.replace("\uFEFF", "")
+        EditorText.withoutMarks(text)
             .lines()
             .filter(each -> !Invisible.cleaned(each).isBlank())
             .toList();

@@ -1,5 +1,6 @@
 package org.rale.pg.admin;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -76,7 +77,7 @@ public final class ConfigurationText {
     Map<String, StringBuilder> rules = new HashMap<>();
     String section = SETTINGS;
     int number = 0;
-    for (String raw : text.replace("\uFEFF", "").lines().toList()) {
+    for (String raw : EditorText.withoutMarks(text).lines().toList()) {
       String line = raw.strip();
       number++;
       Matcher setting = SETTING.matcher(line);
@@ -140,12 +141,13 @@ public final class ConfigurationText {
     Path hba = files.path("hba_file", data, "pg_hba.conf");
     List<Problem> problems = new ArrayList<>();
     String rules =
-        EditorText.read(hba, problems)
+        EditorText.readLeniently(
+                hba, text -> SharedBlock.rules(text).stream().allMatch(EditorText::isIntact), problems)
             .orElseThrow(
                 () ->
                     Failure.failed(
                         hba + ": " + problems.get(0).message(),
-                        "Run this on a database server, as root."));
+                        Files.isReadable(hba) ? problems.get(0).hint() : "Run this on a database server, as root."));
     Map<String, String> settings = new TreeMap<>();
     for (String name : files.settings().keySet()) {
       // The agent notes the settings that it manages, and each server has its own certificate.

@@ -79,9 +79,17 @@ public final class SettingsFile {
 
   private static String content(Path file) throws Failure {
     List<Problem> problems = new ArrayList<>();
-    // A comment in a legacy encoding, such as Latin-1, must not keep the agent from starting.
-    return EditorText.readLeniently(file, problems)
+    return EditorText.readLeniently(file, SettingsFile::isIntactOutsideComments, problems)
         .orElseThrow(() -> ConfigFile.invalid(problems.get(0)));
+  }
+
+  /** A comment in a legacy encoding, such as Latin-1, must not keep the agent from starting. */
+  private static boolean isIntactOutsideComments(String text) {
+    List<Problem> malformed = new ArrayList<>();
+    return text.indexOf('\0') < 0
+        && ConfigText.parse("", text, malformed).stream()
+            .allMatch(line -> EditorText.isIntact(line.key() + line.value()))
+        && malformed.stream().map(Problem::message).allMatch(EditorText::isIntact);
   }
 
   /** Returns a copy in which the setting has this text. */

@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.Address;
@@ -106,7 +107,10 @@ public record StoreSettings(
     try {
       line = Passwords.in(path).stripLeading();
     } catch (Failure e) {
-      throw file.invalid(Setting.RALE_LOGIN_FILE, "rale_login_file: " + e.text(), hint);
+      throw file.invalid(
+          Setting.RALE_LOGIN_FILE,
+          "rale_login_file: " + e.text(),
+          Objects.requireNonNullElse(e.hint(), hint));
     }
     int colon = line.indexOf(':');
     if (colon <= 0 || colon == line.length() - 1) {

@@ -27,9 +27,8 @@ final class ForeignFiles {
     if (!Files.isRegularFile(file)) {
       return "";
     }
-    return EditorText.read(file, new ArrayList<>())
-        .orElseGet(() -> head(file, MAX_BYTES))
-        .replaceAll("[\\x00\\uFEFF]", "")
+    return EditorText.withoutMarks(EditorText.normalized(head(file, MAX_BYTES)))
+        .replace("\0", "")
         .replaceAll("(?m)^[ \\t]*[#;].*", "");
   }
 

@@ -1,5 +1,8 @@
 package org.rale.pg.setup;
 
+import org.rale.settings.Place;
+import org.rale.settings.EditorText;
+import org.rale.client.config.ConfigFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -256,7 +259,7 @@ record AccessSetup(
   /** Fills the file that the setting passfile names: from the user's, or with a new password. */
   void providePassfile(@Nullable Path supplied) throws Failure {
     Path file = draft.path("passfile");
-    String given = supplied == null ? null : forLibpq(readSupplied(supplied));
+    String given = supplied == null ? null : readPassfile(supplied);
     if (given != null) {
       var unused = userIn(given);
     }
@@ -272,17 +275,18 @@ record AccessSetup(
     }
   }
 
+  /** Returns the user's passfile {@link #forLibpq}. Its passwords may be in any encoding. */
+  static String readPassfile(Path supplied) throws Failure {
+    String bytes = forLibpq(readSupplied(supplied));
+    if (bytes.lines().anyMatch(line -> !line.startsWith("#") && line.contains("\0"))) {
+      throw ConfigFile.invalid(EditorText.nulByteIn(new Place(supplied.toString(), 0)));
+    }
+    return bytes;
+  }
+
   /** libpq would take a byte order mark for a part of the host's name. */
-  static String forLibpq(String bytes) {
-    byte[] content = bytes.getBytes(StandardCharsets.ISO_8859_1);
-    boolean utf16 = bytes.startsWith("\u00ff\u00fe") || bytes.startsWith("\u00fe\u00ff");
-    byte[] utf8 =
-        utf16
-            ? new String(content, StandardCharsets.UTF_16).getBytes(StandardCharsets.UTF_8)
-            : content;
-    return new String(utf8, StandardCharsets.ISO_8859_1)
-        .replaceFirst("^\u00ef\u00bb\u00bf", "")
-        .replace("\r\n", "\n");
+  private static String forLibpq(String bytes) {
+    return bytes.replaceFirst("^\u00ef\u00bb\u00bf", "").replace("\r\n", "\n");
   }
 
   /** Returns the role of a passfile's first entry. */

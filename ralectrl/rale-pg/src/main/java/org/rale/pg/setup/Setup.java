@@ -336,7 +336,7 @@ public final class Setup {
     return Superuser.of(
         draft.settings(),
         supplied != null
-            ? AccessSetup.forLibpq(AccessSetup.readSupplied(supplied))
+            ? AccessSetup.readPassfile(supplied)
             : own == null ? "" : postgres.readIfPresent(own));
   }
 

@@ -187,12 +187,37 @@ class SettingsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"UTF-8", "UTF-16", "UTF-16LE", "ISO-8859-1"})
-  void settingsFileMayUseCrlfAndUtf8Utf16OrLatin1(String charset) throws Exception {
-    String text = (least + "# für später\nport = 6000\n").replace("\n", "\r\n");
+  @ValueSource(strings = {"UTF-8", "ISO-8859-1"})
+  void settingsFileMayUseCrlfAndCommentsInUtf8OrLatin1(String charset) throws Exception {
+    String text = (least + "# für später\nport = 6000 # geändert\n").replace("\n", "\r\n");
     Path file = Files.write(home.resolve("conf"), text.getBytes(charset));
 
     assertThat(Settings.read(file).address().port()).isEqualTo(6000);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "UTF-16, port = 6000, UTF-16",
+    "UTF-16LE, port = 6000, UTF-16",
+    "ISO-8859-1, on_promote = /opt/grün, LATIN1",
+    "ISO-8859-1, port\u00a0= 6000, LATIN1",
+    "ISO-8859-1, für später, LATIN1"
+  })
+  void otherEncodingOutsideCommentsIsRefusedWithItsConversion(
+      String charset, String line, String named) throws Exception {
+    Path file = Files.write(home.resolve("conf"), (least + line + "\n").getBytes(charset));
+
+    assertThatThrownBy(() -> Settings.read(file))
+        .hasMessageStartingWith(file + ": the file is not UTF-8 text")
+        .isInstanceOfSatisfying(
+            Failure.class, e -> assertThat(e.hint()).contains("iconv -f " + named));
+  }
+
+  @Test
+  void syntaxErrorIsNotBlamedOnALatin1Comment() throws Exception {
+    Path file = Files.write(home.resolve("conf"), "# für\nport 6000\n".getBytes(ISO_8859_1));
+
+    assertThatThrownBy(() -> Settings.read(file)).hasMessageContaining(":2: this line is not a");
   }
 
   @Test
@@ -300,14 +325,19 @@ class SettingsTest {
   }
 
   @Test
-  void loginFileMayUseBomCrlfOrUtf16ButMustBeWellFormedAndPrivate() throws Exception {
+  void loginFileMayUseBomOrCrlfButMustBeWellFormedAndPrivate() throws Exception {
     String line = "bob:\"a\tb:\\";
     AccessRequest.Login expected = new AccessRequest.Login("bob", new Secret("\"a\tb:\\"));
 
     assertThat(login(line.getBytes(UTF_8), "rw-------")).isEqualTo(expected);
     assertThat(login(("\uFEFF " + line + "\r\n\r\n").getBytes(UTF_8), "rw-------"))
         .isEqualTo(expected);
-    assertThat(login((line + "\r\n").getBytes(UTF_16), "rw-------")).isEqualTo(expected);
+    assertThat(login(("\n\uFEFF" + line + "\uFEFF").getBytes(UTF_8), "rw-------"))
+        .isEqualTo(expected);
+    assertThatThrownBy(() -> login((line + "\r\n").getBytes(UTF_16), "rw-------"))
+        .hasMessageContaining("not UTF-8")
+        .isInstanceOfSatisfying(
+            Failure.class, e -> assertThat(e.hint()).contains("iconv -f UTF-16"));
     assertThatThrownBy(() -> login("bob:grün".getBytes(ISO_8859_1), "rw-------"))
         .hasMessageContaining("not UTF-8");
     assertThatThrownBy(() -> login("bob:".getBytes(UTF_8), "rw-------"))

@@ -168,14 +168,24 @@ class SetupTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
-  void passfileWithBomCrlfOrUtf16IsNormalizedForLibpq(String encoding) throws Exception {
-    byte[] saved =
-        "\ufeff# a:b:c:d:e\r\n\\:\\:1:*:*:repl:x\r\n".getBytes(Charset.forName(encoding));
+  @ValueSource(strings = {"UTF-16LE", "UTF-16BE"})
+  void passfileInUtf16IsRefused(String encoding) throws Exception {
+    Path file =
+        Files.writeString(
+            home.resolve("pgpass"), "\ufeff*:*:*:repl:x\r\n", Charset.forName(encoding));
 
-    String text = AccessSetup.forLibpq(new String(saved, ISO_8859_1));
+    assertThatThrownBy(() -> AccessSetup.readPassfile(file))
+        .hasMessageContainingAll(file + ": the file is not UTF-8 text", "UTF-16");
+  }
 
-    assertThat(text).isEqualTo("# a:b:c:d:e\n\\:\\:1:*:*:repl:x\n");
+  @Test
+  void passfileLosesBomAndCrlfButKeepsAllOtherBytes() throws Exception {
+    String saved = "\u00ef\u00bb\u00bf# a:b:c:d:e\0\r\n\\:\\:1:*:*:repl:gr\u00fcn\r\n";
+
+    String text =
+        AccessSetup.readPassfile(Files.writeString(home.resolve("pgpass"), saved, ISO_8859_1));
+
+    assertThat(text).isEqualTo("# a:b:c:d:e\0\n\\:\\:1:*:*:repl:gr\u00fcn\n");
     assertThat(AccessSetup.userIn(text)).isEqualTo("repl");
   }
 

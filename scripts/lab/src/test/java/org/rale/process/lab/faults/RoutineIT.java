@@ -103,16 +103,15 @@ class RoutineIT {
             """
                 .formatted(primary.address(), cluster.standby().address());
     for (String filter :
-        List.of(
-            "cat",
-            "sed 's/$/\\r/'",
-            "tr '\\n' '\\r'",
-            "iconv -t UTF-16",
-            "iconv -t UTF-16BE",
-            "sed '1s/^/\\xef\\xbb\\xbf/'")) {
+        List.of("cat", "sed 's/$/\\r/'", "tr '\\n' '\\r'", "sed '1s/^/\\xef\\xbb\\xbf/'")) {
       assertThat(runWith(primary, edited, filter, "status").require())
           .as(filter)
           .startsWith("cluster main: primary " + primary + ",");
+    }
+
+    for (String filter : List.of("iconv -t UTF-16", "iconv -t UTF-16BE")) {
+      assertThat(runWith(primary, edited, filter, "status").requireExit(2))
+          .contains("edited.conf: the file is not UTF-8 text", "iconv -f UTF-16");
     }
 
     Result unclosed = runWith(primary, edited + "passfile = \"/a\n", "cat", "status");
