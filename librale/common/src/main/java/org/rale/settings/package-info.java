@@ -1,7 +1,7 @@
 /**
- * Reads the syntax of configuration files: settings, comments, quotes and variables. It does not
- * know the names of settings. The daemon does, and the command line knows the few that it needs to
- * find a node.
+ * Reads the syntax of configuration files: settings, comments, quotes and variables. The daemon
+ * knows all settings. {@link org.rale.settings.RaledConf} has the rules that it shares with the
+ * command line, which needs a few settings to find a node.
  *
  * <p>{@link org.rale.settings.EditorText} reads a file, {@link org.rale.settings.ConfigText} splits
  * it into settings, and {@link org.rale.settings.Expansion} replaces variables. {@link

@@ -71,7 +71,7 @@ final class Credentials implements ConnectionSecurity {
     }
     Path file = path(node, "shared_secret_file");
     if (file == null) {
-      String secret = node.setting(List.of("shared_secret"));
+      String secret = node.setting("shared_secret");
       return secret == null || secret.isEmpty() ? List.of() : List.of(secret);
     }
     return EditorText.read(file, new ArrayList<>())
@@ -161,7 +161,7 @@ final class Credentials implements ConnectionSecurity {
     if (node == null) {
       return null;
     }
-    String enabled = node.setting(List.of(ENABLE_TLS));
+    String enabled = node.setting(ENABLE_TLS);
     if (enabled == null || !ValueParser.isTrue(ENABLE_TLS, enabled)) {
       return null;
     }
@@ -184,7 +184,7 @@ final class Credentials implements ConnectionSecurity {
   }
 
   private static @Nullable Path path(ConfigFile node, String key) throws Failure {
-    String text = node.setting(List.of(key));
+    String text = node.setting(key);
     return text == null || text.isEmpty() ? null : ValueParser.path(key, text);
   }
 

@@ -116,9 +116,7 @@ final class DoctorCommand implements Subcommand {
                 ? null
                 : DefaultNode.find(context.environment()).configuration();
     String data =
-        config == null
-            ? null
-            : ConfigFile.read(config, context.environment()).setting(List.of("path", "data_dir"));
+        config == null ? null : ConfigFile.read(config, context.environment()).setting("path");
     return data == null
         ? List.of()
         : RecordedMembers.others(Path.of(data, "cluster.db")).orElse(List.of());

@@ -8,7 +8,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import org.rale.bytes.Bytes;
@@ -149,24 +148,20 @@ record NodeSetup(
    * @param directory raled's working directory
    */
   static NodeFile configured(ConfigFile file, Path directory) throws Failure {
-    String bindAddress = file.setting(List.of("bind_ip"));
+    String bindAddress = file.setting("bind_ip");
     return new NodeFile(
-        ValueParser.nodeId("node_id", setting(file, "1", "node_id")),
-        setting(file, "default", "node_name"),
-        bare(Objects.requireNonNullElse(file.nodeIp(), "127.0.0.1")),
+        ValueParser.nodeId("node_id", file.settingOrDefault("node_id")),
+        file.settingOrDefault("node_name"),
+        bare(file.nodeIp()),
         bindAddress == null ? null : bare(bindAddress),
-        ValueParser.port("rale_port", setting(file, "5001", "rale_port")),
-        ValueParser.port("dstore_port", setting(file, "6001", "dstore_port")),
-        (int) ValueParser.number("http_port", setting(file, "0", "http_port"), 0, 65_535),
-        directory.resolve(ValueParser.path("path", setting(file, "db1", "path", "data_dir"))));
+        ValueParser.port("rale_port", file.settingOrDefault("rale_port")),
+        ValueParser.port("dstore_port", file.settingOrDefault("dstore_port")),
+        (int) ValueParser.number("http_port", file.settingOrDefault("http_port"), 0, 65_535),
+        directory.resolve(ValueParser.path("path", file.settingOrDefault("path"))));
   }
 
   private static String bare(String address) {
     return address.replaceFirst("^\\[(.*)]$", "$1");
-  }
-
-  private static String setting(ConfigFile file, String otherwise, String... names) throws Failure {
-    return Objects.requireNonNullElse(file.setting(List.of(names)), otherwise);
   }
 
   /**

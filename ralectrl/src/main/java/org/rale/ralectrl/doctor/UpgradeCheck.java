@@ -96,7 +96,7 @@ public record UpgradeCheck(int exitCode, List<String> obstacles, List<String> re
   }
 
   private static Set<InetAddress> memberAddresses(ConfigFile file, Cluster cluster) throws Failure {
-    String founders = file.setting(List.of("cluster_members"));
+    String founders = file.setting("cluster_members");
     return Stream.concat(
             cluster.nodes().stream().map(node -> node.member().host()),
             FOUNDER_HOST.matcher(founders == null ? "" : founders).results().map(m -> m.group(1)))

@@ -2,10 +2,11 @@ package org.rale.ralectrl.setup;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.rale.settings.ConfigText;
+import org.rale.settings.RaledConf;
 
 /** Changes a node's address in the text of its configuration, and leaves the rest as it is. */
 final class AddressEdit {
@@ -38,13 +39,7 @@ final class AddressEdit {
 
   /** Returns the key that sets the node's address in this file. */
   private static String addressKey(String text) {
-    List<String> keys =
-        ConfigText.parse("", text, new ArrayList<>()).stream()
-            .map(line -> line.key().toLowerCase(Locale.ROOT))
-            .toList();
-    return keys.containsAll(List.of("external_ip", "bind_ip")) && !keys.contains("node_ip")
-        ? "external_ip"
-        : "node_ip";
+    return new RaledConf(ConfigText.parse("", text, new ArrayList<>()), Map.of()).addressKey();
   }
 
   private static String with(String text, String key, String value) {

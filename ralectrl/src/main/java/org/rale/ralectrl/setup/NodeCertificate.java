@@ -32,8 +32,8 @@ public record NodeCertificate(Machine machine, @Nullable Path file) {
    */
   public static NodeCertificate of(Machine machine, ConfigFile config, Path directory)
       throws Failure {
-    String enabled = config.setting(List.of("enable_tls"));
-    String name = config.setting(List.of("tls_cert_file"));
+    String enabled = config.setting("enable_tls");
+    String name = config.setting("tls_cert_file");
     boolean used = enabled != null && ValueSyntax.bool(enabled).orElse(false);
     return new NodeCertificate(
         machine,

@@ -1,7 +1,6 @@
 package org.rale.raled.config;
 
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.rale.settings.BadValueException;
@@ -58,10 +57,5 @@ record ConfigKey<T>(
   /** Whether no message may show the value. */
   boolean isSecret() {
     return kind.equals(SharedSecretValue.KIND);
-  }
-
-  /** The environment variable that overrides the key in the file. */
-  static String variable(String nameOrAlias) {
-    return "RALE_" + nameOrAlias.toUpperCase(Locale.ROOT);
   }
 }

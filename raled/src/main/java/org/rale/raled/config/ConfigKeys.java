@@ -19,6 +19,7 @@ import org.rale.request.Limits;
 import org.rale.settings.IpNetwork;
 import org.rale.settings.Kind;
 import org.rale.settings.Kinds;
+import org.rale.settings.RaledConf;
 
 /**
  * The table of all keys. The configuration reader uses it, and tests compare the sample file and
@@ -27,23 +28,6 @@ import org.rale.settings.Kinds;
 final class ConfigKeys {
   /** The longest value of a command, and of a key that has no effect. */
   static final int MAX_TEXT_CHARS = 1024;
-
-  private static final Map<String, List<String>> ALIASES =
-      Map.of(
-          "path",
-          List.of("data_dir"),
-          "communication_socket",
-          List.of("socket_path"),
-          "raled_log_file",
-          List.of("log_file"),
-          "raled_log_level",
-          List.of("log_level"),
-          "log_directory",
-          List.of("log_dir"),
-          "dstore_log_level",
-          List.of("log_level_dstore"),
-          "comm_log_level",
-          List.of("log_level_network"));
 
   private static final Section NODE = new Section("Node");
   private static final Section CLUSTER = new Section("Cluster");
@@ -61,17 +45,20 @@ final class ConfigKeys {
       NODE.define(
           "node_id",
           Kinds.number(1, Limits.MAX_NODE_ID, ""),
-          "1",
+          RaledConf.defaultOf("node_id"),
           "This node's ID, unique in the cluster. It cannot be changed, because cluster.db"
               + " records it.");
   static final ConfigKey<String> NODE_NAME =
       NODE.define(
-          "node_name", Kinds.NODE_NAME, "default", "The name of this node, as LIST shows it.");
+          "node_name",
+          Kinds.NODE_NAME,
+          RaledConf.defaultOf("node_name"),
+          "The name of this node, as LIST shows it.");
   static final ConfigKey<String> NODE_IP =
       NODE.define(
           "node_ip",
           HostKinds.PEER,
-          "127.0.0.1",
+          RaledConf.defaultOf("node_ip"),
           "The address at which the other nodes reach this one.");
   static final ConfigKey<String> EXTERNAL_IP =
       NODE.define(
@@ -106,19 +93,19 @@ final class ConfigKeys {
       NODE.define(
           "rale_port",
           Kinds.number(1, 65535, ""),
-          "5001",
+          RaledConf.defaultOf("rale_port"),
           "The UDP port for elections and heartbeats.");
   static final ConfigKey<Integer> DSTORE_PORT =
       NODE.define(
           "dstore_port",
           Kinds.number(1, 65535, ""),
-          "6001",
+          RaledConf.defaultOf("dstore_port"),
           "The TCP port for clients and for replication between nodes.");
   static final ConfigKey<Integer> HTTP_PORT =
       NODE.define(
           "http_port",
           Kinds.number(0, 65535, ""),
-          "0",
+          RaledConf.defaultOf("http_port"),
           "The TCP port for etcd clients, such as Patroni, and for monitoring; usually 2379."
               + " 0 disables it.");
 
@@ -184,7 +171,10 @@ final class ConfigKeys {
 
   static final ConfigKey<Path> PATH =
       DATA.define(
-          "path", Kinds.PATH, "./db1", "The data directory, with cluster.db; created if missing.");
+          "path",
+          Kinds.PATH,
+          "./" + RaledConf.defaultOf("path"),
+          "The data directory, with cluster.db; created if missing.");
   static final ConfigKey<Long> MAX_SIZE =
       DATA.define(
           "max_size",
@@ -412,7 +402,7 @@ final class ConfigKeys {
 
     <T> ConfigKey<T> define(
         String name, Kind<T> kind, String defaultText, String help, Trait... traits) {
-      List<String> aliases = ALIASES.getOrDefault(name, List.of());
+      List<String> aliases = RaledConf.names(name).stream().skip(1).toList();
       ConfigKey<T> key = new ConfigKey<>(name, aliases, kind, defaultText, help, Set.of(traits));
       keys.add(key);
       return key;

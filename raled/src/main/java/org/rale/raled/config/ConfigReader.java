@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +22,7 @@ import org.rale.settings.Expansion;
 import org.rale.settings.Invisible;
 import org.rale.settings.Place;
 import org.rale.settings.Problem;
+import org.rale.settings.RaledConf;
 import org.rale.typo.Nearest;
 
 /**
@@ -32,26 +32,11 @@ import org.rale.typo.Nearest;
 public final class ConfigReader {
   private static final int MAX_SHOWN_CHARS = 80;
 
-  /**
-   * In the first releases these overrode nothing, so an installation may use them for its own
-   * purposes. The variable of every new key or alias belongs here.
-   */
-  private static final Set<String> LATER_VARIABLES =
-      Set.of(
-          "RALE_LOG_DIR",
-          "RALE_LOG_LEVEL_DSTORE",
-          "RALE_LOG_LEVEL_NETWORK",
-          "RALE_NODE_ZONE",
-          "RALE_EXTERNAL_IP",
-          "RALE_BOOTSTRAP_CLUSTER",
-          "RALE_TRUSTED_NETWORKS");
-
   private final Map<String, String> environment;
   private final List<Problem> problems = new ArrayList<>();
   private final Map<String, Given> given = new LinkedHashMap<>();
 
-  /** The variables that the file's values refer to. */
-  private final Set<String> expanded = new TreeSet<>();
+  private RaledConf conf;
 
   /** The line that reveals the shared secret to whoever reads the file. */
   private Optional<Place> writtenSecret = Optional.empty();
@@ -60,6 +45,7 @@ public final class ConfigReader {
 
   private ConfigReader(Map<String, String> environment) {
     this.environment = environment;
+    this.conf = new RaledConf(List.of(), environment);
   }
 
   /**
@@ -111,24 +97,21 @@ public final class ConfigReader {
         : new Loaded(Optional.of(NodeConfig.of(settings, security.get())), problems);
   }
 
-  /** A cluster has recorded node_ip if both are set, so that one must stay in force. */
   private void applyExternalIp() {
     Given external = given.get(ConfigKeys.EXTERNAL_IP.name());
     if (external == null || external.text().isEmpty()) {
       return;
     }
-    if (!given.containsKey(ConfigKeys.NODE_IP.name())
-        && !given.containsKey(ConfigKeys.BIND_IP.name())) {
-      // Such a node listens on loopback, and must neither fail to start nor open up unasked.
+    Given own = given.get(ConfigKeys.NODE_IP.name());
+    if (conf.addressKey().equals(ConfigKeys.EXTERNAL_IP.name())) {
+      given.put(ConfigKeys.NODE_IP.name(), external);
+    } else if (own == null && !given.containsKey(ConfigKeys.BIND_IP.name())) {
       problems.add(
           Problem.warning(
               external.place(),
               "external_ip has no effect without bind_ip",
               "Set bind_ip to an address of this machine, or to 0.0.0.0 for all."));
-      return;
-    }
-    Given own = given.putIfAbsent(ConfigKeys.NODE_IP.name(), external);
-    if (own != null && !own.value().equals(external.value())) {
+    } else if (own != null && !own.value().equals(external.value())) {
       problems.add(
           Problem.warning(
               external.place(),
@@ -139,8 +122,8 @@ public final class ConfigReader {
   }
 
   private void readLines(String source, String text) {
-    for (Line line : ConfigText.parse(source, text, problems)) {
-      expanded.addAll(Expansion.variables(line.value()));
+    conf = new RaledConf(ConfigText.parse(source, text, problems), environment);
+    for (Line line : conf.lines()) {
       String name = line.key().toLowerCase(Locale.ROOT);
       Optional<ConfigKey<?>> key = ConfigKeys.find(name);
       if (key.isPresent()) {
@@ -159,7 +142,7 @@ public final class ConfigReader {
         .forEach(
             (variable, advice) -> {
               String value = environment.getOrDefault(variable, "");
-              if (!value.isEmpty() && !expanded.contains(variable) && !source.startsWith(value)) {
+              if (!value.isEmpty() && !conf.expands(variable) && !source.startsWith(value)) {
                 problems.add(
                     Problem.warning(
                         Place.variable(variable), "this variable has no effect", advice));
@@ -212,11 +195,9 @@ public final class ConfigReader {
   private void readEnvironment() {
     for (ConfigKey<?> key : ConfigKeys.ALL) {
       Place earlier = null;
-      for (String name : key.names()) {
-        String variable = ConfigKey.variable(name);
+      for (String variable : conf.overriding(key.name())) {
         String value = environment.getOrDefault(variable, "");
-        if (value.isEmpty()
-            || !overrides(variable, value, key, /* alreadyOverridden= */ earlier != null)) {
+        if (!isMeantFor(key, variable, value)) {
           continue;
         }
         Place place = Place.variable(variable);
@@ -228,7 +209,7 @@ public final class ConfigReader {
         if (inFile != null
             && !key.isSecret()
             && !inFile.text().equals(value)
-            && (expanded.contains(variable) || LATER_VARIABLES.contains(variable))) {
+            && (conf.expands(variable) || RaledConf.LATER_VARIABLES.contains(variable))) {
           problems.add(
               Problem.warning(
                   place,
@@ -242,13 +223,9 @@ public final class ConfigReader {
   }
 
   /** Returns false if the variable evidently has another purpose than to set its key. */
-  private boolean overrides(
-      String variable, String value, ConfigKey<?> key, boolean alreadyOverridden) {
-    if (!LATER_VARIABLES.contains(variable)) {
-      return !key.is(Trait.IGNORED) || !expanded.contains(variable);
-    }
-    if (alreadyOverridden || (expanded.contains(variable) && given.containsKey(key.name()))) {
-      return false;
+  private boolean isMeantFor(ConfigKey<?> key, String variable, String value) {
+    if (!RaledConf.LATER_VARIABLES.contains(variable)) {
+      return !key.is(Trait.IGNORED) || !conf.expands(variable);
     }
     try {
       var unused = key.kind().parse(value);
@@ -284,7 +261,7 @@ public final class ConfigReader {
                       Problem.warning(
                           Place.variable(variable),
                           "this variable has no effect",
-                          "Did you mean " + ConfigKey.variable(close) + "?")));
+                          "Did you mean " + RaledConf.variable(close) + "?")));
     }
   }
 

@@ -13,6 +13,7 @@ import org.rale.raled.security.SecuritySettings;
 import org.rale.settings.IpNetwork;
 import org.rale.settings.Place;
 import org.rale.settings.Problem;
+import org.rale.settings.RaledConf;
 
 /**
  * The configuration of a node. It is complete and free of contradictions.
@@ -143,7 +144,7 @@ public record NodeConfig(
             Duration.ofSeconds(settings.get(ConfigKeys.KEEP_ALIVE_TIMEOUT))),
         settings
             .find(ConfigKeys.COMMUNICATION_SOCKET)
-            .orElseGet(() -> Path.of("/tmp/rale_" + ralePort + ".sock")),
+            .orElseGet(() -> RaledConf.defaultSocket(ralePort)),
         settings.get(ConfigKeys.COMMUNICATION_SOCKET_MODE).equals("0660"),
         Duration.ofSeconds(settings.get(ConfigKeys.COMMUNICATION_TIMEOUT)),
         new HookCommands(
@@ -211,7 +212,7 @@ public record NodeConfig(
   public List<String> overriddenIdentity() {
     return Stream.of(ConfigKeys.NODE_ID, ConfigKeys.NODE_NAME)
         .filter(
-            key -> settings.firstPlace(key).equals(Place.variable(ConfigKey.variable(key.name()))))
+            key -> settings.firstPlace(key).equals(Place.variable(RaledConf.variable(key.name()))))
         .map(ConfigKey::name)
         .toList();
   }

@@ -30,6 +30,13 @@ class OriginalKeysTest {
   }
 
   @Test
+  void variableDoesNotOverrideAFileThatExpandsIt() {
+    String text = "bind_ip = 0.0.0.0\nexternal_ip = ${RALE_EXTERNAL_IP}.example";
+    Loaded loaded = ConfigReader.parse("a", text, Map.of("RALE_EXTERNAL_IP", "db1"));
+    assertThat(loaded.config().orElseThrow().nodeIp()).isEqualTo("db1.example");
+  }
+
+  @Test
   void nodeIpOverridesExternalIpWithAWarning() {
     Loaded loaded = read("external_ip = 192.0.2.1\nnode_ip = 192.0.2.2");
     assertThat(loaded.config().orElseThrow().nodeIp()).isEqualTo("192.0.2.2");

@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.client.output.Failure;
 import org.rale.client.syntax.ValueParser;
 import org.rale.settings.ConfigText.Line;
+import org.rale.settings.RaledConf;
 
 /**
  * The defaults that save users from repeating options: the servers, TLS and the login. RALE_KEY
@@ -61,14 +62,14 @@ public record ClientDefaults(@Nullable ConfigFile file, Map<String, String> envi
   public @Nullable String text(String key) throws Failure {
     String text = variable(key, environment);
     if (text.isBlank() && file != null) {
-      text = file.setting(List.of(key));
+      text = file.setting(key);
     }
     return text == null || text.isBlank() ? null : text;
   }
 
   /** Returns the variable that overrides a setting; empty if there is none. */
   public static String variable(String key, Map<String, String> environment) {
-    return environment.getOrDefault("RALE_" + key.toUpperCase(Locale.ROOT), "");
+    return environment.getOrDefault(RaledConf.variable(key), "");
   }
 
   /**

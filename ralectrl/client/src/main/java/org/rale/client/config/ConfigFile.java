@@ -3,8 +3,8 @@ package org.rale.client.config;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.rale.client.output.ExitCode;
 import org.rale.client.output.Failure;
@@ -15,6 +15,7 @@ import org.rale.settings.ConfigText.Line;
 import org.rale.settings.EditorText;
 import org.rale.settings.Expansion;
 import org.rale.settings.Problem;
+import org.rale.settings.RaledConf;
 
 /**
  * A configuration file of a node or of ralectrl. Only the requested settings are checked.
@@ -33,41 +34,31 @@ public record ConfigFile(Path file, Map<String, String> environment, List<Line> 
     return new ConfigFile(file, environment, lines);
   }
 
-  /**
-   * Returns the setting; null if it is missing.
-   *
-   * @param names the setting's name and aliases
-   */
-  public @Nullable String setting(List<String> names) throws Failure {
-    for (String name : names) {
-      String value = ClientDefaults.variable(name, environment);
-      if (!value.isEmpty()) {
-        return value;
-      }
-    }
-    return written(names);
+  /** Returns the setting, under its name or its alias; null if it is missing. */
+  public @Nullable String setting(String key) throws Failure {
+    List<String> variables = rules().overriding(key);
+    return variables.isEmpty() ? written(key) : environment.get(variables.get(0));
   }
 
-  /** Returns the address at which peers reach the node; null if it has the default. */
-  public @Nullable String nodeIp() throws Failure {
-    String own = setting(List.of("node_ip"));
-    String address = own != null || !honorsExternalIp() ? own : setting(List.of("external_ip"));
-    return address == null || address.isEmpty() ? null : address;
+  /** Returns the setting, or raled's default if it is missing. */
+  public String settingOrDefault(String key) throws Failure {
+    return Objects.requireNonNullElse(setting(key), RaledConf.defaultOf(key));
   }
 
-  /** raled ignores external_ip unless bind_ip says where to listen. */
-  boolean honorsExternalIp() throws Failure {
-    return setting(List.of("bind_ip")) != null;
+  /** Returns the address at which peers reach the node. */
+  public String nodeIp() throws Failure {
+    String address = setting(rules().addressKey());
+    return address == null || address.isEmpty() ? RaledConf.defaultOf("node_ip") : address;
   }
 
   /** Like {@link #setting}, but no variable overrides the file. */
-  @Nullable String written(List<String> names) throws Failure {
-    for (Line line : lines) {
-      if (names.contains(line.key().toLowerCase(Locale.ROOT))) {
-        return expanded(line);
-      }
-    }
-    return null;
+  @Nullable String written(String key) throws Failure {
+    Line line = rules().line(key);
+    return line == null ? null : expanded(line);
+  }
+
+  private RaledConf rules() {
+    return new RaledConf(lines, environment);
   }
 
   private String expanded(Line line) throws Failure {

@@ -87,7 +87,7 @@ public record DefaultNode(ServerAddress address, @Nullable Path configuration, L
   private boolean isTemplate(Map<String, String> environment) {
     try {
       return configuration != null
-          && "".equals(ConfigFile.read(configuration, environment).setting(List.of("node_id")));
+          && "".equals(ConfigFile.read(configuration, environment).setting("node_id"));
     } catch (Failure e) {
       return false;
     }

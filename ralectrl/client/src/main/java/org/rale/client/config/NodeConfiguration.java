@@ -3,7 +3,6 @@ package org.rale.client.config;
 import java.io.File;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.rale.client.connection.ConnectionSecurity;
@@ -57,7 +56,7 @@ public record NodeConfiguration(
   }
 
   private static String text(ConfigFile file, String key) throws Failure {
-    String value = file.setting(List.of(key));
+    String value = file.setting(key);
     return value == null ? "" : value;
   }
 }

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.rale.client.output.Failure;
+import org.rale.settings.RaledConf;
 
 /**
  * The five values by which a cluster knows a node, as the node's configuration states them, or with
@@ -21,15 +22,15 @@ public record NodeDescription(
    */
   public static NodeDescription read(Path file, Map<String, String> environment) throws Failure {
     ConfigFile config = ConfigFile.read(file, environment);
-    String external = config.honorsExternalIp() ? config.written(List.of("external_ip")) : null;
+    String addressKey = new RaledConf(config.lines(), Map.of()).addressKey();
     NodeDescription node =
         new NodeDescription(
-            or(config.written(List.of("node_id")), "1"),
-            or(config.written(List.of("node_name")), "default"),
-            or(config.written(List.of("node_ip")), or(external, "127.0.0.1"))
+            value(config, "node_id"),
+            value(config, "node_name"),
+            or(config.written(addressKey), RaledConf.defaultOf("node_ip"))
                 .replaceFirst("^\\[(.*)]$", "$1"),
-            or(config.written(List.of("rale_port")), NodeAddresses.DEFAULT_PORT),
-            or(config.written(List.of("dstore_port")), NodeAddresses.DEFAULT_DSTORE_PORT));
+            value(config, "rale_port"),
+            value(config, "dstore_port"));
     if (!statesAny(config)) {
       throw Failure.usage(
           file + " describes no node",
@@ -40,11 +41,15 @@ public record NodeDescription(
 
   private static boolean statesAny(ConfigFile config) throws Failure {
     for (String key : List.of("node_id", "node_name", "node_ip", "external_ip", "dstore_port")) {
-      if (!or(config.written(List.of(key)), "").isEmpty()) {
+      if (!or(config.written(key), "").isEmpty()) {
         return true;
       }
     }
     return false;
+  }
+
+  private static String value(ConfigFile config, String key) throws Failure {
+    return or(config.written(key), RaledConf.defaultOf(key));
   }
 
   private static String or(@Nullable String value, String otherwise) {

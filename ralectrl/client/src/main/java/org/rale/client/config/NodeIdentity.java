@@ -34,7 +34,7 @@ public record NodeIdentity(ConfigFile config) {
   private static final List<String> UNREPORTED =
       List.of("cluster_name", "node_ip", "external_ip", "rale_port", "dstore_port");
 
-  private static final String[] DATA = {"path", "data_dir"};
+  private static final String DATA = "path";
 
   public static NodeIdentity of(Path file, Map<String, String> environment) throws Failure {
     return new NodeIdentity(ConfigFile.read(file, environment));
@@ -119,9 +119,9 @@ public record NodeIdentity(ConfigFile config) {
   }
 
   /** Returns whether the node's own file says the same, but a variable of raled's changes that. */
-  private boolean isOverridden(Running node, String... names) {
-    String wanted = stated(config, names);
-    if (!Objects.equals(wanted, written(config, names))) {
+  private boolean isOverridden(Running node, String key) {
+    String wanted = stated(config, key);
+    if (!Objects.equals(wanted, written(config, key))) {
       // The caller's own variable asks for another node.
       return false;
     }
@@ -129,9 +129,9 @@ public record NodeIdentity(ConfigFile config) {
     ConfigFile own = file == null ? null : readIfPossible(file);
     if (own == null) {
       String reported = node.status().text("from_environment");
-      return reported != null && List.of(reported.split("\\+")).contains(names[0]);
+      return reported != null && List.of(reported.split("\\+")).contains(key);
     }
-    if (!Objects.equals(wanted, written(own, names))) {
+    if (!Objects.equals(wanted, written(own, key))) {
       return false;
     }
     Map<String, String> variables = node.environment();
@@ -147,7 +147,7 @@ public record NodeIdentity(ConfigFile config) {
                 both.put(name, value);
               }
             });
-    return !Objects.equals(wanted, stated(with(own, both), names));
+    return !Objects.equals(wanted, stated(with(own, both), key));
   }
 
   private static ConfigFile with(ConfigFile file, Map<String, String> environment) {
@@ -162,9 +162,9 @@ public record NodeIdentity(ConfigFile config) {
     }
   }
 
-  private static @Nullable String stated(ConfigFile file, String... names) {
+  private static @Nullable String stated(ConfigFile file, String key) {
     try {
-      String value = file.setting(List.of(names));
+      String value = file.setting(key);
       return value == null || value.isEmpty() ? null : value;
     } catch (Failure e) {
       // The value needs a variable that only raled's environment has.
@@ -172,9 +172,9 @@ public record NodeIdentity(ConfigFile config) {
     }
   }
 
-  private static @Nullable String written(ConfigFile file, String... names) {
+  private static @Nullable String written(ConfigFile file, String key) {
     try {
-      String value = file.written(List.of(names));
+      String value = file.written(key);
       return value == null || value.isEmpty() ? null : value;
     } catch (Failure e) {
       return null;
