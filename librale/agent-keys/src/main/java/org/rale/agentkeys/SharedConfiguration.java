@@ -202,9 +202,7 @@ public record SharedConfiguration(
   /** Returns the settings as lines for postgresql.conf. */
   public List<String> settingLines() {
     List<String> lines = new ArrayList<>();
-    settings.forEach(
-        (name, value) ->
-            lines.add(name + " = '" + value.replace("\\", "\\\\").replace("'", "''") + "'"));
+    settings.forEach((name, value) -> lines.add(SettingLine.format(name, value)));
     return lines;
   }
 

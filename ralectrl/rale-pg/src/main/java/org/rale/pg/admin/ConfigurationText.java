@@ -11,9 +11,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.SettingLine;
 import org.rale.agentkeys.SharedConfiguration;
 import org.rale.agentkeys.SiteOverrides;
 import org.rale.client.output.Failure;
@@ -31,9 +30,6 @@ public final class ConfigurationText {
   private static final String OWN_SETTINGS = "[postgresql.conf of this site]";
   private static final String OWN_RULES = "[pg_hba.conf of this site]";
   private static final List<String> SECTIONS = List.of(SETTINGS, RULES, OWN_SETTINGS, OWN_RULES);
-  private static final Pattern SETTING =
-      Pattern.compile(
-          "([\\w.]+)(?:\\s*=\\s*|\\s+)(?:'((?:[^'\\\\]|''|\\\\.)*+)'|([^\\s#'=]+))\\s*(?:#.*)?");
 
   private ConfigurationText() {}
 
@@ -80,7 +76,7 @@ public final class ConfigurationText {
     for (String raw : EditorText.withoutMarks(text).lines().toList()) {
       String line = raw.strip();
       number++;
-      Matcher setting = SETTING.matcher(line);
+      SettingLine setting = SettingLine.parse(line).orElse(null);
       if (SECTIONS.contains(line.toLowerCase(Locale.ROOT))) {
         section = line.toLowerCase(Locale.ROOT);
         if (section.equals(RULES) || section.equals(OWN_RULES)) {
@@ -90,14 +86,10 @@ public final class ConfigurationText {
         }
       } else if (rules.containsKey(section)) {
         rules.get(section).append(raw).append('\n');
-      } else if (setting.matches()) {
+      } else if (setting != null && setting.wellFormed()) {
         settings
             .computeIfAbsent(section, unused -> new TreeMap<>())
-            .put(
-                setting.group(1).toLowerCase(Locale.ROOT),
-                setting.group(2) == null
-                    ? setting.group(3)
-                    : ServerConfiguration.unescape(setting.group(2)));
+            .put(setting.name(), setting.value());
       } else if (!line.isEmpty() && !line.startsWith("#")) {
         throw Failure.usage(
             source + ":" + number + ": expected NAME = VALUE",
@@ -129,7 +121,7 @@ public final class ConfigurationText {
   public static String value(String text) {
     String value = text.strip();
     return value.length() >= 2 && value.startsWith("'") && value.endsWith("'")
-        ? ServerConfiguration.unescape(value.substring(1, value.length() - 1))
+        ? SettingLine.unescape(value.substring(1, value.length() - 1))
         : value;
   }
 
@@ -142,12 +134,16 @@ public final class ConfigurationText {
     List<Problem> problems = new ArrayList<>();
     String rules =
         EditorText.readLeniently(
-                hba, text -> SharedBlock.rules(text).stream().allMatch(EditorText::isIntact), problems)
+                hba,
+                text -> SharedBlock.rules(text).stream().allMatch(EditorText::isIntact),
+                problems)
             .orElseThrow(
                 () ->
                     Failure.failed(
                         hba + ": " + problems.get(0).message(),
-                        Files.isReadable(hba) ? problems.get(0).hint() : "Run this on a database server, as root."));
+                        Files.isReadable(hba)
+                            ? problems.get(0).hint()
+                            : "Run this on a database server, as root."));
     Map<String, String> settings = new TreeMap<>();
     for (String name : files.settings().keySet()) {
       // The agent notes the settings that it manages, and each server has its own certificate.

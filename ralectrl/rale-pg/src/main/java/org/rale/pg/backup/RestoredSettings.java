@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.rale.agentkeys.SettingLine;
 import org.rale.pg.host.AutoConf;
 import org.rale.pg.host.ControlFile;
 import org.rale.pg.host.Disk;
@@ -49,14 +50,12 @@ final class RestoredSettings {
     }
     // The cluster that the backup came from may still be writing to the archive.
     String obsolete =
-        "(?im)^[ \\t]*(data_directory|hba_file|ident_file|recovery_target\\w*"
-            + (ownDatabase ? "" : "|archive_(mode|command|library)|restore_command")
-            + ")\\b.*\\n?";
+        "data_directory|hba_file|ident_file|recovery_target\\w*"
+            + (ownDatabase ? "" : "|archive_(mode|command|library)|restore_command");
     AutoConf auto = new AutoConf(directory);
-    write(
-        auto.file(),
-        auto.usersLines().replaceAll(obsolete, "").replaceAll("(?m)^restore_command\\b.*\\n?", ""));
-    String text = Files.readString(settings, StandardCharsets.ISO_8859_1).replaceAll(obsolete, "");
+    write(auto.file(), SettingLine.remove(auto.usersLines(), obsolete + "|restore_command"));
+    String text =
+        SettingLine.remove(Files.readString(settings, StandardCharsets.ISO_8859_1), obsolete);
     if (ownDatabase) {
       write(settings, text);
     } else {
@@ -81,7 +80,7 @@ final class RestoredSettings {
     AutoConf auto = new AutoConf(directory);
     auto.replaceUsersLines(
         auto.usersLines(),
-        auto.usersLines().replaceAll("(?m)^(restore_command|recovery_target\\w*)\\b.*\\n?", ""));
+        SettingLine.remove(auto.usersLines(), "restore_command|recovery_target\\w*"));
   }
 
   /**

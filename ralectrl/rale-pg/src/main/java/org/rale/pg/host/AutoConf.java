@@ -5,17 +5,16 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.UnaryOperator;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.SettingLine;
 
 /**
  * Edits postgresql.auto.conf directly, because ALTER SYSTEM needs a running server, and catalogs
@@ -40,8 +39,6 @@ public final class AutoConf {
 
   /** Lists those of {@link #FOLLOWING_SLOTS} whose clients no longer make progress. */
   public static final String STALLED_SLOTS = "rale.stalled_slots";
-
-  private static final Pattern NAME_END = Pattern.compile("[ \\t=']");
 
   private final Path file;
   private final AutoConfWriter writer;
@@ -87,7 +84,7 @@ public final class AutoConf {
   private static String lines(String text, boolean own) {
     StringBuilder selected = new StringBuilder();
     for (String line : text.split("\n")) {
-      String name = NAME_END.split(line.strip(), 2)[0].toLowerCase(Locale.ROOT);
+      String name = SettingLine.nameOf(line);
       boolean isOwn =
           OWN.contains(name)
               || name.startsWith(NOTE)
@@ -122,11 +119,9 @@ public final class AutoConf {
 
   private static @Nullable String valueIn(String text, String name) {
     String value = null;
-    for (Matcher line = assignments(name).matcher(text); line.find(); ) {
-      value = line.group(1).strip();
-      int end = value.lastIndexOf('\'');
-      if (value.startsWith("'") && end > 0) {
-        value = value.substring(1, end).replace("''", "'").replace("\\\\", "\\");
+    for (SettingLine line : SettingLine.in(text)) {
+      if (line.name().equalsIgnoreCase(name)) {
+        value = line.value();
       }
     }
     return value;
@@ -189,11 +184,11 @@ public final class AutoConf {
 
   /** Returns the text with this value for a setting, or with none if it is null. */
   private static String with(String text, String name, @Nullable String value) {
-    String rest = assignments(name).matcher(text).replaceAll("");
+    String rest = SettingLine.remove(text, "(?i)" + Pattern.quote(name));
     if (value == null) {
       return rest;
     }
-    String line = name + " = '" + value.replace("\\", "\\\\").replace("'", "''") + "'\n";
+    String line = SettingLine.format(name, value) + "\n";
     return rest + (rest.isEmpty() || rest.endsWith("\n") ? "" : "\n") + inLatin1(line);
   }
 
@@ -240,10 +235,5 @@ public final class AutoConf {
   /** Replaces a text wherever it occurs. */
   public synchronized void replaceAll(String target, String replacement) throws IOException {
     writer.edit(text -> text.replace(target, replacement));
-  }
-
-  private static Pattern assignments(String name) {
-    return Pattern.compile(
-        "(?dim)^[ \\t]*" + Pattern.quote(name) + "(?=[ \\t='])[ \\t]*=?(.*)\\n?");
   }
 }

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import org.rale.agentkeys.SettingLine;
 import org.rale.agentkeys.SharedConfiguration;
 import org.rale.client.tls.TlsFiles;
 import org.rale.pg.config.Settings;
@@ -31,9 +32,9 @@ import org.rale.pg.server.configuration.SiteHbaLine;
 final class CopiedSiteSettings {
 
   private static final String OF_OTHER_SITE =
-      "(?dim)^[ \\t]*(archive_(mode|command|library|cleanup_command)|restore_command"
+      "archive_(mode|command|library|cleanup_command)|restore_command"
           + "|recovery_end_command|primary_(conninfo|slot_name)|synchronized_standby_slots"
-          + "|data_directory)(?=[ \\t=']).*\\n?";
+          + "|data_directory";
 
   private static final String OVERRIDES =
       """
@@ -64,7 +65,7 @@ final class CopiedSiteSettings {
     boolean includesOthers = false;
     for (Path file : ServerConfiguration.ofData(copy).files()) {
       if (Disk.real(file).startsWith(copy)) {
-        edit(file, text -> adopted.apply(text).replaceAll(OF_OTHER_SITE, ""));
+        edit(file, text -> SettingLine.remove(adopted.apply(text), OF_OTHER_SITE));
       } else {
         includesOthers = true;
       }

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
+import org.rale.agentkeys.SettingLine;
 import org.rale.agentkeys.Text;
 import org.rale.client.os.Subprocess;
 import org.rale.client.output.Failure;
@@ -26,17 +27,17 @@ record DatabaseAdoption(Database database) {
   private static final Path APT_MARKS = Path.of("/var/lib/apt/extended_states");
 
   /** Settings that name places outside the data directory, which the other servers lack. */
-  private static final Pattern PLACES =
-      Pattern.compile(
-          "(?im)^[ \\t]*(data_directory|stats_temp_directory|(hba|ident|external_pid)_file)\\b");
+  private static final String PLACES =
+      "data_directory|stats_temp_directory|(hba|ident|external_pid)_file";
 
   /**
    * The agent overrides these. PostgreSQL would forever show a restart as pending for some.
    * synchronous_standby_names stays, in case the adoption is interrupted.
    */
-  private static final Pattern OVERRIDDEN =
-      Pattern.compile(
-          "(?im)^\\h*(cluster_name|listen_addresses|unix_socket_directories|hot_standby|primary_conninfo)\\b");
+  private static final String OVERRIDDEN =
+      "cluster_name|listen_addresses|unix_socket_directories|hot_standby|primary_conninfo";
+
+  private static final String INCLUDES = "include\\w*";
 
   /** Files that are written one by one, or that only Debian's tools read. */
   private static final Set<String> NOT_COPIED =
@@ -129,10 +130,11 @@ record DatabaseAdoption(Database database) {
     }
     Path main = database.configuration().resolve("postgresql.conf");
     String text = relocated(database.postgres().read(main), main);
-    Pattern.compile("(?im)^[ \\t]*include\\w*[ \\t=]*'(/[^']*)'")
-        .matcher(text)
-        .results()
-        .forEach(include -> needed.add(include.group(1)));
+    for (SettingLine line : SettingLine.in(text)) {
+      if (line.name().matches(INCLUDES) && line.value().startsWith("/")) {
+        needed.add(line.value());
+      }
+    }
     if (hasOwnTls()) {
       needed.add("a certificate in " + database.setting("ssl_cert_file") + ", with its key");
     }
@@ -185,7 +187,7 @@ record DatabaseAdoption(Database database) {
     Path main = source.resolve("postgresql.conf");
     String settings = relocated(postgres.read(main), main);
     if (Program.PATRONI.hasUsed(data)) {
-      settings = settings.replaceAll("(?im)^\\h*primary_slot_name\\b", "#$0");
+      settings = SettingLine.disable(settings, "primary_slot_name");
     }
     String keep = "\nwal_keep_size = '" + WAL_KEEP_SIZE + "'\n";
     boolean lacksIt = database.setting("wal_keep_size").equals("0") && !settings.contains(keep);
@@ -253,16 +255,15 @@ record DatabaseAdoption(Database database) {
   /** Adapts the text of a file to the data directory, where it is to include the copies. */
   private String relocated(String text, Path file) {
     Path source = database.configuration();
-    return OVERRIDDEN
-        .matcher(withoutPlaces(text))
-        .replaceAll("#$0")
-        .replaceAll(
-            "(?im)^([ \\t]*include\\w*[ \\t=]*')" + Pattern.quote(source + "/"),
-            "$1" + "../".repeat(source.relativize(file).getNameCount() - 1));
+    String upwards = "../".repeat(source.relativize(file).getNameCount() - 1);
+    return SettingLine.edit(
+        SettingLine.disable(withoutPlaces(text), OVERRIDDEN),
+        INCLUDES,
+        line -> line.replaceFirst("^([^']*')" + Pattern.quote(source + "/"), "$1" + upwards));
   }
 
   static String withoutPlaces(String configuration) {
-    return PLACES.matcher(configuration).replaceAll("#$0");
+    return SettingLine.disable(configuration, PLACES);
   }
 
   /** A file that is there already is kept as NAME.~1~, NAME.~2~ and so on. */

@@ -30,6 +30,14 @@ class AutoConfTest {
   }
 
   @Test
+  void commentIsNoPartOfAValue() throws IOException {
+    Files.writeString(data.resolve("postgresql.auto.conf"), "a = on # why\nb = '' # it's off\r\n");
+
+    assertThat(new AutoConf(data).get("a")).isEqualTo("on");
+    assertThat(new AutoConf(data).get("b")).isEmpty();
+  }
+
+  @Test
   void clearingAgentsSettingsKeepsValuesSetByTheUser() throws IOException {
     AutoConf conf = new AutoConf(data);
     conf.set("emptied", "");

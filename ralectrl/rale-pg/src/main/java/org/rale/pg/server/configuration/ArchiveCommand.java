@@ -4,6 +4,7 @@ import java.nio.file.Path;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.rale.agentkeys.BackupPolicy;
+import org.rale.agentkeys.SettingLine;
 
 /**
  * Keeps copies of the database from running {@link BackupPolicy#archiveCommand}. pgBackRest
@@ -35,8 +36,6 @@ public final class ArchiveCommand {
               Pattern.quote(AGENTS_DIRECTORY),
               Pattern.quote(ONE_DIRECTORY).replace("%s", "\\E[^\\n]*?\\Q")));
 
-  private static final Pattern LINE = Pattern.compile("(?dim)^[ \\t]*archive_command\\b.*");
-
   private ArchiveCommand() {}
 
   /** Returns a server's command in the form that the store has. */
@@ -52,13 +51,12 @@ public final class ArchiveCommand {
   /** Returns a postgresql.conf, in Latin-1, with which only this directory archives. */
   public static String restrictTo(Path directory, String file) {
     String forShell = directory.toString().replaceAll("[\"$`\\\\]", "\\\\$0");
-    String forFile = forShell.replace("%", "%%").replace("\\", "\\\\").replace("'", "''");
+    String forFile = SettingLine.escape(forShell.replace("%", "%%"));
     return inFile(file, ONE_DIRECTORY.formatted(SharedBlock.latin1(forFile)));
   }
 
   private static String inFile(String file, String option) {
-    return LINE.matcher(file)
-        .replaceAll(line -> Matcher.quoteReplacement(with(line.group(), option)));
+    return SettingLine.edit(file, "archive_command", line -> with(line, option));
   }
 
   private static String with(String command, String option) {

@@ -6,14 +6,12 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.rale.agentkeys.SettingLine;
 import org.rale.typo.Nearest;
 
 /**
@@ -22,7 +20,6 @@ import org.rale.typo.Nearest;
  * file that has disappeared.
  */
 final class Edits {
-  private static final Pattern NAME = Pattern.compile("([A-Za-z_][\\w.]*)(?:[\\s=']|$)");
   private static final String INCLUDE = "include";
 
   private final Part part;
@@ -150,13 +147,12 @@ final class Edits {
   /** Returns the edit that a line would belong to; empty for a comment. */
   private static String editOf(String line, Path file) {
     String text = line.strip();
-    Matcher name = NAME.matcher(text);
+    String setting = SettingLine.nameOf(text);
     if (text.isEmpty() || text.startsWith("#")) {
       return "";
-    } else if (!name.lookingAt()) {
+    } else if (setting.isEmpty()) {
       return "the malformed lines of " + file;
     }
-    String setting = name.group(1).toLowerCase(Locale.ROOT);
     return setting.startsWith(INCLUDE) ? setting + text.substring(setting.length()) : setting;
   }
 }

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.rale.agentkeys.SettingLine;
 import org.rale.agentkeys.SharedConfiguration;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
@@ -81,7 +82,7 @@ public final class Isolation {
    */
   public static String redact(String message, ServerConfiguration configuration, Path rulesFile) {
     Map<String, String> settings = new TreeMap<>(configuration.settings());
-    settings.replaceAll((name, value) -> ServerConfiguration.unescape(value));
+    settings.replaceAll((name, value) -> SettingLine.unescape(value));
     return Secrets.redact(
         message, SharedConfiguration.NONE.with(settings, SharedBlock.rules(Disk.read(rulesFile))));
   }
