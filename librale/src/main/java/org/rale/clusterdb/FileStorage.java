@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.rale.owner.FileErrors;
 import org.rale.owner.Root;
 
 /**
@@ -381,16 +382,10 @@ public final class FileStorage implements Storage {
    * of Java's own exceptions are often just the path.
    */
   static IOException failed(String action, Path path, IOException cause) {
-    String reason = cause.getMessage();
-    if (cause instanceof AccessDeniedException) {
-      reason = "Permission denied";
-    } else if (cause instanceof FileAlreadyExistsException) {
-      reason = "It exists, but has the wrong file type";
-    } else if (cause instanceof NoSuchFileException) {
-      reason = "No such file or directory";
-    } else if (cause instanceof FileSystemException e && e.getReason() != null) {
-      reason = e.getReason();
-    }
+    String reason =
+        cause instanceof FileAlreadyExistsException
+            ? "It exists, but has the wrong file type"
+            : FileErrors.reason(cause);
     return new IOException("could not " + action + " \"" + path + "\": " + reason, cause);
   }
 }

@@ -1,20 +1,17 @@
 package org.rale.settings;
 
-import java.util.function.Predicate;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
-import java.nio.charset.Charset;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
+import org.rale.owner.FileErrors;
 import org.rale.owner.Root;
 
 /**
@@ -85,8 +82,8 @@ public final class EditorText {
     } catch (NoSuchFileException e) {
       problems.add(Problem.error(place, "no such file", null, ifMissing));
     } catch (IOException e) {
-      String why = e instanceof AccessDeniedException ? "permission denied" : e.getMessage();
-      problems.add(Problem.error(place, "could not read the file: " + why, null, null));
+      problems.add(
+          Problem.error(place, "could not read the file: " + FileErrors.reason(e), null, null));
     }
     return Optional.empty();
   }

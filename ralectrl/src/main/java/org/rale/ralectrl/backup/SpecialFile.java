@@ -2,7 +2,6 @@ package org.rale.ralectrl.backup;
 
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -11,6 +10,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.rale.client.output.Failure;
 import org.rale.client.output.Output;
+import org.rale.owner.FileErrors;
 import org.rale.owner.Root;
 
 /**
@@ -118,9 +118,8 @@ public final class SpecialFile implements Destination {
         return new StreamDestination(new Output(out, out, Output.Format.TEXT)).write(download);
       }
     } catch (IOException e) {
-      String reason = e instanceof AccessDeniedException ? "Permission denied" : e.getMessage();
       throw Failure.failed(
-          "could not write to \"" + file + "\": " + reason,
+          "could not write to \"" + file + "\": " + FileErrors.reason(e),
           "The backup is incomplete. Check the device, or the program that reads the pipe.");
     }
   }

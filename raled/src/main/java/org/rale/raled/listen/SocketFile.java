@@ -14,7 +14,7 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
 import org.jspecify.annotations.Nullable;
-import org.rale.raled.io.FileErrors;
+import org.rale.owner.FileErrors;
 import org.rale.raled.io.PortException;
 
 /**

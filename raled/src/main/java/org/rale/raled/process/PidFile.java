@@ -27,8 +27,8 @@ import java.util.concurrent.TimeoutException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.StreamSupport;
+import org.rale.owner.FileErrors;
 import org.rale.proc.ProcessStatus;
-import org.rale.raled.io.FileErrors;
 
 /**
  * The daemon's PID file.

@@ -11,7 +11,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rale.clusterdb.Lack;
 import org.rale.owner.CurrentUser;
-import org.rale.raled.io.FileErrors;
+import org.rale.owner.FileErrors;
 
 /**
  * Tests for {@code raled --check} whether a directory is writable, by writing a file and deleting

@@ -1,9 +1,7 @@
 package org.rale.pg.host;
 
 import java.io.IOException;
-import java.nio.file.AccessDeniedException;
-import java.nio.file.FileSystemException;
-import java.nio.file.NoSuchFileException;
+import org.rale.owner.FileErrors;
 
 /** An operation can't be carried out. The message is one line that says why, and what to do. */
 public final class OperationException extends Exception {
@@ -13,15 +11,10 @@ public final class OperationException extends Exception {
 
   /** Describes an error of the file system or of starting a program. */
   public static OperationException of(IOException e) {
-    String text = String.valueOf(e.getMessage());
-    if (e instanceof FileSystemException file && file.getReason() == null) {
-      text +=
-          e instanceof AccessDeniedException
-              ? ": permission denied"
-              : e instanceof NoSuchFileException ? ": no such file" : ": it is in the way";
-    }
     return new OperationException(
-        "a file operation failed (" + text + "): check free space and permissions");
+        "a file operation failed ("
+            + FileErrors.describe(e)
+            + "): check free space and permissions");
   }
 
   public String text() {

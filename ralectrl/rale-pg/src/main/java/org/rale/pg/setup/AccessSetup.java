@@ -1,8 +1,5 @@
 package org.rale.pg.setup;
 
-import org.rale.settings.Place;
-import org.rale.settings.EditorText;
-import org.rale.client.config.ConfigFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -17,13 +14,17 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.Text;
+import org.rale.client.config.ConfigFile;
 import org.rale.client.os.Subprocess;
 import org.rale.client.output.Failure;
+import org.rale.owner.FileErrors;
 import org.rale.owner.Root;
 import org.rale.pg.host.Disk;
 import org.rale.pg.server.configuration.AccessRule;
 import org.rale.pg.store.ClusterStore;
 import org.rale.request.Secret;
+import org.rale.settings.EditorText;
+import org.rale.settings.Place;
 import org.rale.tls.TrustFile;
 
 /** Makes the certificates, logins and rules with which the servers admit each other and clients. */
@@ -206,7 +207,9 @@ record AccessSetup(
     try (InputStream in = Root.read(file)) {
       return new String(in.readNBytes(Subprocess.MAX_BYTES), StandardCharsets.ISO_8859_1);
     } catch (IOException e) {
-      throw Failure.failed("could not read " + e.getMessage(), "Check its name and permissions.");
+      throw Failure.failed(
+          "could not read " + file + ": " + FileErrors.reason(e),
+          "Check its name and permissions.");
     }
   }
 
