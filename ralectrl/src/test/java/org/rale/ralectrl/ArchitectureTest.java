@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.rale.pg.rules.lock.LockUpdates;
 import org.rale.pg.rules.sites.DrillSwitch;
+import org.rale.pg.rules.sites.SecondOpinion;
 import org.rale.pg.rules.sites.SiteAdvice;
 import org.rale.pg.rules.sites.SitePairing;
 import org.rale.pg.rules.sites.SiteReplies;
@@ -134,6 +135,7 @@ final class ArchitectureTest {
                               DrillSwitch.class,
                               SitePairing.class,
                               SiteAdvice.class,
+                              SecondOpinion.class,
                               SiteReplies.class))));
 
   @ArchTest

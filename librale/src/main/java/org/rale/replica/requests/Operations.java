@@ -79,11 +79,6 @@ public final class Operations {
     return quota.admits(request.bytes());
   }
 
-  /** About how much memory the requests under way take, in bytes. */
-  long bytes() {
-    return quota.bytes();
-  }
-
   /**
    * The first request id of this process, which tells its numbers from those of other processes.
    */

@@ -24,10 +24,6 @@ final class SnapshotReceiver {
     this.meta = meta;
   }
 
-  int from() {
-    return from;
-  }
-
   SnapshotMeta meta() {
     return meta;
   }

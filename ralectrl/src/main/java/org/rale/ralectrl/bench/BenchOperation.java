@@ -17,9 +17,4 @@ public enum BenchOperation {
   public String word() {
     return word;
   }
-
-  /** Returns whether the operation changes keys. */
-  boolean writes() {
-    return this == PUT || this == MIX;
-  }
 }

@@ -2,9 +2,8 @@ package org.rale.pg.admin;
 
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.Address;
@@ -19,6 +18,7 @@ import org.rale.agentkeys.diagnosis.SiteSummary;
 import org.rale.client.connection.Deadline;
 import org.rale.client.output.Failure;
 import org.rale.pg.rules.model.SiteReply;
+import org.rale.pg.rules.sites.SecondOpinion;
 import org.rale.pg.rules.sites.SiteSwitch;
 
 /**
@@ -203,7 +203,7 @@ public final class SiteRoleChange implements AutoCloseable {
   /** After a demotion no site writes, so an overloaded machine is no reason to give up early. */
   private boolean isOnlyThisCommandUnanswered(SiteSwitch basis) {
     ClusterState cluster = basis.cluster();
-    Set<Address> lost = lostServers(cluster);
+    Set<Address> lost = SecondOpinion.lostServers(cluster);
     return kind == Kind.PROMOTE
         && cluster.site().state().mayPromoteBeside(basis.other().state())
         && basis.heard().missing().stream()
@@ -234,7 +234,7 @@ public final class SiteRoleChange implements AutoCloseable {
     Deadline agentsNotice = Deadline.in(FOR_AGENTS);
     SiteSurvey.Round yardstick = here.begin(own, false);
     List<SiteReply> local = yardstick.await();
-    Set<Address> lost = lostServers(cluster);
+    Set<Address> lost = SecondOpinion.lostServers(cluster);
     SiteSwitch basis = new SiteSwitch(cluster, remote.await(lost, FOR_LOST_SERVER));
     if (kind == Kind.DEMOTE_BY_FORCE) {
       return new Reading(basis, List.of(), basis.demote(true));
@@ -261,64 +261,21 @@ public final class SiteRoleChange implements AutoCloseable {
   }
 
   /**
-   * Counts a primary that only an agent reaches. This machine alone may be cut off, and an agent's
-   * session outlasts a change of the password or a shortage of connections. Likewise, an error
-   * counts that only an agent gets.
+   * Waits for as long as the agents' {@link SecondOpinion} differs from the verdict.
    *
    * @param noticed the time by which the agents have reported a primary that is really lost
    */
   static SiteSwitch.Verdict withAgentsView(
       SiteSwitch.Verdict verdict, SiteSwitch basis, Changes changes, Deadline noticed)
       throws Failure, InterruptedException {
-    if (!(verdict instanceof SiteSwitch.Change change)
-        || change.risk() == SiteSwitch.Risk.BOTH_WRITE) {
-      return verdict;
-    }
-    // The command's own replies are newer than what the agents have reported.
-    boolean cutOff = basis.heard().answers().isEmpty() && basis.heard().errors().isEmpty();
     for (ClusterState state = basis.cluster(); ; state = changes.next()) {
-      SiteSummary view = SiteSummary.of(state);
-      boolean primary = reachesPrimary(state);
-      if (!primary && !(cutOff && !view.errors().isEmpty())) {
+      Optional<SiteSwitch.Change> graver = SecondOpinion.on(verdict, basis, state);
+      if (graver.isEmpty()) {
         return verdict;
       } else if (noticed.isOver()) {
-        return new SiteSwitch.Change(
-            change.update(), primary ? SiteSwitch.Risk.BOTH_WRITE : SiteSwitch.Risk.MAY_BOTH_WRITE);
+        return graver.get();
       }
     }
-  }
-
-  private static boolean reachesPrimary(ClusterState cluster) {
-    return cluster.members().stream()
-        .map(member -> Objects.requireNonNullElse(member.agent().site(), AgentSiteView.NONE))
-        .flatMap(status -> status.remote().stream())
-        .anyMatch(remote -> remote.condition() == AgentSiteView.Condition.PRIMARY);
-  }
-
-  /** Returns the servers of the other site that every running agent finds unreachable. */
-  static Set<Address> lostServers(ClusterState cluster) {
-    Set<Address> lost = new HashSet<>();
-    cluster
-        .otherSite()
-        .servers()
-        .forEach(
-            (name, address) -> {
-              if (!cluster.members().isEmpty()
-                  && cluster.members().stream().allMatch(each -> misses(each, name))) {
-                lost.add(address);
-              }
-            });
-    return lost;
-  }
-
-  private static boolean misses(AgentReport member, String remote) {
-    AgentSiteView status = member.agent().site();
-    return status != null
-        && status.remote().stream()
-            .anyMatch(
-                each ->
-                    each.name().equals(remote)
-                        && each.condition() == AgentSiteView.Condition.UNREACHABLE);
   }
 
   /**

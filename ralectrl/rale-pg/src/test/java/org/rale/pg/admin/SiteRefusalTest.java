@@ -21,6 +21,7 @@ import org.rale.agentkeys.Text;
 import org.rale.agentkeys.Update;
 import org.rale.client.connection.Deadline;
 import org.rale.client.output.Failure;
+import org.rale.pg.rules.sites.SecondOpinion;
 import org.rale.pg.rules.sites.SiteSwitch;
 
 /** When the commands refuse or keep waiting because of the two sites. */
@@ -105,10 +106,10 @@ final class SiteRefusalTest {
   void waitIsShortenedOnlyIfNoAgentReachesTheServer() {
     String lost = agent("pg2", 2, "unreachable");
 
-    assertThat(SiteRoleChange.lostServers(following(lost))).containsExactly(REMOTE);
-    assertThat(SiteRoleChange.lostServers(following(agent("pg2", 2, "rejecting")))).isEmpty();
-    assertThat(SiteRoleChange.lostServers(following(lost, States.PRIMARY, FIRST))).isEmpty();
-    assertThat(SiteRoleChange.lostServers(following("node/pg2"))).isEmpty();
+    assertThat(SecondOpinion.lostServers(following(lost))).containsExactly(REMOTE);
+    assertThat(SecondOpinion.lostServers(following(agent("pg2", 2, "rejecting")))).isEmpty();
+    assertThat(SecondOpinion.lostServers(following(lost, States.PRIMARY, FIRST))).isEmpty();
+    assertThat(SecondOpinion.lostServers(following("node/pg2"))).isEmpty();
   }
 
   @Test
