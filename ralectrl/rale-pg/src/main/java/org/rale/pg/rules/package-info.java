@@ -19,10 +19,8 @@
  * <h2>The classes</h2>
  *
  * <p>This package has the roles, and what drives them. Its subpackages have the procedures that the
- * roles use. docs/dev/ARCHITECTURE.md lists them, and follows a failover, a switchover, a rejoin, a
- * restore and a switch of sites through the classes. The entry classes of a subpackage are public
- * only for the other rules; {@code ArchitectureTest} names the few that the rest of the agent may
- * use.
+ * roles use. docs/dev/ARCHITECTURE.md lists them. The entry classes of a subpackage are public only
+ * for the other rules; {@code ArchitectureTest} names the few that the rest of the agent may use.
  *
  * <ul>
  *   <li><b>The cycle:</b> {@code Agent}, {@code Caretaker}, {@code Components}, {@code
