@@ -26,6 +26,8 @@ import org.junit.jupiter.api.io.TempDir;
 class ManualLinksTest {
   private static final Path CHECKOUT = Path.of("..").toAbsolutePath().normalize();
   private static final Path MANUAL = CHECKOUT.resolve("docs");
+  private static final Path OLD_TEMPLATE =
+      CHECKOUT.resolve("ralectrl/src/test/resources/template-0.8.conf");
   private static final Pattern CODE_BLOCK = Pattern.compile("(?ms)^ *```.*?^ *```");
   private static final Pattern LINK = Pattern.compile("(?:]\\(|src=\")(?!https?:)([^)\"\\s]+)");
   private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)");
@@ -107,6 +109,17 @@ class ManualLinksTest {
   }
 
   @Test
+  void indexNamesThePagesThatAnOldConfigurationFileCites() throws IOException {
+    assertThat(Files.readString(MANUAL.resolve("README.md")))
+        .contains(
+            CITATION
+                .matcher(textOf(OLD_TEMPLATE))
+                .results()
+                .map(citation -> "[" + citation.group(2) + "]")
+                .toList());
+  }
+
+  @Test
   void missingFilesAndHeadingsAreReported() throws IOException {
     Path page =
         Files.writeString(
@@ -160,12 +173,13 @@ class ManualLinksTest {
     return filesIn(directory).stream().filter(file -> file.toString().endsWith(".md")).toList();
   }
 
-  /** Returns the files that can cite a page. This class has wrong citations on purpose. */
+  /** Returns the files that cite today's pages. This class has wrong citations on purpose. */
   private static List<Path> sources() throws IOException {
     List<Path> sources = new ArrayList<>();
     for (Path file : filesIn(CHECKOUT)) {
       if (!file.toString().endsWith(".md")
           && !file.endsWith("ManualLinksTest.java")
+          && !file.equals(OLD_TEMPLATE)
           && textOf(file).contains(".md")) {
         sources.add(file);
       }
