@@ -211,6 +211,10 @@ final class Scenario {
       case "retain" -> machine.retention = constant(ArchiveRetention.class, words.get(0));
       case "copy-time" -> machine.copyMs = millis(words.get(0));
       case "lose-fork" -> machine.disk.missingFork = machine.disk.log.stint().start();
+      case "partial-record" -> {
+        Log log = machine.disk.log;
+        machine.disk.log = log.stint().upTo(log.end() - log.end() % Log.PAGE + Log.PAGE);
+      }
       case "withdraw-reinit" -> machine.reinit = false;
       case "started-by-hand" -> machine.disk.role = Data.Role.UNMANAGED;
       case "stray-files" -> machine.createsFiles = true;

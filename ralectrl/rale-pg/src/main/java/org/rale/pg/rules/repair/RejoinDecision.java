@@ -253,8 +253,23 @@ public record RejoinDecision(Verdict verdict, Reason reason, Position fork) {
       // has commits beyond the fork.
       boolean exact =
           seen.server() instanceof Server.Standby standby && standby.replay() == Server.Replay.IDLE;
-      return seen.position().isAfter(fork)
+      return (seen.position().isAfter(fork) && !mayOnlyEndInPartialRecord())
           || (found.commits() && !exact && fork.lsn() != Long.MAX_VALUE);
+    }
+
+    /**
+     * Returns whether the WAL beyond the fork may be only a part of a record, which recovery
+     * discards. Taking that for a divergence would cost a clone on an abandoned timeline. A standby
+     * that has more stalls again, and its session then shows how far it has replayed.
+     */
+    private boolean mayOnlyEndInPartialRecord() {
+      Position fork = fork();
+      boolean mayBeAtFork =
+          !(seen.server() instanceof Server.Standby standby) || standby.replayed() <= fork.lsn();
+      return isAbandoned()
+          && !found.commits()
+          && seen.position().timeline() == fork.timeline()
+          && mayBeAtFork;
     }
 
     /** Returns whether clients are known, or likely, to rely on commits beyond the fork. */

@@ -71,6 +71,13 @@ public final class Observations {
     };
   }
 
+  /** Returns a standby that waits for WAL, and has replayed up to this LSN. */
+  public static Server idleAt(long replayed) {
+    Server.UpstreamLink link = new Server.UpstreamLink(0, 0, -1, false, false, true);
+    return new Server.Standby(
+        VITALS, true, replayed, false, 0, Server.Replay.IDLE, false, false, link);
+  }
+
   private static Server standby(Server.Replay replay, boolean hot, boolean delayed) {
     Server.UpstreamLink link = new Server.UpstreamLink(0, 0, -1, false, false, true);
     return new Server.Standby(VITALS, hot, 0, false, 0, replay, delayed, false, link);

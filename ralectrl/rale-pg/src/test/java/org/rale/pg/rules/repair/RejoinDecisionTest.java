@@ -44,7 +44,9 @@ final class RejoinDecisionTest {
     /** The server ran as a standby when the inspection began. */
     RAN,
     /** The server crashed as a primary before it became a standby. */
-    HAS_CRASHED
+    HAS_CRASHED,
+    /** The standby has received WAL beyond the fork, but replayed none of that. */
+    REPLAYED_TO_FORK
   }
 
   @ParameterizedTest
@@ -79,6 +81,12 @@ final class RejoinDecisionTest {
           standby   | 2   | 101 | ABANDONED            | CLONE_AND_KEEP_DATA | ACKNOWLEDGED_COMMITS
           crashed   | 4   | 200 | BY_HAND              | REWIND              | DIVERGED
           crashed   | 4   | 200 | BY_HAND COMMITS      | CLONE_AND_KEEP_DATA | ACKNOWLEDGED_COMMITS
+          # A part of a record beyond the fork is not worth a clone.
+          starting  | 2   | 101 | ABANDONED            | FOLLOW              | NONE
+          starting  | 2   | 101 | ABANDONED COMMITS    | CLONE_AND_KEEP_DATA | ACKNOWLEDGED_COMMITS
+          starting  | 4   | 200 | ABANDONED            | CLONE_AND_KEEP_DATA | ACKNOWLEDGED_COMMITS
+          starting  | 2   | 101 |                      | REWIND              | DIVERGED
+          standby   | 2   | 101 | ABANDONED REPLAYED_TO_FORK | FOLLOW        | NONE
           # The history files can't be trusted.
           standby   | 2   | 99  | DIFFERS              | CLONE_AND_KEEP_DATA | DIFFERENT_WAL
           crashed   | 4   | 200 | BY_HAND BY_HAND_TO_2 | CLONE_AND_KEEP_DATA | DIFFERENT_HISTORY
@@ -200,9 +208,10 @@ final class RejoinDecisionTest {
             "server/pg2=conn=db2:5432 tl=2 acknowledged="
                 + (facts.contains(Fact.ACKNOWLEDGED) ? end.lsn() : 0));
     Policy.Mode mode = facts.contains(Fact.MODE_OFF) ? Policy.Mode.OFF : Policy.Mode.ON;
-    Observation seen =
-        Observations.of(Observations.server(server), data, cluster)
-            .withPolicy(Observations.policy(mode));
+    long replayed = facts.contains(Fact.REPLAYED_TO_FORK) ? FORK.lsn() : end.lsn();
+    Server state =
+        server.equals("standby") ? Observations.idleAt(replayed) : Observations.server(server);
+    Observation seen = Observations.of(state, data, cluster).withPolicy(Observations.policy(mode));
     Observation began =
         facts.contains(Fact.RAN)
             ? Observations.of(Observations.server("standby"), Data.NONE, cluster)
