@@ -35,6 +35,9 @@ public final class DataDirectory {
   /** The file that marks a directory as replaced by a clone, and so as rale-pg's to remove. */
   public static final String REPLACED_MARK = "rale-pg.replaced";
 
+  /** Marks a kept directory in which no commit was found that the primary lacks. */
+  public static final String PRECAUTION_MARK = "rale-pg.precaution";
+
   /**
    * Names the timeline on which a primary has crashed. It describes the files, so it lies among
    * them, and it lapses when they leave that timeline.

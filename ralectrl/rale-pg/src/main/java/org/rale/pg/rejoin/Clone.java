@@ -140,7 +140,27 @@ public final class Clone {
       throw new OperationException("the request was withdrawn, so the copy is discarded");
     }
     saveUnarchivedWal(primary, target);
+    if (job.keep() && host.data().hasDatabase()) {
+      markIfPrecaution(primary);
+    }
     return install(target);
+  }
+
+  /** After a forced promotion, even the data of a server that has only lagged are kept (P-07). */
+  private void markIfPrecaution(Source.Facts primary) throws IOException {
+    Path mark = host.data().file(DataDirectory.PRECAUTION_MARK);
+    boolean commits;
+    try {
+      commits = divergence.hasCommits(primary);
+    } catch (IOException | OperationException e) {
+      // Data that can't be read must not fail their own replacement.
+      commits = true;
+    }
+    if (commits) {
+      Disk.unmark(mark);
+    } else {
+      Disk.mark(mark);
+    }
   }
 
   /** The old data make room for the copy (P-15). */

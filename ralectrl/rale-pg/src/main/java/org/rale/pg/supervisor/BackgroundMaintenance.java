@@ -403,7 +403,10 @@ final class BackgroundMaintenance {
   private String contents(DataDirectory kept) throws IOException {
     long version = Text.number(kept.version());
     if (version <= 0 || version == host.version()) {
-      return "commits that the primary lacks";
+      return Files.exists(kept.file(DataDirectory.PRECAUTION_MARK))
+          ? "former data that are kept as a precaution: they have no commit beyond the point where"
+              + " the histories part, but earlier ones may differ from the primary's"
+          : "commits that the primary lacks";
     } else if (version > host.version()) {
       return "the data of PostgreSQL "
           + version

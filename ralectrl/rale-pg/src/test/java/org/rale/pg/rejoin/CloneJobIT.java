@@ -102,6 +102,21 @@ final class CloneJobIT {
     server.follow(primary);
     assertThat(server.rows()).containsExactly("shared", "new");
     assertThat(server.warnings()).contains(ProblemCode.DIVERGED_DATA_KEPT);
+    assertThat(server.keptWarnings().get(0)).endsWith("contains commits that the primary lacks");
+  }
+
+  @Test
+  void keptDataOfAServerThatHasOnlyLaggedAreNotSaidToHaveLostCommits(TestCluster cluster)
+      throws Exception {
+    TestServer former = cluster.primary(Layout.PLAIN);
+    TestServer server = cluster.standbyOf(former);
+    server.stop();
+    TestServer primary = cluster.divergeFrom(former);
+
+    server.complete(server.cloneOf(primary, /* keep= */ true));
+
+    server.follow(primary);
+    assertThat(server.keptWarnings().get(0)).contains("as a precaution").doesNotContain("lacks");
   }
 
   @Test

@@ -255,6 +255,16 @@ public final class TestServer {
     return report.notes().warnings().stream().map(Problem::code).toList();
   }
 
+  /** Returns the messages about kept directories, as a new agent finds them. */
+  public List<String> keptWarnings() throws Exception {
+    restartAgent();
+    poll();
+    return poll().notes().warnings().stream()
+        .filter(each -> each.code() == ProblemCode.DIVERGED_DATA_KEPT)
+        .map(Problem::message)
+        .toList();
+  }
+
   /** Takes the lock, and starts a primary that was shut down cleanly. */
   public void resume() {
     takeLock();

@@ -4,14 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.rale.agentkeys.Cutover;
 import org.rale.agentkeys.Key;
 import org.rale.agentkeys.Order;
-import org.rale.agentkeys.Problem;
-import org.rale.agentkeys.ProblemCode;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Runner;
 import org.rale.pg.rules.model.Job;
@@ -63,12 +60,12 @@ final class UpgradeJobIT {
     assertThat(standby.rowsIn(standby.data().kept().get(0))).containsExactly("old");
 
     standby.stop();
-    assertThat(keptWarnings(standby)).singleElement().asString().contains("before the upgrade");
+    assertThat(standby.keptWarnings()).singleElement().asString().contains("before the upgrade");
     // Going back leaves the later version as kept data, here beside that of an earlier failover.
     Files.writeString(standby.data().kept().get(0).resolve("PG_VERSION"), "99");
     Path diverged = Files.createDirectory(standby.disk().resolve("data.kept-20200101-000000"));
     Files.writeString(diverged.resolve("PG_VERSION"), "13");
-    assertThat(keptWarnings(standby)).hasSize(2).allMatch(text -> text.contains("primary lacks"));
+    assertThat(standby.keptWarnings()).hasSize(2).allMatch(text -> text.contains("primary lacks"));
   }
 
   @Test
@@ -192,14 +189,5 @@ final class UpgradeJobIT {
 
   private static String secretKey(TestServer server) throws Exception {
     return SecretCipher.read(server.host(), new Runner(server.host())).export();
-  }
-
-  private static List<String> keptWarnings(TestServer server) throws Exception {
-    server.restartAgent();
-    server.poll();
-    return server.poll().notes().warnings().stream()
-        .filter(each -> each.code() == ProblemCode.DIVERGED_DATA_KEPT)
-        .map(Problem::message)
-        .toList();
   }
 }
