@@ -22,6 +22,7 @@ import org.rale.protocol.JsonObject;
  * @param localRules the number of access rules that are neither shared nor for replication
  * @param hiddenRules warnings of the last rules in its pg_hba.conf that earlier ones hide
  * @param format the latest format of the shared configuration that it reads
+ * @param storeBehind whether its files have a later version than the store, as after a restore
  */
 public record ConfigurationReport(
     Result current,
@@ -31,7 +32,8 @@ public record ConfigurationReport(
     List<LocalValue> localValues,
     long localRules,
     List<String> hiddenRules,
-    long format) {
+    long format,
+    boolean storeBehind) {
   private static final int VERSION = 1;
   private static final int MAX_ERROR_CHARS = 1200;
   private static final int MAX_NAMES = 200;
@@ -113,6 +115,7 @@ public record ConfigurationReport(
         .field("local_rules", localRules)
         .strings("hidden_rules", hiddenRules)
         .field("format", format)
+        .field("store_behind", storeBehind)
         .end();
   }
 
@@ -132,7 +135,8 @@ public record ConfigurationReport(
                   : List.of(),
               json.number("local_rules"),
               json.has("hidden_rules") ? json.texts("hidden_rules") : List.of(),
-              json.has("format") ? json.number("format") : 1);
+              json.has("format") ? json.number("format") : 1,
+              json.has("store_behind") && json.flag("store_behind"));
     } catch (MalformedException e) {
       return null;
     }

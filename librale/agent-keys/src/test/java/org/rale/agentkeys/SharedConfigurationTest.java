@@ -140,7 +140,8 @@ class SharedConfigurationTest {
     ConfigurationReport.Result none = ConfigurationReport.Result.NONE;
     assertThat(ConfigurationReport.parse(stored))
         .isEqualTo(
-            new ConfigurationReport(none, none, List.of(), List.of(), List.of(), 2, List.of(), 1));
+            new ConfigurationReport(
+                none, none, List.of(), List.of(), List.of(), 2, List.of(), 1, false));
   }
 
   @Test
@@ -164,7 +165,7 @@ class SharedConfigurationTest {
             new LocalValue("work_mem", "6MB", Source.ALTER_ROLE_ALL),
             new LocalValue("archive_command", "upload -p hunter2", Source.ALTER_SYSTEM));
     ConfigurationReport report =
-        new ConfigurationReport(none, none, List.of(), List.of(), values, 0, List.of(), 2);
+        new ConfigurationReport(none, none, List.of(), List.of(), values, 0, List.of(), 2, true);
     assertThat(report.encode()).contains("6MB").doesNotContain("hunter2");
     assertThat(ConfigurationReport.parse(report.encode())).isEqualTo(report);
   }

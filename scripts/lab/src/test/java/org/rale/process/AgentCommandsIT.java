@@ -457,7 +457,8 @@ class AgentCommandsIT {
                   List.of(),
                   0,
                   List.of(),
-                  SharedConfiguration.VERSION)
+                  SharedConfiguration.VERSION,
+                  false)
               .encode());
     }
     String restore = "restore --to latest --repository " + home;

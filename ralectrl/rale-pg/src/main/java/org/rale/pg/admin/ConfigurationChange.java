@@ -16,6 +16,7 @@ import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.ConfigurationReport;
 import org.rale.agentkeys.SharedConfiguration;
+import org.rale.agentkeys.SiteUnion;
 import org.rale.client.connection.Deadline;
 import org.rale.client.output.Failure;
 import org.rale.pg.server.configuration.SecretCipher;
@@ -96,8 +97,22 @@ public final class ConfigurationChange {
     }
   }
 
-  /** Has the servers test the version, and makes it the current one unless this is a dry run. */
-  public void submit(ConfigurationStore.Stored base, SharedConfiguration wanted, boolean dryRun)
+  /** Returns whether a server's files have a later version than the store. */
+  public boolean isStoreBehind() throws Failure {
+    return isStoreBehind(admin.configurationReports(admin.state()));
+  }
+
+  private static boolean isStoreBehind(Map<String, ConfigurationReport> reports) {
+    return reports.values().stream().anyMatch(ConfigurationReport::storeBehind);
+  }
+
+  /**
+   * Has the servers test the version, and makes it the current one unless this is a dry run.
+   *
+   * @param imported whether the version was taken from a server's files
+   */
+  public void submit(
+      ConfigurationStore.Stored base, SharedConfiguration wanted, boolean imported, boolean dryRun)
       throws Failure, InterruptedException {
     // The user may have spent a long time in the editor.
     findServers();
@@ -120,6 +135,18 @@ public final class ConfigurationChange {
               "test",
               report -> report.proposal().revision() == proposal.revision(),
               lease::keepAlive);
+      ClusterState state = admin.state();
+      // These servers would keep the lost lines as their own, but the other site takes a version
+      // as complete.
+      if (!imported
+          && isStoreBehind(reports)
+          && SiteUnion.exists(state)
+          && state.site().state().writes()) {
+        throw Failure.failed(
+            "the change was not made, because the store has lost a later version, whose settings"
+                + " and rules the other site would lose too",
+            "Run rale-pg config import on a server whose files are right, and try again.");
+      }
       List<String> errors = errors(reports, ConfigurationReport::proposal);
       if (!errors.isEmpty() || reports.isEmpty()) {
         throw Failure.failed(

@@ -233,7 +233,10 @@ final class ConfigActions {
       warnOfRules(present.effective(), next.effective(), replicationUser);
     }
     boolean dryRun = arguments.has(CommonOptions.DRY_RUN);
-    if (!difference.isEmpty()) {
+    boolean imports = action.equals("import");
+    // The servers accept only a new version, even if the lost ones have changed nothing in the end.
+    boolean stores = !difference.isEmpty() || (imports && change.isStoreBehind());
+    if (stores) {
       ClusterState state = admin.state();
       new ChangeReview(state, admin.serverSettings(state).getOrDefault(state.holder(), Map.of()))
           .check(changed(present, next))
@@ -241,7 +244,7 @@ final class ConfigActions {
       if (!arguments.yes() && !dryRun) {
         terminal.confirm("Apply this to all servers?");
       }
-      change.submit(base, next, dryRun);
+      change.submit(base, next, imports, dryRun);
     }
     if (unites && !dryRun) {
       sites.recordUnion();
@@ -263,7 +266,7 @@ final class ConfigActions {
     }
     ineffective =
         new ConfigCompletion(admin, arguments, output, given, overrides)
-            .run(difference.isEmpty() ? base.version() : next, difference, reports);
+            .run(stores ? next : base.version(), difference, reports);
   }
 
   /** Returns the settings that the command names or changes. */

@@ -23,6 +23,7 @@ import org.rale.agentkeys.Address;
 import org.rale.agentkeys.AgentStatus;
 import org.rale.agentkeys.BackupPolicy;
 import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.ConfigurationReport;
 import org.rale.agentkeys.Key;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
@@ -187,6 +188,22 @@ final class SiteExchangeTest {
     primary.publish(Progress.NONE);
     assertThat(primary.profile().common()).isNull();
     assertThat(primary.profile().union()).isEqualTo(Union.IMPOSSIBLE);
+  }
+
+  @Test
+  void serverReportsThatItsStoreHasLostAVersion() throws Exception {
+    SharedFiles files =
+        new SharedFiles(primary.host, new ConfigurationKeeper(primary.host), () -> false);
+    SharedConfiguration earlier = FIRST.as(3, 1000, "admin");
+    SharedConfiguration later = SECOND.as(4, 2000, "admin");
+    Files.writeString(
+        primary.host.data().file("postgresql.conf"), SharedBlock.withSettings("", later));
+    ConfigurationReport.Result none = ConfigurationReport.Result.NONE;
+    ConfigurationReport.Result failed = new ConfigurationReport.Result(7, "any");
+
+    assertThat(files.report(earlier, failed, none).storeBehind()).isTrue();
+    assertThat(files.report(later, failed, none).storeBehind()).isFalse();
+    assertThat(files.report(SharedConfiguration.NONE, none, none).storeBehind()).isFalse();
   }
 
   @Test

@@ -251,7 +251,13 @@ public final class SharedFiles {
         localValues,
         localRules,
         hiddenRules,
-        SharedConfiguration.VERSION);
+        SharedConfiguration.VERSION,
+        current.revision() != 0 && hasLaterVersionThan(version));
+  }
+
+  private boolean hasLaterVersionThan(SharedConfiguration version) {
+    String file = Disk.read(host.data().file("postgresql.conf"));
+    return SharedBlock.succession(file, version) == SharedBlock.Succession.OUTDATED;
   }
 
   /** The sources are tried in the order of their precedence in PostgreSQL. */

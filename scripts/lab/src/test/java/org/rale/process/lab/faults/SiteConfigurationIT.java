@@ -128,6 +128,26 @@ class SiteConfigurationIT {
         .forEach(site -> site.store().awaitNoProblem(SITE_CONFIGURATION_DIFFERS));
   }
 
+  @ClusterTest
+  @WithCluster(servers = 2, mode = "on", paired = true, limitSeconds = 900)
+  void changeAfterARestoreOfTheStoreRemovesNothingAtTheOtherSite(TwoSites sites) {
+    PgCluster first = sites.first();
+    PgCluster second = sites.second();
+    config(first, "set", "seq_page_cost=2").require();
+    SiteProcedures.backUpStore(first);
+    config(first, "set", "work_mem=7MB").require();
+    await(second, "show work_mem", "7MB");
+    SiteProcedures.restoreStore(first);
+    first.servers().forEach(server -> server.awaitProblem(SHARED_CONFIGURATION_NOT_APPLIED));
+
+    assertThat(config(first, "set", "random_page_cost=3").requireExit(1)).contains("config import");
+    config(first, "import").require();
+    config(first, "set", "random_page_cost=3").require();
+
+    await(second, "show random_page_cost", "3");
+    await(second, "show work_mem", "7MB");
+  }
+
   /** Returns the token without the field that release 0.8 lacks. */
   private static String asOfRelease08(String token) {
     String[] parts = token.split("\\.");
