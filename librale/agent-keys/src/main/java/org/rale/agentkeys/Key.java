@@ -85,6 +85,12 @@ public enum Key {
    */
   SITE_WARM("site-warm"),
 
+  /**
+   * The servers that cannot stream from a drill without knowing of it: {@code version=1
+   * since=PAIRING/NUMBER servers=NODE,...}. It counts only while the site has that number.
+   */
+  SITE_FOLLOWERS("site-followers"),
+
   /** The {@link SiteSplit}, from a forced promotion until one site follows the other again. */
   SITE_SPLIT("site-split"),
 

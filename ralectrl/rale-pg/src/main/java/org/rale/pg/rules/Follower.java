@@ -133,6 +133,8 @@ final class Follower implements AgentRole {
       // If this standby acknowledged commits and the store were then lost, its mark could make the
       // site follow again (P-17).
       out.pollSoon();
+    } else if (sites.isOutsideDrill(seen)) {
+      out.pollSoon();
     } else if (!out.hasActed()) {
       Upstream.lockHolder(seen).ifPresent(source -> follow(seen, source));
     }

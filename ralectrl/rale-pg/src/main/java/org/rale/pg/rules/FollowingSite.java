@@ -22,6 +22,7 @@ import org.rale.pg.rules.health.ShutdownPreparation;
 import org.rale.pg.rules.lock.LockUpdates;
 import org.rale.pg.rules.lock.PrimaryLock;
 import org.rale.pg.rules.model.Data;
+import org.rale.pg.rules.model.Job;
 import org.rale.pg.rules.model.Server;
 import org.rale.pg.rules.model.ServerReport;
 import org.rale.pg.rules.model.SiteReply;
@@ -31,6 +32,7 @@ import org.rale.pg.rules.repair.RejoinDecision;
 import org.rale.pg.rules.repair.Repair;
 import org.rale.pg.rules.repair.StandbyRecovery;
 import org.rale.pg.rules.repair.Upstream;
+import org.rale.pg.rules.sites.SiteFollowers;
 import org.rale.pg.rules.sites.SiteReplies;
 import org.rale.pg.rules.sites.Sites;
 
@@ -125,7 +127,35 @@ final class FollowingSite implements AgentRole {
       if (!out.hasActed()) {
         sites.primary(seen).ifPresentOrElse(primary -> follow(seen, primary), () -> await(seen));
       }
+      if (!out.hasActed()) {
+        enlist(seen);
+      }
     }
+  }
+
+  /** Records that a drill may begin without this server. */
+  void enlist(Observation seen) {
+    ClusterState cluster = seen.cluster();
+    if (cluster.server(seen.node()) != null
+        && !SiteFollowers.of(cluster).has(seen.node())
+        && !mayHaveLocalSource(seen)) {
+      out.write(seen, SiteFollowers.adding(seen.node(), cluster));
+    }
+  }
+
+  private boolean mayHaveLocalSource(Observation seen) {
+    if (jobs.current() instanceof Job.Clone clone) {
+      return !sites.other().has(clone.source());
+    } else if (jobs.current() instanceof Job.Rewind rewind) {
+      return !sites.other().has(rewind.source());
+    } else if (seen.server() instanceof Server.Standby standby) {
+      Address source = standby.vitals().source();
+      return source == null
+          ? !standby.upstream().disconnected() || standby.upstream().sourceInFile()
+          : !sites.other().has(source);
+    }
+    // Each start replaces the source.
+    return seen.running();
   }
 
   /** Shuts down cleanly, so that the servers of both sites get all WAL and need no rewind. */

@@ -30,6 +30,7 @@ import org.rale.pg.rejoin.StrayFiles;
 import org.rale.pg.rules.model.Command;
 import org.rale.pg.rules.model.Data;
 import org.rale.pg.server.configuration.ConfigurationKeeper;
+import org.rale.pg.server.configuration.SiteHbaLine;
 import org.rale.pg.server.data.RecoveryTarget;
 import org.rale.pg.server.data.Replacement;
 import org.rale.pg.server.data.UnmanagedFiles;
@@ -271,6 +272,9 @@ final class Starter {
     options.addAll(settings.serverOptions(host.version()));
     if (drill) {
       options.addAll(DrillOptions.ALL);
+    }
+    if (drill || host.remote().own().isPaired()) {
+      SiteHbaLine.prepareStart(configuration, drill);
     }
     List<String> command = new ArrayList<>();
     command.addAll(List.of(host.program("postgres"), "-D", data.path().toString()));

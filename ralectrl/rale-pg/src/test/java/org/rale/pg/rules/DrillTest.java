@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.rale.agentkeys.Address;
 import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.AgentSiteView;
 import org.rale.agentkeys.AgentStatus;
@@ -30,7 +31,9 @@ import org.rale.agentkeys.Site;
 import org.rale.pg.rules.cycle.Observations;
 import org.rale.pg.rules.model.Action;
 import org.rale.pg.rules.model.Inheritance;
+import org.rale.pg.rules.model.Job;
 import org.rale.pg.rules.model.Policy;
+import org.rale.pg.rules.model.Server;
 import org.rale.pg.rules.model.SiteMark;
 import org.rale.pg.rules.model.SiteReply;
 import org.rale.pg.rules.sites.DrillSwitch;
@@ -42,6 +45,7 @@ import org.rale.pg.rules.sites.SiteSwitch;
 final class DrillTest {
   private static final String DRILL = "role=drill number=2 drills-from=4";
   private static final String AFTER = FOLLOWING + " drills-from=4";
+  private static final String FOLLOWERS = "site-followers=version=1 since=id/2 servers=pg1,pg2";
   private static final String CHANGE = "Change[";
   private static final String UNCHANGED = "Unchanged";
 
@@ -62,7 +66,17 @@ final class DrillTest {
   Stream<DynamicTest> drillBeginsOnlyOnARunningCopyOfProduction() {
     AgentStatus outdated =
         SiteFixture.status("any", Problem.of(ProblemCode.SITE_DATABASE_REPLACED, "old"));
-    return new Guarded(CHANGE, f -> f.put("node/pg1"), f -> command(f).begin())
+    return new Guarded(CHANGE, f -> f.put("node/pg1", FOLLOWERS), f -> command(f).begin())
+        .but(
+            "Start its agent, with release 0.9",
+            "a server is away that has never followed with this release",
+            f -> f.put(FOLLOWERS.replace("pg1,", "")))
+        .but(
+            "passing=true, message=pg2 is not known to be ready",
+            "a running server has yet to give up its source",
+            f -> f.put(FOLLOWERS.replace(",pg2", "")))
+        .unless("they have followed before a promotion", f -> f.site("role=following number=6"))
+        .unless("they have followed in another pairing", f -> f.site(FOLLOWING + " pairing=new"))
         .but(UNCHANGED, "one is under way", f -> f.site(DRILL))
         .but(
             "raled was restored",
@@ -91,6 +105,57 @@ final class DrillTest {
               f.member("pg2", "state=replica tl=4");
             })
         .tests();
+  }
+
+  @TestFactory
+  Stream<DynamicTest> serverWithoutALocalSourceLetsADrillBegin() {
+    Address local = new Address("db1", 5432);
+    return new Guarded(
+            "writes " + FOLLOWERS,
+            f -> f.put(FOLLOWERS.replace(",pg2", "")),
+            f -> f.decide(seen -> new FollowingSite(f.parts(), seen, null).enlist(seen)))
+        .evenIf("it streams from the other site", f -> f.server = standby(X, true))
+        .evenIf("it is stopped", SiteFixture::stop)
+        .evenIf("it is rewound from the other site", f -> f.run(SiteFixture.rewind()))
+        .evenIf("it is cloned from there", f -> f.run(new Job.Clone(X, null, false)))
+        .unless("it has said so already", f -> f.put(FOLLOWERS))
+        .unless("its source is here", f -> f.server = standby(local, false))
+        .unless("it is cloned from here", f -> f.run(new Job.Clone(local, null, false)))
+        .unless("it is rewound from here", f -> f.run(new Job.Rewind(local, Position.ZERO)))
+        .unless("it does not show its source", f -> f.server = SiteFixture.writable())
+        .unless(
+            "its receiver has yet to end",
+            f -> {
+              Server.UpstreamLink link = new Server.UpstreamLink(0, 0, -1, false, false, false);
+              f.server = standby(null, true, Server.Replay.IDLE, link);
+            })
+        .tests();
+  }
+
+  @Test
+  void serverJoinsADrillOnlyOnceItsDiskKnowsOfIt() {
+    SiteFixture f = new SiteFixture();
+    f.mark = SiteMark.NONE;
+    f.empty();
+    f.site(DRILL);
+    f.publish(AgentReport.State.EMPTY, "no space is left");
+    assertThat(f.sites().isOutsideDrill(f.seen())).isTrue();
+
+    f.now += 1000;
+    f.publish(AgentReport.State.EMPTY, "");
+    assertThat(f.sites().isOutsideDrill(f.seen())).isFalse();
+  }
+
+  @Test
+  void serverThatIsStillStartingRestartsForADrill() {
+    SiteFixture f = new SiteFixture();
+    f.server =
+        new Server.Unavailable(standby(X, false).vitals(), Server.Cause.STARTING, false, "", 0);
+    assertThat(f.sites().drill.needsRestart(f.seen())).isFalse();
+
+    f.site(DRILL);
+    f.sites().ask(f.seen());
+    assertThat(f.sites().drill.needsRestart(f.seen())).isTrue();
   }
 
   @TestFactory

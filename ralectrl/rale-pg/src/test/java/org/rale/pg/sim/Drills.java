@@ -78,6 +78,9 @@ final class Drills {
       require(
           machine.world.stints.contains(machine.disk.log.stint()),
           machine + " has taken WAL from the other site's drill");
+      require(
+          machine.postgres == null || machine.postgres.confined || !machine.postgres.isInRecovery(),
+          machine + " has the data of a drill, and runs without its settings");
       if (machine.agent != null && machine.postgres != null && !machine.agent.isStopped()) {
         RoleStatus status = machine.agent.roleStatus();
         require(

@@ -125,6 +125,11 @@ final class Postgres {
     return isReady() && !isStalled() && !isStopping() && !isDying();
   }
 
+  /** In a drill, pg_hba.conf rejects the other site's replication. */
+  boolean sendsWalTo(Machine standby) {
+    return !confined || standby.world == world;
+  }
+
   boolean answersAgent() {
     return acceptsConnections()
         && world.now() >= refusingUntil

@@ -281,6 +281,7 @@ final class Startup {
         || !server.acceptsConnections()
         || !machine.reaches(other)
         || postgres.autoConf.siteLogin != (other.world != world)
+        || !server.sendsWalTo(machine)
         || machine.has(Trouble.WRONG_PASSWORD)) {
       return;
     }

@@ -109,6 +109,32 @@ final class SiteJobIT {
   }
 
   @Test
+  void drillAnswersTheOtherSiteButSendsItNoWal(TestCluster cluster) throws Exception {
+    TestServer server = pairedPrimary(cluster);
+    TestServer asker = follower(cluster.another(), server);
+    Source source = new Source(asker.host(), new Runner(asker.host()), server.address());
+
+    restartAsStandby(server, /* drill= */ true);
+    assertThatThrownBy(source::tryLogins).hasMessageContaining("pg_hba.conf rejects replication");
+    try (SiteLink link = new SiteLink(server.address(), passwordOf(server).text(), FIRST)) {
+      publish(server, server.host().remote().mark());
+      awaitAnswer(server, link);
+    }
+
+    restartAsStandby(server, /* drill= */ false);
+    assertThat(Disk.read(server.data().file("pg_hba.conf"))).doesNotContain("drill");
+    assertThat(source.rehearse()).isPositive();
+  }
+
+  private static void restartAsStandby(TestServer server, boolean drill) {
+    server.stop();
+    assertThat(server.poll(new Command.Start(null, "", false, drill)).failure()).isEmpty();
+    server.await(
+        "it is a standby",
+        () -> server.poll().server() instanceof Server.Standby standby && standby.hot());
+  }
+
+  @Test
   void serverThatDoesNotProveThePasswordIsRefusedByBothDrivers(TestCluster cluster)
       throws Exception {
     TestServer server = pairedPrimary(cluster);

@@ -46,7 +46,15 @@ public final class Drill {
    * it gives up the lock whenever a drill begins or ends.
    */
   public boolean needsRestart(Observation seen) {
-    return seen.server() instanceof Server.Standby && confined != isWanted(seen);
+    // A server that is still starting may need the drill's WAL to get any further.
+    return seen.server() instanceof Server.Standby
+        ? confined != isWanted(seen)
+        : isExposed(seen) && !seen.writable();
+  }
+
+  /** Returns whether the site holds a drill, and PostgreSQL runs without its settings. */
+  boolean isExposed(Observation seen) {
+    return site.get().state().isDrill() && seen.running() && !confined;
   }
 
   public String reasonForRestart() {

@@ -5,6 +5,7 @@ import java.util.Optional;
 import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Key;
+import org.rale.agentkeys.KnownServer;
 import org.rale.agentkeys.Phrases;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
@@ -53,7 +54,27 @@ public record DrillSwitch(SiteSwitch basis) {
           "no server that may lead runs with production's present database",
           "Wait until rale-pg list shows that this site follows.");
     }
+    SiteFollowers followers = SiteFollowers.of(cluster);
+    for (KnownServer server : cluster.servers()) {
+      if (!followers.has(server.name())) {
+        return unprepared(server.name());
+      }
+    }
     return new Change(basis.write(site.beginningDrill(highestTimeline())), Risk.NONE);
+  }
+
+  /** The server may have missed the demotion, or may come back with an agent of release 0.8. */
+  private Refusal unprepared(String node) {
+    String message =
+        node + " is not known to be ready for a drill, and could offer the drill's data to clients";
+    return basis.cluster().member(node) != null
+        ? new Refusal(true, message, "Wait until rale-pg list shows that it follows.")
+        : new Refusal(
+            false,
+            message,
+            ("Start its agent, with release 0.9 or later, and let it reach raled. If that server is"
+                    + " gone, run rale-pg forget --node %s.")
+                .formatted(node));
   }
 
   /** A drill must begin neither on the writes of the last one, nor on a last copy (P-21). */

@@ -271,6 +271,14 @@ public final class Sites {
   }
 
   /**
+   * Returns whether the site holds a drill whose WAL this server must not get yet. The mark is what
+   * confines a server that starts without the store (P-24).
+   */
+  public boolean isOutsideDrill(Observation seen) {
+    return known.site().state().isDrill() && (!isMarked() || drill.isExposed(seen));
+  }
+
+  /**
    * Returns whether the store and the mark know that the other site has reached this state. A
    * promotion here then takes a higher number than that of any WAL which this server receives.
    */

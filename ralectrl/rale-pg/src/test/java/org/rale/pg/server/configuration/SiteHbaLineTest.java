@@ -22,6 +22,21 @@ final class SiteHbaLineTest {
   }
 
   @Test
+  void drillsRejectionStaysFirstUntilAnotherRunOrTheEndOfThePairing() {
+    String paired = SiteHbaLine.in(FILE, true);
+    String drill = SiteHbaLine.forRun(paired, true);
+
+    assertThat(drill).startsWith("host replication rale_site all reject").endsWith(paired);
+    assertThat(SiteHbaLine.forRun(drill, true)).isEqualTo(drill);
+    assertThat(SiteHbaLine.in(SiteHbaLine.forRun(FILE, true), true)).isEqualTo(drill);
+    assertThat(HiddenRules.among(AccessRule.in(drill), "replicator")).isEmpty();
+    assertThat(SharedBlock.rulesToShare(drill, "replicator"))
+        .containsExactly("host all all all md5");
+    assertThat(SiteHbaLine.forRun(drill, false)).isEqualTo(paired);
+    assertThat(SiteHbaLine.in(drill, false)).isEqualTo(FILE);
+  }
+
+  @Test
   void narrowerRuleOfTheAdministratorReplacesIt() {
     String narrowed = "hostssl replication,postgres rale_site 10.1.0.0/16 scram-sha-256\n" + FILE;
 
