@@ -1,14 +1,19 @@
 package org.rale.pg.admin;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.rale.agentkeys.SharedConfiguration;
 import org.rale.agentkeys.SiteOverrides;
 import org.rale.client.output.Failure;
+import org.rale.pg.config.Settings;
 
 class ConfigurationTextTest {
   private static final SharedConfiguration BASE =
@@ -25,6 +30,25 @@ class ConfigurationTextTest {
     assertThat(
             ConfigurationText.parse("f", ConfigurationText.format(BASE), SharedConfiguration.NONE))
         .isEqualTo(BASE);
+  }
+
+  @Test
+  void commentsInAServersFilesMayHoldAnyBytes(@TempDir Path data) throws Exception {
+    assertThat(Files.createFile(data.resolve("postgres")).toFile().setExecutable(true)).isTrue();
+    String places = "data_directory = %1$s\nbin_directory = %1$s\n".formatted(data);
+    Settings local = Settings.read(Files.writeString(data.resolve("conf"), "node = a\n" + places));
+    String comment = "# gr\u00fcn \0\r\n";
+    Path rules = data.resolve("pg_hba.conf");
+    Files.writeString(data.resolve("postgresql.conf"), comment + "work_mem = 1MB", ISO_8859_1);
+    Files.writeString(rules, comment + "local all all peer", ISO_8859_1);
+
+    SharedConfiguration found = ConfigurationText.ofServer(local, SharedConfiguration.NONE);
+    assertThat(found.settings()).isEqualTo(Map.of("work_mem", "1MB"));
+    assertThat(found.rules()).containsExactly("local all all peer");
+
+    Files.writeString(rules, "local all gr\u00fcn peer", ISO_8859_1);
+    assertThatThrownBy(() -> ConfigurationText.ofServer(local, SharedConfiguration.NONE))
+        .hasMessageStartingWith(rules + ": the file is not UTF-8 text");
   }
 
   @Test
