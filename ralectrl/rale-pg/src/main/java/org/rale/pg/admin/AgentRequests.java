@@ -166,7 +166,7 @@ public final class AgentRequests {
           "another request is under way"
               + (other == null ? "" : " (%s %s)".formatted(other.verb().word(), other.node()));
       if (deadline.isOver()) {
-        throw Failure.failed(obstacle + ": try again when it has ended", null);
+        throw Failure.failed(obstacle, "Try again when it has ended.");
       } else if (other != null) {
         admin.progress(obstacle + ": waiting for it");
       }

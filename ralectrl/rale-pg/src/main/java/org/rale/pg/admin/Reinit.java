@@ -134,9 +134,9 @@ public final class Reinit {
               state.get(Key.LAST).revision(), hasFormerDatabase() || check.mayLoseCommits()),
           new ReinitRequest.Terms(source, force));
     } catch (IOException e) {
-      throw Failure.failed(OperationException.of(e).text(), null);
+      throw OperationException.of(e).toFailure();
     } catch (OperationException e) {
-      throw Failure.failed(e.text(), null);
+      throw e.toFailure();
     }
   }
 
@@ -191,10 +191,10 @@ public final class Reinit {
   private CloneCheck check(Job.Clone.Method method) throws IOException, OperationException {
     Address source = source(state);
     if (source == null) {
-      throw new OperationException("there is no primary to clone: see rale-pg list");
+      throw new OperationException("there is no primary to clone", "see rale-pg list");
     } else if (Root.isCurrentUser()) {
       throw new OperationException(
-          "no other user than root owns " + local.dataDirectory() + ": start the agent first");
+          "no other user than root owns " + local.dataDirectory(), "start the agent first");
     }
     Host host = new Host(local, NOPLogger.NOP_LOGGER);
     return new CloneCheck(

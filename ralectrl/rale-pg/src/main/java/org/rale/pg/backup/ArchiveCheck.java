@@ -162,9 +162,8 @@ public final class ArchiveCheck {
       Catalog catalog = repository.catalog();
       if (writes ? !catalog.belongsTo(system) : catalog.databases().isEmpty()) {
         throw new OperationException(
-            "pgBackRest finds no stanza for this database in "
-                + repository.name()
-                + "; check its configuration, and that the repository is mounted");
+            "pgBackRest finds no stanza for this database in " + repository.name(),
+            "check its configuration, and that the repository is mounted");
       }
     }
     for (String option : base) {
@@ -180,8 +179,8 @@ public final class ArchiveCheck {
   static void requireWritable(Path directory) throws OperationException {
     if (!Files.isDirectory(directory) || !Files.isWritable(directory)) {
       throw new OperationException(
-          "%s is not a directory in which %s can write: mount it, or change its owner"
-              .formatted(directory, Host.user()));
+          "%s is not a directory in which %s can write".formatted(directory, Host.user()),
+          "mount it, or change its owner");
     }
   }
 }

@@ -94,8 +94,8 @@ public final class ArchivedWal {
         });
     if (segments.size() + histories.size() == MAX_DIRECTORIES) {
       throw new OperationException(
-          "the archive has more than 100,000 directories: lower --keep, and run rale-pg backup"
-              + " expire");
+          "the archive has more than 100,000 directories",
+          "lower --keep, and run rale-pg backup expire");
     }
     List<Catalog.Backup> all =
         catalog.backups().stream().filter(each -> each.database().equals(database)).toList();

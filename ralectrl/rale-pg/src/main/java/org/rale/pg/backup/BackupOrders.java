@@ -35,14 +35,13 @@ public final class BackupOrders {
       ArchiveCheck.requireWritable(path);
       if (host.data().layout().contains(path)) {
         throw new OperationException(
-            path + " lies inside the data directory: choose one that all servers share");
+            path + " lies inside the data directory", "choose one that all servers share");
       }
     }
     if (Disk.read(path).lines().anyMatch(line -> line.matches("\\s*repo1?-host\\s*=.*"))) {
       throw new OperationException(
-          path
-              + " names a repository host, which takes the backups itself: see \"Backups by hand\""
-              + " in operate/BACKUP.md");
+          path + " names a repository host, which takes the backups itself",
+          "see \"Backups by hand\" in operate/BACKUP.md");
     }
     Catalog catalog = Repository.of(tools, policy).catalog();
     ServerConfiguration files = ServerConfiguration.ofData(host.data().path());
@@ -50,8 +49,9 @@ public final class BackupOrders {
     boolean inUse = List.of(command.split(" ")).containsAll(policy.options());
     if (!catalog.databases().isEmpty() && !catalog.belongsTo(cluster.system())) {
       throw new OperationException(
-          "the stanza %s has the backups of another database: choose another with --stanza or, after a pg_upgrade by hand, run pgbackrest stanza-upgrade"
-              .formatted(policy.stanza()));
+          "the stanza %s has the backups of another database".formatted(policy.stanza()),
+          "choose another with --stanza or, after a pg_upgrade by hand, run pgbackrest"
+              + " stanza-upgrade");
     }
     // A following site has created no stanza that lacks a backup.
     boolean begunElsewhere =
@@ -65,7 +65,7 @@ public final class BackupOrders {
     }
     if (!files.value("archive_library").isEmpty()) {
       throw new OperationException(
-          "archive_library is set, so another tool archives the WAL: remove that setting first");
+          "archive_library is set, so another tool archives the WAL", "remove that setting first");
     }
     run.found(
         "replaces",
@@ -96,8 +96,8 @@ public final class BackupOrders {
     if (!cluster.site().state().follows()
         && !Repository.of(tools, policy).catalog().belongsTo(cluster.system())) {
       throw new OperationException(
-          "the primary's stanza is not visible through %s: all servers need the same repository, such as an NFS mount"
-              .formatted(policy.path()));
+          "the primary's stanza is not visible through %s".formatted(policy.path()),
+          "all servers need the same repository, such as an NFS mount");
     }
     loadArchiveSettings();
   }

@@ -172,19 +172,20 @@ final class BackupRecovery {
           branches.events.lastCommit(grown, backup.begin(), result.ended().lsn());
       if (result.lastCommit().orElse(Instant.MIN).isAfter(last.time())) {
         throw new OperationException(
-            "could not find the last commit before the target in the archive: run pgbackrest"
-                + " verify, or choose an earlier time");
+            "could not find the last commit before the target in the archive",
+            "run pgbackrest verify, or choose an earlier time");
       }
       fetch(backup);
       result = replay(grown, backup, Stop.including(last.last(), plan.floor()));
     }
     if (!result.unopened().isEmpty() && !copy.force()) {
       throw new OperationException(
-          "could not open %s after the recovery: correct the cause, choose an earlier backup or time, or restore it as it is with --force"
-              .formatted(String.join(", ", result.unopened())));
+          "could not open %s after the recovery".formatted(String.join(", ", result.unopened())),
+          "correct the cause, choose an earlier backup or time, or restore it as it is with"
+              + " --force");
     } else if (!copy.isScratch() && result.timeline() != copy.timeline()) {
       throw new OperationException(
-          "another server has begun a timeline in the archive meanwhile: try again");
+          "another server has begun a timeline in the archive meanwhile", "try again");
     }
     result
         .halfDropped()

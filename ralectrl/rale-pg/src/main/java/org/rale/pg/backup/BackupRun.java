@@ -125,8 +125,8 @@ record BackupRun(
             .orElseThrow(
                 () ->
                     new OperationException(
-                        "the repository does not list the new backup: rale-pg needs pgBackRest 2.38"
-                            + " or later"));
+                        "the repository does not list the new backup",
+                        "rale-pg needs pgBackRest 2.38 or later"));
     Optional<String> sound = Optional.empty();
     if (backup.damaged()) {
       Lineage lineage = BackupTimer.lineage(host, repository, catalog, backup.end().timeline());

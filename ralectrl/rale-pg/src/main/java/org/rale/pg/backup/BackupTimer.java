@@ -350,8 +350,8 @@ public final class BackupTimer {
     }
     if (!catalog.belongsTo(cluster.system())) {
       throw new OperationException(
-          "the repository has no stanza for this database: check that it is mounted, or run rale-pg"
-              + " backup enable again");
+          "the repository has no stanza for this database",
+          "check that it is mounted, or run rale-pg backup enable again");
     }
     return catalog;
   }

@@ -131,8 +131,8 @@ public record Catalog(
           List<String> lines = status.text("message").lines().toList();
           RepositoryError error = RepositoryError.of(lines.isEmpty() ? "" : lines.get(0), lines);
           throw new OperationException(
-              "could not read the repository (%s): %s"
-                  .formatted(error.reason(), error.remedy().orElse("check that it is reachable")));
+              "could not read the repository (%s)".formatted(error.reason()),
+              error.remedy().orElse("check that it is reachable"));
         }
       }
       Map<Long, Database> databases = new TreeMap<>();
@@ -179,8 +179,8 @@ public record Catalog(
 
   private static OperationException notUnderstood(Exception cause) {
     return new OperationException(
-        "could not understand pgbackrest info (%s): rale-pg needs pgBackRest 2.38 or later"
-            .formatted(cause.getMessage()));
+        "could not understand pgbackrest info (%s)".formatted(cause.getMessage()),
+        "rale-pg needs pgBackRest 2.38 or later");
   }
 
   private static Backup backup(JsonObject json, Database database) throws MalformedException {

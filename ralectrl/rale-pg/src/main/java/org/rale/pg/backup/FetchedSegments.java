@@ -68,8 +68,9 @@ final class FetchedSegments implements AutoCloseable {
       }
     }
     throw new OperationException(
-        "could not read the size of the WAL segments (%s): use a machine with PostgreSQL %s, and run pgbackrest verify"
-            .formatted(fault, database.version()));
+        "could not read the size of the WAL segments (%s)".formatted(fault),
+        "use a machine with PostgreSQL %s, and run pgbackrest verify"
+            .formatted(database.version()));
   }
 
   /** pgBackRest hands out WAL only for the system in a control file, which a new machine lacks. */

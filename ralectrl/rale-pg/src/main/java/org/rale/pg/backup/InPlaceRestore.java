@@ -106,7 +106,7 @@ public final class InPlaceRestore {
           Disk.list(run.host().data().file("pg_tblspc")).stream().map(Disk::name).toList();
       if (!restore.tablespaces(plan.backups().get(0)).keySet().containsAll(present)) {
         throw new OperationException(
-            "a tablespace is newer than the last backup: run rale-pg backup take");
+            "a tablespace is newer than the last backup", "run rale-pg backup take");
       }
       requireBackupSinceLastTablespace(run.host(), plan.backups().get(0));
       return plan;
@@ -123,13 +123,13 @@ public final class InPlaceRestore {
     Instant now = Instant.now();
     if (Age.of(changed.get(), now).isInFuture()) {
       throw new OperationException(
-          "%s is dated in the future: touch it, and run rale-pg backup take"
-              .formatted(host.data().file("pg_tblspc")));
+          "%s is dated in the future".formatted(host.data().file("pg_tblspc")),
+          "touch it, and run rale-pg backup take");
     }
     // pgBackRest rounds its times down.
     if (backup.isMisdated(now) || backup.began().plusSeconds(1).isBefore(changed.get())) {
       throw new OperationException(
-          "the tablespaces may have changed since the last backup: run rale-pg backup take");
+          "the tablespaces may have changed since the last backup", "run rale-pg backup take");
     }
   }
 
@@ -158,7 +158,7 @@ public final class InPlaceRestore {
         String failure = "could not back up the present database (" + e.text() + ")";
         if (!order.checked().force()) {
           throw new OperationException(
-              failure + ": correct that, or rely on the earlier backups with --force");
+              failure, "correct that, or rely on the earlier backups with --force");
         }
         run.warn(failure);
       }
@@ -189,8 +189,9 @@ public final class InPlaceRestore {
     }
     if (fault.isPresent()) {
       throw new OperationException(
-          "the restored database would not start with this server's configuration (%s), so nothing was overwritten: correct that, and try again"
-              .formatted(fault.get()));
+          "the restored database would not start with this server's configuration (%s), so nothing was overwritten"
+              .formatted(fault.get()),
+          "correct that, and try again");
     }
   }
 

@@ -55,8 +55,8 @@ final class Manifest {
       return locations;
     } catch (MalformedException | InvalidPathException e) {
       throw new OperationException(
-          "could not understand the backup's manifest (%s): use another backup, or pgBackRest 2.41 or later"
-              .formatted(e.getMessage()));
+          "could not understand the backup's manifest (%s)".formatted(e.getMessage()),
+          "use another backup, or pgBackRest 2.41 or later");
     }
   }
 }

@@ -134,7 +134,7 @@ public final class Repository implements ArchivedWal.Reader {
         .orElseThrow(
             () ->
                 new OperationException(
-                    "the backup " + backup.label() + " has just expired: try again"))
+                    "the backup " + backup.label() + " has just expired", "try again"))
         .tablespaces();
   }
 
@@ -468,29 +468,32 @@ public final class Repository implements ArchivedWal.Reader {
 
   static OperationException failure(String command, Runner.Output output) {
     if (output.code() == NOT_FOUND) {
-      return new OperationException("pgBackRest is not installed: install the package pgbackrest");
+      return new OperationException(
+          "pgBackRest is not installed", "install the package pgbackrest");
     }
     RepositoryError error = RepositoryError.of(output.error(), output.lines());
-    String reason = error.reason();
+    String reason = "pgbackrest " + command + " failed: " + error.reason();
+    String hint = "";
     if (error.remedy().isPresent()) {
-      reason += ": " + error.remedy().get();
+      hint = error.remedy().get();
     } else if (output.code() == CLOCK_ERROR) {
-      reason += ": " + RepositoryError.AFTER_WRONG_CLOCK;
+      hint = RepositoryError.AFTER_WRONG_CLOCK;
     } else if (output.code() == LOCK_HELD) {
-      reason +=
-          ": another pgBackRest command, such as a backup, may be running; try again when it has"
+      hint =
+          "another pgBackRest command, such as a backup, may be running; try again when it has"
               + " ended";
     } else if (output.code() == NO_SERVER) {
       // Only the last warning says why pgBackRest has passed over the server.
       reason +=
           WARNING
-                  .matcher(String.join("\n", output.lines()))
-                  .results()
-                  .map(warning -> " (" + warning.group(1) + ")")
-                  .reduce("", (earlier, later) -> later)
-              + ": check that PostgreSQL is running, and that this release of pgBackRest supports"
+              .matcher(String.join("\n", output.lines()))
+              .results()
+              .map(warning -> " (" + warning.group(1) + ")")
+              .reduce("", (earlier, later) -> later);
+      hint =
+          "check that PostgreSQL is running, and that this release of pgBackRest supports"
               + " its version";
     }
-    return new OperationException("pgbackrest " + command + " failed: " + reason);
+    return new OperationException(reason, hint);
   }
 }

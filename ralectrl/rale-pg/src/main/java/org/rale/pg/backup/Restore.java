@@ -56,8 +56,8 @@ public final class Restore implements AutoCloseable {
     if (catalog.backups().isEmpty()) {
       throw refusal(
           new OperationException(
-              "%s has no backup in the stanza %s: check that the repository is reachable from this server"
-                  .formatted(policy.path(), policy.stanza())));
+              "%s has no backup in the stanza %s".formatted(policy.path(), policy.stanza()),
+              "check that the repository is reachable from this server"));
     }
     try {
       admitted = RestorePlan.admitted(target, catalog, host.version());

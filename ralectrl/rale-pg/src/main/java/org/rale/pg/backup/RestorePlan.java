@@ -113,8 +113,9 @@ record RestorePlan(
       fault = "without the archived commit of " + Period.format(next.get().time());
     }
     throw new OperationException(
-        "the recovery stopped at %s on timeline %d, %s: run pgbackrest verify"
-            .formatted(Position.format(ended.lsn()), ended.timeline(), fault));
+        "the recovery stopped at %s on timeline %d, %s"
+            .formatted(Position.format(ended.lsn()), ended.timeline(), fault),
+        "run pgbackrest verify");
   }
 
   /** Returns a warning for each failover whose lost commits make a difference at the target. */
@@ -174,18 +175,20 @@ record RestorePlan(
     if (backups.isEmpty()) {
       throw new OperationException(
           (target.label().isEmpty()
-                  ? "the earliest time that this repository can restore is "
-                      + catalog.backups().get(0).ended()
-                  : "there is no backup "
-                      + target.label()
-                      + (target.isLatest() ? "" : " that ended before the target"))
-              + ": see rale-pg backup list");
+              ? "the earliest time that this repository can restore is "
+                  + catalog.backups().get(0).ended()
+              : "there is no backup "
+                  + target.label()
+                  + (target.isLatest() ? "" : " that ended before the target")),
+          "see rale-pg backup list");
     }
     Catalog.Database database = backups.get(0).database();
     if (!database.version().equals(Integer.toString(version))) {
       throw new OperationException(
-          "the backup %s is of PostgreSQL %s, but this server has %s: restore it on a cluster that was set up with that version, or open it with --into and --bin-directory"
-              .formatted(backups.get(0).label(), database.version(), version));
+          "the backup %s is of PostgreSQL %s, but this server has %s"
+              .formatted(backups.get(0).label(), database.version(), version),
+          "restore it on a cluster that was set up with that version, or open it with --into and"
+              + " --bin-directory");
     }
     return backups.stream().filter(each -> each.database().equals(database)).toList();
   }
@@ -312,15 +315,15 @@ record RestorePlan(
             .orElseThrow(
                 () ->
                     new OperationException(
-                        "no such backup leads to timeline "
-                            + lineage.timeline()
-                            + ": see rale-pg backup list, and choose another with --timeline"));
+                        "no such backup leads to timeline " + lineage.timeline(),
+                        "see rale-pg backup list, and choose another with --timeline"));
     if (target.timeline() == 0
         && target.label().isEmpty()
         && branches.mayBeOfDrill(latest, lineage)) {
       throw new OperationException(
-          "at the target this repository has only timeline %d, which was written while both sites wrote, as in a drill: if its writes were real, add --timeline %1$d"
-              .formatted(lineage.timeline()));
+          "at the target this repository has only timeline %d, which was written while both sites wrote, as in a drill"
+              .formatted(lineage.timeline()),
+          "if its writes were real, add --timeline " + lineage.timeline());
     }
     long reach = period.reach(latest);
     WalEvents.Found last = branches.events.lastCommit(lineage, latest.begin(), reach);
@@ -348,11 +351,11 @@ record RestorePlan(
                               + " it"
                           : last.fault());
       throw new OperationException(
-          cause
-              + (covered.isBefore(latest.ended())
-                  ? ": rale-pg backup list shows what can be restored"
-                  : ": the nearest earlier target is --to '%s' --timeline %d"
-                      .formatted(Period.format(covered), lineage.timeline())));
+          cause,
+          covered.isBefore(latest.ended())
+              ? "rale-pg backup list shows what can be restored"
+              : "the nearest earlier target is --to '%s' --timeline %d"
+                  .formatted(Period.format(covered), lineage.timeline()));
     }
     List<Catalog.Backup> backups =
         new ArrayList<>(period.equivalents(latest).stream().filter(target::admits).toList());

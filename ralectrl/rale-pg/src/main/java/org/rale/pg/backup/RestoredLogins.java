@@ -46,12 +46,17 @@ final class RestoredLogins {
     }
     String superuser = run.host().settings().superuser();
     if (!login.succeeded()) {
-      throw new OperationException(
-          hasRejectedPassword(run.host())
-              ? "the restored database rejects the agent, because the role %s has the password that it had at the target: set that former password again, in the passfile too, or admit the role by peer authentication in pg_hba.conf; then repeat the restore, and change the password afterwards"
-                  .formatted(superuser)
-              : "the restored database does not admit the agent (%s): its roles and passwords are those of the target, so adapt the passfile or pg_hba.conf to them, or choose another time"
-                  .formatted(login.error()));
+      throw hasRejectedPassword(run.host())
+          ? new OperationException(
+              "the restored database rejects the agent, because the role %s has the password that it had at the target"
+                  .formatted(superuser),
+              "set that former password again, in the passfile too, or admit the role by peer"
+                  + " authentication in pg_hba.conf; then repeat the restore, and change the"
+                  + " password afterwards")
+          : new OperationException(
+              "the restored database does not admit the agent (" + login.error() + ")",
+              "its roles and passwords are those of the target, so adapt the passfile or"
+                  + " pg_hba.conf to them, or choose another time");
     }
   }
 

@@ -46,7 +46,7 @@ final class RestoredSettings {
     Path settings = directory.resolve("postgresql.conf");
     Path rules = directory.resolve("pg_hba.conf");
     if (!Files.exists(settings) || !Files.exists(rules)) {
-      throw new OperationException("the backup has no configuration files: use --keep-settings");
+      throw new OperationException("the backup has no configuration files", "use --keep-settings");
     }
     // The cluster that the backup came from may still be writing to the archive.
     String obsolete =

@@ -44,8 +44,8 @@ record Retention(Map<String, String> settings, boolean automatic) {
       String value = settings.get(name);
       if (value != null && !value.matches(values(name))) {
         throw new OperationException(
-            "could not understand the option repo1-retention-%s: check pgBackRest's configuration"
-                .formatted(name));
+            "could not understand the option repo1-retention-%s".formatted(name),
+            "check pgBackRest's configuration");
       }
     }
     if (keep > 0) {

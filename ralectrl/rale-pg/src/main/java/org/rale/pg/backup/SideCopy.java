@@ -97,29 +97,29 @@ public final class SideCopy implements AutoCloseable {
       if (new DataLayout(other).contains(real)
           || other.startsWith(real)
           || Stream.of(Sibling.values()).anyMatch(name -> real.startsWith(name.of(other)))) {
-        throw new OperationException(
-            directory + " overlaps " + each + ": choose another directory");
+        throw new OperationException(directory + " overlaps " + each, "choose another directory");
       }
     }
     for (Path above = real.getParent(); above != null; above = above.getParent()) {
       if (isOccupied(above)) {
         throw new OperationException(
-            "%s lies inside %s, which has a database, a tablespace, WAL or a repository: choose another directory"
-                .formatted(directory, above));
+            "%s lies inside %s, which has a database, a tablespace, WAL or a repository"
+                .formatted(directory, above),
+            "choose another directory");
       }
     }
     if (!directory.toString().matches("[\\w./-]{1," + MAX_PATH + "}")) {
       throw new OperationException(
-          "the copy's socket needs a path of at most %d letters, digits and / _ . -: choose another directory"
-              .formatted(MAX_PATH));
+          "the copy's socket needs a path of at most %d letters, digits and / _ . -"
+              .formatted(MAX_PATH),
+          "choose another directory");
     } else if (Disk.exists(directory)
         && (!Files.isDirectory(directory)
             || Disk.list(directory).stream()
                 .anyMatch(entry -> !Disk.name(entry).equals(LOST_AND_FOUND)))) {
       throw new OperationException(
-          directory
-              + " is not an empty directory: choose another or, if it has an earlier copy, stop and"
-              + " remove that");
+          directory + " is not an empty directory",
+          "choose another or, if it has an earlier copy, stop and remove that");
     }
   }
 
@@ -226,8 +226,10 @@ public final class SideCopy implements AutoCloseable {
         open = true;
       }
     } catch (OperationException e) {
-      // The log is about to be deleted, and the message has its complaints.
-      throw new OperationException(e.text().replace(": see " + PrivateServer.logFile(host), ""));
+      // The log is about to be deleted, and the reason has its complaints.
+      String seeLog = "see " + PrivateServer.logFile(host);
+      throw new OperationException(
+          e.reason().replace(": " + seeLog, ""), e.hint().equals(seeLog) ? "" : e.hint());
     } finally {
       run.staging().discard();
       Disk.deleteEntry(PrivateServer.logFile(host));

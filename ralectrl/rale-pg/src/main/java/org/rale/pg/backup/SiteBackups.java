@@ -74,7 +74,7 @@ public final class SiteBackups {
 
   static OperationException refusal() {
     return new OperationException(
-        "the stanza is in use for this database at the other site, and each site needs its own: run"
-            + " rale-pg backup enable with another repository or --stanza");
+        "the stanza is in use for this database at the other site, and each site needs its own",
+        "run rale-pg backup enable with another repository or --stanza");
   }
 }

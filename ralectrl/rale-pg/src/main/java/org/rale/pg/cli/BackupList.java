@@ -74,9 +74,9 @@ record BackupList(Dialog dialog, Settings settings) {
         printBranches(Branches.of(archive, events, policy, host, state));
       }
     } catch (IOException e) {
-      throw Failure.failed(OperationException.of(e).text(), null);
+      throw OperationException.of(e).toFailure();
     } catch (OperationException e) {
-      throw Failure.failed(e.text(), null);
+      throw e.toFailure();
     }
   }
 

@@ -72,9 +72,9 @@ final class CopyDialog {
             try {
               new CopyDialog(dialog, purpose, source).run();
             } catch (IOException e) {
-              throw Failure.failed(OperationException.of(e).text(), null);
+              throw OperationException.of(e).toFailure();
             } catch (OperationException e) {
-              throw Failure.failed(e.text(), null);
+              throw e.toFailure();
             }
           });
     }

@@ -124,13 +124,14 @@ public final class DataDirectory {
     String[] names = path.toFile().list();
     if (names == null) {
       throw new OperationException(
-          "could not read the directory %s: check the disk, the permissions, and data_directory in %s"
-              .formatted(path, host.settings().file()));
+          "could not read the directory %s".formatted(path),
+          "check the disk, the permissions, and data_directory in %s"
+              .formatted(host.settings().file()));
     }
     if (!Set.of(REPLACED_MARK).containsAll(List.of(names))) {
       throw new OperationException(
-          "%s is not empty, but contains no database: correct data_directory in %s, or empty the directory"
-              .formatted(path, host.settings().file()));
+          "%s is not empty, but contains no database".formatted(path),
+          "correct data_directory in %s, or empty the directory".formatted(host.settings().file()));
     }
   }
 
@@ -145,8 +146,8 @@ public final class DataDirectory {
             new Runner(host).run(30, host.program("pg_controldata"), "-D", path.toString());
         if (!output.succeeded()) {
           throw new OperationException(
-              "pg_controldata could not read %s (%s): check the disk and bin_directory"
-                  .formatted(path, output.error()));
+              "pg_controldata could not read %s (%s)".formatted(path, output.error()),
+              "check the disk and bin_directory");
         }
         control = ControlFile.parse(output.lines());
       }
@@ -155,10 +156,8 @@ public final class DataDirectory {
     }
     if (control == null) {
       throw new OperationException(
-          file("global/pg_control")
-              + " is missing or damaged: restore it, or, if another server has the data, move "
-              + path
-              + " away to get a clone");
+          file("global/pg_control") + " is missing or damaged",
+          "restore it, or, if another server has the data, move " + path + " away to get a clone");
     }
     return control;
   }

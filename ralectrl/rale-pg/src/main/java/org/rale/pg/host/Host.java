@@ -57,13 +57,13 @@ public final class Host {
     Matcher matcher = VERSION.matcher(output.last());
     if (!matcher.find()) {
       throw new OperationException(
-          postgres + " does not run (" + output.error() + "): correct bin_directory");
+          postgres + " does not run (" + output.error() + ")", "correct bin_directory");
     }
     int version = Integer.parseInt(matcher.group(1));
     if (version < 14) {
       throw new OperationException(
-          "bin_directory, %s, has PostgreSQL %s: rale-pg needs 14 or later"
-              .formatted(directory, version));
+          "bin_directory, %s, has PostgreSQL %s".formatted(directory, version),
+          "rale-pg needs 14 or later");
     } else if (version > LATEST_TESTED) {
       log.warn(
           "rale-pg is untested with PostgreSQL %s: try a switchover and a failover before you rely on it"

@@ -67,7 +67,7 @@ final class CutoverJob {
     }
     Staging.Plan plan = staging.plan();
     if (plan == null) {
-      throw new OperationException("could not read " + staging.file("plan") + ": check the disk");
+      throw new OperationException("could not read " + staging.file("plan"), "check the disk");
     }
     Disk.deleteEntry(ballast);
     // A store that was restored may have forgotten the commit.

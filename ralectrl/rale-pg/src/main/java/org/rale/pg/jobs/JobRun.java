@@ -79,7 +79,7 @@ public final class JobRun {
     Job.Result result;
     try {
       if (job.changesData() && !Processes.killPostgres(host.data().path())) {
-        throw new OperationException("could not kill PostgreSQL's processes: check the disk");
+        throw new OperationException("could not kill PostgreSQL's processes", "check the disk");
       }
       if (job instanceof Job.Recover || job instanceof Job.Rewind || job instanceof Job.Clone) {
         // The rules may have decided before the backup was restored.

@@ -73,13 +73,13 @@ public final class OrderRun implements Runnable {
     if (Cutover.underWay(cluster) != null
         || (context.staging().awaitingClone(cluster) != null && !stranded)) {
       throw new OperationException(
-          "the last restore or upgrade has not ended here: see rale-pg list");
+          "the last restore or upgrade has not ended here", "see rale-pg list");
     }
     TypedOrder typed = decode(order);
     if (!cluster.site().keepsBackups() && changesRepository(typed)) {
       throw new OperationException(
-          "this site follows the other one or holds a drill, so its repository stays as it is: see"
-              + " rale-pg list");
+          "this site follows the other one or holds a drill, so its repository stays as it is",
+          "see rale-pg list");
     }
     BackupOrders backups = new BackupOrders(context);
     if (typed instanceof TypedOrder.CheckRepository check) {
@@ -140,13 +140,13 @@ public final class OrderRun implements Runnable {
 
   private static TypedOrder decode(Order order) throws OperationException {
     if (order.task() == Order.Task.UNKNOWN) {
-      throw new OperationException("the agent does not know this task: upgrade RALE here");
+      throw new OperationException("the agent does not know this task", "upgrade RALE here");
     }
     try {
       return TypedOrder.decode(order);
     } catch (MalformedException e) {
       throw new OperationException(
-          "the agent does not understand the order: upgrade RALE here (" + e.getMessage() + ")");
+          "the agent does not understand the order (" + e.getMessage() + ")", "upgrade RALE here");
     }
   }
 }

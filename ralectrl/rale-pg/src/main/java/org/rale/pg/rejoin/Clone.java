@@ -378,8 +378,9 @@ public final class Clone {
       List<DataLayout.Link> links = copy.linksInto(new DataLayout(doomed));
       if (!links.isEmpty()) {
         throw new OperationException(
-            "the copy has a tablespace or WAL in %s, which would be removed: let clone_command put it outside %s"
-                .formatted(links.get(0).target(), doomed));
+            "the copy has a tablespace or WAL in %s, which would be removed"
+                .formatted(links.get(0).target()),
+            "let clone_command put it outside %s".formatted(doomed));
       }
     }
   }
@@ -438,14 +439,15 @@ public final class Clone {
         runner.runWhileAdvancing(PATIENCE, pid -> measure(target), shell, line -> true).code();
     if (code != 0) {
       throw new OperationException(
-          "clone_command exited with status " + code + ": see its output in the log of rale-pg");
+          "clone_command exited with status " + code, "see its output in the log of rale-pg");
     }
     String found = DataDirectory.system(target);
     if (!found.equals(system)) {
       throw new OperationException(
-          "clone_command has put %s into %s, but the primary has system %s: correct the command"
+          "clone_command has put %s into %s, but the primary has system %s"
               .formatted(
-                  found.isEmpty() ? "no database" : "database system " + found, target, system));
+                  found.isEmpty() ? "no database" : "database system " + found, target, system),
+          "correct the command");
     }
     // The command may have recorded its target, as pgBackRest does in restore_command.
     new AutoConf(target).replaceAll(target.toString(), host.data().path().toString());

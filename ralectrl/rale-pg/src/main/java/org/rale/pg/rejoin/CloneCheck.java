@@ -160,10 +160,10 @@ public final class CloneCheck {
     }
     if (found.isPresent()) {
       throw new OperationException(
-          ("%s, so %s may have the only sound copy, and is not overwritten: switch over to a sound"
-               + " server or, if the pages have been repaired since, run rale-pg reinit --in-place"
-               + " --force")
-              .formatted(found.get(), host.settings().node()));
+          "%s, so %s may have the only sound copy, and is not overwritten"
+              .formatted(found.get(), host.settings().node()),
+          "switch over to a sound server or, if the pages have been repaired since, run rale-pg"
+              + " reinit --in-place --force");
     }
   }
 
@@ -272,8 +272,8 @@ public final class CloneCheck {
     // voids that before it takes a standby out of the setting (P-05).
     if (!Processes.await(RELEASE_MS, 200, () -> runner.cancelled() || !mayBeSynchronous())) {
       throw new OperationException(
-          "commits on the primary still wait for this server, so it is not overwritten: see rale-pg"
-              + " status");
+          "commits on the primary still wait for this server, so it is not overwritten",
+          "see rale-pg status");
     }
     Source.Facts primary = source.inspect();
     if (!primary.system().equals(planned.system())
@@ -309,8 +309,8 @@ public final class CloneCheck {
       throws IOException, OperationException {
     if (job.method() == Job.Clone.Method.IN_PLACE && (job.keep() || divergence.exceeds(primary))) {
       throw new OperationException(
-          "this server may have commits that the primary lacks, so it is not overwritten: run"
-              + " rale-pg reinit --in-place again for a plan that gives them up");
+          "this server may have commits that the primary lacks, so it is not overwritten",
+          "run rale-pg reinit --in-place again for a plan that gives them up");
     }
     if (terms.isPresent() && !terms.get().force()) {
       requireSoundSource();

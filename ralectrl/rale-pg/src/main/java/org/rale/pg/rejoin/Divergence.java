@@ -206,8 +206,9 @@ public final class Divergence {
     Disk.createPrivate(parent);
     if (parent.toFile().getUsableSpace() < (names.size() + 1) * size) {
       throw new OperationException(
-          "%s of WAL with commits that the primary lacks must be copied to %s first: free up disk space"
-              .formatted(Text.size(names.size() * size), parent));
+          "%s of WAL with commits that the primary lacks must be copied to %s first"
+              .formatted(Text.size(names.size() * size), parent),
+          "free up disk space");
     }
     Disk.createPrivate(partial);
     if (Files.exists(wal.file(TimelineHistory.fileName(timeline)))) {

@@ -243,7 +243,7 @@ final class PlainServer {
     Path log = host.data().beside(Sibling.SERVER_LOG);
     listener.waiting("starting PostgreSQL");
     if (!pgCtl("start", "-t", Integer.toString(START_SECONDS), "-l", log.toString()).succeeded()) {
-      throw new OperationException("PostgreSQL did not start: see " + log);
+      throw new OperationException("PostgreSQL did not start", "see " + log);
     }
     listener.changed("started PostgreSQL, which logs to " + log);
   }
@@ -273,7 +273,7 @@ final class PlainServer {
           return row.isTrue("standby");
         } else if (deadline.isOver()) {
           throw new OperationException(
-              "the standby does not stream: see " + host.data().beside(Sibling.SERVER_LOG));
+              "the standby does not stream", "see " + host.data().beside(Sibling.SERVER_LOG));
         }
       }
     } catch (SQLException e) {

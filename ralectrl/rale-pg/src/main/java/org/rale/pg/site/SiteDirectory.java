@@ -77,9 +77,9 @@ public record SiteDirectory(Path dataDirectory) {
       return SiteMark.NONE;
     } catch (IOException e) {
       throw new OperationException(
-          ("could not read whether this site writes or follows (%s): let the owner of the data"
-                  + " read %s")
-              .formatted(OperationException.of(e).text(), markFile()));
+          "could not read whether this site writes or follows (%s)"
+              .formatted(OperationException.of(e).text()),
+          "let the owner of the data read %s".formatted(markFile()));
     }
   }
 
@@ -88,16 +88,16 @@ public record SiteDirectory(Path dataDirectory) {
     List<Map<String, String>> lines = text.strip().lines().map(Text::fields).toList();
     if (lines.stream().anyMatch(line -> number(line, "version") > 1)) {
       throw new OperationException(
-          markFile() + " was written by a later release of RALE: install that release again");
+          markFile() + " was written by a later release of RALE", "install that release again");
     }
     if (lines.size() < 2
         || !lines.stream()
             .limit(2)
             .allMatch(line -> number(line, "version") == 1 && number(line, "number") >= 0)) {
       throw new OperationException(
-          ("%s, which says whether this site writes or follows, is damaged: copy it from another"
-                  + " server of this site, or remove it if rale-pg list shows the right state")
-              .formatted(markFile()));
+          "%s, which says whether this site writes or follows, is damaged".formatted(markFile()),
+          "copy it from another server of this site, or remove it if rale-pg list shows the right"
+              + " state");
     }
     return SiteMark.parse(text);
   }

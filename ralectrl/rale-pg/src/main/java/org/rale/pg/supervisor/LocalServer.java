@@ -148,8 +148,9 @@ public final class LocalServer implements AutoCloseable {
     try {
       if (Files.getAttribute(Path.of("/proc/self"), "unix:uid").equals(0)) {
         throw new OperationException(
-            "PostgreSQL does not run as root: start rale-pg as the owner of the data"
-                + " (User=postgres in a unit, runuser -u postgres -- by hand)");
+            "PostgreSQL does not run as root",
+            "start rale-pg as the owner of the data (User=postgres in a unit, runuser -u postgres"
+                + " -- by hand)");
       }
       Host host = new Host(settings, log);
       // A server that pg_upgrade has left behind is killed once the locks are held.
@@ -161,9 +162,9 @@ public final class LocalServer implements AutoCloseable {
       Path parent = Disk.parent(settings.dataDirectory());
       if (!Disk.provide(parent)) {
         throw new OperationException(
-            ("%s, the parent of data_directory, is missing or not writable by %s: "
-                    + "install -d -o %s -m 700 %s")
-                .formatted(parent, Host.user(), Host.user(), parent));
+            "%s, the parent of data_directory, is missing or not writable by %s"
+                .formatted(parent, Host.user()),
+            "install -d -o %s -m 700 %s".formatted(Host.user(), parent));
       }
       Disk.createPrivate(settings.stateDirectory());
       if (settings.policy().fast() && !isInMemory(settings.stateDirectory())) {

@@ -47,8 +47,10 @@ final class MovedDirectory {
     for (Sibling work : UNFINISHED) {
       if (Files.exists(work.of(former))) {
         throw new OperationException(
-            "%s was moved or copied without %s, which belongs to unfinished work: move %s.* too or, if this is an intact copy from before that work, remove its postmaster.opts"
-                .formatted(data.path(), work.of(former), former));
+            "%s was moved or copied without %s, which belongs to unfinished work"
+                .formatted(data.path(), work.of(former)),
+            "move %s.* too or, if this is an intact copy from before that work, remove its postmaster.opts"
+                .formatted(former));
       }
     }
     if (Files.exists(Sibling.SITE.of(former))) {

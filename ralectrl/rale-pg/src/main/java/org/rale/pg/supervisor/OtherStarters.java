@@ -56,9 +56,9 @@ final class OtherStarters {
               ? "systemctl stop " + unit.group(1)
               : host.program("pg_ctl") + " -D " + data + " -m fast stop";
       throw new OperationException(
-          ("PostgreSQL is already running in %s, process %s, and rale-pg did not start it."
-                  + " Stop it, so that rale-pg can start it: %s")
-              .formatted(data, pid, stop));
+          "PostgreSQL is already running in %s, process %s, and rale-pg did not start it"
+              .formatted(data, pid),
+          "stop it, so that rale-pg can start it: " + stop);
     }
   }
 

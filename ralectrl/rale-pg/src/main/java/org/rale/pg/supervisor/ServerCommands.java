@@ -124,7 +124,7 @@ final class ServerCommands {
     host.data().markPrimary();
     guard.awaitArmed(fencesSeen);
     if (!monitor.postmaster().promote()) {
-      throw new OperationException("PostgreSQL did not accept the promotion: see its log");
+      throw new OperationException("PostgreSQL did not accept the promotion", "see its log");
     }
   }
 

@@ -349,7 +349,7 @@ final class ServerPoller {
     } else if (!(command instanceof Command.Stop
         || command instanceof Command.StopArchiver
         || command instanceof Command.EndSenders)) {
-      throw new OperationException("PostgreSQL has exited in the meantime: see its log");
+      throw new OperationException("PostgreSQL has exited in the meantime", "see its log");
     }
   }
 

@@ -59,7 +59,7 @@ final class StandInProcess {
       thread.start();
     } catch (OutOfMemoryError e) {
       stop();
-      throw new OperationException("could not start a thread: raise the limit of tasks");
+      throw new OperationException("could not start a thread", "raise the limit of tasks");
     }
   }
 

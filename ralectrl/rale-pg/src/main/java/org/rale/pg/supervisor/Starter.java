@@ -124,7 +124,7 @@ final class Starter {
     Optional<String> harm = RepeatedReplay.requestClone(host, control);
     if (harm.isPresent()) {
       refused = control;
-      throw new OperationException(harm.get() + ": wait for the clone");
+      throw new OperationException(harm.get(), "wait for the clone");
     }
   }
 
@@ -227,10 +227,10 @@ final class Starter {
     Settings settings = host.settings();
     if (data.hasOtherVersion()) {
       throw new OperationException(
-          ("the data directory is for PostgreSQL %s, but bin_directory has %s: correct"
-               + " bin_directory in %s; after pg_upgrade of the primary, run rale-pg reinit on each"
-               + " standby")
-              .formatted(data.version(), host.version(), settings.file()));
+          "the data directory is for PostgreSQL %s, but bin_directory has %s"
+              .formatted(data.version(), host.version()),
+          "correct bin_directory in %s; after pg_upgrade of the primary, run rale-pg reinit on each standby"
+              .formatted(settings.file()));
     }
     if (data.has(Sibling.INCOMPLETE)) {
       throw new OperationException(
@@ -239,22 +239,22 @@ final class Starter {
     String configured = host.configured("data_directory");
     if (!Disk.real(Path.of(configured)).equals(Disk.real(data.path()))) {
       throw new OperationException(
-          "postgresql.conf in %s names another data_directory, %s: remove that line"
-              .formatted(data.path(), configured));
+          "postgresql.conf in %s names another data_directory, %s"
+              .formatted(data.path(), configured),
+          "remove that line");
     }
     ControlFile control = data.control();
     if (control.minimalWal()) {
       throw new OperationException(
-          ("no standby can follow a database that ran with wal_level minimal: set wal_level to"
-                  + " replica and max_wal_senders to 10, remove any standby.signal, and run once"
-                  + " as %s: %s --single -D %s template1")
+          "no standby can follow a database that ran with wal_level minimal",
+          "set wal_level to replica and max_wal_senders to 10, remove any standby.signal, and run once as %s: %s --single -D %s template1"
               .formatted(Host.user(), host.program("postgres"), data.path()));
     }
     if (!Files.isWritable(settings.socketDirectory())) {
       throw new OperationException(
-          ("PostgreSQL cannot create its socket in socket_directory, %s: create it, "
-                  + "and give %s write permission")
-              .formatted(settings.socketDirectory(), Host.user()));
+          "PostgreSQL cannot create its socket in socket_directory, %s"
+              .formatted(settings.socketDirectory()),
+          "create it, and give %s write permission".formatted(Host.user()));
     }
     return control;
   }

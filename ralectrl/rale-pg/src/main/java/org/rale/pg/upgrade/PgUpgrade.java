@@ -105,13 +105,13 @@ public record PgUpgrade(Tools before, Tools after) {
     Path log = PrivateServer.logFile(before.host());
     Disk.replace(log, String.join("\n", all) + "\n");
     return new OperationException(
-        "pg_upgrade failed (%s): see %s"
+        "pg_upgrade failed (%s)"
             .formatted(
                 causes.stream()
                     .filter(line -> !line.isBlank())
                     .distinct()
                     .limit(SHOWN_LINES)
-                    .collect(Collectors.joining("; ")),
-                log));
+                    .collect(Collectors.joining("; "))),
+        "see %s".formatted(log));
   }
 }

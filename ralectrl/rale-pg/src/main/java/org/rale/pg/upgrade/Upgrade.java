@@ -110,9 +110,8 @@ public final class Upgrade {
             .orElseThrow(
                 () ->
                     new OperationException(
-                        "there is no PostgreSQL in "
-                            + String.join(" or ", places)
-                            + ": install the new version on every server"));
+                        "there is no PostgreSQL in " + String.join(" or ", places),
+                        "install the new version on every server"));
     for (String program :
         List.of(
             "initdb",
@@ -125,7 +124,7 @@ public final class Upgrade {
             "psql",
             "vacuumdb")) {
       if (!Files.isExecutable(found.resolve(program))) {
-        throw new OperationException(found + " lacks " + program + ": install it");
+        throw new OperationException(found + " lacks " + program, "install it");
       }
     }
     return found;
@@ -210,7 +209,7 @@ public final class Upgrade {
   private void check() throws IOException, OperationException, SQLException {
     if (version <= host.version()) {
       throw new OperationException(
-          "PostgreSQL %s is not later than %s: correct --to".formatted(version, host.version()));
+          "PostgreSQL %s is not later than %s".formatted(version, host.version()), "correct --to");
     }
     run.progress("checking the programs, extensions, settings and space");
     staging.requireExchangeable();
@@ -265,14 +264,13 @@ public final class Upgrade {
     for (DataLayout.Link link : layout.links()) {
       if (leads && layout.linksInto(layout).contains(link)) {
         throw new OperationException(
-            link.target()
-                + " lies inside the data directory: move it out, or switch over to a server that"
-                + " was cloned");
+            link.target() + " lies inside the data directory",
+            "move it out, or switch over to a server that was cloned");
       }
       for (Path entry : Disk.list(link.target())) {
         if (!link.isWal() && link.owns(entry, Integer.toString(version))) {
           throw new OperationException(
-              entry + " is in the way: remove it if it is left from an earlier attempt");
+              entry + " is in the way", "remove it if it is left from an earlier attempt");
         }
       }
     }
@@ -323,16 +321,16 @@ public final class Upgrade {
       server.query("select name from pg_available_extensions").forEach(missing::remove);
       if (!missing.isEmpty()) {
         throw new OperationException(
-            "PostgreSQL %s lacks the extension %s: install its package for that version, or drop it"
-                .formatted(version, String.join(", ", missing)));
+            "PostgreSQL %s lacks the extension %s".formatted(version, String.join(", ", missing)),
+            "install its package for that version, or drop it");
       }
       for (String library : libraries) {
         Runner.Output load =
             after.run(after.process(server.psql("--command=load " + SqlSession.literal(library))));
         if (!load.succeeded()) {
           throw new OperationException(
-              "PostgreSQL %s could not load %s (%s): install it for that version"
-                  .formatted(version, library, load.error()));
+              "PostgreSQL %s could not load %s (%s)".formatted(version, library, load.error()),
+              "install it for that version");
         }
       }
       server.stop();
@@ -367,8 +365,9 @@ public final class Upgrade {
           .createOffline(staging.database());
     } catch (OperationException e) {
       throw new OperationException(
-          "this pgBackRest could not archive the WAL of PostgreSQL %s (%s): install a later release"
-              .formatted(version, e.text()));
+          "this pgBackRest could not archive the WAL of PostgreSQL %s (%s)"
+              .formatted(version, e.text()),
+          "install a later release");
     }
   }
 
@@ -386,7 +385,7 @@ public final class Upgrade {
                 + slot.text("slot_name")
                 + " has consumed all changes";
         if (!slot.isTrue("active")) {
-          throw new OperationException(rule + ": start its client, or drop it");
+          throw new OperationException(rule, "start its client, or drop it");
         }
         run.warn(rule + " at the shutdown");
       } else if (!own.contains(slot.text("slot_name"))) {

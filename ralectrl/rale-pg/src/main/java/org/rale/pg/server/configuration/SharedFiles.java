@@ -368,7 +368,8 @@ public final class SharedFiles {
           case UNRELATED -> received ? present : present.withoutMarkers();
           case OUTDATED ->
               throw new OperationException(
-                  "the files have a later version than the store, as after its restore; keep that"
+                  "the files have a later version than the store, as after its restore",
+                  "keep that"
                       + " with rale-pg config import, or discard it by deleting its block in"
                       + " postgresql.conf");
         };

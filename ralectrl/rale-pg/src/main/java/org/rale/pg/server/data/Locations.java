@@ -58,15 +58,16 @@ public final class Locations {
           && chosen.add(candidate)) {
         if (!Disk.provide(candidate)) {
           throw new OperationException(
-              "the clone needs the directory %s: create it, and give %s write permission"
-                  .formatted(candidate, Host.user()));
+              "the clone needs the directory %s".formatted(candidate),
+              "create it, and give %s write permission".formatted(Host.user()));
         }
         Disk.sync(Disk.parent(candidate));
         return candidate;
       }
     }
     throw new OperationException(
-        "the clone needs one of these directories empty; move away what no database uses: "
+        "the clone needs one of these directories empty",
+        "move away what no database uses: "
             + candidates.stream().map(Path::toString).collect(Collectors.joining(", ")));
   }
 

@@ -181,14 +181,14 @@ public final class PrivateServer implements AutoCloseable {
             .limit(10)
             .collect(Collectors.joining("; "));
     return new OperationException(
-        "PostgreSQL %s has stopped (%s): see %s"
+        "PostgreSQL %s has stopped (%s)"
             .formatted(
                 tools.host().version(),
                 Isolation.redact(
                     complaints,
                     ServerConfiguration.ofData(configured),
-                    configured.resolve("pg_hba.conf")),
-                log));
+                    configured.resolve("pg_hba.conf"))),
+        "see %s".formatted(log));
   }
 
   @Override

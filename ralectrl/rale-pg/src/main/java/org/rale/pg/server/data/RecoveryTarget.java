@@ -39,12 +39,11 @@ public final class RecoveryTarget {
     for (String name : names) {
       if (!files.value(name).isEmpty()) {
         throw new OperationException(
-            ("%s has recovery.signal and %s = '%s', but rale-pg follows no recovery target, so it"
-                    + " leaves the data untouched: to take the cluster back to that point, see"
-                    + " \"Restore by hand\" in repair/RESTORE.md; to replay all later"
-                    + " commits instead, remove recovery.signal, after which you can use rale-pg"
-                    + " restore")
-                .formatted(data.path(), name, files.value(name)));
+            "%s has recovery.signal and %s = '%s', but rale-pg follows no recovery target, so it leaves the data untouched"
+                .formatted(data.path(), name, files.value(name)),
+            "to take the cluster back to that point, see \"Restore by hand\" in repair/RESTORE.md;"
+                + " to replay all later commits instead, remove recovery.signal, after which you"
+                + " can use rale-pg restore");
       }
     }
   }

@@ -159,8 +159,8 @@ public final class Replacement {
 
     if (Locations.isMountPoint(host, path)) {
       throw new OperationException(
-          "%s is a mount point, which cannot be renamed: set data_directory to %s/data in %s"
-              .formatted(path, path, file));
+          "%s is a mount point, which cannot be renamed".formatted(path),
+          "set data_directory to %s/data in %s".formatted(path, file));
     }
     List<Path> mounts = host.data().layout().mounts();
     if (!mounts.isEmpty()) {
@@ -186,20 +186,19 @@ public final class Replacement {
     }
     if (!Files.isWritable(Disk.parent(path))) {
       throw new OperationException(
-          "could not rename files in %s: give %s write permission"
-              .formatted(Disk.parent(path), Host.user()));
+          "could not rename files in %s".formatted(Disk.parent(path)),
+          "give %s write permission".formatted(Host.user()));
     }
   }
 
   static OperationException mountedInside(Path mount) {
     return new OperationException(
-        mount
-            + " is a mount point inside the data directory, whose files would be deleted: mount it"
-            + " elsewhere, and leave a symbolic link if it holds WAL, a tablespace or logs");
+        mount + " is a mount point inside the data directory, whose files would be deleted",
+        "mount it elsewhere, and leave a symbolic link if it holds WAL, a tablespace or logs");
   }
 
   private static OperationException inTheWay(Path path) {
     return new OperationException(
-        path + " is in the way, and rale-pg did not create it: move it away");
+        path + " is in the way, and rale-pg did not create it", "move it away");
   }
 }

@@ -98,10 +98,11 @@ public final class Staging {
     // A crash may have left nothing but this.
     Disk.deleteEntry(Disk.temporary(owner));
     if (!Disk.list(root).isEmpty()) {
-      throw new OperationException(
-          exists()
-              ? "the agent has not concluded the last restore or upgrade: see rale-pg list"
-              : root + " is in the way, and rale-pg did not create it: move it away");
+      throw exists()
+          ? new OperationException(
+              "the agent has not concluded the last restore or upgrade", "see rale-pg list")
+          : new OperationException(
+              root + " is in the way, and rale-pg did not create it", "move it away");
     }
     Disk.createPrivate(root);
     Disk.sync(Disk.parent(root));
@@ -113,8 +114,8 @@ public final class Staging {
     DataDirectory data = host.data();
     if (Files.isSymbolicLink(data.path())) {
       throw new OperationException(
-          "%s is a link, which the new database would replace: set data_directory to %s in %s"
-              .formatted(data.path(), data.place(), host.settings().file()));
+          "%s is a link, which the new database would replace".formatted(data.path()),
+          "set data_directory to %s in %s".formatted(data.place(), host.settings().file()));
     }
     Replacement.requireRenamable(host);
     new UnmanagedFiles(host.data().path()).requireMovable();

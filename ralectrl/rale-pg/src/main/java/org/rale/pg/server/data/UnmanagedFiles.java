@@ -58,8 +58,8 @@ public final class UnmanagedFiles {
       }
       if (Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS) && !Files.isWritable(entry)) {
         throw new OperationException(
-            "could not preserve %s during a rewind or clone: move it away, or give %s write permission"
-                .formatted(entry, Host.user()));
+            "could not preserve %s during a rewind or clone".formatted(entry),
+            "move it away, or give %s write permission".formatted(Host.user()));
       }
     }
   }

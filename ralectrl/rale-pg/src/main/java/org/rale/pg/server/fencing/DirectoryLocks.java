@@ -104,13 +104,10 @@ public final class DirectoryLocks {
       if (!Processes.await(waitMs, 50, () -> tryLock(channel))) {
         long owner = owner(channel);
         throw new OperationException(
-            ("another rale-pg, %s, runs with this %s: stop it, or give this one"
-                    + " a %s of its own in %s")
-                .formatted(
-                    owner > 0 ? "process " + owner : "on another machine",
-                    setting,
-                    setting,
-                    host.settings().file()));
+            "another rale-pg, %s, runs with this %s"
+                .formatted(owner > 0 ? "process " + owner : "on another machine", setting),
+            "stop it, or give this one a %s of its own in %s"
+                .formatted(setting, host.settings().file()));
       }
     } catch (UncheckedIOException e) {
       throw new IOException("could not lock " + file + ": " + e.getMessage(), e);

@@ -248,15 +248,15 @@ public final class Guard {
     Processes.await(CONFIRM_MS, 1, () -> confirmed.getAsBoolean() || report()[0].equals("ended"));
     if (report()[1].equals("watchdog")) {
       throw new OperationException(
-          ("could not arm the watchdog %s: check that %s may open it, that no other program uses"
-                  + " it, and that it accepts a timeout of half of ttl")
-              .formatted(host.settings().watchdog(), Host.user()));
+          "could not arm the watchdog %s".formatted(host.settings().watchdog()),
+          "check that %s may open it, that no other program uses it, and that it accepts a timeout of half of ttl"
+              .formatted(Host.user()));
     }
     if (!confirmed.getAsBoolean() || !leaseFiles.isCurrent()) {
       throw !deadlineWritten || !leaseFiles.isCurrent()
           ? unwritable()
           : new OperationException(
-              "the guard has not confirmed the deadline: check the load of this machine");
+              "the guard has not confirmed the deadline", "check the load of this machine");
     }
     requireNoFenceSince(fencesSeen);
   }
@@ -413,8 +413,8 @@ public final class Guard {
 
   private OperationException unwritable() {
     return new OperationException(
-        "could not write the guard's deadline to %s: check free space and permissions"
-            .formatted(host.settings().stateDirectory()));
+        "could not write the guard's deadline to %s".formatted(host.settings().stateDirectory()),
+        "check free space and permissions");
   }
 
   private void write(String name, String line) throws IOException {

@@ -180,10 +180,10 @@ public final class PgBouncers {
     String problem = forEach(ports.keySet(), "reach", pooler -> surveys.add(survey(pooler)));
     if (!problem.isEmpty()) {
       throw new OperationException(
-          problem
-              + (ports.containsValue(Port.SILENT)
-                  ? "; check its machine and the network"
-                  : "; pgbouncer_user must be among its admin_users, with a password in passfile"));
+          problem,
+          ports.containsValue(Port.SILENT)
+              ? "check its machine and the network"
+              : "pgbouncer_user must be among its admin_users, with a password in passfile");
     }
     Map<PoolerSurvey, Set<String>> plans = new HashMap<>();
     Set<String> backends = new HashSet<>();

@@ -322,8 +322,9 @@ public final class Source {
     Facts facts = inspect();
     if (facts.version() != host.version()) {
       throw new OperationException(
-          "%s runs PostgreSQL %s, but bin_directory has %s: correct it in %s, and restart rale-pg"
-              .formatted(address, facts.version(), host.version(), host.settings().file()));
+          "%s runs PostgreSQL %s, but bin_directory has %s"
+              .formatted(address, facts.version(), host.version()),
+          "correct it in %s, and restart rale-pg".formatted(host.settings().file()));
     }
     requireTablespaces();
     return facts;
@@ -342,8 +343,9 @@ public final class Source {
                     .formatted(oid, host.version()));
         if (!lost.isEmpty()) {
           throw new OperationException(
-              "the primary lacks the files of tablespace %s, which this server has in %s: restore or drop it on the primary"
-                  .formatted(lost.get(0), Disk.real(link)));
+              "the primary lacks the files of tablespace %s, which this server has in %s"
+                  .formatted(lost.get(0), Disk.real(link)),
+              "restore or drop it on the primary");
         }
       }
     }
@@ -462,8 +464,8 @@ public final class Source {
     String user = otherSite ? Pairing.LOGIN : host.settings().replicationUser();
     if (output.code() == STATEMENT_FAILED) {
       throw new OperationException(
-          "a query of %s failed on %s (%s): if it lacks a right, grant that in the database postgres"
-              .formatted(user, address, error));
+          "a query of %s failed on %s (%s)".formatted(user, address, error),
+          "if it lacks a right, grant that in the database postgres");
     }
     String advice =
         otherSite
@@ -483,6 +485,6 @@ public final class Source {
 
   public OperationException unexpected() {
     return new OperationException(
-        address + " gave an unexpected answer: check that it is PostgreSQL");
+        address + " gave an unexpected answer", "check that it is PostgreSQL");
   }
 }
