@@ -17,6 +17,7 @@ import org.rale.client.connection.AccessClient;
 import org.rale.client.connection.ConnectionSecurity;
 import org.rale.client.connection.SingleServerClient;
 import org.rale.client.output.Failure;
+import org.rale.pg.config.StoreSettings;
 import org.rale.pg.host.Disk;
 import org.rale.pg.store.ClusterStore;
 import org.rale.pg.store.ConfigurationStore;
@@ -95,6 +96,11 @@ final class LocalRaled implements ClusterStore.Channel, AutoCloseable {
 
   Path socket() {
     return configuration.socket().path();
+  }
+
+  /** Returns the settings with which an administrator reaches the store through this socket. */
+  StoreSettings asStore() {
+    return new StoreSettings(List.of("unix:" + socket().toAbsolutePath()), null, null);
   }
 
   /** Lets a role read the shared configuration, if it exists. Returns whether that is new. */

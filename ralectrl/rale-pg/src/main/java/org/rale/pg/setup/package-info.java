@@ -1,7 +1,7 @@
 /**
  * The command setup, which makes a machine with a running raled a database server. {@link
- * org.rale.pg.setup.Setup} has the order of the steps. Each step first looks at what is there, so
- * the command can be repeated after an interruption.
+ * org.rale.pg.setup.SetupExecutor} has the order of the steps. Each step first looks at what is
+ * there, so the command can be repeated after an interruption.
  */
 @NullMarked
 package org.rale.pg.setup;
