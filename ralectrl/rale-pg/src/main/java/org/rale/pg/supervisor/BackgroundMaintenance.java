@@ -1,8 +1,6 @@
 package org.rale.pg.supervisor;
 
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -17,13 +15,9 @@ import org.rale.agentkeys.ArchiveBacklog;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Key;
 import org.rale.agentkeys.Problem;
-import org.rale.agentkeys.ProblemCode;
-import org.rale.agentkeys.Text;
 import org.rale.client.tls.TlsFiles;
 import org.rale.pg.archive.UnarchivedWal;
-import org.rale.pg.config.Sibling;
 import org.rale.pg.host.ControlFile;
-import org.rale.pg.host.DataDirectory;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.Interval;
 import org.rale.pg.host.OperationException;
@@ -46,7 +40,6 @@ import org.rale.settings.FileStamp;
 
 /** The routine work that may be slow, and so runs in the background. The poll thread starts it. */
 final class BackgroundMaintenance {
-  private static final int MAX_KEPT_WARNINGS = 3;
   private static final String REHEARSAL = "rehearse a failover";
   private static final String REPLAY_CHECK = "check the recovery from a crash";
 
@@ -55,6 +48,7 @@ final class BackgroundMaintenance {
   private final Replacement replacement;
   private final ConfigurationKeeper configuration;
   private final ReadinessCheck rehearsal;
+  private final KeptData keptData;
   private final Executor background;
   private final Set<String> running = ConcurrentHashMap.newKeySet();
   private final Interval filesInterval = new Interval(10_000);
@@ -83,7 +77,6 @@ final class BackgroundMaintenance {
   private final Interval hookInterval = new Interval(2000);
   private Optional<Problem> hookWarning = Optional.empty();
   private List<Address> testedPoolers = List.of();
-  private List<Problem> warnings = List.of();
   private List<FileStamp> certificates = List.of();
   private String knownDatabases = "";
   private boolean confirmed;
@@ -116,6 +109,7 @@ final class BackgroundMaintenance {
     this.replacement = replacement;
     this.configuration = configuration;
     this.rehearsal = new ReadinessCheck(host);
+    this.keptData = new KeptData(host);
     this.background = background;
   }
 
@@ -126,7 +120,7 @@ final class BackgroundMaintenance {
     all.addAll(managerWarnings);
     all.addAll(debianWarnings);
     all.addAll(poolerWarnings);
-    all.addAll(warnings);
+    all.addAll(keptData.warnings());
     return all;
   }
 
@@ -166,7 +160,7 @@ final class BackgroundMaintenance {
       if (confirmed && complete && replacement.isRemovable()) {
         start("remove the replaced data", replacement::removeReplaced);
       }
-      listKept();
+      keptData.look();
     }
     if (monitor == null || !(server instanceof Server.Running state)) {
       checkedCrashes = 0;
@@ -373,50 +367,6 @@ final class BackgroundMaintenance {
       certificates = now;
       reloadWanted = true;
     }
-  }
-
-  private void listKept() {
-    try {
-      List<Problem> found = new ArrayList<>();
-      for (Path kept : host.data().kept().stream().limit(MAX_KEPT_WARNINGS).toList()) {
-        found.add(describeKept(kept));
-      }
-      warnings = found;
-    } catch (IOException e) {
-      // The earlier warnings stay.
-    }
-  }
-
-  private Problem describeKept(Path kept) throws IOException {
-    DataDirectory directory = host.directory(kept);
-    boolean links = Files.isReadable(kept) && !directory.layout().links().isEmpty();
-    return Problem.of(
-        ProblemCode.DIVERGED_DATA_KEPT,
-        kept + " contains " + contents(directory),
-        "remove it when you have recovered them or no longer need them"
-            + (links
-                ? ", together with the files that only its pg_tblspc and pg_wal link to"
-                : ""));
-  }
-
-  /** Only what the last upgrade has replaced is known to have no commits of its own. */
-  private String contents(DataDirectory kept) throws IOException {
-    long version = Text.number(kept.version());
-    if (version <= 0 || version == host.version()) {
-      return Files.exists(kept.file(DataDirectory.PRECAUTION_MARK))
-          ? "former data that are kept as a precaution: they have no commit beyond the point where"
-              + " the histories part, but earlier ones may differ from the primary's"
-          : "commits that the primary lacks";
-    } else if (version > host.version()) {
-      return "the data of PostgreSQL "
-          + version
-          + ", with the commits since the upgrade, which the primary lacks";
-    }
-    boolean latest = host.data().kept().stream().allMatch(each -> each.compareTo(kept.path()) <= 0);
-    long upgradedAt = host.data().beside(Sibling.PROGRAMS).toFile().lastModified();
-    return latest && kept.path().toFile().lastModified() >= upgradedAt
-        ? "the data from before the upgrade"
-        : "data of PostgreSQL " + version + ", and may have commits that the primary lacks";
   }
 
   /** A standby gets no WAL if the primary lacks its slot, or another standby uses it. */

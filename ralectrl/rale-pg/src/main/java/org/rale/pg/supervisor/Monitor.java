@@ -8,19 +8,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import org.rale.agentkeys.Address;
 import org.rale.agentkeys.Position;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.Text;
 import org.rale.pg.archive.Archive;
-import org.rale.pg.host.ControlFile;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.Interval;
 import org.rale.pg.host.OperationException;
@@ -44,8 +39,6 @@ final class Monitor {
 
   /** PostgreSQL 19 has renamed the wait for a buffer that a reader has pinned. */
   private static final Set<String> BUFFER_PIN_EVENTS = Set.of("bufferpin", "buffercleanup");
-
-  private static final Pattern SOURCE = Pattern.compile("host=(\\S+) port=(\\d+) ");
 
   private static final String IS_CALLER =
       "backend_type = 'walsender' and application_name = '" + LeaseFiles.CALLER + "'";
@@ -149,24 +142,13 @@ final class Monitor {
   private final Archive archive;
   private final Postmaster postmaster;
   private final PollSession session;
+  private final ProcessSampler processes;
   private final Interval configurationRetry = new Interval(2000);
   private Map<Long, String> senderNames = Map.of();
   private @Nullable Configuration configuration;
-  private @Nullable WarmStandby warm;
   private @Nullable Problem failure;
-  private int crashes;
   private boolean promoted;
   private long deferredUntil;
-  private String conninfo = "";
-  private @Nullable Address source;
-
-  /**
-   * What one poll has found.
-   *
-   * @param end where the WAL ends; null if that is not known exactly. The timeline is 0 for a
-   *     standby
-   */
-  record Sample(Server.Running server, @Nullable Position end) {}
 
   Monitor(Host host, Guard guard, WalDirectory wal, Archive archive) {
     this.host = host;
@@ -176,6 +158,7 @@ final class Monitor {
     this.postmaster = new Postmaster(host, guard.pid());
     this.session =
         new PollSession(host, postmaster, PREPARE, () -> postmaster.findChildren(!promoted));
+    this.processes = new ProcessSampler(host, guard, wal, postmaster, () -> promoted);
   }
 
   Postmaster postmaster() {
@@ -205,33 +188,35 @@ final class Monitor {
     return Optional.ofNullable(failure);
   }
 
-  Sample poll() {
+  ServerSample poll() {
     Problem earlier = failure;
     failure = null;
-    Sample sample = sample();
+    ServerSample sample = sample();
     if (failure != null && !failure.equals(earlier)) {
       host.log().warn(failure.text());
     }
     return sample;
   }
 
-  private Sample sample() {
+  private ServerSample sample() {
     postmaster.refresh();
     archive.enforce(postmaster.startup());
     char state = postmaster.state();
     if (postmaster.isStopping()) {
       // A smart shutdown would wait for the session.
       session.close();
-      return unavailable(isOnlyArchiving() ? Server.Cause.ARCHIVING : Server.Cause.STOPPING, "");
+      return processes.unavailable(
+          processes.isOnlyArchiving() ? Server.Cause.ARCHIVING : Server.Cause.STOPPING, "");
     }
     if (postmaster.isStarting()) {
       return state == 'T'
-          ? unavailable(Server.Cause.SILENT, "")
-          : withoutSession(Server.Cause.STARTING, "");
+          ? processes.unavailable(Server.Cause.SILENT, "")
+          : processes.withoutSession(Server.Cause.STARTING, "");
     }
     // The session, or a login that waits for a lock, outlives a postmaster that hangs.
     if (state != 'S' && state != 'R' && !SqlSession.postmasterAnswers(host)) {
-      return unavailable(Server.Cause.SILENT, "the postmaster does not accept connections");
+      return processes.unavailable(
+          Server.Cause.SILENT, "the postmaster does not accept connections");
     }
     try {
       if (!promoted) {
@@ -246,12 +231,12 @@ final class Monitor {
     } catch (SQLException e) {
       postmaster.refresh();
       if (SqlSession.isLocked(e)) {
-        return withoutSession(Server.Cause.REFUSING, "a system catalog is locked");
+        return processes.withoutSession(Server.Cause.REFUSING, "a system catalog is locked");
       }
       session.close();
       if (SqlSession.CANNOT_CONNECT_NOW.equals(e.getSQLState())
           && cause(e) == Server.Cause.STARTING) {
-        return withoutSession(Server.Cause.STARTING, SqlSession.describe(e));
+        return processes.withoutSession(Server.Cause.STARTING, SqlSession.describe(e));
       }
       if (ServerError.of(e).showsFailure()) {
         failure =
@@ -261,8 +246,8 @@ final class Monitor {
                 "see the server log, and check the disks and /dev/shm");
       }
       return SqlSession.isTimeout(e) && postmaster.isOverloaded()
-          ? unavailable(Server.Cause.REFUSING, "it is overloaded")
-          : unavailable(cause(e), explain(e));
+          ? processes.unavailable(Server.Cause.REFUSING, "it is overloaded")
+          : processes.unavailable(cause(e), explain(e));
     } finally {
       if (promoted) {
         session.leaveSubstitute();
@@ -295,16 +280,16 @@ final class Monitor {
     Processes.signal("TERM", senders);
   }
 
-  private Sample standby(StandbyRow row) throws SQLException {
+  private ServerSample standby(StandbyRow row) throws SQLException {
     readConfiguration(row.loadedAt());
-    warm = null;
+    processes.standbyAnswered();
     long replayed = row.replayed();
     boolean streaming = row.streaming();
     postmaster.measure("replayed", replayed);
     if (!streaming) {
       postmaster.measureRecovery();
     }
-    if (!isMarkedStandby()) {
+    if (!processes.isMarkedStandby()) {
       postmaster.measureCheckpoint();
     }
     Server.Replay replay;
@@ -331,9 +316,9 @@ final class Monitor {
             row.isDisconnected() && event.equals("recoveryretrieveretryinterval"),
             row.isDisconnected(),
             !inFile("primary_conninfo", row.conninfo()).isEmpty());
-    return new Sample(
+    return new ServerSample(
         new Server.Standby(
-            vitals(row.conninfo(), row.receiverPid()),
+            processes.vitals(row.conninfo(), row.receiverPid()),
             /* hot= */ true,
             replayed,
             streaming,
@@ -346,7 +331,7 @@ final class Monitor {
         new Position(0, Math.max(row.received(), replayed)));
   }
 
-  private Sample primary(LeaderRow row) throws SQLException {
+  private ServerSample primary(LeaderRow row) throws SQLException {
     readConfiguration(row.loadedAt());
     boolean archives = configuration != null && configuration.archives();
     List<Server.Sender> senders = new ArrayList<>();
@@ -365,9 +350,9 @@ final class Monitor {
     }
 
     int unarchived = archives ? wal.recentlyReady().size() : 0;
-    return new Sample(
+    return new ServerSample(
         new Server.Primary(
-            vitals(row.conninfo(), 0),
+            processes.vitals(row.conninfo(), 0),
             host.version() >= 16
                 ? WalDirectory.timelineOf(row.segment())
                 : row.checkpointTimeline(),
@@ -389,47 +374,6 @@ final class Monitor {
     } catch (IOException e) {
       // A primary whose disk fails must keep its standby, or nothing could replace it.
       return loaded;
-    }
-  }
-
-  /** For the causes that can last until a standby is promoted. */
-  private Sample withoutSession(Server.Cause cause, String detail) {
-    Sample sample = unavailable(cause, detail);
-    Server.Vitals vitals = sample.server().vitals();
-    if (warm == null || vitals.crashes() != crashes) {
-      crashes = vitals.crashes();
-      warm = new WarmStandby(host, postmaster, wal);
-    }
-    return promoted || !isMarkedStandby() ? sample : warm.poll(vitals).orElse(sample);
-  }
-
-  private Sample unavailable(Server.Cause cause, String detail) {
-    boolean writable = promoted || !isMarkedStandby();
-    postmaster.findChildren(cause == Server.Cause.STARTING || !writable);
-    postmaster.measureRecovery();
-    if (postmaster.isStopping()
-        || cause == Server.Cause.STOPPING
-        || (cause == Server.Cause.STARTING && writable)) {
-      postmaster.measureCheckpoint();
-      postmaster.measure("unarchived", wal.recentlyReady().size());
-    }
-    String configured = host.data().autoConf().get("primary_conninfo");
-    // The title has a second word only once the receiver has logged in.
-    List<Long> receivers = writable ? List.of() : postmaster.titled("walreceiver ");
-    Server.Vitals vitals =
-        vitals(
-            Objects.requireNonNullElse(configured, ""), receivers.isEmpty() ? 0 : receivers.get(0));
-    long awaited = writable && cause == Server.Cause.REFUSING ? postmaster.awaitedLsn() : 0;
-    return new Sample(new Server.Unavailable(vitals, cause, writable, detail, awaited), null);
-  }
-
-  private boolean isOnlyArchiving() {
-    try {
-      return postmaster.isArchiving()
-          && host.data().control().state() == ControlFile.State.SHUT_DOWN
-          && postmaster.walSenders().isEmpty();
-    } catch (IOException | OperationException e) {
-      return false;
     }
   }
 
@@ -488,21 +432,5 @@ final class Monitor {
     } catch (IOException | OperationException e) {
       return false;
     }
-  }
-
-  /** A promotion removes standby.signal before the server accepts writes. */
-  private boolean isMarkedStandby() {
-    return host.data().file("standby.signal").toFile().exists();
-  }
-
-  private Server.Vitals vitals(String current, long walReceiver) {
-    if (!current.equals(conninfo)) {
-      conninfo = current;
-      Matcher matcher = SOURCE.matcher(current);
-      source =
-          matcher.lookingAt() ? Address.parse(matcher.group(1) + ":" + matcher.group(2)) : null;
-    }
-    boolean ours = host.primaryConninfo(source).equals(current);
-    return postmaster.vitals(guard.silentMs(), ours ? source : null, walReceiver);
   }
 }

@@ -152,7 +152,7 @@ final class Observer {
     Monitor running = monitor();
     Observation observation;
     if (running != null) {
-      Monitor.Sample sample = running.poll();
+      ServerSample sample = running.poll();
       observation = new Observation(sample.server(), dataOf(sample));
     } else {
       try {
@@ -167,7 +167,7 @@ final class Observer {
     return observation;
   }
 
-  private Data dataOf(Monitor.Sample sample) {
+  private Data dataOf(ServerSample sample) {
     Position end = sample.end();
     if (end == null || control == null) {
       try {

@@ -63,7 +63,7 @@ final class WarmStandby {
    * Returns empty while the server is merely starting, or could not be promoted with the WAL that
    * it has.
    */
-  Optional<Monitor.Sample> poll(Server.Vitals signs) {
+  Optional<ServerSample> poll(Server.Vitals signs) {
     List<Long> receivers = postmaster.titled("walreceiver");
     boolean restoring = !Processes.children(postmaster.startup()).isEmpty();
     // PostgreSQL starts a receiver only at the end of its local WAL.
@@ -101,7 +101,7 @@ final class WarmStandby {
       Server.Replay replay =
           restoring ? Server.Replay.RESTORING : complete ? Server.Replay.IDLE : Server.Replay.BUSY;
       return Optional.of(
-          new Monitor.Sample(
+          new ServerSample(
               standby(vitals, end, replay, !receivers.isEmpty()), new Position(0, end)));
     } catch (IOException | OperationException e) {
       // The server stays unavailable, which promises nothing.

@@ -294,7 +294,7 @@ final class WarmStandbyTest {
     Files.write(host.data().autoConf().file(), List.of(lines));
   }
 
-  private Optional<Monitor.Sample> poll() {
+  private Optional<ServerSample> poll() {
     return warm.poll(new Server.Vitals(activity, 0, 0, 0, 0, null, 0));
   }
 
