@@ -1,6 +1,8 @@
 package org.rale.request;
 
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.Item;
@@ -228,6 +230,13 @@ public sealed interface Response {
         }
       }
       return null;
+    }
+
+    /** Returns the values by the names of their fields. */
+    public Map<String, String> values() {
+      Map<String, String> values = new HashMap<>();
+      fields.forEach(field -> values.putIfAbsent(field.name(), field.value()));
+      return values;
     }
 
     /** Returns the value of a field; 0 if it is missing, negative or not an integer. */

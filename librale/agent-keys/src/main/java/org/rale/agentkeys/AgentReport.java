@@ -316,6 +316,12 @@ public record AgentReport(
     return state == State.PRIMARY || state == State.PROMOTED;
   }
 
+  /** Returns whether the agent reports this as what keeps it from its work. */
+  public boolean hasProblem(ProblemCode code) {
+    Problem problem = agent().problem();
+    return problem != null && problem.code() == code;
+  }
+
   /** Describes {@link #pendingRestart}, which is not a problem; empty if no restart is pending. */
   public String pendingRestartNote() {
     return pendingRestart.isEmpty()

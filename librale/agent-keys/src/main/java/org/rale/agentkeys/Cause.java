@@ -2,6 +2,7 @@ package org.rale.agentkeys;
 
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * One thing that is wrong, as people are told of it. Programs get each {@link Problem} instead.
@@ -37,6 +38,11 @@ public record Cause(
   public record Step(String text, List<String> commands) {
     public static Step of(String text, String... commands) {
       return new Step(text, List.of(commands));
+    }
+
+    /** Returns the text, and below it the commands, indented. */
+    public List<String> lines() {
+      return Stream.concat(Stream.of(text), commands.stream().map(each -> "    " + each)).toList();
     }
   }
 

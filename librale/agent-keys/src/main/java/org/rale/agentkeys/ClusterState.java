@@ -213,6 +213,17 @@ public final class ClusterState {
     return !has(Key.SYSTEM) && !has(Key.TIMELINE);
   }
 
+  /** Returns whether no server has been set up yet. */
+  public boolean isUnused() {
+    return members().isEmpty() && servers().isEmpty() && !has(Key.SYSTEM);
+  }
+
+  /** Returns whether a server keeps what the other site has restored or upgraded away (P-21). */
+  public boolean hasFormerDatabase(String node) {
+    AgentReport report = member(node);
+    return report != null && report.hasProblem(ProblemCode.SITE_DATABASE_REPLACED);
+  }
+
   /** Returns the last position that a primary reported; {@link Position#ZERO} if none. */
   public Position position() {
     return position;

@@ -1,5 +1,9 @@
 package org.rale.ralectrl.commands;
 
+import static org.rale.ralectrl.commands.PutCommand.KEY;
+import static org.rale.ralectrl.commands.PutCommand.LEASE;
+import static org.rale.ralectrl.commands.PutCommand.VALUE;
+
 import java.io.IOException;
 import java.util.List;
 import org.rale.bytes.Bytes;
@@ -14,12 +18,8 @@ import org.rale.request.Request;
 import org.rale.request.Response;
 
 final class CasCommand implements Subcommand {
-  private static final Option KEY = Option.text("KEY", "The same as KEY.", "--key");
   private static final Option REVISION =
       Option.text("REVISION", "The same as REVISION.", "--revision");
-  private static final Option VALUE = Option.text("VALUE", "The same as VALUE.", "--value");
-  private static final Option LEASE =
-      Option.text("LEASE", "Delete the key when this lease ends.", "--lease");
 
   @Override
   public Syntax syntax() {

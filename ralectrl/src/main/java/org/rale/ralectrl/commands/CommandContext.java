@@ -212,8 +212,7 @@ public record CommandContext(
     try {
       ServerReply reply =
           new ClusterClient(List.of(server), access, each).ask(new Request.Status());
-      return reply.as(Response.StatusReport.class).fields().stream()
-          .anyMatch(field -> field.name().equals("cluster_size") && !field.value().equals("0"));
+      return reply.as(Response.StatusReport.class).number("cluster_size") > 0;
     } catch (Failure e) {
       return false;
     }

@@ -58,10 +58,7 @@ final class LeaderCommand implements Subcommand {
     Response.StatusReport status = node.ask(new Request.Status()).as(Response.StatusReport.class);
     ServerReply reply = node.ask(new Request.WatchLeader());
     Response.Leader leader = reply.as(Response.Leader.class);
-    String id = Integer.toString(leader.leaderId());
-    boolean itself =
-        status.fields().stream()
-            .anyMatch(field -> field.name().equals("node_id") && field.value().equals(id));
+    boolean itself = Integer.toString(leader.leaderId()).equals(status.text("node_id"));
     if (leader.leaderId() < 0) {
       exitCode = ExitCode.NO_LEADER_KNOWN;
     } else {

@@ -16,7 +16,9 @@ import org.rale.client.connection.ServerAddress;
 import org.rale.client.connection.ServerReply;
 import org.rale.client.output.ExitCode;
 import org.rale.client.output.Failure;
+import org.rale.client.output.Output;
 import org.rale.proc.ProcessStatus;
+import org.rale.protocol.JsonLine;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response;
@@ -149,5 +151,13 @@ record LocalNode(ServerAddress.Unix socket, int id, long pid) {
         List.of(socket),
         ConnectionSecurity.OPEN,
         Duration.ofMillis(Math.max(1, deadline.leftMs())));
+  }
+
+  /** Prints the result of START or STOP, such as "node 1 started". */
+  void report(Output output, String outcome) throws IOException {
+    output.line(
+        output.isJson()
+            ? JsonLine.object().field("status", "ok").field("node_id", id).end()
+            : "node " + id + " " + outcome);
   }
 }

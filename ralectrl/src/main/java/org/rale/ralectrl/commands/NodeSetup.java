@@ -9,7 +9,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Collectors;
 import org.rale.bytes.Bytes;
 import org.rale.client.config.ConfigFile;
 import org.rale.client.config.NodeAddresses;
@@ -281,13 +280,7 @@ record NodeSetup(
 
   /** Returns the fields of the node's STATUS. */
   Map<String, String> status() throws Failure {
-    return ask(new Request.Status(), machine.timeout())
-        .as(Response.StatusReport.class)
-        .fields()
-        .stream()
-        .collect(
-            Collectors.toMap(
-                Response.Field::name, Response.Field::value, (first, second) -> first));
+    return ask(new Request.Status(), machine.timeout()).as(Response.StatusReport.class).values();
   }
 
   /** Returns the field {@code state} of the node, once it has read its data. */

@@ -19,9 +19,9 @@ import org.rale.request.Request;
 import org.rale.request.Response;
 
 final class PutCommand implements Subcommand {
-  private static final Option KEY = Option.text("KEY", "The same as KEY.", "--key");
-  private static final Option VALUE = Option.text("VALUE", "The same as VALUE.", "--value");
-  private static final Option LEASE =
+  static final Option KEY = Option.text("KEY", "The same as KEY.", "--key");
+  static final Option VALUE = Option.text("VALUE", "The same as VALUE.", "--value");
+  static final Option LEASE =
       Option.text("LEASE", "Delete the key when this lease ends.", "--lease");
   private static final Option TTL =
       Option.text("SECONDS", "Delete the key after this time, at least 1.", "--ttl");

@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.stream.Collectors;
 import org.rale.client.connection.ClusterClient;
 import org.rale.client.connection.ServerAddress;
 import org.rale.client.output.Failure;
@@ -77,8 +76,9 @@ final class RemovedNode {
   private static Map<String, String> status(
       List<ServerAddress> servers, Duration timeout, CommandContext context) throws Failure {
     return new ClusterClient(servers, context.access(), timeout)
-        .ask(new Request.Status()).as(Response.StatusReport.class).fields().stream()
-            .collect(Collectors.toMap(Response.Field::name, Response.Field::value, (a, b) -> a));
+        .ask(new Request.Status())
+        .as(Response.StatusReport.class)
+        .values();
   }
 
   private static Failure withHint(Failure refusal, String hint) {

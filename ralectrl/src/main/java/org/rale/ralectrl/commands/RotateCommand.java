@@ -64,8 +64,10 @@ final class RotateCommand implements Subcommand {
     try {
       return (servers.get(0) instanceof ServerAddress.Unix || access.tls() != null)
           && new ClusterClient(servers, access, context.timeout(CommandContext.REQUEST_TIMEOUT))
-              .ask(new Request.Status()).as(Response.StatusReport.class).fields().stream()
-                  .anyMatch(field -> field.name().equals("cluster_keys"));
+                  .ask(new Request.Status())
+                  .as(Response.StatusReport.class)
+                  .text("cluster_keys")
+              != null;
     } catch (Failure e) {
       // The leader rotates later if that is due.
       return false;

@@ -18,7 +18,6 @@ import org.rale.client.syntax.Syntax;
 import org.rale.client.syntax.ValueParser;
 import org.rale.owner.Root;
 import org.rale.proc.CallerEnvironment;
-import org.rale.protocol.JsonLine;
 import org.rale.request.ErrorCode;
 
 final class StartCommand implements Subcommand {
@@ -70,12 +69,7 @@ final class StartCommand implements Subcommand {
     }
     Process process = launch(Launcher.raled(context.environment()), config, arguments.text(STDOUT));
     LocalNode node = await(process, socket, identity, deadline);
-    context
-        .output()
-        .line(
-            context.output().isJson()
-                ? JsonLine.object().field("status", "ok").field("node_id", node.id()).end()
-                : "node %d started".formatted(node.id()));
+    node.report(context.output(), "started");
   }
 
   private static boolean isRunning(

@@ -9,7 +9,6 @@ import org.rale.client.connection.ServerAddress;
 import org.rale.client.output.Failure;
 import org.rale.client.syntax.ParsedArguments;
 import org.rale.client.syntax.Syntax;
-import org.rale.protocol.JsonLine;
 
 final class StopCommand implements Subcommand {
   @Override
@@ -31,12 +30,7 @@ final class StopCommand implements Subcommand {
     Deadline deadline = Deadline.in(context.timeout(CommandContext.LONG_TIMEOUT));
     LocalNode node = find(context, deadline);
     node.stop(deadline);
-    context
-        .output()
-        .line(
-            context.output().isJson()
-                ? JsonLine.object().field("status", "ok").field("node_id", node.id()).end()
-                : "node %d stopped".formatted(node.id()));
+    node.report(context.output(), "stopped");
   }
 
   /**

@@ -3,7 +3,6 @@ package org.rale.ralectrl.doctor;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -195,13 +194,9 @@ public record Doctor(ConnectionSecurity access, Duration timeout) {
 
   private ExaminedNode ask(ServerAddress server) throws Failure {
     try (SingleServerClient client = new SingleServerClient(server, access, timeout)) {
-      Map<String, String> status = new HashMap<>();
       long askedMs = System.currentTimeMillis();
-      client
-          .ask(new Request.Status())
-          .as(Response.StatusReport.class)
-          .fields()
-          .forEach(field -> status.put(field.name(), field.value()));
+      Map<String, String> status =
+          client.ask(new Request.Status()).as(Response.StatusReport.class).values();
       long clockAheadMs =
           ClockCheck.aheadMs(
               status.getOrDefault("clock_ms", ""), askedMs, System.currentTimeMillis());

@@ -82,8 +82,7 @@ public final class DoctorReport {
     }
     List<String> lines = new ArrayList<>(consequences);
     for (Cause.Step step : chosen == null ? remedy : chosen.remedy()) {
-      lines.add(step.text());
-      step.commands().forEach(command -> lines.add("    " + command));
+      lines.addAll(step.lines());
     }
     return lines;
   }

@@ -22,6 +22,11 @@ public record ProgramSyntax(
     return Nearest.to(typed, known).map(word -> "Did you mean " + word + "? ").orElse("");
   }
 
+  /** Returns the hint for a command whose action is missing or unknown. */
+  public static String actionHint(String typed, List<String> actions) {
+    return suggestion(typed, actions) + "The actions are " + String.join(", ", actions) + ".";
+  }
+
   /** Returns the part of the command line before the command. */
   public Syntax global() {
     return new Syntax(name, "", List.of(synopsis), List.of(), null, options);

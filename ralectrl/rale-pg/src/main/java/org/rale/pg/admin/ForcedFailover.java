@@ -105,8 +105,7 @@ public record ForcedFailover(ClusterState state, AgentReport target) {
               + " Stop it first, or two servers will accept writes.");
     }
     for (Cause.Step step : ArchiveBacklog.adviceBeforeLoss(state)) {
-      lines.add(step.text());
-      step.commands().forEach(command -> lines.add("    " + command));
+      lines.addAll(step.lines());
     }
     return lines;
   }

@@ -11,8 +11,6 @@ import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.AgentSiteView;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Key;
-import org.rale.agentkeys.Problem;
-import org.rale.agentkeys.ProblemCode;
 import org.rale.client.output.Failure;
 import org.rale.owner.Owner;
 import org.rale.owner.Root;
@@ -131,7 +129,8 @@ public final class Reinit {
               .orElse(ReinitRequest.Terms.PRIMARY);
       return new Plan(
           new Consent.ToReinit(
-              state.get(Key.LAST).revision(), hasFormerDatabase() || check.mayLoseCommits()),
+              state.get(Key.LAST).revision(),
+              state.hasFormerDatabase(local.node()) || check.mayLoseCommits()),
           new ReinitRequest.Terms(source, force));
     } catch (IOException e) {
       throw OperationException.of(e).toFailure();
@@ -179,13 +178,6 @@ public final class Reinit {
         .max(Comparator.comparing(AgentSiteView.Remote::position))
         .map(AgentSiteView.Remote::name)
         .orElse("");
-  }
-
-  /** Returns whether the server keeps what the other site has restored or upgraded away (P-21). */
-  private boolean hasFormerDatabase() {
-    AgentReport self = state.member(local.node());
-    Problem problem = self == null ? null : self.agent().problem();
-    return problem != null && problem.code() == ProblemCode.SITE_DATABASE_REPLACED;
   }
 
   private CloneCheck check(Job.Clone.Method method) throws IOException, OperationException {

@@ -205,11 +205,7 @@ record BackupRun(
 
   /** The catalog goes on listing a backup whose files are gone. */
   private boolean hasReadableFull(Catalog catalog) throws IOException {
-    Optional<Catalog.Backup> full =
-        catalog.backups().stream()
-            .filter(
-                each -> each.type().equals("full") && catalog.belongsTo(each.database().system()))
-            .reduce((earlier, later) -> later);
+    Optional<Catalog.Backup> full = catalog.currentFullBackups().reduce((earlier, later) -> later);
     try {
       if (full.isPresent()) {
         repository.tablespaces(full.get());

@@ -149,8 +149,8 @@ final class BackupSchedule {
   }
 
   private static boolean isWeekOver(Catalog catalog, Instant now) {
-    return catalog.backups().stream()
-        .filter(each -> each.type().equals("full") && catalog.belongsTo(each.database().system()))
+    return catalog
+        .currentFullBackups()
         // Otherwise nothing would ever expire where a restore takes place each week.
         .filter(each -> !BackupSeries.isMarked(catalog, each))
         .noneMatch(each -> each.began().plus(BETWEEN_FULL).isAfter(now));

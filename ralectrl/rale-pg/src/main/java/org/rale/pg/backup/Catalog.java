@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.rale.agentkeys.Age;
 import org.rale.agentkeys.Position;
 import org.rale.bytes.Bytes;
@@ -104,6 +105,12 @@ public record Catalog(
   /** Returns whether the stanza accepts the WAL of this database system. */
   boolean belongsTo(String system) {
     return current().filter(each -> each.system().equals(system)).isPresent();
+  }
+
+  /** Returns the full backups of the current database, oldest first. */
+  Stream<Backup> currentFullBackups() {
+    return backups.stream()
+        .filter(each -> each.type().equals("full") && belongsTo(each.database().system()));
   }
 
   /** Returns the numbers of the repositories in the output, whether they can be read or not. */

@@ -114,11 +114,7 @@ final class BackupCommand extends OperationCommand {
     String action = words.isEmpty() ? "list" : words.get(0).toLowerCase(Locale.ROOT);
     if (!ACTIONS.contains(action)) {
       throw Failure.usage(
-          "backup has no action \"" + action + "\"",
-          ProgramSyntax.suggestion(action, ACTIONS)
-              + "The actions are "
-              + String.join(", ", ACTIONS)
-              + ".");
+          "backup has no action \"" + action + "\"", ProgramSyntax.actionHint(action, ACTIONS));
     } else if (words.size() > (action.equals("verify") ? 2 : 1)) {
       throw dialog.usage("backup " + action + " has too many arguments");
     }

@@ -126,11 +126,7 @@ final class ConfigActions {
   private void checkUsage() throws Failure {
     if (!ACTIONS.contains(action)) {
       throw Failure.usage(
-          "config has no action \"" + action + "\"",
-          ProgramSyntax.suggestion(action, ACTIONS)
-              + "The actions are "
-              + String.join(", ", ACTIONS)
-              + ".");
+          "config has no action \"" + action + "\"", ProgramSyntax.actionHint(action, ACTIONS));
     }
     String expected =
         switch (action) {

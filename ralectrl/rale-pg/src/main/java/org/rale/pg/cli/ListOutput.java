@@ -48,7 +48,7 @@ record ListOutput(Screen screen, String cluster, StoreNodes store, Instant now) 
   private record Row(List<String> cells, Color color) {}
 
   void show(ClusterState state, ClusterHistory history) {
-    if (state.members().isEmpty() && state.servers().isEmpty() && !state.has(Key.SYSTEM)) {
+    if (state.isUnused()) {
       screen.paragraph(
           Color.YELLOW,
           "Cluster "

@@ -75,10 +75,7 @@ final class SiteCommand extends ChangeCommand {
     if (!ACTIONS.contains(action)) {
       throw Failure.usage(
           action.isEmpty() ? "site needs an action" : "site has no action \"" + action + "\"",
-          ProgramSyntax.suggestion(action, ACTIONS)
-              + "The actions are "
-              + String.join(", ", ACTIONS)
-              + ". rale-pg list shows both sites.");
+          ProgramSyntax.actionHint(action, ACTIONS) + " rale-pg list shows both sites.");
     } else if (arguments.operands().size() > 1) {
       throw arguments.usage("site " + action + " has too many arguments");
     }

@@ -106,7 +106,7 @@ record StatusOutput(
     }
     lines.addAll(check().lines());
     check().diagnosis().accepted().forEach(each -> lines.add("accepted: " + each.summary()));
-    if (state.members().isEmpty() && state.servers().isEmpty() && !state.has(Key.SYSTEM)) {
+    if (state.isUnused()) {
       lines.add("there is no database yet: run rale-pg setup on each database server");
     }
     for (Map.Entry<String, Map<String, String>> setting : differences(settings).entrySet()) {

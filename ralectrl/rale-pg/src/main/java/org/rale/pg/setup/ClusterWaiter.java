@@ -127,7 +127,7 @@ record ClusterWaiter(
         return state;
       } else if (self.isHotStandby() && self.streaming()) {
         return state.site().state().follows() ? state : forFailover(state);
-      } else if (hasProblem(self, ProblemCode.SITE_DATABASE_REPLACED)) {
+      } else if (self.hasProblem(ProblemCode.SITE_DATABASE_REPLACED)) {
         throw Failure.failed(self.agent().problemText(), null);
       } else {
         doing = self.startFailure().map(Problem::text).orElse(activity(self));
@@ -153,11 +153,6 @@ record ClusterWaiter(
       listener.waiting(doing);
       Thread.sleep(POLL_MS);
     }
-  }
-
-  private static boolean hasProblem(AgentReport member, ProblemCode code) {
-    Problem problem = member.agent().problem();
-    return problem != null && problem.code() == code;
   }
 
   /** The servers of a following site are cloned one at a time. */

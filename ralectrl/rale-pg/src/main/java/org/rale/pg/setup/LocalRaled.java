@@ -5,7 +5,6 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -76,12 +75,7 @@ final class LocalRaled implements ClusterStore.Channel, AutoCloseable {
 
   /** Returns the fields of STATUS as they are now. */
   Map<String, String> status() throws Failure {
-    Map<String, String> status = new HashMap<>();
-    for (Response.Field field :
-        client.ask(new Request.Status()).as(Response.StatusReport.class).fields()) {
-      status.put(field.name(), field.value());
-    }
-    return status;
+    return client.ask(new Request.Status()).as(Response.StatusReport.class).values();
   }
 
   /** The set-up sends only requests that may be repeated. */

@@ -178,7 +178,7 @@ public final class SiteSharing {
       text.ifPresent(each -> texts.put(server, each));
       text.flatMap(each -> SiteProfile.of(answer, each)).ifPresent(found::add);
     }
-    if (writes() || !found.isEmpty() || hasFormerDatabase()) {
+    if (writes() || !found.isEmpty() || cluster.hasFormerDatabase(host.settings().node())) {
       remote = found;
     }
     return found;
@@ -196,7 +196,7 @@ public final class SiteSharing {
     }
     return answers().stream()
         .filter(each -> each.report().site().equals(cluster.otherSite().state()))
-        .filter(each -> !hasFormerDatabase())
+        .filter(each -> !cluster.hasFormerDatabase(host.settings().node()))
         .max(Comparator.comparingLong(each -> each.wal().end().timeline()))
         .stream()
         .toList();
@@ -213,12 +213,6 @@ public final class SiteSharing {
         .flatMap(address -> host.remote().answerOf(address).stream())
         .filter(each -> each.report().system().equals(system) && SiteProfile.counts(each, writes()))
         .toList();
-  }
-
-  private boolean hasFormerDatabase() {
-    AgentReport self = cluster.member(host.settings().node());
-    Problem problem = self == null ? null : self.agent().problem();
-    return problem != null && problem.code() == ProblemCode.SITE_DATABASE_REPLACED;
   }
 
   private long token() {

@@ -1,9 +1,7 @@
 package org.rale.pg.store;
 
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.StoreNodes;
 import org.rale.client.output.Failure;
@@ -39,10 +37,8 @@ public record MemberStatus(NodeInfo node, Response.@Nullable StatusReport report
     try {
       if (channel.ask(new Request.ListNodes()) instanceof Response.Nodes list
           && channel.ask(new Request.Status()) instanceof Response.StatusReport own) {
-        Map<String, String> status = new HashMap<>();
-        own.fields().forEach(field -> status.put(field.name(), field.value()));
         return StoreNodes.seenBy(
-            status,
+            own.values(),
             list.nodes().stream().map(node -> StoreNodes.Node.of(node, node.online())).toList());
       }
     } catch (Failure ignored) {
