@@ -1,11 +1,19 @@
 /*
- * The protocol of the lock and of the key sync, for spin. scripts/lab/model checks it, and docs/dev/SAFETY.md says what it
- * leaves out. The writes are those of the class LockUpdates, and the decisions those of SyncStandby and FastFailover.
+ * The protocol of the lock and of the key sync, for spin. scripts/lab/model checks it.
+ * The writes are those of the class LockUpdates, and the decisions those of SyncStandby and FastFailover.
  *
  * Property: a promoted server has every acknowledged commit, including those that its predecessor acknowledges later.
  *
  * There are no clocks: any standby may suspect the primary, and any process may read its settings, at any time. Each
  * term has one commit. Sets of servers and of commits are bit masks. With at most two standbys, a commit waits for one.
+ *
+ * The model omits:
+ * - Time, and with it fencing (P-01, P-02 and P-09 of docs/dev/SAFETY.md) and progress.
+ * - Mode off, switchovers, forced failovers, restores, cutovers, snapshots, impostors, and an administrator who edits
+ *   the setting.
+ * - Timelines, replay, incomplete records, and fetching WAL from a lagging standby.
+ * - A deposed primary, once its successor has begun to act.
+ * - Three or more standbys, for which docs/reference/GUARANTEES.md has two exceptions.
  */
 
 /* The rules. With -DWITHOUT=NAME one is removed, and the property must fail. */

@@ -15,6 +15,21 @@ import org.rale.pg.host.WalRecord;
  * <p>ALTER DATABASE SET TABLESPACE and the strategy FILE_COPY log only that a directory was copied,
  * and replay copies the local one. That gives the same database only if no later record changes the
  * original.
+ *
+ * <p>A move always counts as wrong. A copy counts as wrong if a later record changes more than hint
+ * bits in the template, or if the template is gone. A database that has been dropped again does not
+ * count. The files can be ahead in these cases:
+ *
+ * <ul>
+ *   <li>After a rewind. {@link NewDatabases} reads the primary's WAL since the fork, before and
+ *       after pg_rewind. The server is cloned if a database would be wrong, or if that WAL is
+ *       needed and gone. A copy before the fork needs no check, because it ends with a checkpoint,
+ *       before which pg_rewind does not go back.
+ *   <li>After pg_basebackup. The WAL in the copy is read, and the clone is repeated if need be.
+ *   <li>After the crash of a standby, of one of its processes, or of a primary before its first
+ *       checkpoint. {@link RepeatedReplay} reads the local WAL since the last restartpoint, and the
+ *       agent requests a clone.
+ * </ul>
  */
 final class CopiedDatabases implements Consumer<WalRecord> {
   private final Set<Long> created = new HashSet<>();

@@ -30,6 +30,47 @@ import org.rale.pg.server.session.SqlSession;
  * <p>Once the OIDs have wrapped around, a live table can have a number that lies ahead of the
  * counter. A file that is found here is therefore replaced by the primary's, and never just
  * deleted.
+ *
+ * <p>These can be ahead of the WAL in {@code base}, {@code global} and {@code pg_tblspc}, and cause
+ * a rewind or a clone:
+ *
+ * <ul>
+ *   <li>A new relation's file with its pages or its {@code _init} fork, under a reusable number.
+ *       XLogPutNextOid and RelationCreateStorage do not flush, and index builds, rewrites and
+ *       RelationCopyStorage bypass the buffers. The rewind replaces the file whole.
+ *   <li>The same under a reserved number, which becomes reusable when the OIDs wrap around. The
+ *       primary lacks that file.
+ *   <li>The files of a new or moved database, and the link of a new tablespace (copydir,
+ *       create_tablespace_directories). They count like the files above. If the successor has used
+ *       the same explicit OID, its WAL shows the creation, and the server is cloned.
+ *   <li>The removal of a database's files or of a tablespace (remove_dbtablespaces,
+ *       destroy_tablespace_directories). The primary has what is missing.
+ * </ul>
+ *
+ * <p>These can be ahead too, but do no harm:
+ *
+ * <ul>
+ *   <li>An empty main fork, as a dropped relation leaves it too (smgrcreate, mdunlink). Replay uses
+ *       it as a new file.
+ *   <li>Pages of a new relation whose creation is in the shared WAL. Its transaction has not
+ *       committed, or the index is invalid. The primary has the file too, and so avoids its number.
+ *   <li>Empty pages at the end of a relation (smgrextend, _hash_alloc_buckets). Replay initializes
+ *       a page before it uses it.
+ *   <li>Hint bits, free space maps, and cleared bits of a visibility map. A commit's hint waits for
+ *       its WAL (SetHintBits). The others hold on the successor too, or are only hints.
+ *   <li>Unlogged and temporary relations, {@code pgsql_tmp} and {@code pg_internal.init}. A start
+ *       or a recovery discards them (ResetUnloggedRelations, RemovePgTempFiles,
+ *       RelationCacheInitFileRemove).
+ * </ul>
+ *
+ * <p>Other changes of pages, truncations, removals at a commit and {@code pg_filenode.map} wait for
+ * their WAL.
+ *
+ * <p>pg_rewind only resizes a relation's file that both servers have, and copies the pages that the
+ * local WAL names. The files with reusable numbers are therefore renamed first, once the data are
+ * marked as being rewound. pg_rewind then deletes them, and copies the primary's. A crashed primary
+ * that keeps its role also keeps its stray files, so its agent advances the OID counter past their
+ * numbers.
  */
 public final class StrayFiles {
   /** More OIDs than a server can use between two flushes of its WAL. */

@@ -17,6 +17,38 @@ import org.rale.pg.host.WalRecord;
  * entries: a stale abort makes a later promotion drop a prepared transaction.
  *
  * <p>It must be given the records from the redo point of the control file on.
+ *
+ * <p>pg_rewind replaces whole every file that is not a relation's, so a rewind repairs all of these
+ * directories. The following entries cause one:
+ *
+ * <ul>
+ *   <li>{@code pg_xact}: a status under a reusable ID. An abort can be ahead
+ *       (RecordTransactionAbort), while a commit waits for its WAL (SlruPhysicalWritePage). Replay
+ *       of a PREPARE would leave the abort, and ProcessTwoPhaseBuffer would obey it. Any other
+ *       transaction that was running at the fork is aborted on the successor too.
+ *   <li>{@code pg_multixact/offsets}: an entry beyond the next multixact's (RecordNewMultiXact),
+ *       because the following entry gives a multixact's length.
+ *   <li>{@code pg_commit_ts}: a time under a reusable ID (RecordTransactionCommit). Any other
+ *       belongs to a transaction that never commits, and so has no visible row.
+ * </ul>
+ *
+ * <p>The other directories need no check here:
+ *
+ * <ul>
+ *   <li>{@code pg_multixact/members} is found only through the offsets, and replay writes both
+ *       together.
+ *   <li>In {@code pg_subtrans}, a start zeroes the pages of all running transactions
+ *       (StartupSUBTRANS).
+ *   <li>{@code pg_twophase} and {@code global/pg_control} are written after their WAL is flushed.
+ *   <li>In {@code pg_logical}, the progress of applied transactions waits for their WAL
+ *       (CheckPointReplicationOrigin). The mappings of a catalog's rewrite come with a new
+ *       relation's file, which causes a rewind. Snapshots describe only flushed WAL.
+ *   <li>The slots in {@code pg_replslot} have no WAL. pg_rewind removes them, or else the agent
+ *       manages them.
+ *   <li>In {@code pg_wal}, any byte after the fork causes a rewind.
+ *   <li>No start after a crash uses the contents of {@code pg_dynshmem}, {@code pg_notify}, {@code
+ *       pg_serial}, {@code pg_snapshots}, {@code pg_stat} or {@code pg_stat_tmp}.
+ * </ul>
  */
 final class StrayStatuses implements Consumer<WalRecord> {
   /** SLRU_PAGES_PER_SEGMENT. */

@@ -16,6 +16,24 @@
  *   <li>With a mount point inside DATA, a clone is refused. So is a rewind, unless it is one of
  *       PostgreSQL's directories.
  * </ul>
+ *
+ * <h2>Why a returning server has the primary's files (P-16)</h2>
+ *
+ * <p>Replay gives the primary's data if it begins on files that the shared WAL explains. Two things
+ * break that:
+ *
+ * <ol>
+ *   <li>A crashed primary can have written files ahead of its WAL, even if that WAL ends exactly at
+ *       the fork. It is rewound unless those files do no harm. {@code StrayFiles} has the argument
+ *       for relations and databases, and {@code StrayStatuses} for the other directories. A clean
+ *       shutdown flushes all WAL, and needs neither.
+ *   <li>One kind of record copies local files, so its result depends on when it is replayed. See
+ *       {@code CopiedDatabases}.
+ * </ol>
+ *
+ * <p>Those classes call an OID, a transaction ID or a multixact ID <i>reusable</i> if the shared
+ * WAL has neither used nor reserved it, so that the successor can assign it too. They cite
+ * functions of PostgreSQL's source. docs/dev/SAFETY.md has the limits of the argument.
  */
 @NullMarked
 package org.rale.pg.rejoin;

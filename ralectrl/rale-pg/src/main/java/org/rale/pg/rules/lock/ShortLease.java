@@ -26,6 +26,10 @@ import org.rale.pg.rules.model.Server;
  *
  * <p>The standbys' PostgreSQL grants the short lease, so it needs no JVM, port or password.
  * Heartbeat commits would write WAL continually, and can't thaw a frozen server.
+ *
+ * <p>Before the key gets a term, the guard asks the future quorum for its grants, for at most a
+ * second, and these already renew the lease. If the key names a standby meanwhile, only that one is
+ * asked, and it withdraws its grant before it takes an expired lock.
  */
 public final class ShortLease {
   private static final long RENEWAL_MS = 100;

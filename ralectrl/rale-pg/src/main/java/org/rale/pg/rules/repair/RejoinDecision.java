@@ -16,6 +16,11 @@ import org.rale.pg.rules.model.Server;
  * depends only on the arguments of {@link #withoutInspection} or {@link #of}. {@link Repair}
  * carries it out.
  *
+ * <p>A clone needs evidence: the server has no data, the WAL that it needs is gone, a rewind is
+ * impossible or would discard commits, or its recovery is stuck or keeps failing with the settings
+ * of its last successful start. Having been the primary is no evidence, and neither is a failed
+ * login, a failed network or a full disk.
+ *
  * @param fork where the timeline histories of the two servers part; see {@code Wal.forkFrom}. It is
  *     {@link Position#ZERO} without an inspection
  */

@@ -15,7 +15,13 @@ import org.rale.pg.rules.lock.Criterion;
 import org.rale.pg.rules.model.Policy;
 import org.rale.pg.rules.model.Server;
 
-/** Chooses the standbys that a primary's commits should wait for. */
+/**
+ * Chooses the standbys that a primary's commits should wait for.
+ *
+ * <p>A standby that has an unusable database, lacks a library or a tablespace, or awaits a clone is
+ * chosen last. A standby that sorts text differently is chosen only if no other can be, or if a
+ * zone requires it. One that admits no sessions is chosen only if no other admits any.
+ */
 public final class StandbyChoice {
   private StandbyChoice() {}
 

@@ -12,6 +12,10 @@ import org.rale.pg.rules.model.Server;
  * <p>They do so only while a flag in shared memory says that the setting is not empty. Only the
  * checkpointer updates that flag, and it reads no settings while it hurries. SQL cannot show the
  * flag, so its value is inferred from the history of the setting.
+ *
+ * <p>A setting counts only if both the server and postgresql.auto.conf have it, because PostgreSQL
+ * can ignore one reload and apply the file at the next. Each poll checks both, because ALTER SYSTEM
+ * rewrites that file too.
  */
 public final class SyncSetting {
   private final Outbox out;

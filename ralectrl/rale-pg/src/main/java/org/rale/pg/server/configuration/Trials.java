@@ -14,6 +14,11 @@ import org.rale.pg.server.configuration.ConfigurationReader.Reading;
 /**
  * Runs trials of the server's files, keeps the last verdict, and notices when that is out of date.
  * One thread at a time may run, abandon or replace a trial, or call {@link #watchFiles}.
+ *
+ * <p>A trial runs for every reload and restart, after each edit, and after a change of one of the
+ * {@link StartFiles}. A renewal has at least 10 s to replace both a certificate and its key. A
+ * configuration that has worked is tested again only for a restart, or if 80 MB are free beside the
+ * data directory.
  */
 final class Trials {
   /** Files that change all the time must neither postpone nor repeat a trial forever. */
