@@ -9,6 +9,9 @@ import org.rale.wire.Identity;
  *
  * <p>The id of such a cluster says so itself: its lower half is a hash of its upper half and of the
  * founder's incarnation. Earlier releases, and {@link NewCluster}, draw the whole id at random.
+ *
+ * <p>The id is no secret, and leaves only 33 bits of the founder's incarnation to guess. Only a
+ * shared secret or TLS therefore keeps a host from posing as the founder.
  */
 public final class Founding {
   /** An empty file that exists once another cluster has claimed the founder as its member. */
