@@ -35,7 +35,7 @@ import org.rale.raled.process.ServiceManager;
 import org.rale.raled.process.StartException;
 import org.rale.raled.startup.Preflight;
 import org.rale.raled.startup.rejoin.Rejoin;
-import org.rale.settings.Problem;
+import org.rale.settings.ConfigProblem;
 import org.rale.settings.ReloadRequests;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -207,7 +207,7 @@ final class Daemon {
   private boolean reload(BiConsumer<Level, String> report) {
     AuthoredConfig read = AuthoredConfig.read(file, environment);
     Loaded loaded = read.loaded();
-    Consumer<Problem> problems = problem -> report.accept(level(problem), problem.render());
+    Consumer<ConfigProblem> problems = problem -> report.accept(level(problem), problem.render());
     loaded.shown().forEach(problems);
     if (loaded.config().isEmpty()) {
       report.accept(Level.ERROR, NOT_RELOADED);
@@ -242,7 +242,8 @@ final class Daemon {
   }
 
   /** The file may have been given to postgres or rale since the start. */
-  private NodeConfig confined(NodeConfig next, Optional<Owner> author, Consumer<Problem> warnings)
+  private NodeConfig confined(
+      NodeConfig next, Optional<Owner> author, Consumer<ConfigProblem> warnings)
       throws IOException {
     if (foreign == null) {
       boolean detached = Boolean.getBoolean(DETACHED_PROPERTY);
@@ -255,9 +256,9 @@ final class Daemon {
   }
 
   private synchronized Optional<String> reloadKeys() {
-    List<Problem> problems = new ArrayList<>();
+    List<ConfigProblem> problems = new ArrayList<>();
     config.withPresentKeys(problems).ifPresent(this::apply);
-    return problems.stream().filter(Problem::isError).map(Problem::render).findFirst();
+    return problems.stream().filter(ConfigProblem::isError).map(ConfigProblem::render).findFirst();
   }
 
   private void apply(NodeConfig next) {
@@ -301,11 +302,11 @@ final class Daemon {
     }
   }
 
-  static void log(Problem problem) {
+  static void log(ConfigProblem problem) {
     log.atLevel(level(problem)).log("{}", problem.render());
   }
 
-  private static Level level(Problem problem) {
+  private static Level level(ConfigProblem problem) {
     return problem.isError() ? Level.ERROR : Level.WARN;
   }
 

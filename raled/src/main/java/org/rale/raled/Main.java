@@ -38,7 +38,7 @@ import org.rale.raled.startup.FreshStart;
 import org.rale.raled.startup.OneTimeOption;
 import org.rale.raled.startup.Preflight;
 import org.rale.raled.startup.rejoin.Rejoin;
-import org.rale.settings.Problem;
+import org.rale.settings.ConfigProblem;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
@@ -192,7 +192,7 @@ public record Main(
       backup = options.restore == null ? null : openEarly(options.restore);
       foreign = dropRoot(options, read.author(), config);
       if (foreign != null) {
-        List<Problem> warnings = new ArrayList<>();
+        List<ConfigProblem> warnings = new ArrayList<>();
         config = foreign.confine(config, warnings::add);
         warnings.forEach(warning -> err.println(warning.render()));
         warnings.addAll(0, loaded.problems());

@@ -31,7 +31,7 @@ public final class ConfigText {
   private final String source;
   private final String text;
   private final List<Line> lines = new ArrayList<>();
-  private final List<Problem> problems;
+  private final List<ConfigProblem> problems;
 
   /** Whether invisible characters are ordinary ones. */
   private final boolean literal;
@@ -46,7 +46,7 @@ public final class ConfigText {
    */
   public record Line(String key, String value, Place place) {}
 
-  private ConfigText(String source, String text, List<Problem> problems, boolean literal) {
+  private ConfigText(String source, String text, List<ConfigProblem> problems, boolean literal) {
     this.literal = literal;
     this.source = source;
     this.text = text;
@@ -59,7 +59,7 @@ public final class ConfigText {
    * @param source the name of the file, for messages
    * @param problems receives the errors in the text
    */
-  public static List<Line> parse(String source, String text, List<Problem> problems) {
+  public static List<Line> parse(String source, String text, List<ConfigProblem> problems) {
     String unix = text.replace("\r\n", "\n");
     ConfigText parser = new ConfigText(source, unix, problems, /* literal= */ false);
     while (parser.at < parser.text.length()) {
@@ -203,7 +203,7 @@ public final class ConfigText {
   }
 
   private void fail(Place place, String message, String detail) {
-    problems.add(Problem.error(place, message, detail, null));
+    problems.add(ConfigProblem.error(place, message, detail, null));
   }
 
   /**

@@ -37,7 +37,7 @@ public final class EditorText {
    *
    * @param problems receives the reason if the result is empty
    */
-  public static Optional<String> read(Path file, List<Problem> problems) {
+  public static Optional<String> read(Path file, List<ConfigProblem> problems) {
     return read(file, NAME_THE_FILE, problems);
   }
 
@@ -48,7 +48,7 @@ public final class EditorText {
    *     {@link #isIntact} about the parts that count
    */
   public static Optional<String> readLeniently(
-      Path file, Predicate<String> usable, List<Problem> problems) {
+      Path file, Predicate<String> usable, List<ConfigProblem> problems) {
     return bytes(file, NAME_THE_FILE, problems)
         .flatMap(
             bytes -> {
@@ -69,21 +69,22 @@ public final class EditorText {
    *
    * @param ifMissing the hint if the file does not exist
    */
-  public static Optional<String> read(Path file, String ifMissing, List<Problem> problems) {
+  public static Optional<String> read(Path file, String ifMissing, List<ConfigProblem> problems) {
     return bytes(file, ifMissing, problems)
         .flatMap(bytes -> text(bytes, new Place(file.toString(), 0), problems));
   }
 
   /** Returns the content, but at most one byte more than {@link #text} accepts. */
-  static Optional<byte[]> bytes(Path file, String ifMissing, List<Problem> problems) {
+  static Optional<byte[]> bytes(Path file, String ifMissing, List<ConfigProblem> problems) {
     Place place = new Place(file.toString(), 0);
     try (InputStream in = Root.read(file)) {
       return Optional.of(in.readNBytes(MAX_FILE_BYTES + 1));
     } catch (NoSuchFileException e) {
-      problems.add(Problem.error(place, "no such file", null, ifMissing));
+      problems.add(ConfigProblem.error(place, "no such file", null, ifMissing));
     } catch (IOException e) {
       problems.add(
-          Problem.error(place, "could not read the file: " + FileErrors.reason(e), null, null));
+          ConfigProblem.error(
+              place, "could not read the file: " + FileErrors.reason(e), null, null));
     }
     return Optional.empty();
   }
@@ -93,15 +94,15 @@ public final class EditorText {
    *
    * @param place the stream's name in messages
    */
-  public static Optional<String> read(InputStream in, Place place, List<Problem> problems)
+  public static Optional<String> read(InputStream in, Place place, List<ConfigProblem> problems)
       throws IOException {
     return text(in.readNBytes(MAX_FILE_BYTES + 1), place, problems);
   }
 
-  private static Optional<String> text(byte[] bytes, Place place, List<Problem> problems) {
+  private static Optional<String> text(byte[] bytes, Place place, List<ConfigProblem> problems) {
     if (bytes.length > MAX_FILE_BYTES) {
       problems.add(
-          Problem.error(
+          ConfigProblem.error(
               place, "the file is larger than 1 MiB", "Expected a text file of settings.", null));
       return Optional.empty();
     }
@@ -121,12 +122,12 @@ public final class EditorText {
   }
 
   /** Returns the error for a file with a NUL byte. UTF-16 has one in each ASCII character. */
-  public static Problem nulByteIn(Place place) {
+  public static ConfigProblem nulByteIn(Place place) {
     return notUtf8(place, "it has a NUL byte, as UTF-16 does", "UTF-16");
   }
 
-  private static Problem notUtf8(Place place, String cause, String encoding) {
-    return Problem.error(
+  private static ConfigProblem notUtf8(Place place, String cause, String encoding) {
+    return ConfigProblem.error(
         place,
         "the file is not UTF-8 text: " + cause,
         null,

@@ -65,13 +65,13 @@ public final class PemFile {
    * @param ifMissing the hint if there is no such file
    * @param problems receives the reason if the result is empty
    */
-  public static Optional<PemFile> read(Path file, String ifMissing, List<Problem> problems) {
+  public static Optional<PemFile> read(Path file, String ifMissing, List<ConfigProblem> problems) {
     // The text around the blocks may be in any encoding.
     Optional<String> text =
         EditorText.bytes(file, ifMissing, problems).map(PemFile::withoutInvisible);
     if (text.isPresent() && !BEGINNING.matcher(text.get()).find()) {
       problems.add(
-          Problem.error(
+          ConfigProblem.error(
               new Place(file.toString(), 0),
               "the file contains no PEM certificate or key",
               null,

@@ -5,8 +5,9 @@
  *
  * <p>{@link org.rale.settings.EditorText} reads a file, {@link org.rale.settings.ConfigText} splits
  * it into settings, and {@link org.rale.settings.Expansion} replaces variables. {@link
- * org.rale.settings.ValueSyntax} parses values, for options too. {@link org.rale.settings.Problem}
- * describes an error. {@link org.rale.settings.AtomicFile} replaces a file.
+ * org.rale.settings.ValueSyntax} parses values, for options too. {@link
+ * org.rale.settings.ConfigProblem} describes an error. {@link org.rale.settings.AtomicFile}
+ * replaces a file.
  *
  * <p>A file is UTF-8 text of at most 1 MiB.
  */

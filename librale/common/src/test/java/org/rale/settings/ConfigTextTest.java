@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.rale.settings.ConfigText.Line;
 
 class ConfigTextTest {
-  private final List<Problem> problems = new ArrayList<>();
+  private final List<ConfigProblem> problems = new ArrayList<>();
 
   private List<Line> parse(String text) {
     return ConfigText.parse("t", text, problems);
@@ -88,7 +88,7 @@ class ConfigTextTest {
   void reportsEverySyntaxErrorAndParsesRemainingLines() {
     assertThat(parse("nonsense\n= 1\na = 'x\nb = 'x' y\nc = 1\n[section]"))
         .containsExactly(line("c", "1", 5));
-    assertThat(problems.stream().map(Problem::render))
+    assertThat(problems.stream().map(ConfigProblem::render))
         .containsExactly(
             "t:1: error: this line is not a setting: \"nonsense\"\n  detail: Expected: key ="
                 + " value, or a comment after '#'.",
@@ -110,7 +110,7 @@ class ConfigTextTest {
                     + "bob:hidden\n"
                     + "aGlkZGVuIGFuZCBsb25n+/A="))
         .isEmpty();
-    assertThat(problems.stream().map(Problem::render))
+    assertThat(problems.stream().map(ConfigProblem::render))
         .hasSize(5)
         .noneMatch(text -> text.contains("aGlkZGVu") || text.contains("hidden"));
   }

@@ -32,10 +32,10 @@ import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response;
 import org.rale.request.Secret;
+import org.rale.settings.ConfigProblem;
 import org.rale.settings.EditorText;
 import org.rale.settings.Invisible;
 import org.rale.settings.Place;
-import org.rale.settings.Problem;
 import org.rale.settings.SecretLine;
 import org.rale.text.Shell;
 import org.rale.tls.JoinToken;
@@ -119,7 +119,7 @@ final class JoinCommand implements Subcommand {
   private static JoinToken token(String argument, CommandContext context)
       throws Failure, IOException {
     String hint = "Copy it again, or get a new one with ralectrl TOKEN on any node.";
-    List<Problem> problems = new ArrayList<>();
+    List<ConfigProblem> problems = new ArrayList<>();
     String text = argument;
     if (argument.equals("-")) {
       if (Boolean.getBoolean(Passwords.TERMINAL_INPUT) && !context.output().isJson()) {

@@ -16,8 +16,8 @@ import org.rale.client.config.ConfigFile;
 import org.rale.client.output.Failure;
 import org.rale.owner.Root;
 import org.rale.request.Request;
+import org.rale.settings.ConfigProblem;
 import org.rale.settings.EditorText;
-import org.rale.settings.Problem;
 
 /**
  * The settings that differ between the configuration files of INIT and JOIN. The first line of such
@@ -153,7 +153,7 @@ public record NodeFile(
 
   /** Changes only the addresses in the configuration, whoever has written it. */
   public void moveFrom(NodeFile before, Machine machine) throws Failure, IOException {
-    List<Problem> problems = new ArrayList<>();
+    List<ConfigProblem> problems = new ArrayList<>();
     String text =
         EditorText.read(machine.config(), problems)
             .orElseThrow(() -> ConfigFile.invalid(problems.get(0)));

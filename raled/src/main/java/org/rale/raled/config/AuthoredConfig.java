@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.rale.owner.Owner;
+import org.rale.settings.ConfigProblem;
 import org.rale.settings.Place;
-import org.rale.settings.Problem;
 
 /**
  * A configuration, and whose file it was while it was read.
@@ -35,8 +35,8 @@ public record AuthoredConfig(Loaded loaded, Optional<Owner> author) {
   }
 
   private static AuthoredConfig refused(Path file, Loaded loaded) {
-    Problem changed =
-        Problem.error(
+    ConfigProblem changed =
+        ConfigProblem.error(
             new Place(file.toString(), 0),
             "the file was removed or changed its owner while it was read",
             null,

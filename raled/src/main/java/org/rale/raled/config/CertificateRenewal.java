@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.Optional;
 import org.rale.raled.security.SecuritySettings;
 import org.rale.raled.security.TlsCredentials;
+import org.rale.settings.ConfigProblem;
 import org.rale.settings.FileStamp;
 import org.rale.settings.Place;
-import org.rale.settings.Problem;
 
 /**
  * Detects replaced TLS files. Tools renew them one at a time: in place, by a rename, or by
@@ -24,12 +24,12 @@ public final class CertificateRenewal {
    * @param config the configuration with the new certificates; empty if it stays as it is
    * @param problems why new files are not used, or warnings about them. Each is reported once
    */
-  public record Result(Optional<NodeConfig> config, List<Problem> problems) {
+  public record Result(Optional<NodeConfig> config, List<ConfigProblem> problems) {
     private static final Result NOTHING = new Result(Optional.empty(), List.of());
   }
 
   private List<FileStamp> seen = List.of();
-  private List<Problem> reported = List.of();
+  private List<ConfigProblem> reported = List.of();
   private boolean pending;
 
   /**
@@ -51,7 +51,7 @@ public final class CertificateRenewal {
     if (!pending) {
       return Result.NOTHING;
     }
-    List<Problem> problems = new ArrayList<>();
+    List<ConfigProblem> problems = new ArrayList<>();
     Optional<TlsCredentials> found = SecurityReader.readTls(config.settings(), problems);
     if (!FileStamp.of(files).equals(stamps)) {
       return Result.NOTHING;
@@ -72,14 +72,15 @@ public final class CertificateRenewal {
     if (objection.isPresent()) {
       Place place = new Place(files.get(0).toString(), 0);
       return refused(
-          List.of(Problem.error(place, "the new certificate " + objection.get(), null, null)));
+          List.of(
+              ConfigProblem.error(place, "the new certificate " + objection.get(), null, null)));
     }
     pending = false;
     return new Result(Optional.of(next), problems);
   }
 
   /** The files stay pending: a chmod, or the passing of time, can make them usable. */
-  private Result refused(List<Problem> problems) {
+  private Result refused(List<ConfigProblem> problems) {
     boolean known = problems.equals(reported);
     reported = problems;
     return known ? Result.NOTHING : new Result(Optional.empty(), problems);

@@ -15,13 +15,13 @@ import org.rale.raled.config.ConfigKey.Trait;
 import org.rale.raled.config.Settings.Given;
 import org.rale.raled.security.SecuritySettings;
 import org.rale.settings.BadValueException;
+import org.rale.settings.ConfigProblem;
 import org.rale.settings.ConfigText;
 import org.rale.settings.ConfigText.Line;
 import org.rale.settings.EditorText;
 import org.rale.settings.Expansion;
 import org.rale.settings.Invisible;
 import org.rale.settings.Place;
-import org.rale.settings.Problem;
 import org.rale.settings.RaledConf;
 import org.rale.typo.Nearest;
 
@@ -33,7 +33,7 @@ public final class ConfigReader {
   private static final int MAX_SHOWN_CHARS = 80;
 
   private final Map<String, String> environment;
-  private final List<Problem> problems = new ArrayList<>();
+  private final List<ConfigProblem> problems = new ArrayList<>();
   private final Map<String, Given> given = new LinkedHashMap<>();
 
   private RaledConf conf;
@@ -71,10 +71,10 @@ public final class ConfigReader {
     readEnvironment();
     applyExternalIp();
     Settings settings = new Settings(given);
-    if (given.isEmpty() && !Problem.anyError(problems)) {
+    if (given.isEmpty() && !ConfigProblem.anyError(problems)) {
       // The file may be meant for another node, or be entirely commented out.
       problems.add(
-          Problem.warning(
+          ConfigProblem.warning(
               new Place(source, 0),
               "the configuration is empty: this is node "
                   + settings.text(ConfigKeys.NODE_ID)
@@ -83,16 +83,16 @@ public final class ConfigReader {
               "All keys have their defaults; conf/raled.conf.sample lists them."));
     }
     // Cross-check only if all values are valid: a missing value would cause spurious errors.
-    if (!Problem.anyError(problems)) {
+    if (!ConfigProblem.anyError(problems)) {
       CrossChecks.check(settings, problems);
       writtenSecret.ifPresent(
           place -> WrittenSecret.check(place, settings.get(ConfigKeys.PATH), problems));
     }
     Optional<SecuritySettings> security =
-        Problem.anyError(problems)
+        ConfigProblem.anyError(problems)
             ? Optional.empty()
             : Optional.of(SecurityReader.read(settings, problems));
-    return security.isEmpty() || Problem.anyError(problems)
+    return security.isEmpty() || ConfigProblem.anyError(problems)
         ? new Loaded(Optional.empty(), problems)
         : new Loaded(Optional.of(NodeConfig.of(settings, security.get())), problems);
   }
@@ -107,13 +107,13 @@ public final class ConfigReader {
       given.put(ConfigKeys.NODE_IP.name(), external);
     } else if (own == null && !given.containsKey(ConfigKeys.BIND_IP.name())) {
       problems.add(
-          Problem.warning(
+          ConfigProblem.warning(
               external.place(),
               "external_ip has no effect without bind_ip",
               "Set bind_ip to an address of this machine, or to 0.0.0.0 for all."));
     } else if (own != null && !own.value().equals(external.value())) {
       problems.add(
-          Problem.warning(
+          ConfigProblem.warning(
               external.place(),
               "external_ip has no effect, because node_ip is set",
               "Peers use %s. Remove one of the two keys; the address to listen on is bind_ip."
@@ -132,7 +132,7 @@ public final class ConfigReader {
         reportUnknown(line);
       }
     }
-    problems.sort(Comparator.comparing(Problem::place));
+    problems.sort(Comparator.comparing(ConfigProblem::place));
     warnAboutIgnoredVariables(source);
   }
 
@@ -144,7 +144,7 @@ public final class ConfigReader {
               String value = environment.getOrDefault(variable, "");
               if (!value.isEmpty() && !conf.expands(variable) && !source.startsWith(value)) {
                 problems.add(
-                    Problem.warning(
+                    ConfigProblem.warning(
                         Place.variable(variable), "this variable has no effect", advice));
               }
             });
@@ -211,7 +211,7 @@ public final class ConfigReader {
             && !inFile.text().equals(value)
             && (conf.expands(variable) || RaledConf.LATER_VARIABLES.contains(variable))) {
           problems.add(
-              Problem.warning(
+              ConfigProblem.warning(
                   place,
                   "this variable overrides " + key.name() + " at " + inFile.place(),
                   "To use " + quote(inFile.text()) + ", give the variable another name."));
@@ -232,7 +232,7 @@ public final class ConfigReader {
       return true;
     } catch (BadValueException e) {
       problems.add(
-          Problem.warning(
+          ConfigProblem.warning(
               Place.variable(variable),
               "this variable does not set " + key.name(),
               key.kind().explain(e)));
@@ -258,7 +258,7 @@ public final class ConfigReader {
           .ifPresent(
               close ->
                   problems.add(
-                      Problem.warning(
+                      ConfigProblem.warning(
                           Place.variable(variable),
                           "this variable has no effect",
                           "Did you mean " + RaledConf.variable(close) + "?")));
@@ -274,7 +274,7 @@ public final class ConfigReader {
         .ifPresent(
             character ->
                 problems.add(
-                    Problem.warning(
+                    ConfigProblem.warning(
                         place,
                         "the value of " + key.name() + " contains " + character,
                         "It is part of the value. Before you remove it, "
@@ -285,7 +285,7 @@ public final class ConfigReader {
       Object value = key.kind().parse(text);
       given.put(key.name(), new Given(value, key.isSecret() ? value.toString() : text, place));
       if (key.is(Trait.IGNORED)) {
-        problems.add(Problem.warning(place, key.name() + " has no effect yet", key.help()));
+        problems.add(ConfigProblem.warning(place, key.name() + " has no effect yet", key.help()));
       }
     } catch (BadValueException e) {
       String detail = key.kind().explain(e);
@@ -298,7 +298,7 @@ public final class ConfigReader {
   }
 
   private void fail(Place place, String message, @Nullable String detail, @Nullable String hint) {
-    problems.add(Problem.error(place, message, detail, hint));
+    problems.add(ConfigProblem.error(place, message, detail, hint));
   }
 
   private static String quote(String text) {

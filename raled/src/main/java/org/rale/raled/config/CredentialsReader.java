@@ -10,14 +10,14 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.rale.raled.security.TlsCredentials;
 import org.rale.settings.BadValueException;
+import org.rale.settings.ConfigProblem;
 import org.rale.settings.PemFile;
 import org.rale.settings.Place;
-import org.rale.settings.Problem;
 import org.rale.tls.Authorities;
 import org.rale.tls.Certificates;
 
 /** Reads the TLS files and checks that they match each other. */
-record CredentialsReader(List<Problem> problems) {
+record CredentialsReader(List<ConfigProblem> problems) {
 
   /** Returns empty, and adds the reasons to {@code problems}, if the files are unusable. */
   Optional<TlsCredentials> read(Path certificate, Path key, Path authorities) {
@@ -103,10 +103,10 @@ record CredentialsReader(List<Problem> problems) {
   }
 
   private void warn(Path file, String message, String detail) {
-    problems.add(Problem.warning(new Place(file.toString(), 0), message, detail));
+    problems.add(ConfigProblem.warning(new Place(file.toString(), 0), message, detail));
   }
 
   private void fail(Path file, String message, @Nullable String detail) {
-    problems.add(Problem.error(new Place(file.toString(), 0), message, detail, null));
+    problems.add(ConfigProblem.error(new Place(file.toString(), 0), message, detail, null));
   }
 }

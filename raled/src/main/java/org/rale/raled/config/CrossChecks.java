@@ -25,17 +25,17 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.rale.RaleConfig.Founder;
-import org.rale.settings.Problem;
+import org.rale.settings.ConfigProblem;
 
 /** Checks the rules between keys. Each single value is already known to be in its range. */
-record CrossChecks(Settings settings, List<Problem> problems) {
+record CrossChecks(Settings settings, List<ConfigProblem> problems) {
   /**
    * The field {@code sun_path} has 108 bytes, including the final zero byte. PostgreSQL has the
    * same limit.
    */
   private static final int MAX_SOCKET_PATH_BYTES = 107;
 
-  static void check(Settings settings, List<Problem> problems) {
+  static void check(Settings settings, List<ConfigProblem> problems) {
     CrossChecks checks = new CrossChecks(settings, problems);
     checks.timeouts();
     checks.rewrites();
@@ -221,10 +221,10 @@ record CrossChecks(Settings settings, List<Problem> problems) {
   }
 
   private void warn(String message, String detail, ConfigKey<?>... causes) {
-    problems.add(Problem.warning(settings.firstPlace(causes), message, detail));
+    problems.add(ConfigProblem.warning(settings.firstPlace(causes), message, detail));
   }
 
   private void fail(String message, String detail, @Nullable String hint, ConfigKey<?>... causes) {
-    problems.add(Problem.error(settings.firstPlace(causes), message, detail, hint));
+    problems.add(ConfigProblem.error(settings.firstPlace(causes), message, detail, hint));
   }
 }

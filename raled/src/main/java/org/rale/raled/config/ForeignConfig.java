@@ -17,7 +17,7 @@ import org.rale.owner.Owner;
 import org.rale.owner.Root;
 import org.rale.raled.config.Settings.Given;
 import org.rale.settings.BadValueException;
-import org.rale.settings.Problem;
+import org.rale.settings.ConfigProblem;
 import org.rale.tls.TrustFile;
 
 /**
@@ -58,7 +58,8 @@ public record ForeignConfig(Owner author, boolean detached) {
    * @throws IOException if it names a path that root must not use on the author's behalf, or a hook
    *     that can't run as the author
    */
-  public NodeConfig confine(NodeConfig config, Consumer<Problem> warnings) throws IOException {
+  public NodeConfig confine(NodeConfig config, Consumer<ConfigProblem> warnings)
+      throws IOException {
     if (!Root.isCurrentUser()) {
       if (!config.hooks().onRoleChange().isEmpty()
           || !config.hooks().onMembershipChange().isEmpty()) {
@@ -109,7 +110,8 @@ public record ForeignConfig(Owner author, boolean detached) {
     }
   }
 
-  private Settings withSafeLogs(NodeConfig config, Consumer<Problem> warnings) throws IOException {
+  private Settings withSafeLogs(NodeConfig config, Consumer<ConfigProblem> warnings)
+      throws IOException {
     Settings settings = config.settings();
     for (LogKeys keys : List.of(ConfigKeys.RALED_LOG, ConfigKeys.DSTORE_LOG, ConfigKeys.COMM_LOG)) {
       Path log = config.logging().directory().resolve(settings.get(keys.file()));
@@ -128,8 +130,9 @@ public record ForeignConfig(Owner author, boolean detached) {
         key, new Settings(Map.of(key.name(), new Given(value, text, settings.firstPlace(key)))));
   }
 
-  private Problem warning(Settings settings, ConfigKey<Path> key, Path path, String consequence) {
-    return Problem.warning(
+  private ConfigProblem warning(
+      Settings settings, ConfigKey<Path> key, Path path, String consequence) {
+    return ConfigProblem.warning(
         settings.firstPlace(key),
         "user %s can change the configuration, so root does not use %s: %s"
             .formatted(author.name(), path, consequence),

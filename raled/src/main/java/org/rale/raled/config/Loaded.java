@@ -3,7 +3,7 @@ package org.rale.raled.config;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.rale.settings.Problem;
+import org.rale.settings.ConfigProblem;
 
 /**
  * The result of reading a configuration.
@@ -12,7 +12,7 @@ import org.rale.settings.Problem;
  * @param problems errors and warnings: first those of the file by line, then those of the
  *     environment, then those between keys
  */
-public record Loaded(Optional<NodeConfig> config, List<Problem> problems) {
+public record Loaded(Optional<NodeConfig> config, List<ConfigProblem> problems) {
   /** A file with more errors is hardly a configuration, and the first ones show that. */
   static final int MAX_SHOWN_ERRORS = 20;
 
@@ -20,24 +20,24 @@ public record Loaded(Optional<NodeConfig> config, List<Problem> problems) {
     problems = List.copyOf(problems);
   }
 
-  public List<Problem> errors() {
-    return problems.stream().filter(Problem::isError).toList();
+  public List<ConfigProblem> errors() {
+    return problems.stream().filter(ConfigProblem::isError).toList();
   }
 
   /**
    * Returns the problems to print: all warnings, the first errors, and the number of the others.
    */
-  public List<Problem> shown() {
-    List<Problem> shown = new ArrayList<>();
+  public List<ConfigProblem> shown() {
+    List<ConfigProblem> shown = new ArrayList<>();
     int errors = 0;
-    for (Problem problem : problems) {
+    for (ConfigProblem problem : problems) {
       if (!problem.isError() || ++errors <= MAX_SHOWN_ERRORS) {
         shown.add(problem);
       }
     }
     if (errors > MAX_SHOWN_ERRORS) {
       shown.add(
-          Problem.error(
+          ConfigProblem.error(
               errors().get(MAX_SHOWN_ERRORS).place(),
               "too many errors; " + (errors - MAX_SHOWN_ERRORS) + " more from here on, not shown",
               null,

@@ -10,9 +10,9 @@ import org.rale.RaleConfig;
 import org.rale.RaleConfig.Founder;
 import org.rale.clusterdb.RewriteLimits;
 import org.rale.raled.security.SecuritySettings;
+import org.rale.settings.ConfigProblem;
 import org.rale.settings.IpNetwork;
 import org.rale.settings.Place;
-import org.rale.settings.Problem;
 import org.rale.settings.RaledConf;
 
 /**
@@ -203,9 +203,9 @@ public record NodeConfig(
   }
 
   /** Reads the TLS files and the secrets again, but not raled.conf. Empty after an error. */
-  public Optional<NodeConfig> withPresentKeys(List<Problem> problems) {
+  public Optional<NodeConfig> withPresentKeys(List<ConfigProblem> problems) {
     SecuritySettings present = SecurityReader.read(settings, problems);
-    return Problem.anyError(problems) ? Optional.empty() : Optional.of(of(settings, present));
+    return ConfigProblem.anyError(problems) ? Optional.empty() : Optional.of(of(settings, present));
   }
 
   /** Which of node_id and node_name come from variables, and so may differ from the file. */

@@ -6,8 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.rale.raled.config.ConfigKey.Trait;
+import org.rale.settings.ConfigProblem;
 import org.rale.settings.Place;
-import org.rale.settings.Problem;
 
 /**
  * The changes that a running daemon makes when it reads its configuration again (SIGHUP).
@@ -17,7 +17,7 @@ import org.rale.settings.Problem;
  *     debug"
  * @param needRestart one warning for each changed key that is not reloadable
  */
-public record Reload(NodeConfig config, List<String> changed, List<Problem> needRestart) {
+public record Reload(NodeConfig config, List<String> changed, List<ConfigProblem> needRestart) {
   static final List<ConfigKey<Path>> TLS_FILES =
       List.of(ConfigKeys.TLS_CERT_FILE, ConfigKeys.TLS_KEY_FILE, ConfigKeys.TLS_CA_FILE);
 
@@ -41,7 +41,7 @@ public record Reload(NodeConfig config, List<String> changed, List<Problem> need
   public static Reload between(NodeConfig old, NodeConfig next) {
     Settings merged = old.settings();
     List<String> changed = new ArrayList<>();
-    List<Problem> needRestart = new ArrayList<>();
+    List<ConfigProblem> needRestart = new ArrayList<>();
     for (ConfigKey<?> key : ConfigKeys.ALL) {
       String change = change(key, old.settings(), next.settings());
       if (key.is(Trait.RELOADABLE)) {
@@ -82,12 +82,13 @@ public record Reload(NodeConfig config, List<String> changed, List<Problem> need
     return same ? "" : key.isSecret() ? "changed" : old.text(key) + " to " + next.text(key);
   }
 
-  private static Problem warning(ConfigKey<?> key, String change, Settings old, Settings next) {
+  private static ConfigProblem warning(
+      ConfigKey<?> key, String change, Settings old, Settings next) {
     Place place =
         next.place(key)
             .or(() -> old.place(key))
             .orElseThrow(() -> new IllegalStateException(key.name() + " changed, but is not set"));
-    return Problem.warning(
+    return ConfigProblem.warning(
         place,
         key.name() + " cannot be changed while raled is running",
         "It was changed from " + change + ". The new value takes effect after a restart.");

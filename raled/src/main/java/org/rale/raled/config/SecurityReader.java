@@ -28,18 +28,18 @@ import org.rale.raled.security.SharedSecret;
 import org.rale.raled.security.TlsCredentials;
 import org.rale.raled.security.seal.Secrets;
 import org.rale.settings.BadValueException;
+import org.rale.settings.ConfigProblem;
 import org.rale.settings.EditorText;
 import org.rale.settings.Invisible;
 import org.rale.settings.Place;
 import org.rale.settings.PrivateFile;
-import org.rale.settings.Problem;
 import org.rale.settings.SecretLine;
 import org.rale.tls.Certificates;
 
 /** Cross-checks the security keys, and reads the files that they name. */
-record SecurityReader(Settings settings, List<Problem> problems) {
+record SecurityReader(Settings settings, List<ConfigProblem> problems) {
 
-  static SecuritySettings read(Settings settings, List<Problem> problems) {
+  static SecuritySettings read(Settings settings, List<ConfigProblem> problems) {
     SecurityReader reader = new SecurityReader(settings, problems);
     SecuritySettings security =
         new SecuritySettings(
@@ -48,15 +48,17 @@ record SecurityReader(Settings settings, List<Problem> problems) {
             settings.get(REQUIRE_AUTH),
             settings.get(ALLOW_PLAIN));
     // A setting that could not be read would appear to be off.
-    if (!Problem.anyError(problems)) {
+    if (!ConfigProblem.anyError(problems)) {
       reader.warnIfUnprotected(security);
     }
     return security;
   }
 
   /** Reads only the TLS files, with the same checks. */
-  static Optional<TlsCredentials> readTls(Settings settings, List<Problem> problems) {
-    return new SecurityReader(settings, problems).tls().filter(tls -> !Problem.anyError(problems));
+  static Optional<TlsCredentials> readTls(Settings settings, List<ConfigProblem> problems) {
+    return new SecurityReader(settings, problems)
+        .tls()
+        .filter(tls -> !ConfigProblem.anyError(problems));
   }
 
   private Optional<TlsCredentials> tls() {
@@ -131,7 +133,7 @@ record SecurityReader(Settings settings, List<Problem> problems) {
   /** One secret per line. Blank lines are skipped, and quotes are removed as in raled.conf. */
   private List<SharedSecret> secretsOf(Path file) {
     checkPrivate(SHARED_SECRET_FILE, file);
-    if (Problem.anyError(problems)) {
+    if (ConfigProblem.anyError(problems)) {
       return List.of();
     }
     List<SharedSecret> secrets = new ArrayList<>();
@@ -144,7 +146,7 @@ record SecurityReader(Settings settings, List<Problem> problems) {
           .ifPresent(
               character ->
                   problems.add(
-                      Problem.warning(
+                      ConfigProblem.warning(
                           place,
                           "the secret contains " + character,
                           "It is part of the secret, so every node must have it.")));
@@ -162,7 +164,7 @@ record SecurityReader(Settings settings, List<Problem> problems) {
           "Remove the secrets that no node uses.");
       return List.of();
     }
-    if (secrets.isEmpty() && !Problem.anyError(problems)) {
+    if (secrets.isEmpty() && !ConfigProblem.anyError(problems)) {
       fail(
           settings.firstPlace(SHARED_SECRET_FILE),
           "there is no secret in " + file,
@@ -262,10 +264,10 @@ record SecurityReader(Settings settings, List<Problem> problems) {
   }
 
   private void warn(Place place, String message, String detail) {
-    problems.add(Problem.warning(place, message, detail));
+    problems.add(ConfigProblem.warning(place, message, detail));
   }
 
   private void fail(Place place, String message, @Nullable String detail, @Nullable String hint) {
-    problems.add(Problem.error(place, message, detail, hint));
+    problems.add(ConfigProblem.error(place, message, detail, hint));
   }
 }

@@ -12,10 +12,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.rale.owner.CurrentUser;
+import org.rale.settings.ConfigProblem;
 import org.rale.settings.ConfigText.Line;
 import org.rale.settings.Place;
 import org.rale.settings.PrivateFile;
-import org.rale.settings.Problem;
 
 /** Checks who has access to a configuration that contains the shared secret. */
 final class WrittenSecret {
@@ -30,7 +30,7 @@ final class WrittenSecret {
    * @param place the line of the secret
    * @param data the data directory
    */
-  static void check(Place place, Path data, List<Problem> problems) {
+  static void check(Place place, Path data, List<ConfigProblem> problems) {
     Path file = Path.of(place.source());
     try {
       Optional<String> usual = Files.exists(file) ? PrivateFile.remedy(file) : Optional.empty();
@@ -41,16 +41,16 @@ final class WrittenSecret {
       String hint = "Run: " + forService(file, data).orElse(usual.get());
       problems.add(
           mode.contains(OTHERS_READ) || mode.contains(OTHERS_WRITE)
-              ? Problem.error(
+              ? ConfigProblem.error(
                   place,
                   "other users can read or write " + file,
                   "It contains shared_secret, which could also go to a shared_secret_file.",
                   hint)
-              : Problem.warning(
+              : ConfigProblem.warning(
                   place, "other users can read or write shared_secret in " + file, hint));
     } catch (IOException e) {
       problems.add(
-          Problem.error(
+          ConfigProblem.error(
               place,
               "could not check the permissions of " + file + ": " + e.getMessage(),
               null,

@@ -11,7 +11,7 @@
  * </ol>
  *
  * <p>The result is a {@link org.rale.raled.config.NodeConfig}, or a list of all errors, each one a
- * {@link org.rale.settings.Problem}.
+ * {@link org.rale.settings.ConfigProblem}.
  *
  * <p>To add a key, add it to {@code ConfigKeys}, {@code NodeConfig}, conf/raled.conf.sample and
  * docs/store/CONFIGURATION.md. A test fails until the last two are done, and says how.

@@ -37,7 +37,7 @@ import org.rale.raled.security.SecurityContext;
 import org.rale.raled.security.SecuritySettings;
 import org.rale.raled.security.TestCertificates;
 import org.rale.request.Response;
-import org.rale.settings.Problem;
+import org.rale.settings.ConfigProblem;
 import org.rale.wire.Identity;
 
 /** raled accepts the same certificates as {@code openssl verify}, as a server and as a client. */
@@ -188,7 +188,7 @@ class CertificateShapesTest {
       String making, String certificate, String key, String format, String more) throws Exception {
     files.openssl(making + " -out binary");
     sh("chmod 600 " + files.file("binary"));
-    Problem problem = load(certificate, key, "ca.crt").errors().get(0);
+    ConfigProblem problem = load(certificate, key, "ca.crt").errors().get(0);
     assertThat(problem.render())
         .startsWith(files.file("binary") + ": error: the file contains no PEM certificate");
     Matcher command = Pattern.compile(format + ": openssl ([^;,]+)").matcher(problem.render());
@@ -211,7 +211,7 @@ class CertificateShapesTest {
       String certificate, String key, String authorities, String setting) throws Exception {
     assertThat(load(certificate, key, authorities).errors())
         .singleElement()
-        .extracting(Problem::hint)
+        .extracting(ConfigProblem::hint)
         .asString()
         .startsWith("Correct " + setting);
   }

@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.rale.raled.config.ConfigKey.Trait;
 import org.rale.settings.BadValueException;
-import org.rale.settings.Problem;
+import org.rale.settings.ConfigProblem;
 
 class ConfigKeysTest {
 
@@ -196,7 +196,7 @@ class ConfigKeysTest {
   void aLinkLocalAddressNeedsItsInterface(String line) {
     assertThat(read(line).errors())
         .singleElement()
-        .extracting(Problem::detail, InstanceOfAssertFactories.STRING)
+        .extracting(ConfigProblem::detail, InstanceOfAssertFactories.STRING)
         .contains("The link-local address fe80::1 needs an interface");
   }
 

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.rale.settings.Problem;
+import org.rale.settings.ConfigProblem;
 
 /**
  * A configuration file. It gives a configuration or errors, never both; each problem is reported in
@@ -40,7 +40,7 @@ final class ConfigReaderFuzzTest {
     String text = new String(bytes, StandardCharsets.UTF_8);
     Loaded loaded = ConfigReader.parse("n.conf", text, ENVIRONMENT);
     assertThat(loaded.config().isPresent()).isEqualTo(loaded.errors().isEmpty());
-    for (Problem problem : loaded.problems()) {
+    for (ConfigProblem problem : loaded.problems()) {
       List<String> lines = problem.render().lines().toList();
       assertThat(lines).hasSizeBetween(1, 3);
       assertThat(lines).noneMatch(line -> line.chars().anyMatch(Character::isISOControl));

@@ -17,7 +17,7 @@ import org.rale.RaleConfig;
 import org.rale.RaleConfig.Founder;
 import org.rale.clusterdb.RewriteLimits;
 import org.rale.raled.config.ConfigKey.Trait;
-import org.rale.settings.Problem;
+import org.rale.settings.ConfigProblem;
 
 class ConfigReaderTest {
 
@@ -38,7 +38,7 @@ class ConfigReaderTest {
   private static String problems(String text, Map<String, String> environment) {
     Loaded loaded = read(text, environment);
     assertThat(loaded.config().isPresent()).isEqualTo(loaded.errors().isEmpty());
-    return loaded.problems().stream().map(Problem::render).collect(Collectors.joining("\n"));
+    return loaded.problems().stream().map(ConfigProblem::render).collect(Collectors.joining("\n"));
   }
 
   private static String problems(String text) {

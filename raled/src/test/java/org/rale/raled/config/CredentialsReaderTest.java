@@ -17,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.rale.raled.security.TestCertificates;
-import org.rale.settings.Problem;
+import org.rale.settings.ConfigProblem;
 
 @Tag("slow")
 class CredentialsReaderTest {
@@ -35,7 +35,7 @@ class CredentialsReaderTest {
 
   private static String problems(String text) {
     return parse(text + "shared_secret = 0123456789abcdef\n").problems().stream()
-        .map(Problem::render)
+        .map(ConfigProblem::render)
         .collect(Collectors.joining("\n"));
   }
 

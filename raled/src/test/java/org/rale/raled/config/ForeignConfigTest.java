@@ -19,14 +19,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.rale.owner.Owner;
 import org.rale.owner.Root;
 import org.rale.raled.security.TestCertificates;
-import org.rale.settings.Problem;
+import org.rale.settings.ConfigProblem;
 
 class ForeignConfigTest {
   private static final int NOBODY = 65534;
 
   @TempDir Path home;
   private final Map<String, String> settings = new HashMap<>();
-  private final List<Problem> warnings = new ArrayList<>();
+  private final List<ConfigProblem> warnings = new ArrayList<>();
 
   @BeforeEach
   void makeDirectories() throws IOException {

@@ -8,14 +8,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.rale.RaleConfig.Founder;
-import org.rale.settings.Problem;
+import org.rale.settings.ConfigProblem;
 
 /** The C project's keys external_ip and bootstrap_cluster. */
 class OriginalKeysTest {
   @Test
   void externalIpIsTheAddressForPeers() {
     Loaded loaded = read("bind_ip = 0.0.0.0\nexternal_ip = 192.0.2.1");
-    assertThat(loaded.problems()).map(Problem::message).noneMatch(text -> text.contains("effect"));
+    assertThat(loaded.problems())
+        .map(ConfigProblem::message)
+        .noneMatch(text -> text.contains("effect"));
     assertThat(loaded.config().orElseThrow().raleConfig().host()).isEqualTo("192.0.2.1");
     assertThat(loaded.config().orElseThrow().bindIp()).isEqualTo("0.0.0.0");
   }
@@ -25,7 +27,7 @@ class OriginalKeysTest {
     Loaded loaded = read("external_ip = 192.0.2.1");
     assertThat(loaded.config().orElseThrow().bindIp()).isEqualTo("127.0.0.1");
     assertThat(loaded.problems())
-        .map(Problem::message)
+        .map(ConfigProblem::message)
         .contains("external_ip has no effect without bind_ip");
   }
 
@@ -41,7 +43,7 @@ class OriginalKeysTest {
     Loaded loaded = read("external_ip = 192.0.2.1\nnode_ip = 192.0.2.2");
     assertThat(loaded.config().orElseThrow().nodeIp()).isEqualTo("192.0.2.2");
     assertThat(loaded.problems())
-        .map(Problem::message)
+        .map(ConfigProblem::message)
         .contains("external_ip has no effect, because node_ip is set");
   }
 
@@ -50,7 +52,7 @@ class OriginalKeysTest {
     Loaded loaded = read("node_id = 1\nexternal_ip = 0.0.0.0\nbootstrap_cluster = maybe");
     assertThat(loaded.config()).isEmpty();
     assertThat(loaded.problems())
-        .map(Problem::message)
+        .map(ConfigProblem::message)
         .containsExactly(
             "invalid value for external_ip: \"0.0.0.0\"",
             "invalid value for bootstrap_cluster: \"maybe\"");
@@ -92,7 +94,7 @@ class OriginalKeysTest {
     assertThat(loaded.config().orElseThrow().foundsAlone()).isEqualTo(founds);
     assertThat(
             loaded.problems().stream()
-                .map(Problem::message)
+                .map(ConfigProblem::message)
                 .anyMatch("bootstrap_cluster has no effect"::equals))
         .isNotEqualTo(founds);
   }

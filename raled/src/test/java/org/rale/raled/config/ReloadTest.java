@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.rale.settings.Problem;
+import org.rale.settings.ConfigProblem;
 
 class ReloadTest {
 
@@ -28,7 +28,7 @@ class ReloadTest {
     Reload reload = Reload.between(old, read);
     assertThat(reload.changed())
         .containsExactly("dstore_keep_alive_timeout: 10 to 20", "raled_log_level: debug to info");
-    assertThat(reload.needRestart().stream().map(Problem::render))
+    assertThat(reload.needRestart().stream().map(ConfigProblem::render))
         .containsExactly(
             """
             n.conf:1: warning: node_id cannot be changed while raled is running

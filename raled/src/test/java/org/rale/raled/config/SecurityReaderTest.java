@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.rale.owner.CurrentUser;
 import org.rale.raled.security.SecuritySettings;
 import org.rale.raled.security.SharedSecret;
-import org.rale.settings.Problem;
+import org.rale.settings.ConfigProblem;
 
 class SecurityReaderTest {
   private static final String SECRET = "0123456789 abcdef";
@@ -27,7 +27,7 @@ class SecurityReaderTest {
   @TempDir private Path directory;
 
   private static String problems(Loaded loaded) {
-    return loaded.problems().stream().map(Problem::render).collect(Collectors.joining("\n"));
+    return loaded.problems().stream().map(ConfigProblem::render).collect(Collectors.joining("\n"));
   }
 
   private static Loaded parse(String text) {

@@ -10,11 +10,11 @@ import org.rale.client.output.ExitCode;
 import org.rale.client.output.Failure;
 import org.rale.request.ErrorCode;
 import org.rale.settings.BadValueException;
+import org.rale.settings.ConfigProblem;
 import org.rale.settings.ConfigText;
 import org.rale.settings.ConfigText.Line;
 import org.rale.settings.EditorText;
 import org.rale.settings.Expansion;
-import org.rale.settings.Problem;
 import org.rale.settings.RaledConf;
 
 /**
@@ -25,7 +25,7 @@ import org.rale.settings.RaledConf;
 public record ConfigFile(Path file, Map<String, String> environment, List<Line> lines) {
 
   public static ConfigFile read(Path file, Map<String, String> environment) throws Failure {
-    List<Problem> problems = new ArrayList<>();
+    List<ConfigProblem> problems = new ArrayList<>();
     String text = EditorText.read(file, problems).orElse("");
     List<Line> lines = ConfigText.parse(file.toString(), text, problems);
     if (!problems.isEmpty()) {
@@ -81,7 +81,7 @@ public record ConfigFile(Path file, Map<String, String> environment, List<Line> 
   }
 
   /** Returns the usage error for a problem in a file. */
-  public static Failure invalid(Problem problem) {
+  public static Failure invalid(ConfigProblem problem) {
     String detail = problem.detail();
     return Failure.of(
         ExitCode.USAGE,

@@ -9,11 +9,11 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import org.rale.client.output.Failure;
+import org.rale.settings.ConfigProblem;
 import org.rale.settings.EditorText;
 import org.rale.settings.Invisible;
 import org.rale.settings.Place;
 import org.rale.settings.PrivateFile;
-import org.rale.settings.Problem;
 
 /** Reads passwords from private files or from the terminal. */
 public final class Passwords {
@@ -37,7 +37,7 @@ public final class Passwords {
   public static String ask(String user, InputStream input) throws Failure, IOException {
     if (!Boolean.getBoolean(TERMINAL_INPUT)) {
       String source = "standard input";
-      List<Problem> problems = new ArrayList<>();
+      List<ConfigProblem> problems = new ArrayList<>();
       String text = EditorText.read(input, new Place(source, 0), problems).orElse("");
       requireNone(source, problems);
       return onlyLine(source, text);
@@ -62,16 +62,16 @@ public final class Passwords {
    *     line
    */
   public static String in(Path file) throws Failure {
-    List<Problem> problems = new ArrayList<>();
+    List<ConfigProblem> problems = new ArrayList<>();
     String text = EditorText.read(file, EXPECTED, problems).orElse("");
     requireNone(file.toString(), problems);
     requirePrivate(file);
     return onlyLine(file.toString(), text);
   }
 
-  private static void requireNone(String source, List<Problem> problems) throws Failure {
+  private static void requireNone(String source, List<ConfigProblem> problems) throws Failure {
     if (!problems.isEmpty()) {
-      Problem problem = problems.get(0);
+      ConfigProblem problem = problems.get(0);
       throw Failure.usage(
           source + ": " + problem.message(), Objects.requireNonNullElse(problem.hint(), EXPECTED));
     }

@@ -23,9 +23,9 @@ import org.rale.client.output.ExitCode;
 import org.rale.client.output.Failure;
 import org.rale.request.ErrorCode;
 import org.rale.settings.BadValueException;
+import org.rale.settings.ConfigProblem;
 import org.rale.settings.PemFile;
 import org.rale.settings.PrivateFile;
-import org.rale.settings.Problem;
 import org.rale.tls.Authorities;
 import org.rale.tls.Certificates;
 import org.rale.tls.JoinToken;
@@ -143,10 +143,10 @@ public final class TlsContext {
   }
 
   private static PemFile pem(Path file) throws Failure {
-    List<Problem> problems = new ArrayList<>();
+    List<ConfigProblem> problems = new ArrayList<>();
     Optional<PemFile> pem = PemFile.read(file, "Correct the path, or create the file.", problems);
     if (pem.isEmpty()) {
-      Problem problem = problems.get(0);
+      ConfigProblem problem = problems.get(0);
       throw Failure.of(
           ExitCode.USAGE,
           ErrorCode.BAD_REQUEST,

@@ -20,8 +20,8 @@ import org.rale.pg.config.Settings;
 import org.rale.pg.managers.ServerConfiguration;
 import org.rale.pg.server.configuration.ArchiveCommand;
 import org.rale.pg.server.configuration.SharedBlock;
+import org.rale.settings.ConfigProblem;
 import org.rale.settings.EditorText;
-import org.rale.settings.Problem;
 
 /** The shared configuration as people read and edit it, and as a server's own files have it. */
 public final class ConfigurationText {
@@ -131,7 +131,7 @@ public final class ConfigurationText {
     Path data = local.dataDirectory();
     ServerConfiguration files = ServerConfiguration.ofData(data);
     Path hba = files.path("hba_file", data, "pg_hba.conf");
-    List<Problem> problems = new ArrayList<>();
+    List<ConfigProblem> problems = new ArrayList<>();
     String rules =
         EditorText.readLeniently(
                 hba,

@@ -37,9 +37,9 @@ import org.rale.pg.server.configuration.Secrets;
 import org.rale.pg.setup.LocalCipher;
 import org.rale.pg.store.ConfigurationStore;
 import org.rale.proc.CallerEnvironment;
+import org.rale.settings.ConfigProblem;
 import org.rale.settings.EditorText;
 import org.rale.settings.Place;
-import org.rale.settings.Problem;
 
 /** Carries out the actions of the {@link ConfigCommand}. */
 final class ConfigActions {
@@ -398,7 +398,7 @@ final class ConfigActions {
   }
 
   private String read(String file) throws Failure {
-    List<Problem> problems = new ArrayList<>();
+    List<ConfigProblem> problems = new ArrayList<>();
     try {
       Optional<String> text =
           file.equals("-")

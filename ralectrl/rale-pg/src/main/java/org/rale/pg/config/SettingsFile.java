@@ -17,10 +17,10 @@ import org.rale.client.syntax.ProgramSyntax;
 import org.rale.client.syntax.ValueParser;
 import org.rale.owner.Owner;
 import org.rale.settings.BadValueException;
+import org.rale.settings.ConfigProblem;
 import org.rale.settings.ConfigText;
 import org.rale.settings.EditorText;
 import org.rale.settings.Place;
-import org.rale.settings.Problem;
 
 /**
  * The text of each setting in rale-pg.conf, or its default. Every failure has exit code 2, and
@@ -50,7 +50,7 @@ public final class SettingsFile {
    * @throws Failure if it can't be read, or has bad syntax or an unknown key
    */
   public static SettingsFile read(Path file) throws Failure {
-    List<Problem> problems = new ArrayList<>();
+    List<ConfigProblem> problems = new ArrayList<>();
     List<ConfigText.Line> lines = ConfigText.parse(file.toString(), content(file), problems);
     if (!problems.isEmpty()) {
       throw ConfigFile.invalid(problems.get(0));
@@ -78,18 +78,18 @@ public final class SettingsFile {
   }
 
   private static String content(Path file) throws Failure {
-    List<Problem> problems = new ArrayList<>();
+    List<ConfigProblem> problems = new ArrayList<>();
     return EditorText.readLeniently(file, SettingsFile::isIntactOutsideComments, problems)
         .orElseThrow(() -> ConfigFile.invalid(problems.get(0)));
   }
 
   /** A comment in a legacy encoding, such as Latin-1, must not keep the agent from starting. */
   private static boolean isIntactOutsideComments(String text) {
-    List<Problem> malformed = new ArrayList<>();
+    List<ConfigProblem> malformed = new ArrayList<>();
     return text.indexOf('\0') < 0
         && ConfigText.parse("", text, malformed).stream()
             .allMatch(line -> EditorText.isIntact(line.key() + line.value()))
-        && malformed.stream().map(Problem::message).allMatch(EditorText::isIntact);
+        && malformed.stream().map(ConfigProblem::message).allMatch(EditorText::isIntact);
   }
 
   /** Returns a copy in which the setting has this text. */

@@ -25,8 +25,8 @@ import org.rale.pg.host.Processes;
 import org.rale.pg.managers.Managers;
 import org.rale.pg.managers.Program;
 import org.rale.pg.store.ClusterStore;
+import org.rale.settings.ConfigProblem;
 import org.rale.settings.EditorText;
-import org.rale.settings.Problem;
 
 /**
  * The steps of {@code setup --from-patroni} that come before and after an ordinary adoption. No
@@ -55,7 +55,7 @@ final class PatroniTakeover {
     this.file = file;
     this.postgres = postgres;
     this.listener = listener;
-    List<Problem> problems = new ArrayList<>();
+    List<ConfigProblem> problems = new ArrayList<>();
     String text =
         EditorText.read(present(), "Name the file that Patroni runs with.", problems)
             .orElseThrow(() -> ConfigFile.invalid(problems.get(0)));

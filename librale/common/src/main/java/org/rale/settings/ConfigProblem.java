@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param detail what was expected, or null if the message says it all
  * @param hint what to do, or null if there is nothing to recommend
  */
-public record Problem(
+public record ConfigProblem(
     Severity severity,
     Place place,
     String message,
@@ -24,13 +24,13 @@ public record Problem(
     ERROR
   }
 
-  public static Problem error(
+  public static ConfigProblem error(
       Place place, String message, @Nullable String detail, @Nullable String hint) {
-    return new Problem(Severity.ERROR, place, message, detail, hint);
+    return new ConfigProblem(Severity.ERROR, place, message, detail, hint);
   }
 
-  public static Problem warning(Place place, String message, @Nullable String detail) {
-    return new Problem(Severity.WARNING, place, message, detail, null);
+  public static ConfigProblem warning(Place place, String message, @Nullable String detail) {
+    return new ConfigProblem(Severity.WARNING, place, message, detail, null);
   }
 
   public boolean isError() {
@@ -66,7 +66,7 @@ public record Problem(
     return shown.toString();
   }
 
-  public static boolean anyError(List<Problem> problems) {
-    return problems.stream().anyMatch(Problem::isError);
+  public static boolean anyError(List<ConfigProblem> problems) {
+    return problems.stream().anyMatch(ConfigProblem::isError);
   }
 }
