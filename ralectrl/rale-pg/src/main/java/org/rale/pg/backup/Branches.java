@@ -258,6 +258,18 @@ public final class Branches {
     return candidates;
   }
 
+  /** Returns a branch that does not come from this restore, and yet has a commit after it. */
+  Optional<Lineage> continuedAfter(TimelineHistory.Restore restore)
+      throws IOException, OperationException {
+    for (Lineage each : candidates) {
+      if (!TimelineHistory.restores(archive.history(each.timeline())).contains(restore)
+          && lastCommit(each).time().isAfter(restore.at())) {
+        return Optional.of(each);
+      }
+    }
+    return Optional.empty();
+  }
+
   /** Returns the timelines with commits that a failover has left behind. */
   List<Lineage> overtaken() {
     return overtaken;

@@ -70,11 +70,8 @@ record BackupActions(
     try (Orders orders = new Orders(admin, dialog::warn)) {
       checks = orders.run(new TypedOrder.CheckRepository(wanted), servers).values();
     }
-    if (checks.stream().anyMatch(each -> each.text("replaces").equals("true"))
-        && !dialog.arguments.force()) {
-      throw Failure.failed(
-          "another archive_command is in use, and its archive would get no more WAL",
-          "To replace it, add --force.");
+    if (!dialog.arguments.force()) {
+      requireNoOtherUse(checks);
     }
     BackupPolicy policy =
         inUse || dialog.arguments.has(BackupCommand.KEEP) ? wanted : adopt(wanted, checks);
@@ -167,6 +164,25 @@ record BackupActions(
               : "A backup is now taken every day at %s UTC.".formatted(policy.dailyAt()));
     }
     dialog.say("Backups are enabled. To prove one, run rale-pg backup verify.");
+  }
+
+  /** Fails if another cluster uses the stanza, or if this cluster uses another archive. */
+  static void requireNoOtherUse(Collection<Order.Reply> checks) throws Failure {
+    for (Order.Reply check : checks) {
+      if (!check.text("original").isEmpty()) {
+        throw Failure.failed(
+                "another cluster has archived commits in this stanza since this database was"
+                    + " restored",
+                "Choose another --stanza. If that cluster is permanently stopped, and you do not"
+                    + " need those commits, add --force.")
+            .with(List.of("The archive has " + check.text("original") + "."));
+      }
+    }
+    if (checks.stream().anyMatch(each -> each.text("replaces").equals("true"))) {
+      throw Failure.failed(
+          "another archive_command is in use, and its archive would get no more WAL",
+          "To replace it, add --force.");
+    }
   }
 
   /** Leaves the rest to the agent of the site's next primary. */

@@ -75,7 +75,10 @@ final class BackupCommand extends OperationCommand {
             CommonOptions.INTO,
             CommonOptions.BIN_DIRECTORY,
             Option.text("NODE", "For verify: the server that does the work (a standby).", "--node"),
-            Option.flag("For enable: replace another archive_command.", "--force")));
+            Option.flag(
+                "For enable: replace another archive_command, or take over another cluster's"
+                    + " stanza.",
+                "--force")));
   }
 
   @Override

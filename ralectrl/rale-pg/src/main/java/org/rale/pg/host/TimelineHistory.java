@@ -44,16 +44,21 @@ public final class TimelineHistory {
 
   /** Returns the restore by rale-pg that has begun the timeline of this file, if one has. */
   public static Optional<Restore> restore(String text) {
+    return restores(afterLastEntry(text)).stream().reduce((earlier, later) -> later);
+  }
+
+  /** Returns the restores by rale-pg that have led to this timeline, the earliest first. */
+  public static List<Restore> restores(String text) {
     return RESTORE
-        .matcher(afterLastEntry(text))
+        .matcher(text)
         .results()
-        .reduce((earlier, later) -> later)
         .map(
             found ->
                 new Restore(
                     Long.parseLong(found.group(1)),
                     Instant.ofEpochMilli(Long.parseLong(found.group(2))),
-                    found.group(3) == null ? 0 : Long.parseLong(found.group(3))));
+                    found.group(3) == null ? 0 : Long.parseLong(found.group(3))))
+        .toList();
   }
 
   /**

@@ -1,6 +1,7 @@
 package org.rale.pg.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.nio.file.Path;
 import java.util.List;
@@ -32,6 +33,18 @@ final class BackupActionsTest {
 
     assertThat(dialog("--pgbackrest-config", "/own.conf").policy(stored, "main").keep()).isZero();
     assertThat(dialog("--repository", "/backup").policy(stored, "main").keep()).isEqualTo(9);
+  }
+
+  @Test
+  void stanzaOfARunningOriginalIsRefused() throws Failure {
+    var standby = new Order.Reply(1, Order.Reply.State.DONE, "", Map.of(), List.of());
+    var primary =
+        new Order.Reply(1, Order.Reply.State.DONE, "", Map.of("original", "timeline 1"), List.of());
+
+    BackupActions.requireNoOtherUse(List.of(standby));
+    assertThatThrownBy(() -> BackupActions.requireNoOtherUse(List.of(standby, primary)))
+        .isInstanceOfSatisfying(
+            Failure.class, e -> assertThat(e.hint()).contains("--stanza", "--force"));
   }
 
   private static Dialog dialog(String option, String value) {
