@@ -196,6 +196,12 @@ final class BackupRecovery {
                         + " is invalid, because its DROP had begun before the target: drop it, or"
                         + " restore to an earlier time"));
     result.unopened().forEach(database -> run.warn("could not open " + database));
+    for (String subscription : result.disabled()) {
+      run.warn(
+          subscription
+              + " is disabled, because it could take the original cluster's rows: if that cluster"
+              + " no longer runs, use ALTER SUBSCRIPTION ... ENABLE");
+    }
     run.found("lsn", Position.format(result.ended().lsn()));
     // Concurrent commits can be out of order, and a restore to the reported time must have them
     // all.
@@ -244,7 +250,7 @@ final class BackupRecovery {
                     + String.join(" ", restore.stanza.fetchOptions()),
                 lineage,
                 backup)
-            .until(stop, mayCreateTablespaces);
+            .until(stop, mayCreateTablespaces, restore.mayBeCopy && !copy.isScratch());
     reached = result.ended().lsn();
     plan.requireReached(result.ended(), stop, branches.events);
     return result;

@@ -38,6 +38,13 @@ public final class Restore implements AutoCloseable {
   private final List<Catalog.Backup> admitted;
 
   final boolean ownDatabase;
+
+  /**
+   * Whether the cluster that archives to the repository may be another, which still runs. A copy
+   * has the original's system identifier, so that alone does not tell.
+   */
+  final boolean mayBeCopy;
+
   private final WalDump events;
 
   /** The server whose database this is. It differs from {@link #host} for a {@link SideCopy}. */
@@ -65,6 +72,7 @@ public final class Restore implements AutoCloseable {
       throw refusal(e);
     }
     ownDatabase = database().system().equals(run.cluster().system());
+    mayBeCopy = !ownDatabase || !Branches.archivesTo(policy, server);
     events = new WalDump(new Tools(server, run.tools().runner()), stanza, database());
   }
 
@@ -86,6 +94,12 @@ public final class Restore implements AutoCloseable {
               ? restore.choose(restore.latestBranches()).backups()
               : restore.likelyBackups(),
           order);
+      // The warnings of a recovery in place reach only the agent's log.
+      if (restore.mayBeCopy && order.inPlace().isPresent() && run.isLocal(order.leader())) {
+        run.warn(
+            "any subscriptions in the backup will be disabled, because they could take the original"
+                + " cluster's rows");
+      }
     }
     if (order.inPlace().isPresent() && run.isLocal(order.leader())) {
       InPlaceRestore.check(run, order.inPlace().get());

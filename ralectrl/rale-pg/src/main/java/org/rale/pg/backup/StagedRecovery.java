@@ -53,21 +53,37 @@ record StagedRecovery(
       """;
 
   /**
+   * ALTER SUBSCRIPTION would need a session in each database, and would run its event triggers. The
+   * names are in hexadecimal too.
+   */
+  private static final String DISABLE_SUBSCRIPTIONS =
+      """
+      set transaction_read_only = off;
+      set lock_timeout = '10s';
+      update pg_subscription set subenabled = false from pg_database d
+        where subenabled and d.oid = subdbid
+        returning encode(namesend(subname), 'hex') || ' ' || encode(namesend(datname), 'hex')
+      """;
+
+  /**
    * @param timeline the new one
    * @param ended the timeline and the end of the last record that was replayed
    * @param lastCommit empty if none was replayed
    * @param halfDropped the databases and tablespaces whose removal had begun
    * @param unopened why each other database that allows connections refused one
+   * @param disabled the subscriptions that were enabled in the backup, and no longer are
    */
   record Result(
       long timeline,
       Position ended,
       Optional<Instant> lastCommit,
       List<String> halfDropped,
-      List<String> unopened) {}
+      List<String> unopened,
+      List<String> disabled) {}
 
   /** Replays the WAL, opens each database, and shuts the server down. */
-  Result until(Stop stop, boolean mayCreateTablespaces) throws IOException, OperationException {
+  Result until(Stop stop, boolean mayCreateTablespaces, boolean disableSubscriptions)
+      throws IOException, OperationException {
     Path directory = run.staging().database();
     Path links = directory.resolve("pg_tblspc");
     if (!mayCreateTablespaces) {
@@ -79,6 +95,7 @@ record StagedRecovery(
     Disk.mark(directory.resolve("recovery.signal"));
     List<String> contents;
     List<String> unopened = new ArrayList<>();
+    List<String> disabled = new ArrayList<>();
     try (PrivateServer server =
         PrivateServer.start(run.tools(), directory, configured, settings(stop))) {
       server.awaitReady(
@@ -91,11 +108,7 @@ record StagedRecovery(
                           ? lineage.segments().startOf(segment) - backup.begin()
                           : 0,
                       Text.UNKNOWN)));
-      Runner.Output listed = query(server, SqlSession.DATABASE, CONTENTS);
-      contents =
-          listed.succeeded()
-              ? listed.lines()
-              : run.tools().require(server.psql("--dbname=template1", "--command=" + CONTENTS));
+      contents = onSharedCatalogs(server, CONTENTS);
       for (String hex : values(contents, "database")) {
         run.progress("opening " + database(hex));
         Runner.Output opened =
@@ -103,6 +116,13 @@ record StagedRecovery(
         if (!opened.succeeded()) {
           unopened.add("%s (%s)".formatted(database(hex), opened.error()));
         }
+      }
+      if (disableSubscriptions) {
+        onSharedCatalogs(server, DISABLE_SUBSCRIPTIONS).stream()
+            .filter(line -> line.matches("\\p{XDigit}+ \\p{XDigit}+"))
+            .map(line -> line.split(" ", 2))
+            .map(names -> "the subscription " + quoted(names[0]) + " in " + database(names[1]))
+            .forEach(disabled::add);
       }
       server.stop();
     } catch (OperationException e) {
@@ -140,7 +160,16 @@ record StagedRecovery(
         new Position(replayed, begin.lsn()),
         lastRecord(stop).map(WalEvents.Event::time).or(() -> lastCommit),
         halfDropped,
-        unopened);
+        unopened,
+        disabled);
+  }
+
+  private List<String> onSharedCatalogs(PrivateServer server, String sql)
+      throws IOException, OperationException {
+    Runner.Output output = query(server, SqlSession.DATABASE, sql);
+    return output.succeeded()
+        ? output.lines()
+        : run.tools().require(server.psql("--dbname=template1", "--command=" + sql));
   }
 
   /**
@@ -163,9 +192,11 @@ record StagedRecovery(
   }
 
   private static String database(String hex) {
-    return "the database \""
-        + new String(HexFormat.of().parseHex(hex), StandardCharsets.UTF_8)
-        + "\"";
+    return "the database " + quoted(hex);
+  }
+
+  private static String quoted(String hex) {
+    return "\"" + new String(HexFormat.of().parseHex(hex), StandardCharsets.UTF_8) + "\"";
   }
 
   private Position begin(Path directory) throws IOException, OperationException {

@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.rale.agentkeys.BackupPolicy;
 import org.rale.agentkeys.Order;
@@ -228,6 +229,42 @@ final class RestoreJobIT {
 
     assertThat(primary.complete(Order.Task.CHECK_REPOSITORY, repository.argument()).facts())
         .doesNotContainKey("original");
+  }
+
+  @Test
+  void onlyTheClusterThatArchivesToTheRepositoryKeepsItsSubscriptionsEnabled(TestCluster cluster)
+      throws Exception {
+    backUp(cluster, Layout.PLAIN);
+    for (String name : List.of("feed", "idle")) {
+      primary.sql(
+          "create subscription %s connection 'host=%s' publication feed with (connect = false)"
+              .formatted(name, cluster.shared("publisher")));
+    }
+    primary.sql("alter subscription feed enable");
+    repository.archiveWal();
+    String enabled = "select subname from pg_subscription where subenabled";
+    TestServer copy = cluster.another().add(Installation.CURRENT);
+    copy.complete(new Job.Initdb());
+    copy.resume();
+
+    // The second time, the copy has the original's system identifier.
+    for (String timeline : List.of("reserved=2", "reserved=3")) {
+      Order.Reply reply =
+          copy.complete(Order.Task.PREPARE_RESTORE, repository.argument(), timeline);
+      copy.cutOver();
+      assertThat(copy.sql(enabled)).isEmpty();
+      assertThat(reply.warnings())
+          .filteredOn(warning -> warning.contains("subscription"))
+          .singleElement()
+          .asString()
+          .contains("\"feed\" in the database \"postgres\" is disabled");
+    }
+    copy.sql("alter subscription feed enable");
+    assertThat(copy.sql(enabled)).containsExactly("feed");
+
+    primary.complete(Order.Task.PREPARE_RESTORE, repository.argument(), "reserved=2");
+    primary.cutOver();
+    assertThat(primary.sql(enabled)).containsExactly("feed");
   }
 
   @Test
