@@ -35,7 +35,8 @@ final class ReplyWordingTest {
 
   private static final Pattern MAKES_REPLIES =
       Pattern.compile(
-          "new (Response\\.)?Failed\\(|Failed\\.of\\(|Failures\\.|RefusedException|new Refusal\\(");
+          "new (Response\\.)?Failed\\(|Failed\\.of\\(|Failures\\.|RefusedException|new"
+              + " RefusalException\\(");
   private static final Pattern NOT_TEXT_REPLIES =
       Pattern.compile(
           "raled/(etcd|http|monitoring|page|postgres)/.*|protocol/(Json(?!Member)|ReplyParser).*|(raft|wire)/.*");
