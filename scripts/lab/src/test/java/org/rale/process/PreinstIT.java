@@ -151,6 +151,25 @@ class PreinstIT {
   }
 
   @Test
+  void refusesAnAgentsCertificateOrLoginInUtf16() throws Exception {
+    String block = "-----BEGIN CERTIFICATE-----\n";
+    Path authority = Files.writeString(home.resolve("ca.crt"), block, UTF_16);
+    Path certificate = Files.writeString(home.resolve("pg1.crt"), "\0\n" + block);
+    Path login = Files.writeString(home.resolve("login"), "agent:secret\n", UTF_16LE);
+    Path agent =
+        Files.writeString(
+            home.resolve("rale-pg.conf"),
+            "rale_ca_file = %s\nrale_cert_file = %s\nrale_login_file = %s\n"
+                .formatted(authority, certificate, login));
+
+    Outcome outcome = preinst(agent);
+
+    assertThat(outcome.status()).isEqualTo(1);
+    assertThat(outcome.output().lines().filter(line -> line.startsWith("  ")).map(String::strip))
+        .containsExactlyInAnyOrder("" + authority, "" + login);
+  }
+
+  @Test
   void previousReleaseIsTheOneBeforeThisVersion() throws Exception {
     String version = run(Checkout.ROOT + "/scripts/ralectrl", "--version").output();
     int minor = Integer.parseInt(version.split("\\.", 3)[1]);
