@@ -28,11 +28,16 @@ public final class SiteHbaLine {
   private static final String DRILL =
       "host replication " + Pairing.LOGIN + " all reject  # rale-pg drill\n";
 
+  /** An editor may have changed the blanks or the line's end. */
+  private static final Pattern DRILL_LINE =
+      Pattern.compile(
+          "(?dm)^[ \\t]*" + DRILL.strip().replaceAll(" +", "[ \\\\t]+") + "[ \\t\\r]*$\\n?");
+
   private SiteHbaLine() {}
 
   /** Returns a pg_hba.conf with the rule, or without it. */
   public static String in(String file, boolean paired) {
-    if (file.contains(DRILL)) {
+    if (DRILL_LINE.matcher(file).find()) {
       return forRun(in(forRun(file, false), paired), paired);
     } else if (!paired) {
       // The agent would put a shared rule back at once.
@@ -46,13 +51,13 @@ public final class SiteHbaLine {
 
   /** Returns a pg_hba.conf for a run of PostgreSQL that is a drill's, or that is not. */
   static String forRun(String file, boolean drill) {
-    return (drill ? DRILL : "") + file.replace(DRILL, "");
+    return (drill ? DRILL : "") + DRILL_LINE.matcher(file).replaceAll("");
   }
 
   /** Applies {@link #forRun} to the file of a server that is about to start. */
   public static void prepareStart(ConfigurationKeeper keeper, boolean drill) throws IOException {
     // A file that can't be read is for PostgreSQL to report.
-    if (drill || Disk.read(keeper.rulesFile()).contains(DRILL)) {
+    if (drill || DRILL_LINE.matcher(Disk.read(keeper.rulesFile())).find()) {
       edit(keeper, file -> forRun(file, drill));
     }
   }

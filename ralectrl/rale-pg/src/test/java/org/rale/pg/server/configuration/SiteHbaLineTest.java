@@ -37,6 +37,16 @@ final class SiteHbaLineTest {
   }
 
   @Test
+  void drillsRejectionEndsEvenIfAnEditorHasReformattedIt() {
+    String saved = "host\treplication   rale_site\tall  reject # rale-pg drill\r\n" + FILE;
+    String administrators = "host replication rale_site all reject\n" + FILE;
+
+    assertThat(SiteHbaLine.forRun(saved, false)).isEqualTo(FILE);
+    assertThat(SiteHbaLine.forRun(saved, true)).isEqualTo(SiteHbaLine.forRun(FILE, true));
+    assertThat(SiteHbaLine.forRun(administrators, false)).isEqualTo(administrators);
+  }
+
+  @Test
   void narrowerRuleOfTheAdministratorReplacesIt() {
     String narrowed = "hostssl replication,postgres rale_site 10.1.0.0/16 scram-sha-256\n" + FILE;
 
