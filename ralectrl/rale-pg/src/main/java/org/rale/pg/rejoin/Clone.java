@@ -151,7 +151,7 @@ public final class Clone {
     Path mark = host.data().file(DataDirectory.PRECAUTION_MARK);
     boolean commits;
     try {
-      commits = divergence.hasCommits(primary);
+      commits = job.opaque() || divergence.hasCommits(primary);
     } catch (IOException | OperationException e) {
       // Data that can't be read must not fail their own replacement.
       commits = true;

@@ -206,6 +206,7 @@ final class Starter {
     sites.prepareStart();
     Disk.deleteEntry(data.file("recovery.signal"));
     Disk.deleteEntry(data.file(DataDirectory.REPLACED_MARK));
+    Disk.deleteEntry(data.file(DataDirectory.PRECAUTION_MARK));
     // A promotion request that the last postmaster did not act on.
     Disk.deleteEntry(data.file("promote"));
     wal.removeHistoriesAbove(wal.timeline(control));

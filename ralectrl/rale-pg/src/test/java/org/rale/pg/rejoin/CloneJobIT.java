@@ -17,6 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.pg.config.Sibling;
+import org.rale.pg.host.DataDirectory;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.ReinitRequest;
 import org.rale.pg.host.Runner;
@@ -117,6 +118,31 @@ final class CloneJobIT {
 
     server.follow(primary);
     assertThat(server.keptWarnings().get(0)).contains("as a precaution").doesNotContain("lacks");
+  }
+
+  @Test
+  void keptDataWhoseWalCannotShowTheirCommitsAreNotCalledAPrecaution(TestCluster cluster)
+      throws Exception {
+    TestServer former = cluster.primary(Layout.PLAIN);
+    TestServer server = cluster.standbyOf(former);
+    server.stop();
+    // As if an earlier clone had failed at its last step.
+    Path mark = Files.createFile(server.data().file(DataDirectory.PRECAUTION_MARK));
+    server.follow(former);
+    assertThat(mark).doesNotExist();
+    server.stop();
+    TestServer primary = cluster.divergeFrom(former);
+
+    server.complete(
+        new Job.Clone(
+            primary.address(),
+            null,
+            /* keep= */ true,
+            /* opaque= */ true,
+            Job.Clone.Method.BESIDE));
+
+    server.follow(primary);
+    assertThat(server.keptWarnings().get(0)).doesNotContain("precaution");
   }
 
   @Test

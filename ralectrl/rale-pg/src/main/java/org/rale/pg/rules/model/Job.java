@@ -55,8 +55,10 @@ public sealed interface Job {
    *
    * @param fork as in {@link Rewind}; null if the data have not diverged
    * @param keep whether the old directory is kept until an administrator removes it
+   * @param opaque whether the data may have commits that the source lacks, although their WAL shows
+   *     none
    */
-  record Clone(Address source, @Nullable Position fork, boolean keep, Method method)
+  record Clone(Address source, @Nullable Position fork, boolean keep, boolean opaque, Method method)
       implements Job {
 
     /** Where the copy finds its room. */
@@ -75,6 +77,10 @@ public sealed interface Job {
       this(source, fork, keep, Method.BESIDE);
     }
 
+    public Clone(Address source, @Nullable Position fork, boolean keep, Method method) {
+      this(source, fork, keep, /* opaque= */ false, method);
+    }
+
     public boolean overwrites() {
       return method != Method.BESIDE;
     }
@@ -82,7 +88,7 @@ public sealed interface Job {
     public Clone by(Method chosen) {
       return chosen == Method.DISCARDING
           ? new Clone(source, null, false, chosen)
-          : new Clone(source, fork, keep, chosen);
+          : new Clone(source, fork, keep, opaque, chosen);
     }
   }
 

@@ -142,11 +142,17 @@ public record RejoinDecision(Verdict verdict, Reason reason, Position fork) {
   /** Returns the job for any verdict but {@link Verdict#FOLLOW}. */
   Job job(Address source) {
     boolean diverged = reason == Reason.DIVERGED || reason == Reason.ACKNOWLEDGED_COMMITS;
+    boolean opaque =
+        reason == Reason.DIFFERENT_WAL
+            || reason == Reason.DIFFERENT_HISTORY
+            || reason == Reason.OTHER_DATABASE;
     return switch (verdict) {
       case FOLLOW -> throw new IllegalStateException("following needs no job");
       case REWIND -> new Job.Rewind(source, fork);
       case CLONE -> new Job.Clone(source, diverged ? fork : null, /* keep= */ false);
-      case CLONE_AND_KEEP_DATA -> new Job.Clone(source, diverged ? fork : null, /* keep= */ true);
+      case CLONE_AND_KEEP_DATA ->
+          new Job.Clone(
+              source, diverged ? fork : null, /* keep= */ true, opaque, Job.Clone.Method.BESIDE);
     };
   }
 

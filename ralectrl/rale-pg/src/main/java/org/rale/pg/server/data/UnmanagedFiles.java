@@ -26,7 +26,8 @@ public final class UnmanagedFiles {
               + "|serial|snapshots|stat|stat_tmp|subtrans|tblspc|twophase|wal|xact)"
               + "|(backup_label|tablespace_map)(\\.old)?|backup_manifest|current_logfiles(\\.tmp)?"
               + "|postmaster\\.(pid|opts)|(standby|recovery)\\.signal|promote|logrotate"
-              + "|rale-pg\\.(replaced|swapping|nonce|crashed|site(\\.new)?)|pg_tde|orioledb_(data|undo)");
+              + "|rale-pg\\.(replaced|swapping|nonce|crashed|precaution|site(\\.new)?)"
+              + "|pg_tde|orioledb_(data|undo)");
 
   /** What WAL-G keeps beside the WAL, and can do without. */
   private static final Pattern DISPOSABLE = Pattern.compile("\\.wal-g|walg_data");

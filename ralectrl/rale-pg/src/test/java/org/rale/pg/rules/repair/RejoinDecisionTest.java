@@ -147,18 +147,23 @@ final class RejoinDecisionTest {
       delimiter = '|',
       textBlock =
           """
-          # verdict           | reason               | saves WAL | keeps data
-          CLONE               | DIVERGED             | true      | false
-          CLONE               | WAL_REMOVED          | false     | false
-          CLONE_AND_KEEP_DATA | ACKNOWLEDGED_COMMITS | true      | true
-          CLONE_AND_KEEP_DATA | DIFFERENT_WAL        | false     | true
+          # verdict           | reason               | saves WAL | keeps data | opaque
+          CLONE               | DIVERGED             | true      | false      | false
+          CLONE               | WAL_REMOVED          | false     | false      | false
+          CLONE_AND_KEEP_DATA | ACKNOWLEDGED_COMMITS | true      | true       | false
+          CLONE_AND_KEEP_DATA | DIFFERENT_WAL        | false     | true       | true
+          CLONE_AND_KEEP_DATA | DIFFERENT_HISTORY    | false     | true       | true
+          CLONE_AND_KEEP_DATA | OTHER_DATABASE       | false     | true       | true
+          CLONE_AND_KEEP_DATA | WAL_REMOVED          | false     | true       | false
           """)
   void cloneKeepsWhatTheDecisionSays(
-      Verdict verdict, Reason reason, boolean savesWal, boolean keepsData) {
+      Verdict verdict, Reason reason, boolean savesWal, boolean keepsData, boolean opaque) {
     Address source = new Address("db1", 5432);
 
     assertThat(new RejoinDecision(verdict, reason, FORK).job(source))
-        .isEqualTo(new Job.Clone(source, savesWal ? FORK : null, keepsData));
+        .isEqualTo(
+            new Job.Clone(
+                source, savesWal ? FORK : null, keepsData, opaque, Job.Clone.Method.BESIDE));
   }
 
   @ParameterizedTest
