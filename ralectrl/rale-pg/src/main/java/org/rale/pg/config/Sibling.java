@@ -50,6 +50,7 @@ public enum Sibling {
   CONF_STARTED(".conf-started"),
   PROBE(".probe"),
   BAD_PAGES(".bad-pages"),
+  LOST_SLOTS(".lost-slots"),
   PATRONI_LEADER(".patroni-leader"),
   /** A directory with the state of the site, and the password for the other site. */
   SITE(".site"),

@@ -44,6 +44,7 @@ final class PlainServer {
           Sibling.COPIED,
           Sibling.PROBE,
           Sibling.BAD_PAGES,
+          Sibling.LOST_SLOTS,
           Sibling.REINIT,
           Sibling.CONF_TESTED,
           Sibling.CONF_STARTED,

@@ -1,6 +1,7 @@
 package org.rale.pg.server.slots;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,6 +12,7 @@ import java.util.stream.Stream;
 import org.rale.agentkeys.Inventory;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
+import org.rale.pg.config.Sibling;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 
@@ -30,7 +32,7 @@ final class LostSlots {
 
   LostSlots(Host host) {
     this.host = host;
-    this.file = host.state("lost-slots");
+    this.file = host.data().beside(Sibling.LOST_SLOTS);
   }
 
   private static Stream<String> slotsOf(Inventory server) {
@@ -74,6 +76,9 @@ final class LostSlots {
     List<String> recorded = Disk.read(file).lines().toList();
     Set<String> lost = new TreeSet<>(recorded);
     lost.addAll(dropped);
+    // Release 0.8 kept the names where a reboot removes them.
+    Path earlier = host.state("lost-slots");
+    lost.addAll(Disk.read(earlier).lines().toList());
     if (primary) {
       slotsOf(former)
           .filter(slot -> !unneeded.contains(slot) && !former.acceptsLossOf(slot))
@@ -84,8 +89,9 @@ final class LostSlots {
     }
     try {
       if (!List.copyOf(lost).equals(recorded)) {
-        Disk.overwrite(file, String.join("\n", lost));
+        Disk.replace(file, String.join("\n", lost));
       }
+      Files.deleteIfExists(earlier);
       dropped.clear();
       former = primary ? Inventory.NONE : former;
     } catch (IOException e) {

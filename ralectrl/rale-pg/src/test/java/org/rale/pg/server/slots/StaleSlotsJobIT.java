@@ -3,6 +3,8 @@ package org.rale.pg.server.slots;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import java.nio.file.Files;
+import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.rale.agentkeys.Key;
 import org.rale.agentkeys.ProblemCode;
@@ -54,6 +56,25 @@ final class StaleSlotsJobIT {
     former.sql("select pg_create_logical_replication_slot('capture', 'pgoutput')");
     former.await("the warning ends", () -> !former.warnings().contains(ProblemCode.SLOT_LOST));
     assertThat(former.sql(CLIENTS)).contains("capture");
+  }
+
+  @Test
+  void lostSlotThatAnEarlierReleaseRecordedIsStillReportedAfterAReboot(TestCluster cluster)
+      throws Exception {
+    TestServer primary = cluster.primary(Layout.PLAIN);
+    Path inMemory = Files.writeString(primary.host().state("lost-slots"), "barman");
+    awaitMaintenance(primary, "probe");
+    primary.await("it warns", () -> primary.warnings().contains(ProblemCode.SLOT_LOST));
+
+    primary.stop();
+    Files.deleteIfExists(inMemory);
+    primary.restartAgent();
+    primary.resume();
+
+    awaitMaintenance(primary, "later");
+    primary.await("it warns again", () -> primary.warnings().contains(ProblemCode.SLOT_LOST));
+    primary.sql("select pg_create_physical_replication_slot('barman'), pg_reload_conf()");
+    primary.await("the warning ends", () -> !primary.warnings().contains(ProblemCode.SLOT_LOST));
   }
 
   @Test
