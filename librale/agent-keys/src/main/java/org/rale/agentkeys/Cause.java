@@ -40,6 +40,17 @@ public record Cause(
       return new Step(text, List.of(commands));
     }
 
+    /** Returns the steps on one line, with their commands in quotes. */
+    public static String onOneLine(List<Step> steps) {
+      return steps.stream()
+          .map(
+              step ->
+                  step.commands().isEmpty()
+                      ? step.text()
+                      : step.text() + " \"" + String.join("\", then \"", step.commands()) + "\".")
+          .collect(Collectors.joining(" "));
+    }
+
     /** Returns the text, and below it the commands, indented. */
     public List<String> lines() {
       return Stream.concat(Stream.of(text), commands.stream().map(each -> "    " + each)).toList();
@@ -57,13 +68,7 @@ public record Cause(
 
   /** Returns the remedy on one line. */
   public String remedyText() {
-    return remedy.stream()
-        .map(
-            step ->
-                step.commands().isEmpty()
-                    ? step.text()
-                    : step.text() + " \"" + String.join("\", then \"", step.commands()) + "\".")
-        .collect(Collectors.joining(" "));
+    return Step.onOneLine(remedy);
   }
 
   /** Returns the message as a sentence. */

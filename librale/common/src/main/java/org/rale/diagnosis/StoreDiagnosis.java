@@ -1,10 +1,10 @@
 package org.rale.diagnosis;
 
-import static org.rale.diagnosis.StoreFinding.Level.FAULT;
-import static org.rale.diagnosis.StoreFinding.Level.HINT;
-import static org.rale.diagnosis.StoreFinding.Level.OUTAGE;
-import static org.rale.diagnosis.StoreFinding.Level.SYMPTOM;
-import static org.rale.diagnosis.StoreFinding.Level.WARNING;
+import static org.rale.diagnosis.Finding.Level.BROKEN;
+import static org.rale.diagnosis.Finding.Level.FAULT;
+import static org.rale.diagnosis.Finding.Level.HINT;
+import static org.rale.diagnosis.Finding.Level.SYMPTOM;
+import static org.rale.diagnosis.Finding.Level.WARNING;
 
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -13,11 +13,10 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.rale.agentkeys.Address;
-import org.rale.agentkeys.Cause;
 import org.rale.agentkeys.Cause.Step;
 import org.rale.agentkeys.Phrases;
 import org.rale.agentkeys.Text;
-import org.rale.diagnosis.StoreFinding.Level;
+import org.rale.diagnosis.Finding.Level;
 import org.rale.request.NodeInfo;
 import org.rale.request.Room;
 
@@ -34,17 +33,17 @@ public record StoreDiagnosis(Cluster cluster) {
   /** With less than this beyond the data, the next rewrite of cluster.db can't succeed. */
   private static final long MIN_FREE_BYTES = 16 << 20;
 
-  public List<StoreFinding> all() {
+  public List<Finding> all() {
     return Stream.of(nodes(), room(), voters()).flatMap(List::stream).toList();
   }
 
   /** Judges the leadership, and the state of each member. */
-  public List<StoreFinding> nodes() {
-    List<StoreFinding> findings = new ArrayList<>();
+  public List<Finding> nodes() {
+    List<Finding> findings = new ArrayList<>();
     if (cluster.leaderId() < 0) {
       cluster.observer().map(this::noLeader).ifPresent(findings::add);
     }
-    reported("cluster_warning", OUTAGE, "two clusters claim the same node").forEach(findings::add);
+    reported("cluster_warning", BROKEN, "two clusters claim the same node").forEach(findings::add);
     reported("address_warning", WARNING, "a node's new address is not recorded")
         .limit(1)
         .forEach(findings::add);
@@ -55,16 +54,16 @@ public record StoreDiagnosis(Cluster cluster) {
     return findings;
   }
 
-  private Stream<StoreFinding> reported(String field, Level level, String message) {
+  private Stream<Finding> reported(String field, Level level, String message) {
     String headline = Character.toUpperCase(message.charAt(0)) + message.substring(1);
     return cluster.serving().stream()
         .map(node -> node.text(field))
         .filter(text -> !text.isEmpty())
         .distinct()
-        .map(text -> new StoreFinding(level, headline, message, text));
+        .map(text -> new Finding(level, headline, message, text));
   }
 
-  private StoreFinding noLeader(ExaminedNode observer) {
+  private Finding noLeader(ExaminedNode observer) {
     String message = "there is no leader, so nothing can be written";
     if (cluster.spareVoters() < 0) {
       long reached = cluster.votersOnline() - 1;
@@ -76,8 +75,8 @@ public record StoreDiagnosis(Cluster cluster) {
               .map(StoreDiagnosis::place)
               .collect(Collectors.joining(" and "));
       // An isolated node can't know whether the others are still working.
-      return new StoreFinding(
-          OUTAGE,
+      return new Finding(
+          BROKEN,
           "No leader: " + observer.name() + " reaches " + share + " other nodes",
           message,
           List.of(
@@ -90,7 +89,7 @@ public record StoreDiagnosis(Cluster cluster) {
           NO_PROMOTION);
     }
     if (cluster.leaderKnownMs() >= 0 && cluster.leaderKnownMs() < ELECTION_MS) {
-      return new StoreFinding(
+      return new Finding(
           FAULT,
           "An election is in progress",
           message,
@@ -99,15 +98,15 @@ public record StoreDiagnosis(Cluster cluster) {
     String reason = Phrases.sentence(observer.text("problem"));
     String advice = (reason + " Do not stop or restart a node that runs. See their logs").strip();
     List<String> showLog = ServiceAdvice.of(cluster).showLog();
-    return new StoreFinding(
-        OUTAGE,
+    return new Finding(
+        BROKEN,
         "No leader, although enough nodes are online",
         message,
         List.of(new Step(advice + (showLog.isEmpty() ? "." : ":"), showLog)),
         NO_PROMOTION);
   }
 
-  private void member(ExaminedNode node, List<StoreFinding> findings) {
+  private void member(ExaminedNode node, List<Finding> findings) {
     String name = node.name();
     NodeInfo seen = cluster.seen(node);
     if (seen.lost()) {
@@ -116,7 +115,7 @@ public record StoreDiagnosis(Cluster cluster) {
       findings.add(offline(node));
     } else if (!node.answers() && !node.failure().isEmpty()) {
       findings.add(
-          new StoreFinding(
+          new Finding(
               WARNING,
               name + " was not checked",
               name + " is in contact with the cluster, but was not checked: " + node.failure(),
@@ -126,7 +125,7 @@ public record StoreDiagnosis(Cluster cluster) {
       findings.add(unhealthy(node));
     } else if (seen.lag() > NodeInfo.FAR_BEHIND) {
       findings.add(
-          new StoreFinding(
+          new Finding(
               WARNING,
               name + " is far behind",
               "%s lacks %d log entries".formatted(name, seen.lag()),
@@ -134,7 +133,7 @@ public record StoreDiagnosis(Cluster cluster) {
     } else if (node.text("role").equals("learner")) {
       String message = name + " does not vote yet";
       findings.add(
-          new StoreFinding(
+          new Finding(
               HINT,
               message,
               message,
@@ -142,9 +141,9 @@ public record StoreDiagnosis(Cluster cluster) {
     }
   }
 
-  private StoreFinding lost(String name, ServiceAdvice service) {
+  private Finding lost(String name, ServiceAdvice service) {
     NodeInfo source = cluster.observer().orElseThrow().member();
-    return new StoreFinding(
+    return new Finding(
         FAULT,
         name + " has lost data, and the leader ignores it",
         name + " has lost acknowledged data, and the leader ignores it",
@@ -157,21 +156,18 @@ public record StoreDiagnosis(Cluster cluster) {
                 service.start())));
   }
 
-  private StoreFinding offline(ExaminedNode node) {
-    return new StoreFinding(
+  private Finding offline(ExaminedNode node) {
+    return new Finding(
         cluster.leaderId() < 0 ? SYMPTOM : FAULT,
         node.name() + " is offline",
-        new Cause(
-            Cause.Kind.STORE_NODE,
-            node.name() + " does not answer: " + node.failure(),
-            List.of(nextFailure()),
-            List.of(
-                Step.of(
-                    "Start " + place(node) + " or, if it is up, check the firewall and run there:",
-                    ServiceAdvice.of(cluster).start()),
-                Step.of(new MembershipAdvice(cluster).replace(node))),
-            List.of(),
-            node.name()));
+        node.name() + " does not answer: " + node.failure(),
+        List.of(nextFailure()),
+        List.of(
+            Step.of(
+                "Start " + place(node) + " or, if it is up, check the firewall and run there:",
+                ServiceAdvice.of(cluster).start()),
+            Step.of(new MembershipAdvice(cluster).replace(node))),
+        node.name());
   }
 
   private String nextFailure() {
@@ -188,13 +184,13 @@ public record StoreDiagnosis(Cluster cluster) {
   }
 
   /** The node itself says what is wrong and what to do. */
-  private StoreFinding unhealthy(ExaminedNode node) {
+  private Finding unhealthy(ExaminedNode node) {
     String state = node.text("state");
     String problem = node.text("problem");
     boolean alone = cluster.serving().isEmpty();
     Level level =
         switch (state) {
-          case "removed", "contested", "superseded" -> alone ? OUTAGE : FAULT;
+          case "removed", "contested", "superseded" -> alone ? BROKEN : FAULT;
           case "no_leader" -> cluster.leaderId() < 0 ? SYMPTOM : FAULT;
           default -> FAULT;
         };
@@ -208,7 +204,7 @@ public record StoreDiagnosis(Cluster cluster) {
           case "no_cluster", "removed" -> outside ? MembershipAdvice.enter(node) : own;
           default -> own;
         };
-    return new StoreFinding(
+    return new Finding(
         level,
         headline(node.name(), state, alone),
         node.name() + " is in state " + state,
@@ -235,7 +231,7 @@ public record StoreDiagnosis(Cluster cluster) {
   }
 
   /** Judges the number of voters. */
-  public List<StoreFinding> voters() {
+  public List<Finding> voters() {
     long voters = cluster.voters();
     MembershipAdvice advice = new MembershipAdvice(cluster);
     if (cluster.serving().isEmpty() || (voters >= 3 && voters % 2 == 1)) {
@@ -243,11 +239,11 @@ public record StoreDiagnosis(Cluster cluster) {
     }
     if (voters > 3) {
       String message = "%d voters survive no more failures than %d".formatted(voters, voters - 1);
-      return List.of(new StoreFinding(HINT, message, message, advice.add() + " Or REMOVE one."));
+      return List.of(new Finding(HINT, message, message, advice.add() + " Or REMOVE one."));
     }
     // One node may be all that is wanted. Two are worse, since the failure of either stops both.
     return List.of(
-        new StoreFinding(
+        new Finding(
             voters == 2 ? WARNING : HINT,
             "A cluster of " + voters + " can't survive a failure",
             "a cluster of " + voters + " survives no failure",
@@ -255,12 +251,12 @@ public record StoreDiagnosis(Cluster cluster) {
   }
 
   /** Judges the room in memory, below {@code max_size} and on disk. */
-  public List<StoreFinding> room() {
+  public List<Finding> room() {
     ExaminedNode observer = cluster.observer().orElse(null);
     if (observer == null) {
       return List.of();
     }
-    List<StoreFinding> findings = new ArrayList<>();
+    List<Finding> findings = new ArrayList<>();
     limit(
             observer.number("memory_bytes"),
             observer.number("memory_limit_bytes"),
@@ -285,7 +281,7 @@ public record StoreDiagnosis(Cluster cluster) {
     return findings;
   }
 
-  private static Optional<StoreFinding> limit(
+  private static Optional<Finding> limit(
       long used, long limit, String name, String where, String remedy) {
     Room room = Room.of(used, limit);
     if (room == Room.AMPLE) {
@@ -293,15 +289,15 @@ public record StoreDiagnosis(Cluster cluster) {
     }
     String reached = (room == Room.NONE ? "reached " : "nearly reached ") + name;
     return Optional.of(
-        new StoreFinding(
-            room == Room.NONE ? OUTAGE : WARNING,
+        new Finding(
+            room == Room.NONE ? BROKEN : WARNING,
             "The data has " + reached,
             "the data has %s%s (%s of %s)"
                 .formatted(reached, where, Text.size(used), Text.size(limit)),
             remedy));
   }
 
-  private static Optional<StoreFinding> disk(ExaminedNode node) {
+  private static Optional<Finding> disk(ExaminedNode node) {
     long free = node.number("disk_free_bytes");
     long needed = node.number("live_bytes") + node.number("disk_reserve_bytes");
     boolean full = free < node.number("live_bytes") + MIN_FREE_BYTES;
@@ -309,7 +305,7 @@ public record StoreDiagnosis(Cluster cluster) {
       return Optional.empty();
     }
     return Optional.of(
-        new StoreFinding(
+        new Finding(
             full ? FAULT : WARNING,
             "The disk of " + node.name() + " is short of space",
             "the disk of %s has %s free, and cluster.db may need %s more"

@@ -4,38 +4,39 @@ import java.util.ArrayList;
 import java.util.List;
 import org.rale.agentkeys.Cause;
 import org.rale.diagnosis.ExaminedNode;
-import org.rale.diagnosis.StoreFinding;
-import org.rale.ralectrl.doctor.Finding.Level;
+import org.rale.diagnosis.Finding;
+import org.rale.ralectrl.doctor.CheckResult.Level;
 
 /** Collects the findings of one check. */
 final class Check {
   private final String name;
-  private final List<Finding> findings = new ArrayList<>();
+  private final List<CheckResult> findings = new ArrayList<>();
 
   Check(String name) {
     this.name = name;
   }
 
   void warning(String message, String hint) {
-    findings.add(new Finding(Level.WARNING, name, message, hint));
+    findings.add(new CheckResult(Level.WARNING, name, message, hint));
   }
 
   void problem(String message, String hint) {
-    findings.add(new Finding(Level.PROBLEM, name, message, hint));
+    findings.add(new CheckResult(Level.PROBLEM, name, message, hint));
   }
 
   /** Adds what the store's diagnosis has found. */
-  Check with(List<StoreFinding> found) {
-    for (StoreFinding each : found) {
+  Check with(List<Finding> found) {
+    for (Finding each : found) {
       Level level =
           switch (each.level()) {
-            case OUTAGE, FAULT, SYMPTOM -> Level.PROBLEM;
+            case BROKEN, FAULT, SYMPTOM -> Level.PROBLEM;
             case WARNING, HINT -> Level.WARNING;
           };
-      Cause cause = each.cause();
-      Finding.Origin origin =
-          cause.offlineNode().isEmpty() ? null : new Finding.SilentNode(cause.offlineNode());
-      findings.add(new Finding(level, name, cause.message(), cause.remedyText(), "", origin));
+      CheckResult.Origin origin =
+          each.offlineNode().isEmpty() ? null : new CheckResult.SilentNode(each.offlineNode());
+      findings.add(
+          new CheckResult(
+              level, name, each.message(), Cause.Step.onOneLine(each.remedy()), "", origin));
     }
     return this;
   }
@@ -47,12 +48,12 @@ final class Check {
     }
   }
 
-  List<Finding> findings() {
+  List<CheckResult> findings() {
     return List.copyOf(findings);
   }
 
   /** Returns the findings, or else that all is well in these words. */
-  List<Finding> orOk(String message) {
-    return findings.isEmpty() ? List.of(new Finding(Level.OK, name, message, "")) : findings();
+  List<CheckResult> orOk(String message) {
+    return findings.isEmpty() ? List.of(new CheckResult(Level.OK, name, message, "")) : findings();
   }
 }

@@ -21,7 +21,7 @@ final class ClockCheck {
     return clockMs - Math.max(askedMs, Math.min(clockMs, answeredMs));
   }
 
-  static List<Finding> of(Cluster cluster, Instant now) {
+  static List<CheckResult> of(Cluster cluster, Instant now) {
     Check check = new Check("clocks");
     for (ExaminedNode node : cluster.nodes()) {
       if (Math.abs(node.clockAheadMs()) > TOLERANCE_MS) {

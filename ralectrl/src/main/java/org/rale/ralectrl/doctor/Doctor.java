@@ -17,7 +17,7 @@ import org.rale.client.connection.SingleServerClient;
 import org.rale.client.output.Failure;
 import org.rale.diagnosis.Cluster;
 import org.rale.diagnosis.ExaminedNode;
-import org.rale.ralectrl.doctor.Finding.Level;
+import org.rale.ralectrl.doctor.CheckResult.Level;
 import org.rale.request.NodeInfo;
 import org.rale.request.Request;
 import org.rale.request.Response;
@@ -68,7 +68,7 @@ public record Doctor(ConnectionSecurity access, Duration timeout) {
                   cluster.nodes(),
                   node -> node.answers() ? ask(node.member(), contact.addressOf(node), id) : node));
     }
-    List<Finding> findings = new ArrayList<>(checkNodes(cluster, Instant.now()));
+    List<CheckResult> findings = new ArrayList<>(checkNodes(cluster, Instant.now()));
     if (contact.server() instanceof ServerAddress.Unix socket
         && socket.path().startsWith("/run/rale")) {
       findings.addAll(GroupCheck.ofThisMachine());
@@ -98,7 +98,7 @@ public record Doctor(ConnectionSecurity access, Duration timeout) {
         : UpgradeCheck.PASSED;
   }
 
-  static List<Finding> checkNodes(Cluster cluster, Instant now) {
+  static List<CheckResult> checkNodes(Cluster cluster, Instant now) {
     if (cluster.serving().isEmpty()) {
       return NodeChecks.nodes(cluster);
     }
@@ -117,7 +117,7 @@ public record Doctor(ConnectionSecurity access, Duration timeout) {
         .toList();
   }
 
-  private static boolean isWell(List<Finding> findings) {
+  private static boolean isWell(List<CheckResult> findings) {
     return findings.stream().allMatch(finding -> finding.level() == Level.OK);
   }
 

@@ -9,17 +9,17 @@ import org.rale.agentkeys.Cause;
 import org.rale.client.output.Columns;
 import org.rale.client.output.Output;
 import org.rale.protocol.JsonLine;
-import org.rale.ralectrl.doctor.Finding.InPostgres;
-import org.rale.ralectrl.doctor.Finding.Level;
-import org.rale.ralectrl.doctor.Finding.SilentNode;
+import org.rale.ralectrl.doctor.CheckResult.InPostgres;
+import org.rale.ralectrl.doctor.CheckResult.Level;
+import org.rale.ralectrl.doctor.CheckResult.SilentNode;
 
 /** The findings of all checks, as text or JSON. */
 public final class DoctorReport {
   private static final Columns COLUMNS = Columns.fixed(" ", -8, -13, 0);
 
-  private final List<Finding> findings;
+  private final List<CheckResult> findings;
 
-  DoctorReport(List<Finding> findings) {
+  DoctorReport(List<CheckResult> findings) {
     this.findings = List.copyOf(findings);
   }
 
@@ -27,17 +27,20 @@ public final class DoctorReport {
     return worst(findings) == Level.PROBLEM;
   }
 
-  private static Level worst(List<Finding> findings) {
-    return findings.stream().map(Finding::level).max(Comparator.naturalOrder()).orElse(Level.OK);
+  private static Level worst(List<CheckResult> findings) {
+    return findings.stream()
+        .map(CheckResult::level)
+        .max(Comparator.naturalOrder())
+        .orElse(Level.OK);
   }
 
   /** Returns a line for each cause, and below it its consequences and one remedy. */
   public String text() {
     List<String> lines = new ArrayList<>();
-    List<Finding> rest = new ArrayList<>(findings);
+    List<CheckResult> rest = new ArrayList<>(findings);
     while (!rest.isEmpty()) {
-      Finding first = rest.get(0);
-      List<Finding> group = rest.stream().filter(each -> accountsFor(first, each)).toList();
+      CheckResult first = rest.get(0);
+      List<CheckResult> group = rest.stream().filter(each -> accountsFor(first, each)).toList();
       rest.removeAll(group);
       String message =
           first.origin() instanceof InPostgres origin
@@ -49,20 +52,20 @@ public final class DoctorReport {
     return String.join("\n", lines);
   }
 
-  private static boolean accountsFor(Finding first, Finding other) {
+  private static boolean accountsFor(CheckResult first, CheckResult other) {
     return first.equals(other)
         || (other.origin() instanceof InPostgres origin
             && (origin.equals(first.origin())
                 || new SilentNode(origin.cause().offlineNode()).equals(first.origin())));
   }
 
-  private static List<String> details(List<Finding> group) {
-    Finding first = group.get(0);
+  private static List<String> details(List<CheckResult> group) {
+    CheckResult first = group.get(0);
     Set<String> consequences = new LinkedHashSet<>();
     List<Cause.Step> remedy =
         first.hint().isEmpty() ? List.of() : List.of(Cause.Step.of(first.hint()));
     Cause chosen = null;
-    for (Finding each : group) {
+    for (CheckResult each : group) {
       if (each.origin() instanceof InPostgres origin) {
         Cause cause = origin.cause();
         if (cause.kind() == Cause.Kind.MACHINE) {
@@ -91,7 +94,7 @@ public final class DoctorReport {
   public String json() {
     JsonLine json =
         JsonLine.object().field("status", worst(findings).word()).name("checks").open('[');
-    for (Finding finding : findings) {
+    for (CheckResult finding : findings) {
       json.open('{').field("check", finding.check()).field("status", finding.level().word());
       json.field("message", finding.message());
       if (!finding.hint().isEmpty()) {

@@ -19,21 +19,21 @@ final class GroupCheck {
 
   private GroupCheck() {}
 
-  static List<Finding> ofThisMachine() {
+  static List<CheckResult> ofThisMachine() {
     return ofMachine(Path.of("/"));
   }
 
   /** Reports the cause if it finds one, or else the processes that still have the group. */
-  static List<Finding> ofMachine(Path root) {
+  static List<CheckResult> ofMachine(Path root) {
     String groups = Disk.read(root.resolve("etc/group"));
     String agentSettings = Disk.read(root.resolve(Settings.DEFAULT_FILE.substring(1)));
-    List<Finding> causes =
+    List<CheckResult> causes =
         Stream.concat(of(groups, agentSettings).stream(), ofDropIns(root).stream()).toList();
     return causes.isEmpty() ? ofProcesses(root, groups) : causes;
   }
 
   /** Leaving the group would cut off an agent that uses the control socket. */
-  static List<Finding> of(String groups, String agentSettings) {
+  static List<CheckResult> of(String groups, String agentSettings) {
     Check check = new Check("security");
     if (groups.lines().anyMatch(line -> line.matches("rale:[^:]*:[^:]*:(.*,)?postgres(,.*)?"))
         && agentSettings.lines().anyMatch(line -> line.matches("\\s*rale\\s*=(?!.*unix:).*"))) {
@@ -44,7 +44,7 @@ final class GroupCheck {
     return check.findings();
   }
 
-  private static List<Finding> ofDropIns(Path root) {
+  private static List<CheckResult> ofDropIns(Path root) {
     Check check = new Check("security");
     for (Path directory : entries(root.resolve("etc/systemd/system"))) {
       Matcher unit = UNIT.matcher(Disk.name(directory));
@@ -63,7 +63,7 @@ final class GroupCheck {
   }
 
   /** PostgreSQL outlasts a restart of its agent, and keeps the groups with which it began. */
-  private static List<Finding> ofProcesses(Path root, String groups) {
+  private static List<CheckResult> ofProcesses(Path root, String groups) {
     Check check = new Check("security");
     Matcher group = GROUP.matcher(groups);
     if (group.find()) {

@@ -25,7 +25,7 @@ final class NetworkCheck {
     this.leaderId = leaderId;
   }
 
-  static List<Finding> of(Cluster cluster) {
+  static List<CheckResult> of(Cluster cluster) {
     // The others look for a node that has moved at its old address, whatever the firewall allows.
     List<ExaminedNode> nodes = cluster.serving(node -> !node.isMoving());
     if (nodes.size() < 2) {

@@ -12,20 +12,20 @@ import org.rale.diagnosis.StoreDiagnosis;
 final class NodeChecks {
   private NodeChecks() {}
 
-  static List<Finding> nodes(Cluster cluster) {
+  static List<CheckResult> nodes(Cluster cluster) {
     Check check = new Check("nodes").with(new StoreDiagnosis(cluster).nodes());
     String leader = cluster.leader().map(ExaminedNode::name).orElse("");
     return check.orOk(
         "%s: running, and %s is the leader".formatted(ExaminedNode.names(cluster.nodes()), leader));
   }
 
-  static List<Finding> voters(Cluster cluster) {
+  static List<CheckResult> voters(Cluster cluster) {
     Check check = new Check("voters").with(new StoreDiagnosis(cluster).voters());
     long voters = cluster.voters();
     return check.orOk("%d voters, of which a majority is %d".formatted(voters, voters / 2 + 1));
   }
 
-  static List<Finding> versions(Cluster cluster) {
+  static List<CheckResult> versions(Cluster cluster) {
     Check check = new Check("versions");
     Map<String, List<ExaminedNode>> byVersion =
         cluster.serving().stream()

@@ -32,7 +32,7 @@ final class PostgresCheck {
 
   private PostgresCheck() {}
 
-  static List<Finding> withoutLeader() {
+  static List<CheckResult> withoutLeader() {
     Check check = new Check(NAME);
     check.warning(
         "not checked: without a leader, no failover is possible",
@@ -40,8 +40,8 @@ final class PostgresCheck {
     return check.findings();
   }
 
-  static List<Finding> of(ClusterStore.Channel store, StoreNodes nodes) {
-    List<Finding> findings = new ArrayList<>();
+  static List<CheckResult> of(ClusterStore.Channel store, StoreNodes nodes) {
+    List<CheckResult> findings = new ArrayList<>();
     Check search = new Check(NAME);
     try {
       for (String name : names(store, ClusterState.ROOT, RALE_PG, search)) {
@@ -87,21 +87,21 @@ final class PostgresCheck {
     return names;
   }
 
-  static List<Finding> ralePg(String name, ClusterState state, StoreNodes nodes) {
+  static List<CheckResult> ralePg(String name, ClusterState state, StoreNodes nodes) {
     String cluster = "cluster " + name + ": ";
     List<Problem> problems = Diagnosis.of(state).problems();
     if (!problems.isEmpty()) {
-      List<Finding> findings = new ArrayList<>();
+      List<CheckResult> findings = new ArrayList<>();
       for (Cause cause : Causes.of(state, problems, nodes)) {
         for (Problem problem : cause.problems()) {
           findings.add(
-              new Finding(
+              new CheckResult(
                   level(problem, state),
                   NAME,
                   cluster + problem.text(),
                   cause.remedyText(),
                   problem.code().word(),
-                  new Finding.InPostgres(name, cause)));
+                  new CheckResult.InPostgres(name, cause)));
         }
       }
       return findings;
@@ -127,11 +127,11 @@ final class PostgresCheck {
   }
 
   /** For DOCTOR it is also a problem if a cluster with standbys would not survive a failure. */
-  private static Finding.Level level(Problem problem, ClusterState state) {
+  private static CheckResult.Level level(Problem problem, ClusterState state) {
     boolean serious =
         problem.code() == ProblemCode.NO_FAILOVER_CANDIDATE
             ? state.servers().size() > 1 || state.members().size() > 1
             : problem.severity() == Severity.CRITICAL;
-    return serious ? Finding.Level.PROBLEM : Finding.Level.WARNING;
+    return serious ? CheckResult.Level.PROBLEM : CheckResult.Level.WARNING;
   }
 }

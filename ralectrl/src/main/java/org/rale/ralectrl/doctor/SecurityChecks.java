@@ -19,7 +19,7 @@ final class SecurityChecks {
 
   private SecurityChecks() {}
 
-  static List<Finding> settings(Cluster cluster) {
+  static List<CheckResult> settings(Cluster cluster) {
     Check check = new Check("security");
     check.warning(
         cluster.serving(node -> node.text("certificate_expires").isEmpty()),
@@ -59,7 +59,7 @@ final class SecurityChecks {
             "TLS, the shared secret and logins are required on " + ExaminedNode.names(serving));
   }
 
-  static List<Finding> certificates(Cluster cluster, Instant now) {
+  static List<CheckResult> certificates(Cluster cluster, Instant now) {
     Check check = new Check("certificates");
     Instant first = Instant.MAX;
     List<ExaminedNode> withTls =
@@ -129,7 +129,7 @@ final class SecurityChecks {
     return time.toString().split("T", 2)[0];
   }
 
-  static List<Finding> clients(Cluster cluster) {
+  static List<CheckResult> clients(Cluster cluster) {
     Check check = new Check("clients");
     for (ExaminedNode node : cluster.serving()) {
       // Once a node refuses them, only connections from before that time remain.

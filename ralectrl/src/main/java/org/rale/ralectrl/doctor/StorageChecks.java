@@ -16,7 +16,7 @@ final class StorageChecks {
 
   private StorageChecks() {}
 
-  static List<Finding> syncs(Cluster cluster) {
+  static List<CheckResult> syncs(Cluster cluster) {
     Check check = new Check("sync");
     List<String> times = new ArrayList<>();
     for (ExaminedNode node : cluster.serving(each -> each.decimal("sync_ms") >= 0)) {
@@ -33,7 +33,7 @@ final class StorageChecks {
     return times.isEmpty() ? List.of() : check.orOk("a sync takes " + String.join(", ", times));
   }
 
-  static List<Finding> room(Cluster cluster) {
+  static List<CheckResult> room(Cluster cluster) {
     Check check = new Check("room").with(new StoreDiagnosis(cluster).room());
     ExaminedNode observer = cluster.observer().orElseThrow();
     long data = observer.number("live_bytes");

@@ -151,9 +151,9 @@ public record UpgradeCheck(int exitCode, List<String> obstacles, List<String> re
 
   public String json() {
     if (obstacles.isEmpty()) {
-      return JsonLine.object().field("status", Finding.Level.OK.word()).end();
+      return JsonLine.object().field("status", CheckResult.Level.OK.word()).end();
     }
-    JsonLine json = JsonLine.object().field("status", Finding.Level.PROBLEM.word());
+    JsonLine json = JsonLine.object().field("status", CheckResult.Level.PROBLEM.word());
     json.field("line", line()).name("obstacles").open('[');
     obstacles.forEach(json::string);
     return json.close(']').end();

@@ -24,7 +24,7 @@ import org.rale.agentkeys.StoredValue;
 import org.rale.diagnosis.Cluster;
 import org.rale.diagnosis.ExaminedNode;
 import org.rale.diagnosis.SampleStore;
-import org.rale.ralectrl.doctor.Finding.Level;
+import org.rale.ralectrl.doctor.CheckResult.Level;
 import org.rale.request.NodeInfo;
 import org.rale.request.PathInfo;
 
@@ -80,15 +80,15 @@ class ChecksTest {
             status.getOrDefault("clock_ms", ""), NOW.toEpochMilli(), NOW.toEpochMilli()));
   }
 
-  private List<Finding> examine(String... nodes) {
+  private List<CheckResult> examine(String... nodes) {
     return Doctor.checkNodes(
         new Cluster(
             IntStream.range(0, nodes.length).mapToObj(at -> node(at + 1, nodes[at])).toList()),
         NOW);
   }
 
-  private static List<String> complaints(List<Finding> findings) {
-    List<Finding> bad = findings.stream().filter(each -> each.level() != Level.OK).toList();
+  private static List<String> complaints(List<CheckResult> findings) {
+    List<CheckResult> bad = findings.stream().filter(each -> each.level() != Level.OK).toList();
     assertThat(bad).allSatisfy(each -> assertThat(each.hint()).as(each.message()).isNotEmpty());
     return bad.stream().map(each -> each.level().word() + ": " + each.message()).toList();
   }
@@ -192,8 +192,8 @@ class ChecksTest {
     DoctorReport report =
         new DoctorReport(
             List.of(
-                new Finding(Level.OK, "a", "fine", ""),
-                new Finding(Level.WARNING, "b", "\"\033", "do")));
+                new CheckResult(Level.OK, "a", "fine", ""),
+                new CheckResult(Level.WARNING, "b", "\"\033", "do")));
     assertThat(report.json())
         .isEqualTo(
             """
@@ -204,11 +204,11 @@ class ChecksTest {
     assertThat(report.hasProblem()).isFalse();
   }
 
-  private static List<Finding> postgres(String... keys) {
+  private static List<CheckResult> postgres(String... keys) {
     return postgres(StoreNodes.UNKNOWN, keys);
   }
 
-  private static List<Finding> postgres(StoreNodes nodes, String... keys) {
+  private static List<CheckResult> postgres(StoreNodes nodes, String... keys) {
     Map<String, StoredValue> entries = new HashMap<>();
     for (String key : keys) {
       entries.put(key.split("=", 2)[0], new StoredValue(7, key.split("=", 2)[1]));
@@ -222,7 +222,7 @@ class ChecksTest {
     String primary = "node/pg1=state=primary";
     String standby = "node/pg2=state=replica streaming=1";
     assertThat(postgres(lock, primary, standby, "sync=pg1 pg2"))
-        .extracting(Finding::message)
+        .extracting(CheckResult::message)
         .containsExactly(
             "cluster main: pg1 is the primary, and a standby could take over with every commit");
     assertThat(complaints(postgres(lock, primary)))
@@ -277,7 +277,7 @@ class ChecksTest {
   private DoctorReport withoutThirdMachine(String... keys) {
     offline.add(3);
     Cluster cluster = new Cluster(List.of(node(1, WELL), node(2, WELL), node(3, "")));
-    List<Finding> findings = new ArrayList<>(NodeChecks.nodes(cluster));
+    List<CheckResult> findings = new ArrayList<>(NodeChecks.nodes(cluster));
     findings.addAll(postgres(cluster.storeNodes(), keys));
     return new DoctorReport(findings);
   }
@@ -324,7 +324,7 @@ class ChecksTest {
   @ParameterizedTest
   @MethodSource("org.rale.diagnosis.SampleStore#all")
   void remedyIsTheSameAsOnTheStatusPage(SampleStore sample) {
-    Finding first =
+    CheckResult first =
         Doctor.checkNodes(sample.cluster(), NOW).stream()
             .filter(each -> Set.of("nodes", "voters", "room").contains(each.check()))
             .filter(each -> each.level() != Level.OK)

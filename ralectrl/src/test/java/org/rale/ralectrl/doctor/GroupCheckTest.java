@@ -32,7 +32,7 @@ class GroupCheckTest {
 
     assertThat(GroupCheck.ofMachine(root))
         .singleElement()
-        .extracting(Finding::hint)
+        .extracting(CheckResult::hint)
         .asString()
         .contains("rm " + root.resolve(dropIn), "systemctl stop rale-pg@pg-b &&");
   }
@@ -44,7 +44,7 @@ class GroupCheckTest {
 
     assertThat(GroupCheck.ofMachine(root))
         .singleElement()
-        .extracting(Finding::hint)
+        .extracting(CheckResult::hint)
         .asString()
         .endsWith("systemctl stop rale-pg && systemctl start rale-pg");
   }

@@ -10,6 +10,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.StoreNodes;
 import org.rale.diagnosis.Cluster;
+import org.rale.diagnosis.Finding;
 import org.rale.raled.config.NodeConfig;
 import org.rale.raled.io.Blocking;
 import org.rale.raled.io.RequestHandler;

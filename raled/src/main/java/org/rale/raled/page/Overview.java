@@ -1,7 +1,9 @@
 package org.rale.raled.page;
 
 import java.time.ZonedDateTime;
+import java.util.Comparator;
 import java.util.List;
+import org.rale.diagnosis.Finding;
 import org.rale.raled.postgres.PostgresCluster;
 
 /**
@@ -21,7 +23,7 @@ record Overview(
     List<PostgresCluster> postgres,
     boolean postgresIsOld) {
   Overview {
-    findings = findings.stream().sorted(Finding.WORST_FIRST).toList();
+    findings = findings.stream().sorted(Comparator.comparing(Finding::level)).toList();
     postgres = List.copyOf(postgres);
   }
 }

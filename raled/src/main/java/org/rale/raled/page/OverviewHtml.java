@@ -16,7 +16,8 @@ import org.rale.agentkeys.diagnosis.ServerSummary;
 import org.rale.agentkeys.diagnosis.SiteSummary;
 import org.rale.diagnosis.Cluster;
 import org.rale.diagnosis.ExaminedNode;
-import org.rale.raled.page.Finding.Level;
+import org.rale.diagnosis.Finding;
+import org.rale.diagnosis.Finding.Level;
 import org.rale.raled.postgres.PostgresCluster;
 import org.rale.raled.postgres.PostgresCluster.Server;
 import org.rale.request.NodeInfo;
@@ -74,7 +75,7 @@ final class OverviewHtml {
   }
 
   private String headline() {
-    return isWell() ? "All is well" : overview.findings().get(0).what();
+    return isWell() ? "All is well" : overview.findings().get(0).headline();
   }
 
   /** The headline tells whether the cluster needs attention. */
@@ -92,7 +93,7 @@ final class OverviewHtml {
       html.add(
           "<section class=\"answer {}\"><div role=\"status\"><h1>{}</h1></div>",
           css(worst),
-          worst.what());
+          worst.headline());
       advice(worst);
       html.add("</section>\n");
     }
@@ -101,7 +102,7 @@ final class OverviewHtml {
     }
     html.add("<ul class=\"findings\">");
     for (Finding finding : rest.subList(0, Math.min(MAX_FINDINGS, rest.size()))) {
-      html.add("<li class=\"{}\"><strong>{}.</strong>", css(finding), finding.what());
+      html.add("<li class=\"{}\"><strong>{}.</strong>", css(finding), finding.headline());
       advice(finding);
       html.add("</li>");
     }
@@ -112,8 +113,8 @@ final class OverviewHtml {
   }
 
   private void advice(Finding finding) {
-    if (!finding.advice().isEmpty()) {
-      html.add(" <p>{}</p>", finding.advice());
+    if (!finding.message().isEmpty()) {
+      html.add(" <p>{}</p>", finding.message());
     }
     if (!finding.consequences().isEmpty()) {
       html.add("<ul>");
@@ -122,7 +123,7 @@ final class OverviewHtml {
           .forEach(each -> html.add("<li>{}</li>", each));
       html.add("</ul>");
     }
-    for (Cause.Step step : finding.steps()) {
+    for (Cause.Step step : finding.remedy()) {
       if (!step.text().isEmpty()) {
         html.add(" <p>{}</p>", step.text());
       }
@@ -131,7 +132,11 @@ final class OverviewHtml {
   }
 
   private static String css(Finding finding) {
-    return finding.level().name().toLowerCase(Locale.ROOT);
+    return switch (finding.level()) {
+      case BROKEN -> "broken";
+      case FAULT, SYMPTOM, WARNING -> "warning";
+      case HINT -> "hint";
+    };
   }
 
   private String summary() {

@@ -1,7 +1,7 @@
 package org.rale.raled.page;
 
-import static org.rale.raled.page.Finding.Level.BROKEN;
-import static org.rale.raled.page.Finding.Level.WARNING;
+import static org.rale.diagnosis.Finding.Level.BROKEN;
+import static org.rale.diagnosis.Finding.Level.WARNING;
 
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -15,6 +15,7 @@ import org.rale.agentkeys.Severity;
 import org.rale.agentkeys.StoreNodes;
 import org.rale.agentkeys.diagnosis.Causes;
 import org.rale.agentkeys.diagnosis.Diagnosis;
+import org.rale.diagnosis.Finding;
 import org.rale.raled.postgres.PostgresCluster;
 import org.rale.raled.postgres.PostgresCluster.Server;
 import org.rale.raled.postgres.PostgresKeys.Extent;
@@ -165,7 +166,7 @@ final class PostgresDiagnosis {
       case NO_PRIMARY ->
           cluster.servers().isEmpty()
               ? new Finding(level, what, "Start Patroni on its servers.")
-              : new Finding(
+              : withCommand(
                   level,
                   what,
                   "If no server takes over, this command shows why.",
@@ -173,14 +174,14 @@ final class PostgresDiagnosis {
       case NO_FAILOVER_CANDIDATE ->
           cluster.servers().size() == 1
               ? new Finding(level, what, "Start Patroni on another server.")
-              : new Finding(
+              : withCommand(
                   level,
                   what,
                   "A standby must stream, be allowed to lead and, with synchronous replication, be"
                       + " synchronous.",
                   PATRONICTL + "list");
       case MAINTENANCE ->
-          new Finding(
+          withCommand(
               level,
               what,
               "If the primary fails, no other server takes over. To resume, run this command.",
@@ -188,12 +189,17 @@ final class PostgresDiagnosis {
       case STANDBY_LAGGING ->
           new Finding(level, what, "A failover to it would take longer, and may lose writes.");
       default ->
-          new Finding(
+          withCommand(
               level,
               what,
               Phrases.sentence(problem.about("").text()),
               "journalctl -u patroni -n 50");
     };
+  }
+
+  private static Finding withCommand(
+      Finding.Level level, String headline, String message, String command) {
+    return new Finding(level, headline, message, List.of(), List.of(Cause.Step.of("", command)));
   }
 
   /** The finding of a node that can't tell whether its copy of the keys is current. */

@@ -7,8 +7,8 @@ import java.util.stream.Collectors;
 import org.rale.agentkeys.Cause;
 import org.rale.agentkeys.Phrases;
 import org.rale.diagnosis.Cluster;
+import org.rale.diagnosis.Finding;
 import org.rale.diagnosis.StoreDiagnosis;
-import org.rale.diagnosis.StoreFinding;
 
 /** Presents the diagnosis of the store as findings of the page. */
 final class StoreFindings {
@@ -19,12 +19,12 @@ final class StoreFindings {
    * @param explained the offline members that a finding on PostgreSQL reports
    */
   static List<Finding> of(Cluster cluster, boolean postgres, Set<String> explained) {
-    List<StoreFinding> found = new ArrayList<>(new StoreDiagnosis(cluster).all());
-    found.removeIf(each -> each.level() == StoreFinding.Level.SYMPTOM);
-    List<StoreFinding> offline = new ArrayList<>(found);
-    offline.removeIf(each -> each.cause().offlineNode().isEmpty());
+    List<Finding> found = new ArrayList<>(new StoreDiagnosis(cluster).all());
+    found.removeIf(each -> each.level() == Finding.Level.SYMPTOM);
+    List<Finding> offline = new ArrayList<>(found);
+    offline.removeIf(each -> each.offlineNode().isEmpty());
     found.removeAll(offline);
-    offline.removeIf(each -> explained.contains(each.cause().offlineNode()));
+    offline.removeIf(each -> explained.contains(each.offlineNode()));
 
     List<Finding> findings = new ArrayList<>();
     if (!offline.isEmpty()) {
@@ -34,26 +34,29 @@ final class StoreFindings {
     return findings;
   }
 
-  /** Presents one finding, or all offline members under one headline. */
-  private static Finding finding(List<StoreFinding> group, boolean postgres) {
-    StoreFinding first = group.get(0);
+  /**
+   * Presents one finding, or all offline members under one headline. The page ranks a fault like a
+   * warning, and shows the consequences instead of DOCTOR's message.
+   */
+  private static Finding finding(List<Finding> group, boolean postgres) {
+    Finding first = group.get(0);
     return new Finding(
         switch (first.level()) {
-          case OUTAGE -> Finding.Level.BROKEN;
+          case BROKEN -> Finding.Level.BROKEN;
           case FAULT, SYMPTOM, WARNING -> Finding.Level.WARNING;
           case HINT -> Finding.Level.HINT;
         },
         group.size() == 1
             ? first.headline()
             : group.stream()
-                .map(each -> each.cause().offlineNode())
+                .map(Finding::offlineNode)
                 .collect(Collectors.joining(" and ", "", " are offline")),
-        first.cause().consequences().stream()
+        first.consequences().stream()
             .filter(each -> postgres || !each.equals(StoreDiagnosis.NO_PROMOTION))
             .collect(Collectors.joining(" ")),
         List.of(),
         group.stream()
-            .flatMap(each -> each.cause().remedy().stream())
+            .flatMap(each -> each.remedy().stream())
             .map(StoreFindings::asSentence)
             .toList());
   }

@@ -13,6 +13,7 @@ import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.StoreNodes;
 import org.rale.agentkeys.diagnosis.Diagnosis;
+import org.rale.diagnosis.Finding;
 import org.rale.raled.postgres.FakeTable;
 import org.rale.raled.postgres.PostgresCluster;
 import org.rale.raled.postgres.PostgresKeys.Extent;
@@ -39,7 +40,9 @@ class PostgresDiagnosisTest {
     FakeTable table = new FakeTable().healthy().put("pg/main/" + key, value);
     assertThat(
             PostgresDiagnosis.of(table.cluster(), StoreNodes.UNKNOWN).stream()
-                .map(finding -> finding.what().replace("PostgreSQL main", finding.level().name()))
+                .map(
+                    finding ->
+                        finding.headline().replace("PostgreSQL main", finding.level().name()))
                 .collect(Collectors.joining(", ")))
         .isEqualTo(findings);
   }
@@ -52,7 +55,7 @@ class PostgresDiagnosisTest {
   void showsAnAgentsProblemAsAFinding(ProblemCode code, String expected) throws Exception {
     FakeTable table = new FakeTable().healthy().reporting(Problem.of(code, "a problem"));
     assertThat(PostgresDiagnosis.of(table.cluster(), StoreNodes.UNKNOWN))
-        .map(finding -> finding.what().replace("PostgreSQL main", finding.level().name()))
+        .map(finding -> finding.headline().replace("PostgreSQL main", finding.level().name()))
         .containsExactly(expected);
   }
 
@@ -109,7 +112,7 @@ class PostgresDiagnosisTest {
             .put("pg/main/node/pg3", "state=replica streaming=1 pending=port");
 
     assertThat(PostgresDiagnosis.of(table.cluster(), StoreNodes.UNKNOWN))
-        .flatMap(Finding::steps)
+        .flatMap(Finding::remedy)
         .containsExactly(
             Cause.Step.of("", "rale-pg restart --node pg3", "rale-pg restart --node pg1"));
   }

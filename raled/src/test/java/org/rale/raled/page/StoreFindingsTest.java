@@ -14,6 +14,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.rale.agentkeys.Cause;
 import org.rale.diagnosis.Cluster;
 import org.rale.diagnosis.ExaminedNode;
+import org.rale.diagnosis.Finding;
 import org.rale.diagnosis.SampleStore;
 import org.rale.raft.Member;
 import org.rale.raft.Membership;
@@ -51,10 +52,10 @@ class StoreFindingsTest {
   void remedyIsTheSameAsDoctors(SampleStore sample) {
     List<Finding> findings = StoreFindings.of(seenBy(1, sample.cluster()), true, Set.of(""));
     assertThat(findings)
-        .extracting(each -> each.level() + ": " + each.what())
+        .extracting(each -> each.level() + ": " + each.headline())
         .containsExactly(sample.page());
     Cause shown =
-        new Cause(Cause.Kind.STORE_NODE, "", List.of(), findings.get(0).steps(), List.of(), "");
+        new Cause(Cause.Kind.STORE_NODE, "", List.of(), findings.get(0).remedy(), List.of(), "");
     assertThat(shown.remedyText()).isEqualTo(sample.remedy());
   }
 
@@ -67,11 +68,11 @@ class StoreFindingsTest {
 
   @Test
   void offlineNodesAreReportedTogetherWithTheRemainingFaultTolerance() {
-    assertThat(findings("", "", OFFLINE).get(0).advice()).contains("stop if one more node fails");
-    assertThat(findings("", "", "", "", OFFLINE).get(0).advice()).contains("survive one more");
+    assertThat(findings("", "", OFFLINE).get(0).message()).contains("stop if one more node fails");
+    assertThat(findings("", "", "", "", OFFLINE).get(0).message()).contains("survive one more");
     Finding both = findings("", OFFLINE, OFFLINE).get(0);
-    assertThat(both.what()).isEqualTo("n2 and n3 are offline");
-    assertThat(both.advice()).startsWith("The remaining nodes are not a majority.");
+    assertThat(both.headline()).isEqualTo("n2 and n3 are offline");
+    assertThat(both.message()).startsWith("The remaining nodes are not a majority.");
   }
 
   @Test
@@ -83,25 +84,25 @@ class StoreFindingsTest {
   void primaryIsNotSaidToBeGoneWithoutAMajority() {
     Cluster cluster = seenBy(2, SampleStore.of(NO_LEADER, NO_LEADER, OFFLINE, OFFLINE, OFFLINE));
     Finding finding = StoreFindings.of(cluster, true, Set.of()).get(0);
-    assertThat(finding.what()).isEqualTo("No leader: n2 reaches only 1 of the 4 other nodes");
-    assertThat(finding.advice())
+    assertThat(finding.headline()).isEqualTo("No leader: n2 reaches only 1 of the 4 other nodes");
+    assertThat(finding.message())
         .contains("no PostgreSQL server can be promoted", "keeps running")
         .doesNotContain("no primary");
-    assertThat(StoreFindings.of(cluster, false, Set.of()).get(0).advice())
+    assertThat(StoreFindings.of(cluster, false, Set.of()).get(0).message())
         .isEqualTo("If they are down, nothing can be written.");
   }
 
   @Test
   void problemOfAnotherNodeIsShownAsASentence() {
     Finding finding = findings("", "state=disk_full,problem=the reason", "").get(0);
-    assertThat(finding.what()).isEqualTo("n2 can't write to its disk");
-    assertThat(finding.steps()).containsExactly(Cause.Step.of("The reason."));
+    assertThat(finding.headline()).isEqualTo("n2 can't write to its disk");
+    assertThat(finding.remedy()).containsExactly(Cause.Step.of("The reason."));
   }
 
   @Test
   void nodeThatIsOutOfServiceDoesNotJudgeTheOthers() {
     assertThat(findings("state=superseded", "", OFFLINE))
-        .extracting(Finding::what)
+        .extracting(Finding::headline)
         .containsExactly("This machine has a superseded copy of n1");
   }
 }

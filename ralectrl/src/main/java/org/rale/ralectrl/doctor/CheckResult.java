@@ -5,16 +5,16 @@ import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.Cause;
 
 /**
- * One result of a check.
+ * One result of a check, as DOCTOR prints it. It may also say that all is well.
  *
  * @param message what was found, without a full stop
  * @param hint what to do, in sentences; empty if there is nothing to do
  * @param code the stable code of a PostgreSQL problem; empty for other findings
  * @param origin lets the text show the findings with one cause together; null if it stands alone
  */
-record Finding(
+record CheckResult(
     Level level, String check, String message, String hint, String code, @Nullable Origin origin) {
-  Finding(Level level, String check, String message, String hint) {
+  CheckResult(Level level, String check, String message, String hint) {
     this(level, check, message, hint, "", null);
   }
 
