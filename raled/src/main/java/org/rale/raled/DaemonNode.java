@@ -27,6 +27,7 @@ import org.rale.raled.config.NodeConfig;
 import org.rale.raled.hooks.Hooks;
 import org.rale.raled.http.AllowedHosts;
 import org.rale.raled.http.HttpPort;
+import org.rale.raled.io.Hint;
 import org.rale.raled.io.PortException;
 import org.rale.raled.io.RequestHandler;
 import org.rale.raled.limits.ClientLimits;
@@ -186,19 +187,15 @@ public final class DaemonNode implements NodeLifecycle {
     } catch (ClusterDbException e) {
       net.close();
       boolean busy = e.kind() == ClusterDbException.Kind.LOCKED;
-      throw new StartException(
-          busy ? ExitCode.FAILED : ExitCode.BAD_DATA, StartException.describe(e), e);
+      throw StartException.of(busy ? ExitCode.FAILED : ExitCode.BAD_DATA, e);
     } catch (IOException e) {
       net.close();
       throw new StartException(
           ExitCode.FAILED,
-          "data directory "
-              + config.dataDirectory()
-              + " can't be used: "
-              + e.getMessage()
-              + (e instanceof ResourceExhaustedException lacking
-                  ? "; " + lacking.lack().remedy()
-                  : ""),
+          "data directory " + config.dataDirectory() + " can't be used: " + e.getMessage(),
+          e instanceof ResourceExhaustedException lacking
+              ? Hint.clause(lacking.lack().remedy())
+              : Hint.NONE,
           e);
     }
   }
@@ -275,7 +272,7 @@ public final class DaemonNode implements NodeLifecycle {
       }
       return net;
     } catch (PortException e) {
-      throw new StartException(ExitCode.FAILED, String.valueOf(e.getMessage()), e);
+      throw new StartException(ExitCode.FAILED, e.reason(), e.hint(), e);
     }
   }
 

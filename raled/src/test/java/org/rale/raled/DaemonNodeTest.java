@@ -14,6 +14,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.rale.clusterdb.ClusterDb;
 import org.rale.clusterdb.ClusterDbException;
 import org.rale.clusterdb.FileStorage;
+import org.rale.raled.process.ExitCode;
 import org.rale.raled.process.StartException;
 
 class DaemonNodeTest {
@@ -27,7 +28,7 @@ class DaemonNodeTest {
           .isInstanceOfSatisfying(
               ClusterDbException.class,
               e ->
-                  assertThat(StartException.describe(e))
+                  assertThat(StartException.of(ExitCode.BAD_DATA, e).getMessage())
                       .isEqualTo(
                           "file \""
                               + dir.resolve("cluster.db")

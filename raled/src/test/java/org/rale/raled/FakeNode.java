@@ -30,7 +30,7 @@ public final class FakeNode implements NodeLifecycle {
   public String start(boolean mayFound) throws StartException {
     calls.add("start");
     if (config.nodeName().equals("damaged")) {
-      throw new StartException(ExitCode.BAD_DATA, "cluster.db is damaged", null);
+      throw new StartException(ExitCode.BAD_DATA, "cluster.db is damaged");
     }
     if (config.nodeName().equals("broken")) {
       throw new IllegalStateException("an invariant is broken");

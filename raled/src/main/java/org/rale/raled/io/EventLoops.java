@@ -83,9 +83,9 @@ public final class EventLoops implements AutoCloseable {
    * @throws PortException if epoll's native library exists but can't be loaded
    */
   public static EventLoops best() throws PortException {
-    Optional<String> problem = NativeCode.problem();
+    Optional<PortException> problem = NativeCode.problem();
     if (problem.isPresent()) {
-      throw new PortException(problem.get());
+      throw problem.get();
     }
     return new EventLoops(Epoll.isAvailable());
   }

@@ -59,7 +59,7 @@ public final class NativeCode {
    * Returns why Netty's library can't be loaded from its directory, and what to do. Empty if it is
    * loaded, if there is none for this system, or if the operator does without.
    */
-  public static Optional<String> problem() {
+  public static Optional<PortException> problem() {
     if (Epoll.isAvailable()
         || Boolean.getBoolean(NO_NATIVE)
         || !ARCHITECTURES.contains(System.getProperty("os.arch", ""))) {
@@ -76,13 +76,12 @@ public final class NativeCode {
       cause = cause.getCause();
     }
     return Optional.of(
-        "Netty's native library can't be loaded from "
-            + directory
-            + " ("
-            + (cause == null ? "no reason is known" : cause.getMessage())
-            + "). It needs a directory with 1 MiB of room that is not mounted with noexec: set one"
-            + " with RALE_JAVA_OPTS=-D"
-            + NETTY_DIRECTORY
-            + "=DIRECTORY");
+        new PortException(
+            "Netty's native library can't be loaded from "
+                + directory
+                + " ("
+                + (cause == null ? "no reason is known" : cause.getMessage())
+                + "). It needs a directory with 1 MiB of room that is not mounted with noexec",
+            Hint.phrase("set one with RALE_JAVA_OPTS=-D" + NETTY_DIRECTORY + "=DIRECTORY")));
   }
 }

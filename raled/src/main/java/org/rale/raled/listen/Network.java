@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.Scheduler;
 import org.rale.raled.io.BindAddress;
 import org.rale.raled.io.EventLoops;
+import org.rale.raled.io.Hint;
 import org.rale.raled.io.LoopScheduler;
 import org.rale.raled.io.PortException;
 import org.rale.raled.limits.ClientLimits;
@@ -138,7 +139,7 @@ public final class Network implements AutoCloseable {
     if (!bound.isSuccess()) {
       file.removePrivateDirectory(bindPath);
       throw new PortException(
-          "could not create control socket " + file.path() + ": " + bound.cause());
+          "could not create control socket " + file.path() + ": " + bound.cause(), Hint.NONE);
     }
     file.publish(bindPath);
     return bound.channel();
@@ -264,7 +265,9 @@ public final class Network implements AutoCloseable {
       return BindAddress.of(host);
     } catch (UnknownHostException e) {
       throw new PortException(
-          setting + " \"" + host + "\" is not an address of this machine: " + e.getMessage(), e);
+          setting + " \"" + host + "\" is not an address of this machine: " + e.getMessage(),
+          Hint.NONE,
+          e);
     }
   }
 

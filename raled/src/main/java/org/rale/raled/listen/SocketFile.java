@@ -15,6 +15,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
 import org.jspecify.annotations.Nullable;
 import org.rale.owner.FileErrors;
+import org.rale.raled.io.Hint;
 import org.rale.raled.io.PortException;
 
 /**
@@ -166,10 +167,8 @@ final class SocketFile {
           "this user may not connect to the existing socket to see whether it is in use", e);
     }
     throw new PortException(
-        "control socket "
-            + path
-            + " is in use by a running process: stop that process, or set communication_socket to"
-            + " another path");
+        "control socket " + path + " is in use by a running process",
+        Hint.phrase("stop that process, or set communication_socket to another path"));
   }
 
   private Path makePrivateDirectory() throws IOException {
@@ -206,18 +205,15 @@ final class SocketFile {
               + " has "
               + bytes
               + " bytes, and the system allows "
-              + MAX_PATH_BYTES
-              + ": set communication_socket to a shorter one");
+              + MAX_PATH_BYTES,
+          Hint.phrase("set communication_socket to a shorter one"));
     }
   }
 
   private PortException pathOccupied(String what) {
     return new PortException(
-        "control socket "
-            + path
-            + " "
-            + what
-            + ": remove it, or set communication_socket to another path");
+        "control socket " + path + " " + what,
+        Hint.phrase("remove it, or set communication_socket to another path"));
   }
 
   private PortException leftBehind(String what, IOException cause) {
@@ -230,8 +226,8 @@ final class SocketFile {
 
   private PortException failed(String what, IOException cause, String remedy) {
     return new PortException(
-        "control socket %s: %s (%s): %s, or set communication_socket to another path"
-            .formatted(path, what, FileErrors.reason(cause), remedy),
+        "control socket %s: %s (%s)".formatted(path, what, FileErrors.reason(cause)),
+        Hint.phrase(remedy + ", or set communication_socket to another path"),
         cause);
   }
 }

@@ -51,7 +51,9 @@ final class SyslogAppender extends AppenderBase<ILoggingEvent> {
     if (!Epoll.isAvailable()) {
       throw new IOException(
           "cannot use syslog: "
-              + NativeCode.problem().orElse("Netty has no native library for this system"),
+              + NativeCode.problem()
+                  .map(Throwable::getMessage)
+                  .orElse("Netty has no native library for this system"),
           Epoll.unavailabilityCause());
     }
     connect(path).close();

@@ -29,6 +29,7 @@ import java.util.regex.Pattern;
 import java.util.stream.StreamSupport;
 import org.rale.owner.FileErrors;
 import org.rale.proc.ProcessStatus;
+import org.rale.raled.io.Hint;
 
 /**
  * The daemon's PID file.
@@ -142,7 +143,8 @@ public final class PidFile {
   private static StartException unusable(Path path, String problem) {
     return new StartException(
         ExitCode.FAILED,
-        "PID file %s %s: remove it, or choose another with --pid-file".formatted(path, problem));
+        "PID file %s %s".formatted(path, problem),
+        Hint.phrase("remove it, or choose another with --pid-file"));
   }
 
   /** Removes the file if it is still the one that this process created. */

@@ -22,6 +22,7 @@ import org.rale.clusterdb.RevisionGap;
 import org.rale.clusterdb.StandardInput;
 import org.rale.raft.Member;
 import org.rale.raled.config.NodeConfig;
+import org.rale.raled.io.Hint;
 import org.rale.raled.members.MemberAddress;
 import org.rale.raled.process.ExitCode;
 import org.rale.raled.process.StartException;
@@ -60,10 +61,11 @@ public record FreshStart(
     if (!replace
         && config.founders().stream().anyMatch(founder -> founder.id() != config.nodeId())) {
       throw refusal(
-          "cluster_members lists other nodes, but a backup is restored on a single node. Add"
-              + " --replace, and let the others return with --rejoin --replace. Or remove"
-              + " cluster_members from the configuration, restore, and then ADD the other nodes"
-              + " with empty data directories.");
+          "cluster_members lists other nodes, but a backup is restored on a single node.",
+          Hint.sentence(
+              "Add --replace, and let the others return with --rejoin --replace. Or remove"
+                  + " cluster_members from the configuration, restore, and then ADD the other nodes"
+                  + " with empty data directories."));
     }
     Path name = backup.equals(StandardInput.NAME) ? backup : backup.toAbsolutePath().normalize();
     String option = "--restore " + name;
@@ -143,9 +145,11 @@ public record FreshStart(
         askForClusterId(old);
       } else if (!confirm.equalsIgnoreCase(old)) {
         throw refusal(
-            ("--confirm names cluster %s, but %s belongs to cluster %s. If the new cluster has"
-                 + " already been forced, start without --force-new-cluster. Nothing was changed.")
-                .formatted(confirm, file, old));
+            "--confirm names cluster %s, but %s belongs to cluster %s."
+                .formatted(confirm, file, old),
+            Hint.sentence(
+                "If the new cluster has already been forced, start without --force-new-cluster."
+                    + " Nothing was changed."));
       }
       writeNewCluster(storage, source, "cluster " + old);
       if (serves && confirm != null) {
@@ -164,7 +168,8 @@ public record FreshStart(
 
   private static StartException failure(Exception cause) {
     if (!(cause instanceof ClusterDbException e)) {
-      return new StartException(ExitCode.FAILED, String.valueOf(cause.getMessage()), cause);
+      return new StartException(
+          ExitCode.FAILED, String.valueOf(cause.getMessage()), Hint.NONE, cause);
     }
     int exitCode =
         switch (e.kind()) {
@@ -172,7 +177,7 @@ public record FreshStart(
           case LOCKED -> ExitCode.FAILED;
           default -> ExitCode.BAD_DATA;
         };
-    return new StartException(exitCode, StartException.describe(e), e);
+    return StartException.of(exitCode, e);
   }
 
   private void writeNewCluster(FileStorage storage, NewCluster.Source source, String origin)
@@ -276,21 +281,20 @@ public record FreshStart(
   private void askForClusterId(String id) throws IOException, StartException {
     if (terminal == null) {
       throw refusal(
-          "--force-new-cluster needs a confirmation, and there is no terminal to ask on. To accept"
-              + " the possible loss, give --confirm "
-              + id
-              + ". Nothing was changed.");
+          "--force-new-cluster needs a confirmation, and there is no terminal to ask on.",
+          Hint.sentence(
+              "To accept the possible loss, give --confirm " + id + ". Nothing was changed."));
     }
     err.print("raled: Type the id of the cluster to continue, or anything else to cancel: ");
     err.flush();
     String line = terminal.readLine();
     if (line == null || !line.strip().equalsIgnoreCase(id)) {
-      throw refusal("that is not the id of the cluster. Nothing was changed.");
+      throw refusal("that is not the id of the cluster. Nothing was changed.", Hint.NONE);
     }
   }
 
-  private static StartException refusal(String message) {
-    return new StartException(ExitCode.USAGE, message);
+  private static StartException refusal(String reason, Hint hint) {
+    return new StartException(ExitCode.USAGE, reason, hint);
   }
 
   private void print(String text) {

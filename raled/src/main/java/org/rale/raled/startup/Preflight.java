@@ -29,6 +29,7 @@ import org.rale.raled.config.LogConfig;
 import org.rale.raled.config.LogDestination;
 import org.rale.raled.config.NodeConfig;
 import org.rale.raled.io.BindAddress;
+import org.rale.raled.io.Hint;
 import org.rale.raled.io.NativeCode;
 import org.rale.raled.limits.ConnectionSlots;
 import org.rale.raled.limits.OpenFiles;
@@ -78,9 +79,9 @@ public final class Preflight {
     if (preflight.firstProblem != null) {
       throw new StartException(
           ExitCode.FAILED,
-          "the node could not start, so nothing was changed: "
-              + preflight.firstProblem
-              + ". If raled is still running, stop it first; otherwise correct the configuration");
+          "the node could not start, so nothing was changed: " + preflight.firstProblem + ".",
+          Hint.sentence(
+              "If raled is still running, stop it first; otherwise correct the configuration"));
     }
   }
 
@@ -92,8 +93,9 @@ public final class Preflight {
       if (!file.isBackup() && owner != config.nodeId()) {
         throw new StartException(
             ExitCode.BAD_DATA,
-            "file \"%s\" belongs to node %d, not to node %d: correct node_id or path, or move the file away"
-                .formatted(path, owner, config.nodeId()));
+            "file \"%s\" belongs to node %d, not to node %d"
+                .formatted(path, owner, config.nodeId()),
+            Hint.phrase("correct node_id or path, or move the file away"));
       }
     } catch (IOException | ClusterDbException ignored) {
       // A missing or damaged file names no node, and a restore is the remedy for it.
@@ -127,7 +129,7 @@ public final class Preflight {
     pidFile(pidFile);
     warnOfBindAddress();
     NativeCode.chooseDirectory(config.dataDirectory());
-    NativeCode.problem().ifPresent(problem -> report("control socket", () -> problem));
+    NativeCode.problem().ifPresent(problem -> report("control socket", problem::getMessage));
     ConnectionSlots.warning(OpenFiles.limit(), config.maxConnections()).ifPresent(this::warn);
   }
 
@@ -179,7 +181,7 @@ public final class Preflight {
     try {
       LostFile.requireResolved(config.dataDirectory());
     } catch (ClusterDbException e) {
-      return StartException.describe(e);
+      throw StartException.of(ExitCode.BAD_DATA, e);
     }
     return DirectoryCheck.problem(
         config.dataDirectory(), List.of("cluster.db", "cluster.db.new", FileStorage.LOCK_FILE));

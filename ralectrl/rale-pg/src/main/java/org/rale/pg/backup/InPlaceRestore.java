@@ -55,7 +55,7 @@ public final class InPlaceRestore {
   }
 
   private static TypedOrder.PrepareRestore read(Path file) throws OperationException {
-    String unreadable = "could not read " + file + ": check the disk";
+    String unreadable = "could not read " + file;
     Order stored = Order.parse(Disk.read(file));
     try {
       if (stored != null
@@ -64,9 +64,9 @@ public final class InPlaceRestore {
         return order;
       }
     } catch (MalformedException e) {
-      throw new OperationException(unreadable + " (" + e.getMessage() + ")");
+      throw new OperationException(unreadable, "check the disk (" + e.getMessage() + ")");
     }
-    throw new OperationException(unreadable);
+    throw new OperationException(unreadable, "check the disk");
   }
 
   /**

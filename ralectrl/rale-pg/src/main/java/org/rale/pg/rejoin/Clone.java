@@ -217,7 +217,7 @@ public final class Clone {
     String missing = host.data().layout().missingPart();
     if (!missing.isEmpty()) {
       host.data().markIncomplete();
-      return new Job.Result.Failed(incomplete(missing));
+      return new Job.Result.Failed(incomplete(missing).text());
     }
     own.discard();
     new ReinitRequest(host.settings()).complete();
@@ -372,7 +372,7 @@ public final class Clone {
   private void requireUsable(DataLayout copy) throws IOException, OperationException {
     String missing = copy.missingPart();
     if (!missing.isEmpty()) {
-      throw new OperationException(incomplete(missing));
+      throw incomplete(missing);
     }
     for (Path doomed : List.of(host.data().path(), host.data().beside(Sibling.REPLACED))) {
       List<DataLayout.Link> links = copy.linksInto(new DataLayout(doomed));
@@ -385,10 +385,10 @@ public final class Clone {
     }
   }
 
-  private static String incomplete(String missing) {
-    return "the copy lacks "
-        + missing
-        + ": check that location here and on the primary, and any clone_command";
+  private static OperationException incomplete(String missing) {
+    return new OperationException(
+        "the copy lacks " + missing,
+        "check that location here and on the primary, and any clone_command");
   }
 
   private void baseBackup(Path target) throws IOException, OperationException {

@@ -235,7 +235,7 @@ final class Starter {
     }
     if (data.has(Sibling.INCOMPLETE)) {
       throw new OperationException(
-          "a rewind or clone is incomplete: the data must be cloned from a primary");
+          "a rewind or clone is incomplete", "the data must be cloned from a primary");
     }
     String configured = host.configured("data_directory");
     if (!Disk.real(Path.of(configured)).equals(Disk.real(data.path()))) {

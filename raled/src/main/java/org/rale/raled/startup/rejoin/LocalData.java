@@ -12,6 +12,7 @@ import org.rale.clusterdb.LostFile;
 import org.rale.clusterdb.MovesFile;
 import org.rale.clusterdb.Survey;
 import org.rale.raft.Membership;
+import org.rale.raled.io.Hint;
 import org.rale.raled.process.ExitCode;
 import org.rale.raled.process.StartException;
 import org.rale.wire.Identity;
@@ -79,10 +80,11 @@ record LocalData(
           // tell.
           throw new StartException(
               ExitCode.USAGE,
-              e.getMessage()
-                  + ", and is not deleted. If this is the node's data directory, delete the"
-                  + " file and start raled with --rejoin again");
-      case REFUSED -> throw new StartException(ExitCode.BAD_DATA, StartException.describe(e), e);
+              e.getMessage() + ", and is not deleted.",
+              Hint.sentence(
+                  "If this is the node's data directory, delete the file and start raled with"
+                      + " --rejoin again"));
+      case REFUSED -> throw StartException.of(ExitCode.BAD_DATA, e);
       case FOREIGN, BACKUP, NEWER_VERSION, LOCKED ->
           new LocalData(State.NOT_OURS, null, Membership.NONE, e.getMessage());
     };

@@ -11,6 +11,7 @@ import java.util.SplittableRandom;
 import org.rale.bytes.Bytes;
 import org.rale.raft.Hosts;
 import org.rale.raft.Location;
+import org.rale.raled.io.Hint;
 import org.rale.raled.members.MemberAddress;
 import org.rale.raled.members.MemberClient;
 import org.rale.raled.process.ExitCode;
@@ -163,9 +164,7 @@ record MembershipCheck(
         String.format(
             Locale.ROOT,
             "node %d of cluster %016x is \"%s\" at %s, ports %d and %d, and this one is \"%s\" at"
-                + " %s, ports %d and %d: it may be another node, and is not removed. Correct"
-                + " --server or the configuration; if it was this one, REMOVE %d by hand, and"
-                + " --rejoin again",
+                + " %s, ports %d and %d: it may be another node, and is not removed.",
             known.id(),
             leader.clusterId(),
             known.name(),
@@ -175,8 +174,11 @@ record MembershipCheck(
             self.name(),
             self.host(),
             self.ralePort(),
-            self.dstorePort(),
-            known.id()));
+            self.dstorePort()),
+        Hint.sentence(
+            "Correct --server or the configuration; if it was this one, REMOVE "
+                + known.id()
+                + " by hand, and --rejoin again"));
   }
 
   /** Returns the incarnation to remove, after checking that no running process uses it. */

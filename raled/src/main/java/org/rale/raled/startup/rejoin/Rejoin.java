@@ -22,6 +22,7 @@ import org.rale.clusterdb.FileStorage;
 import org.rale.clusterdb.LostFile;
 import org.rale.clusterdb.Storage;
 import org.rale.raft.Member;
+import org.rale.raled.io.Hint;
 import org.rale.raled.members.MemberAddress;
 import org.rale.raled.members.MemberClient;
 import org.rale.raled.process.ExitCode;
@@ -139,12 +140,12 @@ public final class Rejoin {
     } catch (ClusterDbException e) {
       // The directory was refused. A damaged file is a reason to rejoin, not an error.
       boolean busy = e.kind() == ClusterDbException.Kind.LOCKED;
-      throw new StartException(
-          busy ? ExitCode.FAILED : ExitCode.BAD_DATA, StartException.describe(e), e);
+      throw StartException.of(busy ? ExitCode.FAILED : ExitCode.BAD_DATA, e);
     } catch (IOException e) {
       throw new StartException(
           ExitCode.FAILED,
           "data directory " + config.dataDirectory() + " can't be used: " + e.getMessage(),
+          Hint.NONE,
           e);
     }
   }
@@ -201,16 +202,18 @@ public final class Rejoin {
       throw refusal(
           ExitCode.FAILED,
           "it is the only member of its cluster, so no other node has the data. cluster.db is"
-              + " unchanged; \"ralectrl DB check\" says what is readable in it");
+              + " unchanged",
+          Hint.clause("\"ralectrl DB check\" says what is readable in it"));
     }
     throw refusal(
         ExitCode.USAGE,
-        "no member of its cluster is known, neither from cluster_members nor from cluster.db."
-            + " Name one with --server HOST:PORT");
+        "no member of its cluster is known, neither from cluster_members nor from cluster.db.",
+        Hint.sentence("Name one with --server HOST:PORT"));
   }
 
-  private StartException refusal(int exitCode, String reason) {
-    return new StartException(exitCode, "node " + config.nodeId() + " can't rejoin: " + reason);
+  private StartException refusal(int exitCode, String reason, Hint hint) {
+    return new StartException(
+        exitCode, "node " + config.nodeId() + " can't rejoin: " + reason, hint);
   }
 
   private void logState(LocalData own, List<MemberAddress> servers) {
@@ -271,11 +274,11 @@ public final class Rejoin {
     }
     throw refusal(
         ExitCode.FAILED,
-        "the cluster did not agree. Its data is unchanged. ("
-            + reason
-            + ") Bring a majority of the others up and try again; if a majority is permanently"
-            + " lost, see raled --force-new-cluster. For the first start of a new cluster, omit"
-            + " --rejoin");
+        "the cluster did not agree. Its data is unchanged. (" + reason + ")",
+        Hint.sentence(
+            "Bring a majority of the others up and try again; if a majority is permanently lost,"
+                + " see raled --force-new-cluster. For the first start of a new cluster, omit"
+                + " --rejoin"));
   }
 
   /**

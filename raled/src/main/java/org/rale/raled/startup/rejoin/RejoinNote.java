@@ -9,6 +9,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import org.rale.clusterdb.Storage;
+import org.rale.raled.io.Hint;
 import org.rale.raled.members.MemberAddress;
 import org.rale.raled.process.ExitCode;
 import org.rale.raled.process.StartException;
@@ -40,8 +41,8 @@ record RejoinNote(long clusterId, List<MemberAddress> servers) {
     } catch (IllegalArgumentException e) {
       throw new StartException(
           ExitCode.USAGE,
-          "file \"%s\" is damaged. Delete it, and name the members with --server"
-              .formatted(storage.describe(FILE)));
+          "file \"%s\" is damaged.".formatted(storage.describe(FILE)),
+          Hint.sentence("Delete it, and name the members with --server"));
     }
   }
 

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.util.HexFormat;
 import java.util.List;
 import org.rale.raled.auth.Access;
+import org.rale.raled.io.Hint;
 import org.rale.raled.members.MemberAddress;
 import org.rale.raled.members.MemberClient;
 import org.rale.raled.members.MemberConnection;
@@ -42,10 +43,11 @@ record VerifiedMember(MemberConnection connection, long clusterId, boolean leads
       if (clusterId != 0 && clusterId != actual) {
         throw new StartException(
             ExitCode.USAGE,
-            ("%s is in cluster %016x, and this node was in cluster %016x. Correct --server,"
-                    + " cluster_members or path; to give up the old cluster, as after a restore,"
-                    + " name a server with --server and add --replace")
-                .formatted(server, actual, clusterId));
+            "%s is in cluster %016x, and this node was in cluster %016x."
+                .formatted(server, actual, clusterId),
+            Hint.sentence(
+                "Correct --server, cluster_members or path; to give up the old cluster, as after a"
+                    + " restore, name a server with --server and add --replace"));
       }
       if (status.text("state").equals("removed")) {
         throw new IOException("it was removed from the cluster");
