@@ -277,7 +277,8 @@ end_pairing() {
   healthy
   no_row_lost
   say 'the second site becomes an independent cluster'
-  logged dr1 rale-pg site promote --force --yes
+  refused 'is running' at dr1 rale-pg site promote --force --yes
+  logged dr1 rale-pg site promote --force --both-write --yes
   logged dr1 rale-pg site remove --yes
   within 120 at dr1 rale-pg check
 }
