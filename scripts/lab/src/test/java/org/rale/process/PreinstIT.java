@@ -159,7 +159,7 @@ class PreinstIT {
     Path agent =
         Files.writeString(
             home.resolve("rale-pg.conf"),
-            "rale_ca_file = %s\nrale_cert_file = %s\nrale_login_file = %s\n"
+            "node = pg1\nrale_ca_file = %s\nrale_cert_file = %s\nrale_login_file = %s\n"
                 .formatted(authority, certificate, login));
 
     Outcome outcome = preinst(agent);
