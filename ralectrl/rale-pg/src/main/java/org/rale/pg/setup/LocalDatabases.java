@@ -116,7 +116,7 @@ record LocalDatabases(@Nullable DatabaseAdoption adoption, List<Database> inTheW
       }
       if (named || adoption != null) {
         requireUnused(each, draft);
-      } else if (!each.isEmpty()) {
+      } else if (each.mayHaveData()) {
         throw hasData(each, draft, founds);
       }
     }

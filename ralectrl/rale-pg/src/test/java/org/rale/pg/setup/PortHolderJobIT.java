@@ -37,6 +37,7 @@ final class PortHolderJobIT {
             new NodeInfo(1, "a", "127.0.0.1", 7400, 7401, "leader", true, 1, false),
             Account.SELF);
     server.stop();
+    assertThat(holder.mayHaveData()).isTrue();
 
     assertThatThrownBy(() -> LocalDatabases.requireUnused(holder, draft))
         .isInstanceOfSatisfying(
@@ -50,8 +51,10 @@ final class PortHolderJobIT {
     server.sql("drop schema public cascade");
     server.sql("checkpoint");
     assertThat(holder.isStoppedWithoutTables()).isFalse();
+    assertThat(holder.mayHaveData()).isTrue();
     server.kill();
     assertThat(holder.isEmpty()).isFalse();
+    assertThat(holder.mayHaveData()).isFalse();
     LocalDatabases.requireUnused(holder, draft);
   }
 }
