@@ -223,7 +223,8 @@ final class ReinitJobIT {
     byte[] sound = spoil(primary, table);
 
     assertThatThrownBy(() -> plan(standby))
-        .hasMessageMatching("pg1 .*checksum_failures.* at 2.* UTC.*--force");
+        .hasMessageMatching("pg1 .*checksum_failures.* at 2.* UTC.*")
+        .isInstanceOfSatisfying(Failure.class, e -> assertThat(e.hint()).contains("--force"));
     assertThatThrownBy(() -> reinit(standby).request(/* force= */ false))
         .hasMessageContaining("a clone can't succeed");
     assertThat(request.isPending()).isFalse();
