@@ -115,7 +115,7 @@ final class AgentProcess {
       contracts.began(action);
       perform(action);
     }
-    if (agent != null && machine.lastContactAt < world.now() - World.TICK_MS) {
+    if (agent != null && machine.cutOffMs() > World.TICK_MS) {
       Answers.published(machine, roleStatus());
     }
     setAlarm();

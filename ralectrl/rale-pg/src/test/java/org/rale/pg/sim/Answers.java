@@ -48,7 +48,7 @@ final class Answers {
     World world = machine.world;
     if (!status.standby()
         || world.clocksWereWrong
-        || world.now() - machine.lastContactAt < world.plan.ttlMs() + SLACK_MS) {
+        || machine.cutOffMs() < world.plan.ttlMs() + SLACK_MS) {
       return;
     }
     world.saw(Seen.CUT_OFF_STANDBY);

@@ -120,7 +120,7 @@ final class Machine {
   long callsRefusedSince = Long.MAX_VALUE;
 
   /** When it was last connected to the store or to other servers. */
-  long lastContactAt;
+  private long lastContactAt;
 
   private final long[] troubledUntil = new long[Trouble.COUNT];
   private final long[] dropsUntil;
@@ -273,8 +273,17 @@ final class Machine {
         && disk.consistentAt <= disk.log.end();
   }
 
+  private boolean isCutOff() {
+    return has(Trouble.NETWORK_CUT) && has(Trouble.STORE_CUT);
+  }
+
+  /** Returns 0 as soon as a cut ends, since the store can answer before the next tick. */
+  long cutOffMs() {
+    return isCutOff() ? world.now() - lastContactAt : 0;
+  }
+
   void tick() {
-    if (!has(Trouble.NETWORK_CUT) || !has(Trouble.STORE_CUT)) {
+    if (!isCutOff()) {
       lastContactAt = world.now();
     }
     if (guard != null) {
