@@ -1,6 +1,17 @@
 # shellcheck shell=bash
 # Tells which tests exist and which have run. It is sourced at the top of the checkout.
 
+# Prints the commit, and fails if the checkout differs from it.
+clean_commit() { [[ -z $(git status --porcelain 2>&1) ]] && git rev-parse HEAD; }
+
+# record_of COMMIT: creates and prints the directory with the results of that commit. Its file ci.log lists the tests
+# of a complete run of .ci/run that passed.
+record_of() {
+  local record
+  record=$(realpath -m "$(git rev-parse --git-path release-check)/$1.d")
+  mkdir -p "$record" && echo "$record"
+}
+
 # maven_results FILE: prints "passed", "FAILED" or "skipped" and CLASS#METHOD, as the laboratory does, for each test
 # that Maven has reported since FILE was last changed.
 maven_results() {
