@@ -64,12 +64,29 @@ class CompareIT {
         .noneMatch(each -> each.info().commandLine().orElse("").contains(home.toString()));
   }
 
+  @Test
+  void timesEveryCommandBesideAnotherRale() throws Exception {
+    String other = Checkout.ROOT.toString();
+    Ended ended = run("--quick", "--beside", other, "--case", "commands", "--output", "json");
+    assertThat(ended.exitCode()).as(ended.err()).isZero();
+
+    JsonNode cases = new ObjectMapper().readTree(ended.out()).get("cases");
+    assertThat(cases.findValuesAsText("case")).contains("commands-put", "commands-add");
+    for (JsonNode each : cases) {
+      double own = each.at("/rale/ms").doubleValue();
+      assertThat(own).isPositive();
+      assertThat(each.get(other).get("ratio").doubleValue())
+          .isCloseTo(each.get(other).get("ms").doubleValue() / own, Assertions.within(1e-6));
+    }
+  }
+
   @ParameterizedTest
   @CsvSource({
     "--beside consul, '--beside takes etcd, zookeeper or the path of a checkout, not \"consul\"'",
     "--protocol etcd --beside zookeeper, zookeeper does not speak the protocol of etcd",
     "--tls --direct, '--direct is for jetcd: add --protocol etcd or --beside etcd'",
     "--seconds 0, '--seconds needs a number from 1 to 9999999, not \"0\"'",
+    "--tls --case commands-none, 'there is no case \"commands-none\" among the commands:'",
     "--tls --case nonsense, 'there is no case \"nonsense\"; they are:'"
   })
   void usageErrorExitsWith2(String options, String message) throws Exception {

@@ -37,12 +37,18 @@ final class CompareBench {
   private final int warmUp = Integer.getInteger("warm_up");
   private final Duration rest = Duration.ofSeconds(Integer.getInteger("rest"));
   private final Duration age = Duration.ofSeconds(Integer.getInteger("age"));
-  private final List<Contender> contenders = new ArrayList<>();
+  private final List<Contender> contenders;
   private final Map<String, LoadProcess> clients = new HashMap<>();
 
   private CompareBench(Workspace workspace) throws IOException {
     this.workspace = workspace;
     this.home = workspace.home;
+    this.contenders = contenders(home);
+  }
+
+  /** RALE, and those that the options put beside it. */
+  static List<Contender> contenders(Path home) throws IOException {
+    List<Contender> contenders = new ArrayList<>();
     boolean etcdProtocol = isEtcdProtocol();
     contenders.add(RaleCluster.own(home.resolve("rale"), etcdProtocol, false));
     for (String name : System.getProperty("beside").split(",")) {
@@ -56,6 +62,7 @@ final class CompareBench {
                     Path.of(name), home.resolve("rale" + contenders.size()), etcdProtocol);
           });
     }
+    return contenders;
   }
 
   private static boolean isEtcdProtocol() {
@@ -79,13 +86,6 @@ final class CompareBench {
     }
     List<LoadShape> selected =
         cases.stream().filter(each -> wanted.stream().anyMatch(each::matches)).toList();
-    if (selected.stream().anyMatch(LoadShape::isListing)) {
-      if (List.of(System.getProperty("beside").split(",")).contains("zookeeper")) {
-        System.err.println("compare: the case list is not available for zookeeper");
-        System.exit(2);
-      }
-      Listing.prepare();
-    }
     CompareBench bench = new CompareBench(new Workspace());
     try {
       CompareTable table = bench.run(selected, wanted.contains(IDLE) || wanted.contains("all"));
@@ -119,16 +119,9 @@ final class CompareBench {
         say("filling " + keys + " keys of " + each.label());
         load(each, new LoadShape("fill", 256), 0, 0);
       }
-      if (!cases.stream().allMatch(LoadShape::isListing)) {
-        warmUp();
-      }
+      warmUp();
     }
     for (LoadShape each : cases) {
-      if (each.isListing()) {
-        for (Contender contender : contenders) {
-          new Listing(contender, each.operation()).verify(keys, home.resolve("listing"));
-        }
-      }
       rows.add(new CompareTable.Row(each, turns(each, rows.size() % contenders.size())));
     }
     say("measuring the machine once more");
@@ -226,11 +219,6 @@ final class CompareBench {
   private Measurement load(
       Contender contender, LoadShape shape, double warmUpSeconds, double measuredSeconds)
       throws Exception {
-    if (shape.isListing()) {
-      Listing listing = new Listing(contender, shape.operation());
-      listing.measure(warmUpSeconds);
-      return listing.measure(measuredSeconds);
-    }
     String driver =
         switch (contender.protocol()) {
           case "rale" -> "text";

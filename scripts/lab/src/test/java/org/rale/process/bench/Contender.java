@@ -33,18 +33,20 @@ interface Contender {
     return "";
   }
 
-  /** The command line that belongs to it, if its protocol is "rale". */
-  default Path ralectrl() {
-    throw new UnsupportedOperationException(key() + " has no ralectrl");
-  }
-
   List<ProcessHandle> nodes();
 
   /** Starts a node that logs to a file in its directory. */
   static ProcessHandle launch(Path directory, List<String> command) throws IOException {
-    ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
-    builder.environment().keySet().removeIf(name -> name.startsWith("ETCD"));
+    ProcessBuilder builder = command(command).redirectErrorStream(true);
     return builder.redirectOutput(directory.resolve(LOG).toFile()).start().toHandle();
+  }
+
+  /** A command that the caller's settings for etcd do not reach. */
+  static ProcessBuilder command(List<String> words) {
+    ProcessBuilder builder = new ProcessBuilder(words);
+    builder.environment().keySet().removeIf(name -> name.startsWith("ETCD"));
+    builder.environment().put("ETCDCTL_API", "3");
+    return builder;
   }
 
   /** The command that starts another JVM. */

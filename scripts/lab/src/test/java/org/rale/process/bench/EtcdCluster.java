@@ -15,7 +15,44 @@ import org.rale.process.Until;
 final class EtcdCluster implements Contender {
   private final Path home;
   private final List<ProcessHandle> nodes = new ArrayList<>();
-  private final List<Integer> clientPorts = new ArrayList<>();
+  private final List<Member> members = new ArrayList<>();
+
+  /** A node, whether or not it runs. */
+  record Member(String name, Path directory, int clientPort, int peerPort) {
+    static Member of(Path home, int id) throws IOException {
+      Path directory = Files.createDirectories(home.resolve("n" + id));
+      return new Member("e" + id, directory, Ports.free(), Ports.free());
+    }
+
+    String clientUrl() {
+      return url(clientPort);
+    }
+
+    String peerUrl() {
+      return url(peerPort);
+    }
+
+    /** The options that etcd and a restore have in common. */
+    List<String> identity(List<Member> all) {
+      return List.of(
+          "--name=" + name,
+          "--data-dir=" + directory.resolve("data"),
+          "--initial-advertise-peer-urls=" + peerUrl(),
+          all.stream()
+              .map(each -> each.name + "=" + each.peerUrl())
+              .collect(Collectors.joining(",", "--initial-cluster=", "")));
+    }
+
+    ProcessHandle launch(List<Member> all, String... more) throws IOException {
+      List<String> command = new ArrayList<>(List.of("etcd"));
+      command.addAll(identity(all));
+      command.add("--listen-client-urls=" + clientUrl());
+      command.add("--advertise-client-urls=" + clientUrl());
+      command.add("--listen-peer-urls=" + peerUrl());
+      command.addAll(List.of(more));
+      return Contender.launch(directory, command);
+    }
+  }
 
   EtcdCluster(Path home) {
     this.home = home;
@@ -43,39 +80,31 @@ final class EtcdCluster implements Contender {
 
   @Override
   public void start() throws IOException {
-    List<String> members = new ArrayList<>();
-    List<String> peers = new ArrayList<>();
     for (int id = 1; id <= NODES; id++) {
-      clientPorts.add(Ports.free());
-      peers.add(url(Ports.free()));
-      members.add("e" + id + "=" + peers.get(id - 1));
+      members.add(Member.of(home, id));
     }
-    for (int id = 1; id <= NODES; id++) {
-      Path directory = Files.createDirectories(home.resolve("n" + id));
-      String client = url(clientPorts.get(id - 1));
-      String peer = peers.get(id - 1);
-      List<String> command =
-          List.of(
-              "etcd",
-              "--name=e" + id,
-              "--data-dir=" + directory.resolve("data"),
-              "--listen-client-urls=" + client,
-              "--advertise-client-urls=" + client,
-              "--listen-peer-urls=" + peer,
-              "--initial-advertise-peer-urls=" + peer,
-              "--initial-cluster=" + String.join(",", members));
-      nodes.add(Contender.launch(directory, command));
+    for (Member each : members) {
+      nodes.add(each.launch(members));
     }
+  }
+
+  /** In the order of {@link #nodes}. */
+  List<Member> members() {
+    return members;
   }
 
   private static String url(int port) {
     return "http://127.0.0.1:" + port;
   }
 
-  /** The leader's address, once there is a leader and all nodes answer. */
   @Override
   public String address() {
-    int[] port = new int[1];
+    return "127.0.0.1:" + leader().clientPort();
+  }
+
+  /** The leader, once there is one and all nodes answer. */
+  Member leader() {
+    Member[] leader = new Member[1];
     Until.holds(
         "a leader of etcd",
         () -> {
@@ -84,29 +113,25 @@ final class EtcdCluster implements Contender {
             // The endpoint, id, version, size, whether it leads, ...
             String[] fields = lines.get(node).split(", ");
             if (fields[4].equals("true")) {
-              port[0] = clientPorts.get(node);
+              leader[0] = members.get(node);
             }
           }
-          return port[0] != 0;
+          return leader[0] != null;
         });
-    return "127.0.0.1:" + port[0];
+    return leader[0];
   }
 
   private List<String> ctl(String... words) throws IOException, InterruptedException {
     List<String> command = new ArrayList<>(List.of("etcdctl"));
     command.add(
-        "--endpoints="
-            + clientPorts.stream().map(EtcdCluster::url).collect(Collectors.joining(",")));
+        "--endpoints=" + members.stream().map(Member::clientUrl).collect(Collectors.joining(",")));
     command.addAll(List.of(words));
     return output(command);
   }
 
   private static List<String> output(List<String> command)
       throws IOException, InterruptedException {
-    ProcessBuilder builder = new ProcessBuilder(command).redirectError(Redirect.DISCARD);
-    builder.environment().keySet().removeIf(name -> name.startsWith("ETCD"));
-    builder.environment().put("ETCDCTL_API", "3");
-    Process process = builder.start();
+    Process process = Contender.command(command).redirectError(Redirect.DISCARD).start();
     String text = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     if (process.waitFor() != 0) {
       throw new IOException(String.join(" ", command) + ": exit code " + process.exitValue());

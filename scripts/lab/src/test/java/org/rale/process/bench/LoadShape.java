@@ -6,8 +6,7 @@ import java.util.Set;
 /**
  * An operation and its concurrency: one case of scripts/bench/compare.
  *
- * @param operation "fill", "mix", that of a {@link Listing}, or an {@link
- *     org.rale.process.load.Operation} in lower case
+ * @param operation "fill", "mix", or an {@link org.rale.process.load.Operation} in lower case
  * @param outstanding the number of operations in flight, on all connections together
  */
 record LoadShape(String operation, int outstanding, int connections) {
@@ -31,10 +30,7 @@ record LoadShape(String operation, int outstanding, int connections) {
           new LoadShape("watch", 64),
           new LoadShape("keepalive", 64),
           new LoadShape("etcdctl-put", 1),
-          new LoadShape("etcdctl-get", 1),
-          new LoadShape("list-keys", 1),
-          new LoadShape("list-values", 1),
-          new LoadShape("list-json", 1));
+          new LoadShape("etcdctl-get", 1));
 
   /** The operations that only etcd's clients have. */
   private static final Set<String> OF_ETCD =
@@ -58,17 +54,11 @@ record LoadShape(String operation, int outstanding, int connections) {
   }
 
   boolean matches(String wanted) {
-    return wanted.equals(isListing() ? "list" : "all")
-        || wanted.equals(operation)
-        || wanted.equals(name());
-  }
-
-  boolean isListing() {
-    return operation.startsWith("list-");
+    return wanted.equals("all") || wanted.equals(operation) || wanted.equals(name());
   }
 
   /** Whether the machine's limit is known. It is not for operations that start a program. */
   boolean hasLimit() {
-    return !operation.startsWith("etcdctl") && !isListing();
+    return !operation.startsWith("etcdctl");
   }
 }

@@ -99,8 +99,12 @@ final class RaleCluster implements Contender {
     return secured ? home.resolve("ca/ca.crt").toString() : "";
   }
 
-  @Override
-  public Path ralectrl() {
+  Cluster cluster() {
+    return cluster;
+  }
+
+  /** The command line that belongs to it. */
+  Path ralectrl() {
     Path root = key.startsWith("/") ? Path.of(key) : Checkout.ROOT;
     return program(root, "ralectrl");
   }
