@@ -60,14 +60,14 @@ public final class PatroniCluster extends PgCluster {
       dcs:
         <<: %4$s
         synchronous_mode: true
-        postgresql: {use_pg_rewind: true, parameters: {wal_keep_size: 256MB}}
+        postgresql: {use_pg_rewind: true, parameters: {wal_keep_size: 256MB, %6$s}}
       initdb: [encoding: UTF8, locale: C.UTF-8, data-checksums]
     postgresql:
       listen: %2$s:5432
       connect_address: %2$s:5432
       data_dir: %5$s
       authentication: {superuser: {username: postgres}, replication: {username: replicator}}
-      parameters: {unix_socket_directories: /run/postgresql, %6$s}
+      parameters: {unix_socket_directories: /run/postgresql}
       pg_hba: [local all all peer, host all app all scram-sha-256, host all all all trust, host replication all all trust]
     watchdog: {mode: 'off'}
     """

@@ -29,7 +29,7 @@ enum Dimension {
   RULES(100, 1000),
   SERVERS(2, 5);
 
-  private static final String REPOSITORY = Machine.SHARED + "/backups";
+  static final String REPOSITORY = Machine.SHARED + "/backups";
 
   final List<Integer> sizes;
 
@@ -37,33 +37,46 @@ enum Dimension {
     this.sizes = List.of(sizes);
   }
 
+  int largest() {
+    return Collections.max(sizes);
+  }
+
+  List<String> settings(int size) {
+    return switch (this) {
+      case SESSIONS -> List.of("max_connections = " + (size + 100));
+      case UNARCHIVED ->
+          List.of("archive_mode = on", "archive_command = false", "wal_keep_size = 1500GB");
+      case BACKUPS -> List.of("archive_mode = on");
+      case SLOTS -> List.of("max_replication_slots = " + (size + 10));
+      default -> List.of();
+    };
+  }
+
   PgCluster newCluster(int size) {
-    ClusterSpec standard = ClusterSpec.fromProperties();
-    int servers = this == SERVERS ? size : 2;
-    List<String> settings =
-        switch (this) {
-          case SESSIONS -> List.of("max_connections = " + (size + 100));
-          case UNARCHIVED ->
-              List.of("archive_mode = on", "archive_command = false", "wal_keep_size = 1500GB");
-          case BACKUPS -> List.of("archive_mode = on");
-          case SLOTS -> List.of("max_replication_slots = " + (size + 10));
-          default -> List.of();
-        };
     boolean old = this == TIMELINES || this == UNARCHIVED || this == BACKUPS;
     return new PgCluster(
-        new ClusterSpec(
-            servers,
-            "on",
-            "fast",
-            standard.postgresql(),
-            null,
-            Collections.nCopies(Math.max(3, servers), Release.CURRENT),
-            settings,
-            List.of(),
-            old
-                ? new Database(
-                    0, Set.of(), Set.of(Trait.OLD_AGE), List.of(), this == TIMELINES ? size : 2)
-                : Database.TIDY));
+        spec(
+            this == SERVERS ? size : 2,
+            settings(size),
+            old ? oldDatabase(this == TIMELINES ? size : 2) : Database.TIDY));
+  }
+
+  static ClusterSpec spec(int servers, List<String> settings, Database database) {
+    return new ClusterSpec(
+        servers,
+        "on",
+        "fast",
+        ClusterSpec.fromProperties().postgresql(),
+        null,
+        Collections.nCopies(Math.max(3, servers), Release.CURRENT),
+        settings,
+        List.of(),
+        database);
+  }
+
+  /** Returns a database whose past a {@link Forgery} can make up. */
+  static Database oldDatabase(int timeline) {
+    return new Database(0, Set.of(), Set.of(Trait.OLD_AGE), List.of(), timeline);
   }
 
   void grow(PgCluster cluster, int size) {

@@ -24,6 +24,10 @@ final class Options {
           .filter(name -> !name.isEmpty())
           .map(name -> Dimension.valueOf(name.toUpperCase(Locale.ROOT)))
           .toList();
+  static final List<String> COMMANDS =
+      list("commands").stream().filter(size -> !size.isEmpty()).toList();
+  static final Map<String, Integer> SHORTEST_PATRONI =
+      Map.of("ttl", 20, "loop_wait", 2, "retry_timeout", 5);
   static final long SEED = Long.parseLong(text("seed"));
   static final Duration PAUSE = Duration.ofSeconds(Long.parseLong(text("pause")));
   static final Duration AGE = Duration.ofSeconds(Long.parseLong(text("age")));
@@ -73,8 +77,7 @@ final class Options {
     ClusterSpec spec = spec(servers);
     return switch (SYSTEM) {
       case "patroni" -> new PatroniCluster(spec, Map.of());
-      case "patroni-short" ->
-          new PatroniCluster(spec, Map.of("ttl", 20, "loop_wait", 2, "retry_timeout", 5));
+      case "patroni-short" -> new PatroniCluster(spec, SHORTEST_PATRONI);
       default -> new PgCluster(spec);
     };
   }

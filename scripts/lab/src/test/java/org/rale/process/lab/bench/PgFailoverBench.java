@@ -6,13 +6,15 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Predicate;
+import org.rale.process.lab.ClusterSpec;
 import org.rale.process.lab.Fixture;
+import org.rale.process.lab.PatroniCluster;
 import org.rale.process.lab.PgCluster;
 import org.rale.process.lab.TwoSites;
 
 /**
- * Runs the soak, the comparison of throughput, the sizes, two sites or the trials, and prints the
- * results.
+ * Runs the soak, the comparison of throughput, the sizes, the commands, two sites or the trials,
+ * and prints the results.
  */
 public final class PgFailoverBench {
   private static final String ROW = "%-8s %-17s %-10s %8s %8s %10s %12s %12s%n";
@@ -45,6 +47,8 @@ public final class PgFailoverBench {
             });
       } else if (!Options.DIMENSIONS.isEmpty()) {
         printSizes();
+      } else if (!Options.COMMANDS.isEmpty()) {
+        printCommands();
       } else if (!printTable()) {
         System.exit(1);
       }
@@ -65,6 +69,23 @@ public final class PgFailoverBench {
               return true;
             });
       }
+    }
+  }
+
+  private static void printCommands() {
+    Commands.printHeader();
+    for (String size : Options.COMMANDS) {
+      Commands commands = new Commands(size);
+      ClusterSpec spec = Dimension.spec(2, commands.settings(), Dimension.oldDatabase(2));
+      // Two large clusters at once would need too much memory.
+      Predicate<PgCluster> measurement =
+          cluster -> {
+            commands.measure(cluster);
+            return true;
+          };
+      withCluster(new PgCluster(spec), measurement);
+      withCluster(new PatroniCluster(spec, Options.SHORTEST_PATRONI), measurement);
+      commands.print();
     }
   }
 

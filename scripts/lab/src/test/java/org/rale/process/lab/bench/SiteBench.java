@@ -3,9 +3,13 @@ package org.rale.process.lab.bench;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
@@ -21,9 +25,10 @@ import org.rale.process.lab.bench.ProcessorTimes.Kind;
 /** The times and the cost of a second site. All runs use one pair of sites, which is judged. */
 final class SiteBench {
   private static final String ROW = "%-58s %8s %8s%n";
+  private static final Set<Kind> RALE = EnumSet.complementOf(EnumSet.of(Kind.POSTGRESQL));
 
   /** A run of pgbench: its transactions a second, and the cores that RALE has used at each site. */
-  private record Run(int rate, double coresHere, double coresThere) {}
+  private record Run(int rate, Map<Kind, Double> coresHere, Map<Kind, Double> coresThere) {}
 
   private final TwoSites sites;
   private PgCluster writer;
@@ -113,6 +118,10 @@ final class SiteBench {
   }
 
   private void compareThroughput() {
+    for (PgCluster site : List.of(writer, follower())) {
+      site.machines().forEach(Throughput::runAsInstalled);
+    }
+    writer.awaitHealthy();
     Pgbench pgbench = new Pgbench(writer.client(), writer.primary());
     // The judges' clients would take a share of the processors.
     List<Fault> unjudged = new ArrayList<>();
@@ -120,6 +129,7 @@ final class SiteBench {
       site.servers().forEach(server -> unjudged.add(site.load().detach(server)));
     }
     pgbench.createTables();
+    Throughput.age(pgbench, () -> makePlain(follower()));
     // The first run has most of the full-page writes.
     measure(pgbench);
     List<Run> managed = new ArrayList<>();
@@ -141,12 +151,22 @@ final class SiteBench {
   private static void print(String title, List<Run> runs) {
     System.out.printf(
         Locale.ROOT,
-        "pgbench %s: %.0f tps; RALE takes %.0f %% of a core at the writing site, and %.0f %% at the"
-            + " other%n",
+        "pgbench %s: %.0f tps; RALE takes %s of a core at the writing site, and %s at the other%n",
         title,
         mean(runs, Run::rate),
-        100 * mean(runs, Run::coresHere),
-        100 * mean(runs, Run::coresThere));
+        shares(runs, Run::coresHere),
+        shares(runs, Run::coresThere));
+  }
+
+  private static String shares(List<Run> runs, Function<Run, Map<Kind, Double>> site) {
+    List<String> parts = new ArrayList<>();
+    double sum = 0;
+    for (Kind kind : RALE) {
+      double share = 100 * mean(runs, run -> site.apply(run).getOrDefault(kind, 0.0));
+      parts.add(String.format(Locale.ROOT, "%s %.1f", kind.title, share));
+      sum += share;
+    }
+    return String.format(Locale.ROOT, "%.0f %% (%s)", sum, String.join(", ", parts));
   }
 
   private static double mean(List<Run> runs, ToDoubleFunction<Run> figure) {
@@ -178,12 +198,12 @@ final class SiteBench {
     return run;
   }
 
-  private static double coresOfRale(PgCluster site, ProcessorTimes before) {
+  private static Map<Kind, Double> coresOfRale(PgCluster site, ProcessorTimes before) {
     ProcessorTimes now = new ProcessorTimes(site);
-    double cores = 0;
+    Map<Kind, Double> cores = new EnumMap<>(Kind.class);
     for (Machine machine : site.machines()) {
-      for (Kind kind : EnumSet.complementOf(EnumSet.of(Kind.POSTGRESQL))) {
-        cores += now.coresSince(before, machine, kind);
+      for (Kind kind : RALE) {
+        cores.merge(kind, now.coresSince(before, machine, kind), Double::sum);
       }
     }
     return cores;

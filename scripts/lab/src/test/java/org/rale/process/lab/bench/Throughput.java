@@ -44,25 +44,34 @@ final class Throughput {
   }
 
   void compare() {
-    for (Machine machine : cluster.machines()) {
-      machine.useOptimizingCompiler();
-      machine.restartRaled();
-    }
+    cluster.machines().forEach(Throughput::runAsInstalled);
     cluster.moveStoreLeader(primary);
     cluster.awaitHealthy();
     // The judges' clients would take a share of the processors.
     cluster.servers().forEach(cluster.load()::detach);
     pgbench.createTables();
-    // A light load lets Java compile what it runs for a working database. The suspensions belong to
-    // that, or the first ones would make it compile everything again during the measurement.
-    for (long left = Options.AGE.toSeconds(); left > 0; left -= 30) {
-      suspendRale(List.of(standby, primary)).healAfter(Duration.ofSeconds(3));
-      Pgbench.rateOf(pgbench.start(Duration.ofSeconds(Math.min(30, left)), LIGHT_RATE));
-    }
+    age(pgbench, () -> suspendRale(List.of(standby, primary)));
 
     alternate("with a synchronous standby", this::plainWithStandby);
     standby.stopAgent();
     alternate("alone", this::plainAlone);
+  }
+
+  /** The laboratory's raled has only Java's first compiler, whose code is much slower. */
+  static void runAsInstalled(Machine machine) {
+    machine.useOptimizingCompiler();
+    machine.restartRaled();
+  }
+
+  /**
+   * A light load lets Java compile what it runs for a working database. The suspensions belong to
+   * that, or the first ones would make it compile everything again during the measurement.
+   */
+  static void age(Pgbench pgbench, Supplier<Fault> suspension) {
+    for (long left = Options.AGE.toSeconds(); left > 0; left -= 30) {
+      suspension.get().healAfter(Duration.ofSeconds(3));
+      Pgbench.rateOf(pgbench.start(Duration.ofSeconds(Math.min(30, left)), LIGHT_RATE));
+    }
   }
 
   private void alternate(String title, Supplier<Run> plain) {
