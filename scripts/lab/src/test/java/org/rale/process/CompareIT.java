@@ -80,6 +80,18 @@ class CompareIT {
     }
   }
 
+  @Test
+  void timesEveryFeatureThroughEachInterface() throws Exception {
+    Ended ended = run("--quick", "--beside", Checkout.ROOT.toString(), "--case", "features");
+    assertThat(ended.exitCode()).as(ended.err()).isZero();
+
+    // Four interfaces with a ratio, the other RALE's four, and the library.
+    assertThat(ended.out())
+        .containsPattern("\nput +1,000 stored keys( +[0-9.]+ \\([0-9.]+\\)){4}( +[0-9.]+){5}\n")
+        .containsPattern("\nlock +1,000 stored keys +- +- +[0-9]")
+        .contains("\ncompact ");
+  }
+
   @ParameterizedTest
   @CsvSource({
     "--beside consul, '--beside takes etcd, zookeeper or the path of a checkout, not \"consul\"'",

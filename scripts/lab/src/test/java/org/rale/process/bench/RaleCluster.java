@@ -90,8 +90,12 @@ final class RaleCluster implements Contender {
 
   @Override
   public String address() {
-    Daemon leader = cluster.leader();
-    return etcdProtocol ? leader.httpAddress() : "127.0.0.1:" + leader.dstorePort;
+    return etcdProtocol ? cluster.leader().httpAddress() : lineAddress();
+  }
+
+  /** The leader's host and port for the text and JSON protocols. */
+  String lineAddress() {
+    return "127.0.0.1:" + cluster.leader().dstorePort;
   }
 
   @Override

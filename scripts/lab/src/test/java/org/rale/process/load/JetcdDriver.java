@@ -73,14 +73,11 @@ public final class JetcdDriver implements Driver {
       throws IOException, ExecutionException, InterruptedException {
     this.listener = listener;
     String url = (authority.isEmpty() ? "http://" : "https://") + address;
-    ClientBuilder builder = Client.builder().endpoints(url);
+    ClientBuilder builder = builder(url, direct);
     etcdctl.add("--endpoints=" + url);
     if (!authority.isEmpty()) {
       builder.sslContext(tls -> tls.trustManager(new File(authority)));
       etcdctl.add("--cacert=" + authority);
-    }
-    if (direct) {
-      builder.executorService(new CallerRuns()).interceptor(new Direct());
     }
     client = builder.build();
     keys = client.getKVClient();
@@ -92,6 +89,14 @@ public final class JetcdDriver implements Driver {
     } else if (operation == Operation.WATCH) {
       watch();
     }
+  }
+
+  /**
+   * @param direct whether callbacks bypass jetcd's thread pools
+   */
+  public static ClientBuilder builder(String url, boolean direct) {
+    ClientBuilder builder = Client.builder().endpoints(url);
+    return direct ? builder.executorService(new CallerRuns()).interceptor(new Direct()) : builder;
   }
 
   @Override
