@@ -42,6 +42,16 @@ final class LiveNode {
     diversion = new Diversion(requests, handler);
   }
 
+  /** Shows each request of the server to the observer, before the node gets it. */
+  void observe(Consumer<Request> observer) {
+    divert(
+        request -> true,
+        (request, timeoutMs, reply) -> {
+          observer.accept(request);
+          rale.submit(request, timeoutMs, reply);
+        });
+  }
+
   void divertNothing() {
     diversion = null;
   }

@@ -5,8 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.ByteString;
+import java.util.ArrayList;
 import java.util.Iterator;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.Bytes;
 import org.rale.raled.etcd.proto.CampaignRequest;
@@ -76,6 +81,55 @@ class LockAndElectionTest extends LiveNodeFixture {
     LockGrpc.newBlockingStub(node.channel).unlock(UnlockRequest.newBuilder().setKey(key).build());
     waits.get(PATIENCE_S, TimeUnit.SECONDS);
     assertThat(node.command("GET name/" + Long.toHexString(second))).contains("key not found");
+  }
+
+  @Test
+  void aQueueGetsTheLockInOrderAndEachWaiterChecksOnce() throws Exception {
+    AtomicInteger checks = new AtomicInteger();
+    node.observe(
+        request -> {
+          // The node's own probes have no conditions.
+          if (request instanceof Request.Read read && !read.txn().compares().isEmpty()) {
+            checks.incrementAndGet();
+          }
+        });
+    List<ListenableFuture<LockResponse>> queue = new ArrayList<>();
+    for (int i = 0; i < 20; i++) {
+      long lease = lease();
+      queue.add(lock(lease));
+      awaitContender(lease);
+    }
+
+    while (!queue.isEmpty()) {
+      ByteString key = queue.remove(0).get(PATIENCE_S, TimeUnit.SECONDS).getKey();
+      assertThat(queue).noneMatch(ListenableFuture::isDone);
+      node.command("DELETE " + key.toStringUtf8());
+    }
+
+    assertThat(checks).hasValue(20);
+  }
+
+  @Test
+  void waiterDoesNotTakeTheEndOfALaterWaiterForThatOfTheHolder() throws Exception {
+    ByteString key = lock(lease()).get(PATIENCE_S, TimeUnit.SECONDS).getKey();
+    BlockingQueue<Request> watches = new LinkedBlockingQueue<>();
+    node.observe(
+        request -> {
+          if (request instanceof Request.Watch) {
+            watches.add(request);
+          }
+        });
+    ListenableFuture<LockResponse> waits = lock(lease());
+    watches.take();
+
+    node.command("PUT name/later x");
+    watches.take();
+    node.command("DELETE name/later");
+    watches.take();
+
+    assertThat(waits.isDone()).isFalse();
+    node.command("DELETE " + key.toStringUtf8());
+    waits.get(PATIENCE_S, TimeUnit.SECONDS);
   }
 
   @Test

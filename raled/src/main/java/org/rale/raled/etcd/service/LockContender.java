@@ -73,6 +73,12 @@ final class LockContender {
   /** The revision up to which this call has seen all changes; 0: it has missed some. */
   private long seen;
 
+  /**
+   * At least so many older keys existed at the revision {@link #seen}. Until as many keys are
+   * deleted, a check would be in vain, and each check reads the keys of all contenders.
+   */
+  private long older;
+
   /** Whether another call has put the key after this one. */
   private boolean takenOver;
 
@@ -183,9 +189,11 @@ final class LockContender {
     takenOver = false;
     deleted = false;
     Step put = new Step.Put(key, lease, value, /* previous= */ false);
+    Step count = new Step.Read(contenders, 0, 0);
     Step read = new Step.Read(KeyRange.of(key), 1, 0);
     node.submit(
-        EtcdNode.change(new Step.Branch(created(key, expected), List.of(put), List.of(read))),
+        EtcdNode.change(
+            new Step.Branch(created(key, expected), List.of(count, put), List.of(read))),
         EtcdNode.TIMEOUT_MS,
         response -> {
           if (!(response instanceof Response.NestedTxn done)) {
@@ -194,16 +202,23 @@ final class LockContender {
             written = done.revision();
             seen = written;
             created = expected == 0 ? written : expected;
+            older = expected == 0 ? found(done).count() : 0;
             if (ended) {
               leave();
-            } else {
+            } else if (older == 0) {
               checkIfOldest();
+            } else {
+              await(seen);
             }
           } else if (!ended) {
-            List<KeyItem> found = ((StepResult.Found) done.result().results().get(0)).items();
+            List<KeyItem> found = found(done).items();
             put(found.isEmpty() ? 0 : found.get(0).item().createdRevision());
           }
         });
+  }
+
+  private static StepResult.Found found(Response.NestedTxn done) {
+    return (StepResult.Found) done.result().results().get(0);
   }
 
   private List<RangeCompare> isOldest() {
@@ -264,7 +279,7 @@ final class LockContender {
     }
   }
 
-  /** Waits until a key is deleted after the revision. */
+  /** Waits until a deletion after the revision may have decided the attempt. */
   private void await(long revision) {
     node.watches.await(
         new Request.Watch(prefix, revision),
@@ -275,13 +290,16 @@ final class LockContender {
           if (response instanceof Response.Events events) {
             seen = events.revision();
             events.changes().forEach(this::note);
-            if (events.changes().stream().anyMatch(LockContender::isDeletion)) {
+            long deletions = events.changes().stream().filter(LockContender::isDeletion).count();
+            older = deleted ? 0 : Math.max(0, older - deletions);
+            if (deletions > 0 && older == 0) {
               checkIfOldest();
             } else {
               await(seen);
             }
           } else if (((Failed) response).code() == ErrorCode.REVISION_TOO_OLD) {
             seen = 0;
+            older = 0;
             checkIfOldest();
           } else {
             fail((Failed) response);
