@@ -3,6 +3,7 @@ package org.rale;
 import org.rale.clusterdb.Opening;
 import org.rale.dstore.HistoryLimits;
 import org.rale.replica.HeapLimits;
+import org.rale.replica.ReplicaConfig;
 
 /**
  * Divides the Java heap among the parts of a node (S-16). Every limit on memory derives from this
@@ -65,6 +66,11 @@ public record HeapBudget(long heapBytes) {
    */
   long operationBytes() {
     return queueBytes() * 7 / 8;
+  }
+
+  /** Returns how many requests may wait for a change of a key. */
+  public int waitingRequests() {
+    return ReplicaConfig.maxWaiting(NodeSettings.MAX_OPERATIONS, operationBytes());
   }
 
   /** The limit for applied entries that stay in memory for peers that lag. */

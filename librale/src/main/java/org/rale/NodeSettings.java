@@ -19,7 +19,7 @@ record NodeSettings(int tickMs, ReplicaConfig replica) {
    * all of them again, so this must not exceed the number of outcomes that the table remembers for
    * one client.
    */
-  private static final int MAX_OPERATIONS = StoreLimits.MAX_SESSION_OUTCOMES;
+  static final int MAX_OPERATIONS = StoreLimits.MAX_SESSION_OUTCOMES;
 
   /** How many bytes of entries a turn applies: about 3,000 short changes, which take some 10 ms. */
   private static final long APPLY_BYTES_A_TURN = 1L << 20;

@@ -5,6 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 
 class HeapBudgetTest {
+  @Test
+  void moreRequestsMayWaitInALargerHeap() {
+    assertThat(new HeapBudget(64L << 20).waitingRequests()).isEqualTo(1_024);
+    assertThat(new HeapBudget(750L << 20).waitingRequests()).isEqualTo(4_096);
+    assertThat(new HeapBudget(64L << 30).waitingRequests()).isEqualTo(4_096);
+  }
+
   private static final long MIB = 1L << 20;
 
   @Test

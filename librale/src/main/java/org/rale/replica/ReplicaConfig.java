@@ -5,6 +5,8 @@ import org.rale.clusterdb.RewriteLimits;
 import org.rale.dstore.HistoryLimits;
 import org.rale.raft.Member;
 import org.rale.raft.RaftSettings;
+import org.rale.request.Limits;
+import org.rale.request.Request;
 
 /**
  * The configuration of a node.
@@ -12,7 +14,7 @@ import org.rale.raft.RaftSettings;
  * @param self this node as a member, with the incarnation of its cluster.db once that is open
  * @param tickMs length of a tick in milliseconds
  * @param maxSizeBytes the most live data that the table may hold, in bytes; 0: unlimited
- * @param maxOperations how many requests may be under way at once (S-16)
+ * @param maxOperations how many requests may be under way at once, not counting watches (S-16)
  * @param maxOperationBytes how much memory the requests under way may take, in bytes. This is less
  *     than what a leader lets wait for a majority. So a flood of long values hits this limit first,
  *     and short requests still find room at the leader
@@ -86,6 +88,17 @@ public record ReplicaConfig(
         List.of(),
         foundingWaitMs,
         heap);
+  }
+
+  /** Returns how many requests may wait for a change of a key. */
+  public int maxWaiting() {
+    return maxWaiting(maxOperations, maxOperationBytes);
+  }
+
+  /** Beyond the least number, even watches of the longest keys leave half of the bytes free. */
+  public static int maxWaiting(int maxOperations, long maxOperationBytes) {
+    long fitting = maxOperationBytes / 2 / (Request.FIXED_BYTES + Limits.MAX_KEY_BYTES);
+    return (int) Math.max(Math.max(1, maxOperations / 4), Math.min(maxOperations, fitting));
   }
 
   public int nodeId() {

@@ -24,6 +24,9 @@ import org.rale.request.Response.Failed;
 
 /** WATCH and WAIT at node 1 of three, which has applied everything up to index 10. */
 final class KeyWatchesTest {
+  /** How many requests may wait for a change, and how many others may be under way. */
+  private static final int PLACES = 100;
+
   private final ManualReplica node = ManualReplica.inCluster().following();
   private long last = 10;
   private long sequence;
@@ -291,7 +294,7 @@ final class KeyWatchesTest {
 
   @Test
   void S_16_watchLimitLeavesCapacityForOtherRequests() {
-    for (int i = 0; i < 25; i++) {
+    for (int i = 0; i < PLACES; i++) {
       assertThat(node.answer(watch("a" + i, 10))).isNull();
     }
     assertThat(failure(watch("b", 10))).isEqualTo(ErrorCode.OVERLOADED);
@@ -301,8 +304,23 @@ final class KeyWatchesTest {
   }
 
   @Test
+  void S_16_waitingWatchesNeitherLowerNorRaiseTheLimitOfOtherRequests() {
+    for (int i = 0; i < PLACES; i++) {
+      watch("a" + i, 10);
+    }
+    Request get = new Request.Get(bytes("k"), false);
+    for (int i = 0; i < PLACES; i++) {
+      assertThat(node.answer(node.submit(get))).isNull();
+    }
+    assertThat(failure(node.submit(get))).isEqualTo(ErrorCode.OVERLOADED);
+
+    apply(put("a3", "1"));
+    assertThat(failure(node.submit(get))).isEqualTo(ErrorCode.OVERLOADED);
+  }
+
+  @Test
   void watchRejectedAtLimitGetsRevisionToResumeFrom() {
-    for (int i = 0; i < 25; i++) {
+    for (int i = 0; i < PLACES; i++) {
       watch("a" + i, 10);
     }
     apply(put("x", "1"), put("x", "2"));
@@ -314,7 +332,7 @@ final class KeyWatchesTest {
   @Test
   void S_16_watchesThatNeedNotWaitSucceedAtLimit() {
     apply(put("x", "1"));
-    for (int i = 0; i < 25; i++) {
+    for (int i = 0; i < PLACES; i++) {
       assertThat(node.answer(watch("a" + i, 11))).isNull();
     }
     assertThat(node.answer(watch("x", 10))).isEqualTo(events(11, stored("x", "1", 11)));
@@ -333,7 +351,7 @@ final class KeyWatchesTest {
   void S_16_pendingWaitKeepsItsWatchLimitSlotAfterUnrelatedKeyChanges() {
     long token = await("a", 0);
     readIndex(10);
-    for (int i = 0; i < 24; i++) {
+    for (int i = 0; i < PLACES - 1; i++) {
       watch("b" + i, 10);
     }
     apply(put("ab", "1"));

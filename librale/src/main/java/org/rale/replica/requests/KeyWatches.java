@@ -68,8 +68,7 @@ public final class KeyWatches {
   public KeyWatches(NodeContext context, Operations operations) {
     this.context = context;
     this.operations = operations;
-    // The rest is for requests that don't wait for changes.
-    this.maxWaiting = Math.max(1, context.config.maxOperations() / 4);
+    this.maxWaiting = context.config.maxWaiting();
     this.answerBytes = Math.max(1, context.config.readBytesATurn() / ANSWERS_A_TURN);
     this.looks = (int) Math.max(1, answerBytes / LOOK_BYTES);
   }

@@ -34,6 +34,7 @@ public final class Operations {
 
   private final NodeOutbox out;
   private final Quota quota;
+  private final int maxOperations;
   private final ChangeIds changeIds;
   private final FairScheduler scheduler;
 
@@ -53,6 +54,9 @@ public final class Operations {
 
   private long nextId;
 
+  /** How many of the requests are for {@link KeyWatches}. They have room of their own. */
+  private int watches;
+
   /** The retry delay, in ticks. */
   private final long restTicks;
 
@@ -63,7 +67,8 @@ public final class Operations {
     this.scheduler =
         new FairScheduler(config.fairness(), config.ticks(config.fairness().memoryMs()));
     this.restTicks = config.raft().heartbeatTicks();
-    this.quota = new Quota(config.maxOperations(), config.maxOperationBytes());
+    this.maxOperations = config.maxOperations();
+    this.quota = new Quota(maxOperations + config.maxWaiting(), config.maxOperationBytes());
     this.firstId = random.nextLong() >>> 2;
     this.nextId = firstId;
     this.changeIds = new ChangeIds(random);
@@ -76,7 +81,8 @@ public final class Operations {
   }
 
   public boolean admits(Request request) {
-    return quota.admits(request.bytes());
+    return quota.admits(request.bytes())
+        && (byId.size() - watches < maxOperations || KeyWatches.takes(request));
   }
 
   /**
@@ -105,6 +111,7 @@ public final class Operations {
     Operation operation = new Operation(nextId++, requester, request, deadline);
     byId.put(operation.id, operation);
     quota.take(operation.bytes);
+    watches += KeyWatches.takes(request) ? 1 : 0;
     byDeadline.add(operation);
     boolean alone = connection == ReplicaInput.Submit.ALONE;
     if (!alone && request.ordering() == Request.Ordering.SEQUENCED) {
@@ -304,6 +311,7 @@ public final class Operations {
     operation.done();
     if (byId.remove(operation.id) != null) {
       quota.give(operation.bytes);
+      watches -= KeyWatches.takes(operation.request()) ? 1 : 0;
     }
     byDeadline.remove(operation);
     waiting.remove(operation.id);

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -233,6 +234,17 @@ class WatchServiceTest {
     assertThat(next().getWatchId()).isEqualTo(-1);
   }
 
+  @Test
+  void aThousandWatchesWaitAtTheNodeInsteadOfPolling() throws Exception {
+    BlockingQueue<Integer> timeouts = new LinkedBlockingQueue<>();
+    node.divert(Request.Watch.class::isInstance, (request, ms, reply) -> timeouts.add(ms));
+
+    for (int i = 0; i < 1_000; i++) {
+      create(prefix());
+      assertThat(timeouts.take()).isGreaterThan(1_000);
+    }
+  }
+
   private void cancel(long id) {
     stream.onNext(
         WatchRequest.newBuilder()
@@ -247,11 +259,12 @@ class WatchServiceTest {
             .setCreateRequest(
                 WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8("other")))
             .build();
-    for (int id = 0; id < 1_500; id++) {
+    // They keep all slots for a while, so the last watch has to poll.
+    for (int id = 0; id < 4_500; id++) {
       stream.onNext(other);
       cancel(id);
     }
-    for (int i = 0; i < 2 * 1_500; i++) {
+    for (int i = 0; i < 2 * 4_500; i++) {
       assertThat(next().getCancelReason()).isEmpty();
     }
 

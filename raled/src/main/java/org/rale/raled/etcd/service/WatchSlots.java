@@ -6,6 +6,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
+import org.rale.HeapBudget;
 import org.rale.raled.session.ClientSession;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
@@ -17,10 +18,8 @@ import org.rale.request.Response.Failed;
  * a slot polls, so none of them fails because there are many others.
  */
 final class WatchSlots {
-  /**
-   * With {@link #MAX_POLLS} this leaves some of the node's 1,024 to clients of the text protocol.
-   */
-  private static final int SLOTS = 832;
+  /** With {@link #MAX_POLLS} this leaves at least an eighth to clients of the text protocol. */
+  private static final int SLOTS = HeapBudget.ofProcess().waitingRequests() * 13 / 16;
 
   private static final int MAX_POLLS = 64;
 
