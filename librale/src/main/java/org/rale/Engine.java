@@ -5,10 +5,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
@@ -302,15 +304,40 @@ final class Engine {
   }
 
   /** Waits until there is something to do in a turn, or until the scheduler has taken one. */
-  @SuppressWarnings("WaitNotInLoop") // The callers loop.
   void await() throws InterruptedException {
+    await(() -> false);
+  }
+
+  /** Takes turns, or lets other threads take them, until the reply has come. */
+  Response await(CompletableFuture<Response> reply) throws InterruptedException {
+    // Another thread's turn may give the reply, and leave no input that would wake this thread.
+    Thread caller = Thread.currentThread();
+    var unused =
+        reply.thenRun(
+            () -> {
+              if (!Thread.currentThread().equals(caller)) {
+                inbox.recheck();
+              }
+            });
+    while (!reply.isDone()) {
+      if (!turn()) {
+        await(reply::isDone);
+      }
+    }
+    return reply.join();
+  }
+
+  @SuppressWarnings("WaitNotInLoop") // The callers loop.
+  private void await(BooleanSupplier done) throws InterruptedException {
     if (!scheduled) {
-      inbox.await(ticker.nanosToNext());
+      inbox.await(ticker.nanosToNext(), done);
       return;
     }
     turn.lock();
     try {
-      turnEnded.awaitNanos(tickNanos);
+      if (!done.getAsBoolean()) {
+        turnEnded.awaitNanos(tickNanos);
+      }
     } finally {
       turn.unlock();
     }

@@ -208,12 +208,7 @@ public final class Rale implements AutoCloseable {
     CompletableFuture<Response> reply = new CompletableFuture<>();
     submit(
         request.request(), request.timeoutMs().orElse(config.requestTimeoutMs()), reply::complete);
-    while (!reply.isDone()) {
-      if (!engine.turn()) {
-        engine.await();
-      }
-    }
-    return text(ReplyRenderer.render(form(request), reply.join()));
+    return text(ReplyRenderer.render(form(request), engine.await(reply)));
   }
 
   private static Form form(ParsedLine.Parsed request) {

@@ -9,6 +9,9 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -54,9 +57,13 @@ final class EngineTest {
   }
 
   private Engine engine(Storage storage) throws Exception {
+    return engine(storage, config());
+  }
+
+  private static Engine engine(Storage storage, RaleConfig config) throws Exception {
     ClusterDb.Opened opened = ClusterDb.open(storage, 1, new SplittableRandom(1));
     Engine engine =
-        new Engine(NodeSettings.of(config(), 0), opened, new SplittableRandom(2), new NoNetwork());
+        new Engine(NodeSettings.of(config, 0), opened, new SplittableRandom(2), new NoNetwork());
     engine.start();
     return engine;
   }
@@ -76,6 +83,30 @@ final class EngineTest {
       assertThat(engine.turn()).isTrue();
 
       assertThat(replies).containsExactly(new Response.Pong());
+      assertThat(engine.stop(20_000)).isTrue();
+    }
+  }
+
+  @Test
+  void replyFromAnotherThreadEndsTheWaitBeforeTheNextTick() throws Exception {
+    RaleConfig twoMinuteTicks =
+        RaleConfig.builder(1, "node1", directory)
+            .heartbeatIntervalMs(600_000)
+            .electionTimeoutMs(1_800_000, 3_600_000)
+            .build();
+    try (FileStorage storage = FileStorage.open(directory)) {
+      Engine engine = engine(storage, twoMinuteTicks);
+      CompletableFuture<Response> reply = new CompletableFuture<>();
+      FutureTask<Response> call = new FutureTask<>(() -> engine.await(reply));
+      Thread caller = new Thread(call);
+      caller.start();
+      while (caller.getState() != Thread.State.TIMED_WAITING && !call.isDone()) {
+        Thread.yield();
+      }
+
+      reply.complete(new Response.Pong());
+
+      assertThat(call.get(30, TimeUnit.SECONDS)).isEqualTo(new Response.Pong());
       assertThat(engine.stop(20_000)).isTrue();
     }
   }

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import org.rale.replica.ReplicaInput;
 import org.rale.replica.node.Quota;
 import org.rale.wire.MessageSize;
@@ -162,12 +163,29 @@ public final class Inbox {
     listener.run();
   }
 
-  /** Waits until there is an input, {@link #wake} is called, or the time has passed. */
-  public void await(long nanos) throws InterruptedException {
+  /** Makes all threads in {@link #await} test their condition again. */
+  public void recheck() {
+    lock.lock();
+    try {
+      filled.signalAll();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /**
+   * Waits until there is an input, {@link #wake} is called, or the time has passed.
+   *
+   * @param done also ends the wait. Call {@link #recheck} after it has become true
+   */
+  public void await(long nanos, BooleanSupplier done) throws InterruptedException {
     lock.lock();
     try {
       long left = nanos;
       while (others.isEmpty() && requests.isEmpty() && !woken && left > 0) {
+        if (done.getAsBoolean()) {
+          return;
+        }
         left = filled.awaitNanos(left);
       }
       woken = false;

@@ -118,7 +118,7 @@ final class InboxTest {
     List<ReplicaInput> first = inbox.drain();
     assertThat(first).hasSize(Inbox.MAX_REQUESTS_A_TURN).startsWith(ping(0), ping(1));
     // Returns at once, because inputs remain.
-    inbox.await(Long.MAX_VALUE);
+    inbox.await(Long.MAX_VALUE, () -> false);
     assertThat(inbox.drain())
         .containsExactly(ping(Inbox.MAX_REQUESTS_A_TURN), new ReplicaInput.Leave());
     assertThat(inbox.drain()).isEmpty();
