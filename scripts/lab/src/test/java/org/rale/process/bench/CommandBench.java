@@ -80,7 +80,6 @@ final class CommandBench {
 
   /** Adds a row of medians. A feature that is slow, or slow to prepare, runs only once. */
   private void measure(Feature feature, int size, int stored) throws Exception {
-    System.err.println("compare: " + feature.label() + ", " + size + " " + feature.unit);
     List<List<Double>> times = new ArrayList<>();
     contenders.forEach(each -> times.add(new ArrayList<>()));
     fill(feature, stored);
@@ -94,7 +93,9 @@ final class CommandBench {
       }
       rounds++;
     } while (rounds < MAX_ROUNDS && Commands.msSince(start) < secondsOfRow * 1000);
-    rows.add(CommandTable.Row.of(feature, size, times));
+    CommandTable.Row row = CommandTable.Row.of(feature, size, times);
+    System.err.println("compare: " + row.text());
+    rows.add(row);
   }
 
   private void fill(Feature feature, int stored) throws Exception {

@@ -32,6 +32,18 @@ record CommandTable(List<CompareTable.Name> names, List<Row> rows) {
     double ratio(int contender) {
       return ms.get(contender) / ms.get(0);
     }
+
+    String text() {
+      String input = cell("%,.0f ", size) + feature.unit;
+      List<String> cells = new ArrayList<>(List.of(feature.label(), input, "" + runs));
+      for (int index = 0; index < ms.size(); index++) {
+        cells.add(cell("%,.0f", ms.get(index)));
+        if (index > 0) {
+          cells.add(cell("%.2f", ratio(index)));
+        }
+      }
+      return line(cells);
+    }
   }
 
   /** A table in Markdown, with both sizes of a feature together. */
@@ -45,15 +57,7 @@ record CommandTable(List<CompareTable.Name> names, List<Row> rows) {
     }
     List<String> lines = new ArrayList<>(List.of(line(head), "|" + "---|".repeat(head.size())));
     for (Row row : rows.stream().sorted(Comparator.comparing(Row::feature)).toList()) {
-      String size = cell("%,.0f ", row.size()) + row.feature().unit;
-      List<String> cells = new ArrayList<>(List.of(row.feature().label(), size, "" + row.runs()));
-      for (int index = 0; index < names.size(); index++) {
-        cells.add(cell("%,.0f", row.ms().get(index)));
-        if (index > 0) {
-          cells.add(cell("%.2f", row.ratio(index)));
-        }
-      }
-      lines.add(line(cells));
+      lines.add(row.text());
     }
     return String.join("\n", lines);
   }
