@@ -14,7 +14,6 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rale.client.os.Subprocess;
 import org.rale.proc.ProcessStatus;
@@ -29,7 +28,7 @@ import org.rale.proc.ProcessStatus;
  */
 final class ProcessSession {
   private static final Path PROC = Path.of("/proc");
-  private static final String FORKS = "processes ";
+  private static final String FORKS = "\nprocesses ";
   private static final long PAUSE_NANOS = 5_000_000;
 
   /** A process that KILL has not ended after this time is stuck in the kernel. */
@@ -46,6 +45,9 @@ final class ProcessSession {
 
   /** The process groups that the last successful search has found. */
   private Set<Long> lastGroups = Set.of();
+
+  /** Whether the command's own group was found empty. No process can join such a group. */
+  private boolean groupGone;
 
   /** Whether any process of the command may exist. */
   private boolean mayExist;
@@ -121,6 +123,14 @@ final class ProcessSession {
     if (process == null || process.isAlive()) {
       return !mayExist;
     }
+    if (signalled) {
+      return findsNone(process);
+    }
+    groupGone = groupGone || findsNone(process);
+    return groupGone;
+  }
+
+  private boolean findsNone(Process process) throws IOException {
     for (int search = 0; search < MAX_SEARCHES; search++) {
       long forks = forks();
       Map<Long, Long> members = members();
@@ -154,12 +164,12 @@ final class ProcessSession {
 
   /** Returns how many processes this machine has started since it booted; 0 if unknown. */
   private static long forks() throws IOException {
-    try (Stream<String> lines = Files.lines(PROC.resolve("stat"), StandardCharsets.ISO_8859_1)) {
-      return lines
-          .filter(line -> line.startsWith(FORKS))
-          .mapToLong(line -> Long.parseLong(line.substring(FORKS.length()).strip()))
-          .findFirst()
-          .orElse(0);
+    try {
+      String text = Files.readString(PROC.resolve("stat"), StandardCharsets.ISO_8859_1);
+      int at = text.indexOf(FORKS);
+      return at < 0
+          ? 0
+          : Long.parseLong(text.substring(at + FORKS.length(), text.indexOf('\n', at + 1)).strip());
     } catch (NoSuchFileException e) {
       return 0;
     }
@@ -253,9 +263,14 @@ final class ProcessSession {
       return members;
     }
     long leader = first.pid();
-    try (DirectoryStream<Path> processes = Files.newDirectoryStream(PROC, "[0-9]*")) {
-      for (Path process : processes) {
-        long pid = Long.parseLong(process.getFileName().toString());
+    try (DirectoryStream<Path> entries = Files.newDirectoryStream(PROC)) {
+      for (Path entry : entries) {
+        // A glob would take as long as the rest of the search.
+        String name = entry.getFileName().toString();
+        if (!Character.isDigit(name.charAt(0))) {
+          continue;
+        }
+        long pid = Long.parseLong(name);
         ProcessStatus status = ProcessStatus.read(pid);
         if (status.alive() && (signalled ? status.session() : status.group()) == leader) {
           members.put(pid, status.group());

@@ -64,6 +64,27 @@ class ProcessSessionTest {
     assertThat(!Files.exists(stat) || Files.readString(stat).contains(") Z ")).isTrue();
   }
 
+  @Test
+  void otherGroupCountsAfterASignalAlthoughTheCommandWasGone() throws Exception {
+    ProcessSession group =
+        begun(
+            """
+            cd "$HOME_OF_TEST" && mkfifo ready || exit 1
+            timeout 1000 sh -c 'echo >ready; exec sleep 1000' &
+            read -r nothing <ready
+            """);
+    ended.await();
+    while (!group.isGone()) {
+      Thread.onSpinWait();
+    }
+    // HUP goes only to the command's own group.
+    group.forward("HUP");
+    boolean goneEarly = group.isGone();
+    assertThat(group.kill()).isTrue();
+    assertThat(group.end()).isTrue();
+    assertThat(goneEarly).isFalse();
+  }
+
   /** Linux shows such a process with the state Z. */
   @Test
   void workerWhoseFirstThreadHasEndedIsNotGone() throws Exception {
