@@ -4,6 +4,7 @@ import java.io.BufferedInputStream;
 import java.io.FileDescriptor;
 import java.io.FileInputStream;
 import java.io.FileOutputStream;
+import java.util.Locale;
 import org.rale.InstalledFiles;
 import org.rale.client.os.Preloader;
 import org.rale.client.output.ShutdownAction;
@@ -21,6 +22,9 @@ public final class Main {
    */
   public static void main(String[] arguments) {
     InstalledFiles.avoidSpawnHelper();
+    // Scripts read the output, so its digits must not follow the caller's locale. For this locale
+    // alone, Java also formats a number without loading its locale data.
+    Locale.setDefault(Locale.US);
     Preloader.begin(arguments);
     Ralectrl program =
         new Ralectrl(

@@ -63,6 +63,16 @@ class ScriptCommandsIT {
     }
   }
 
+  @Test
+  void digitsDoNotFollowTheLocale() throws Exception {
+    start(daemon());
+    String lease = grant();
+    String arabic =
+        "export RALE_JAVA_OPTS=\"$RALE_JAVA_OPTS -Duser.language=ar -Duser.country=EG\"; ";
+    assertThat(sh(0, arabic + "ralectrl LEASE keepalive " + lease))
+        .isEqualTo("lease " + lease + " lasts 600 s\n");
+  }
+
   /** With its escapes, the reply is longer than a line may be, and than the client's heap. */
   @Test
   void listingOfControlCharactersNeedsLittleMemory() throws Exception {
