@@ -5,6 +5,7 @@ import static org.rale.ralectrl.FakeServer.failing;
 import static org.rale.ralectrl.FakeServer.replying;
 
 import java.io.IOException;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.rale.ralectrl.FakeServer.Conduct;
@@ -48,6 +49,20 @@ class WatchTest {
           .printed("put 8 \"a b\" \"x\\x0ay\"\ndelete 9 \"a b\"\n");
       assertThat(server.requests().get(0)).contains("\"prefix\":\"a\"").doesNotContain("from");
       assertThat(server.requests().get(1)).contains("\"from\":7");
+    }
+  }
+
+  @Test
+  void longReplyIsPrintedWholeBeforeTheServerIsLost() throws IOException {
+    String value = "v".repeat(1_000);
+    String[] changes =
+        IntStream.range(0, 100)
+            .mapToObj(index -> put("k", value, 8 + index))
+            .toArray(String[]::new);
+    try (FakeServer server = FakeServer.tcp(saying(events(200, changes)), saying())) {
+      Program.Run run = new Program().run("-s", server.address(), "--timeout", "2", "WATCH");
+      assertThat(run.exit()).isEqualTo(3);
+      assertThat(run.out().lines()).hasSize(100).endsWith("put 107 \"k\" \"" + value + "\"");
     }
   }
 

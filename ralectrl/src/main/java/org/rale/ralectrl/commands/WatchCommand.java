@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.InstalledFiles;
 import org.rale.bytes.Bytes;
 import org.rale.client.connection.KeyWatcher;
+import org.rale.client.output.BufferedLines;
 import org.rale.client.output.ExitCode;
 import org.rale.client.output.Failure;
 import org.rale.client.output.Quoted;
@@ -142,6 +143,7 @@ final class WatchCommand implements Subcommand {
   private static void follow(
       KeyWatcher watch, @Nullable Bytes only, int max, CommandContext context)
       throws Failure, IOException {
+    BufferedLines lines = new BufferedLines(context.output());
     int printed = 0;
     long last = -1;
     while (max == 0 || printed < max) {
@@ -150,12 +152,13 @@ final class WatchCommand implements Subcommand {
           continue;
         }
         if (max > 0 && printed >= max && change.revision() != last) {
-          return;
+          break;
         }
-        context.output().line(context.output().isJson() ? json(change) : text(change));
+        lines.add(context.output().isJson() ? json(change) : text(change));
         last = change.revision();
         printed++;
       }
+      lines.flush();
     }
   }
 

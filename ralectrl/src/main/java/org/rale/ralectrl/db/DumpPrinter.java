@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
+import org.rale.client.output.BufferedLines;
 import org.rale.clusterdb.FileRecord;
 import org.rale.clusterdb.Survey;
 import org.rale.protocol.JsonLine;

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
+import org.rale.client.output.BufferedLines;
 import org.rale.client.output.ExitCode;
 import org.rale.client.output.Failure;
 import org.rale.client.output.Output;

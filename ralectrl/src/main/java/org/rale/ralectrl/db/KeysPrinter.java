@@ -2,6 +2,7 @@ package org.rale.ralectrl.db;
 
 import java.io.IOException;
 import org.rale.bytes.Bytes;
+import org.rale.client.output.BufferedLines;
 import org.rale.client.output.Output;
 import org.rale.client.output.Quoted;
 import org.rale.clusterdb.Survey;

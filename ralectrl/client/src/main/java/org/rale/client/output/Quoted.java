@@ -6,6 +6,7 @@ import java.nio.charset.CharsetDecoder;
 import java.nio.charset.CoderResult;
 import java.nio.charset.StandardCharsets;
 import org.rale.bytes.Bytes;
+import org.rale.protocol.JsonLine;
 
 /**
  * Formats bytes as one line of quoted text. UTF-8 stays as it is, except for {@code \"} and {@code
@@ -15,6 +16,9 @@ public final class Quoted {
   private Quoted() {}
 
   public static String of(Bytes bytes) {
+    if (JsonLine.plainEnd(bytes.shared(), 0, bytes.length()) == bytes.length()) {
+      return '"' + bytes.toText() + '"';
+    }
     CharsetDecoder decoder = StandardCharsets.UTF_8.newDecoder();
     ByteBuffer in = ByteBuffer.wrap(bytes.toByteArray());
     CharBuffer chars = CharBuffer.allocate(bytes.length() + 1);

@@ -1,21 +1,20 @@
-package org.rale.ralectrl.db;
+package org.rale.client.output;
 
 import java.io.IOException;
-import org.rale.client.output.Output;
 
 /** Writes lines in large blocks, because there may be many. */
-final class BufferedLines {
+public final class BufferedLines {
   private static final int BLOCK_CHARS = 32_000;
 
   private final Output output;
   private final StringBuilder waiting = new StringBuilder();
   private boolean empty = true;
 
-  BufferedLines(Output output) {
+  public BufferedLines(Output output) {
     this.output = output;
   }
 
-  void add(String line) throws IOException {
+  public void add(String line) throws IOException {
     if (!empty) {
       waiting.append('\n');
     }
@@ -26,7 +25,7 @@ final class BufferedLines {
     }
   }
 
-  void flush() throws IOException {
+  public void flush() throws IOException {
     if (!empty) {
       output.line(waiting.toString());
       waiting.setLength(0);
