@@ -7,6 +7,9 @@ import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -17,6 +20,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(120)
 class ScriptCommandsTest {
   private static final String KEPT = "{'status':'ok','lease':7,'ttl_ms':1000}";
+  private static final String WRITTEN =
+      "{'status':'ok','succeeded':true,'revision':8,'results':[]}";
   private static final String NO_KEYS = "{'status':'ok','count':0,'revision':7,'items':[]}";
 
   @ParameterizedTest
@@ -94,6 +99,71 @@ class ScriptCommandsTest {
   }
 
   @Test
+  void importOfMissingKeysReadsOnceAndKeepsItsConnections() throws IOException {
+    AtomicInteger connections = new AtomicInteger();
+    FakeServer.Conduct replies = replying(WRITTEN, NO_KEYS, WRITTEN);
+    try (FakeServer server =
+        FakeServer.concurrent(
+            peer -> {
+              connections.incrementAndGet();
+              replies.serve(peer);
+            })) {
+      load(server, export(300)).printed("written 300, unchanged 0, kept 0, skipped 0\n");
+      assertThat(server.requests()).filteredOn(line -> line.contains("\"RANGE\"")).hasSize(1);
+      assertThat(connections).hasValue(2);
+    }
+  }
+
+  @Test
+  void importRetriesABatchWhoseKeptConnectionBreaks() throws IOException {
+    AtomicInteger writes = new AtomicInteger();
+    try (FakeServer server =
+        FakeServer.concurrent(
+            peer -> {
+              for (String line = peer.read(); line != null; line = peer.read()) {
+                if (line.contains("\"PUT\"") && writes.incrementAndGet() == 2) {
+                  return;
+                }
+                String reply = line.contains("\"RANGE\"") ? NO_KEYS : WRITTEN;
+                reply = line.contains("\"STATUS\"") ? FakeServer.STATUS : reply;
+                peer.write(reply.replace('\'', '"') + "\n");
+              }
+            })) {
+      load(server, export(129)).printed("written 129, unchanged 0, kept 0, skipped 0\n");
+      assertThat(server.requests()).filteredOn(line -> line.contains("\"retry\"")).hasSize(1);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "{'status':'ok','succeeded':false,'revision':8,'results':[]}",
+        "{'status':'error','code':'FORBIDDEN','message':'no'}",
+        "{'status':'error','code':'STORE_FULL','message':'no'}"
+      })
+  void importKeepsAValueThatFollowsMissingKeys(String refusal) throws IOException {
+    String theirs =
+        "{'status':'ok','count':1,'revision':8,'items':[{'key':'1128','value':'theirs',"
+            + "'revision':8,'created_revision':8,'version':1}]}";
+    try (FakeServer server = server(WRITTEN, NO_KEYS, WRITTEN, refusal, theirs)) {
+      Program.Run run = load(server, export(129));
+      assertThat(run.out()).isEqualTo("written 128, unchanged 0, kept 1, skipped 0\n");
+      assertThat(server.requests())
+          .filteredOn(request -> request.contains("PUT") && request.contains("1128"))
+          .last()
+          .asString()
+          .contains("\"compare\":[{\"key\":\"1128\",\"op\":\"=\",\"revision\":0}]");
+    }
+  }
+
+  /** An export of the keys 1000, 1001 and so on. */
+  private static String export(int keys) {
+    return IntStream.range(1000, 1000 + keys)
+        .mapToObj(key -> "{'key':'" + key + "','value':'v'}")
+        .collect(Collectors.joining(",", "{'items':[", "]}"));
+  }
+
+  @Test
   void importNamesTheKeysWhoseOutcomeIsUnknown() throws IOException {
     String probed = "{'status':'ok','succeeded':false,'revision':8,'results':[]}";
     try (FakeServer server = server(probed, NO_KEYS, error("UNKNOWN_OUTCOME"))) {
@@ -138,21 +208,24 @@ class ScriptCommandsTest {
     }
   }
 
-  /** Gives these replies in turn, and then repeats the last. */
   private static FakeServer server(String... replies) throws IOException {
+    return FakeServer.concurrent(replying(replies));
+  }
+
+  /** Gives these replies in turn, and then repeats the last. */
+  private static FakeServer.Conduct replying(String... replies) {
     Deque<String> left = new ArrayDeque<>(List.of(replies));
-    return FakeServer.concurrent(
-        peer -> {
-          for (String line = peer.read(); line != null; line = peer.read()) {
-            String reply = FakeServer.STATUS;
-            synchronized (left) {
-              if (!line.contains("\"STATUS\"")) {
-                reply = left.size() > 1 ? left.remove() : left.element();
-              }
-            }
-            peer.write(reply.replace('\'', '"') + "\n");
+    return peer -> {
+      for (String line = peer.read(); line != null; line = peer.read()) {
+        String reply = FakeServer.STATUS;
+        synchronized (left) {
+          if (!line.contains("\"STATUS\"")) {
+            reply = left.size() > 1 ? left.remove() : left.element();
           }
-        });
+        }
+        peer.write(reply.replace('\'', '"') + "\n");
+      }
+    };
   }
 
   private static String error(String code) {

@@ -7,6 +7,7 @@ import java.util.List;
 import org.rale.InstalledFiles;
 import org.rale.bytes.Bytes;
 import org.rale.client.connection.ClusterClient;
+import org.rale.client.connection.KeptConnection;
 import org.rale.client.connection.RangePages;
 import org.rale.client.connection.ServerAddress;
 import org.rale.client.output.ExitCode;
@@ -55,8 +56,9 @@ final class ImportCommand implements Subcommand {
     Duration timeout = context.timeout(CommandContext.REQUEST_TIMEOUT);
     try (ExportFile file = open(arguments.positions().get(0), context);
         RangePages pages = new RangePages(servers, context.access(), timeout);
+        KeptConnection kept = new KeptConnection();
         SignalHandlers signals = new SignalHandlers()) {
-      ClusterClient client = new ClusterClient(servers, context.access(), timeout);
+      ClusterClient client = new ClusterClient(servers, context.access(), timeout, kept);
       Import job = new Import(client, pages, arguments.has(OVERWRITE));
       SignalHandlers.ENDING.forEach(
           (name, number) -> signals.on(name, () -> job.interrupt(number)));

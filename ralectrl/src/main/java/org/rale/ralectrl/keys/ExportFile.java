@@ -160,7 +160,9 @@ public final class ExportFile implements Closeable {
       if (member.endsWith("_base64")) {
         return Bytes.wrap(Base64.getDecoder().decode(text));
       }
-      ByteBuffer utf8 = StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(text));
+      // The encoder reads an array several times as fast as a string.
+      CharBuffer chars = CharBuffer.wrap(text.toCharArray());
+      ByteBuffer utf8 = StandardCharsets.UTF_8.newEncoder().encode(chars);
       return Bytes.copyOf(utf8.array(), utf8.arrayOffset(), utf8.limit());
     } catch (IllegalArgumentException | CharacterCodingException e) {
       throw new JsonParseException(parser, "\"" + member + "\" is not validly encoded", e);

@@ -32,7 +32,7 @@ import org.rale.request.Response;
 
 /**
  * Writes the keys of an {@link ExportFile}, in batches. Each batch is a transaction that requires
- * its keys to be as they were just read, so no value is replaced unseen.
+ * its keys to be missing, or as they were just read, so no value is replaced unseen.
  */
 public final class Import {
   /** Well within the limits of a request, even in Base64. A longer item is a batch of its own. */
@@ -48,6 +48,11 @@ public final class Import {
   private final List<Entry> batch = new ArrayList<>();
   private int batchBytes;
   private volatile int signal;
+
+  /**
+   * Whether all keys of the last batch were missing. Then the next is first tried without a read.
+   */
+  private boolean allMissing;
 
   private int written;
   private int unchanged;
@@ -166,7 +171,8 @@ public final class Import {
     if (batch.isEmpty()) {
       return;
     }
-    for (int attempt = 0; !write(read()); attempt++) {
+    boolean done = allMissing && writeUnread();
+    for (int attempt = 0; !done && !write(read()); attempt++) {
       if (attempt == MAX_ATTEMPTS) {
         throw Failure.of(
             ExitCode.REVISION_MISMATCH,
@@ -179,6 +185,18 @@ public final class Import {
     lastDone = batch.get(batch.size() - 1).key();
     batch.clear();
     batchBytes = 0;
+  }
+
+  /** Returns false if a key exists, or if a refusal may concern a key that needs no write. */
+  private boolean writeUnread() throws Failure {
+    try {
+      return write(Map.of());
+    } catch (Failure e) {
+      if (e.code() == ErrorCode.FORBIDDEN || e.code() == ErrorCode.STORE_FULL) {
+        return false;
+      }
+      throw e;
+    }
   }
 
   private Map<Bytes, Stored> read() throws Failure {
@@ -235,6 +253,7 @@ public final class Import {
     if (!puts.isEmpty() && !transact(conditions, puts)) {
       return false;
     }
+    allMissing = stored.isEmpty();
     written += puts.size();
     kept += others.size();
     unchanged += batch.size() - puts.size() - others.size();

@@ -39,6 +39,7 @@ public final class ClusterClient {
 
   private final ConnectionSecurity access;
   private final Duration timeout;
+  private final @Nullable KeptConnection kept;
 
   /** The servers in the order to try them. The one that replied last comes first. */
   private volatile List<ServerAddress> addresses;
@@ -48,6 +49,18 @@ public final class ClusterClient {
    * @param timeout the time limit of a request, for all servers together
    */
   public ClusterClient(List<ServerAddress> addresses, ConnectionSecurity access, Duration timeout) {
+    this(addresses, access, timeout, null);
+  }
+
+  /**
+   * @param kept null if each request is to open a connection of its own
+   */
+  public ClusterClient(
+      List<ServerAddress> addresses,
+      ConnectionSecurity access,
+      Duration timeout,
+      @Nullable KeptConnection kept) {
+    this.kept = kept;
     this.addresses = List.copyOf(addresses);
     this.access = access;
     this.timeout = timeout;
@@ -126,29 +139,48 @@ public final class ClusterClient {
     }
 
     private Attempt attempt(ServerAddress server, Deadline part, boolean hasChoice) throws Failure {
-      try (ServerConnection connection = ServerConnection.open(server, access, part)) {
-        if (next instanceof Request.Change change) {
-          return attemptChange(connection, change, part);
+      ServerConnection connection = kept == null ? null : kept.take(server);
+      try {
+        if (connection == null) {
+          connection = ServerConnection.open(server, access, part);
         }
-        if (rule != RetryRule.NEVER) {
-          return attemptOther(connection, next, part);
+        Attempt attempt = attempt(connection, part, hasChoice);
+        ServerReply reply = attempt.reply();
+        if (kept != null && reply != null && !(reply.response() instanceof Response.Failed)) {
+          kept.keep(server, connection);
+          connection = null;
         }
-        // STOP is meant for this very node, however unwell it is.
-        if (!(next instanceof Request.Stop)) {
-          ServerReply status = probe(connection, new Request.Status(), part);
-          if (!(status.response() instanceof Response.StatusReport report)) {
-            return new Attempt(status, false, null, 0);
-          }
-          if (hasChoice && "no_leader".equals(report.text("state"))) {
-            anotherPass = true;
-            return new Attempt(null, false, new IOException("it knows of no leader"), 0);
-          }
-        }
-        // From now on no other server can help, so this one may use all the remaining time.
-        return attemptOther(connection, next, deadline);
+        return attempt;
       } catch (IOException e) {
         return new Attempt(null, false, e, 0);
+      } finally {
+        if (connection != null) {
+          connection.close();
+        }
       }
+    }
+
+    private Attempt attempt(ServerConnection connection, Deadline part, boolean hasChoice)
+        throws IOException {
+      if (next instanceof Request.Change change) {
+        return attemptChange(connection, change, part);
+      }
+      if (rule != RetryRule.NEVER) {
+        return attemptOther(connection, next, part);
+      }
+      // STOP is meant for this very node, however unwell it is.
+      if (!(next instanceof Request.Stop)) {
+        ServerReply status = probe(connection, new Request.Status(), part);
+        if (!(status.response() instanceof Response.StatusReport report)) {
+          return new Attempt(status, false, null, 0);
+        }
+        if (hasChoice && "no_leader".equals(report.text("state"))) {
+          anotherPass = true;
+          return new Attempt(null, false, new IOException("it knows of no leader"), 0);
+        }
+      }
+      // From now on no other server can help, so this one may use all the remaining time.
+      return attemptOther(connection, next, deadline);
     }
   }
 
