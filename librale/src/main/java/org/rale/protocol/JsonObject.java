@@ -13,7 +13,7 @@ import org.rale.request.PathInfo;
 /**
  * The members of a JSON object, with their types checked.
  *
- * @param members as {@link JsonTree} has them
+ * @param members as {@link JsonTree} has them; one in Base64 may be decoded already
  */
 public record JsonObject(Map<String, Object> members) {
 
@@ -110,6 +110,9 @@ public record JsonObject(Map<String, Object> members) {
     String base64 = name + "_base64";
     if (!has(base64)) {
       return Bytes.utf8(text(name));
+    }
+    if (members.get(base64) instanceof Bytes decoded) {
+      return decoded;
     }
     try {
       return Bytes.wrap(Base64.getDecoder().decode(text(base64)));

@@ -1,6 +1,11 @@
 package org.rale.protocol;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import org.rale.bytes.Bytes;
@@ -33,6 +38,9 @@ public final class ReplyParser {
    */
   private static final double MAX_MS = 1e9;
 
+  private static final String PIECE_DATA = ",\"data_base64\":\"";
+  private static final int MAX_PIECE_HEAD = 256;
+
   private final JsonTree tree = new JsonTree();
 
   /**
@@ -43,7 +51,8 @@ public final class ReplyParser {
    * @throws MalformedException if this is no reply to such a request
    */
   public Response parse(Request request, byte[] line) throws MalformedException {
-    JsonObject fields = new JsonObject(tree.object(line));
+    JsonObject fields =
+        new JsonObject(request instanceof Request.BackupPiece ? piece(line) : tree.object(line));
     String status = fields.text("status");
     if (status.equals("error")) {
       return failed(fields);
@@ -52,6 +61,32 @@ public final class ReplyParser {
       throw new MalformedException("a reply with the status '" + Arguments.shown(status) + "'");
     }
     return response(request, fields);
+  }
+
+  /**
+   * Decodes the data of a backup's piece straight from the line, if it is the last member. To make
+   * a string of it first would take longer than all the rest of the backup.
+   */
+  private Map<String, Object> piece(byte[] line) throws MalformedException {
+    String start = new String(line, 0, Math.min(line.length, MAX_PIECE_HEAD), ISO_8859_1);
+    int at = start.indexOf(PIECE_DATA);
+    int from = at + PIECE_DATA.length();
+    int to = line.length - 2;
+    if (at < 0 || to < from || line[to] != '"' || line[to + 1] != '}') {
+      return tree.object(line);
+    }
+    ByteBuffer data;
+    try {
+      data = Base64.getDecoder().decode(ByteBuffer.wrap(line, from, to - from));
+    } catch (IllegalArgumentException e) {
+      // Escapes, further members, or damage.
+      return tree.object(line);
+    }
+    byte[] head = Arrays.copyOf(line, at + 1);
+    head[at] = '}';
+    Map<String, Object> members = tree.object(head);
+    members.put("data_base64", Bytes.copyOf(data.array(), data.arrayOffset(), data.limit()));
+    return members;
   }
 
   /**

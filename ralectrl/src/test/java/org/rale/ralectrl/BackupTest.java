@@ -148,6 +148,17 @@ class BackupTest {
   }
 
   @Test
+  void piecesMayBeSpelledInAnyValidWay() throws Exception {
+    pieces.set(0, pieces.get(0).replace("\"}", "\",\"later\":\"x\"}"));
+    pieces.set(1, pieces.get(1).replace("A", "\\u0041"));
+    pieces.set(2, pieces.get(2).replace("\":", "\": "));
+    pieces.set(3, pieces.get(3).replace("\"}", "\"} "));
+    try (FakeServer server = FakeServer.tcp(servingBackup())) {
+      assertComplete(backup(server));
+    }
+  }
+
+  @Test
   void localBackupPrintsJsonSummary() throws Exception {
     try (FakeServer server = FakeServer.tcp(servingBackup())) {
       Program.Run run = backup(server, "--local", "-o", "json");

@@ -1,6 +1,7 @@
 package org.rale.client.connection;
 
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.OptionalInt;
@@ -60,7 +61,12 @@ final class Protocol {
   static ServerReply read(Request request, byte[] line) throws IOException {
     try {
       Response response = new ReplyParser().parse(request, line);
-      return new ServerReply(response, new String(line, StandardCharsets.UTF_8));
+      // A piece of a backup is long, and in ASCII, which this charset copies without a search.
+      Charset charset =
+          response instanceof Response.BackupPart
+              ? StandardCharsets.ISO_8859_1
+              : StandardCharsets.UTF_8;
+      return new ServerReply(response, new String(line, charset));
     } catch (MalformedException e) {
       throw malformed(line, e);
     }
