@@ -180,6 +180,22 @@ class ClassArchiveIT {
   }
 
   @Test
+  void trainingRunLearnsTheCommandsForManyKeysAndForExaminations() throws Exception {
+    ProcessBuilder training =
+        new ProcessBuilder(Checkout.ROOT.resolve("scripts/archive").toString(), "--lists");
+    Process process = training.redirectErrorStream(true).start();
+    List<String> output = process.inputReader().lines().toList();
+    assertThat(process.waitFor()).as(output.toString()).isZero();
+    assertThat(Files.readAllLines(Checkout.ROOT.resolve("ralectrl/target/ralectrl.classes")))
+        .contains(
+            "org/rale/client/connection/KeyWatcher",
+            "org/rale/ralectrl/backup/Download",
+            "org/rale/ralectrl/db/CheckReport",
+            "org/rale/ralectrl/doctor/DoctorReport",
+            "org/rale/ralectrl/keys/Import");
+  }
+
+  @Test
   void archiveScriptExitsWith2OnAnUnknownOption() throws Exception {
     assertThat(run("archive", "", "--nonsense"))
         .matches(e -> e.exitCode() == 2 && e.output().startsWith("Usage: scripts/archive"));
