@@ -6,6 +6,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.StandardProtocolFamily;
+import java.net.StandardSocketOptions;
 import java.net.UnixDomainSocketAddress;
 import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
@@ -152,6 +153,8 @@ public final class ServerConnection implements Closeable {
 
   private void encrypt(TlsContext tls, ServerAddress.Tcp server, Deadline deadline)
       throws IOException {
+    // A long request is several records, and none must wait for a delayed acknowledgment.
+    channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
     TlsChannel encrypted = tls.wrap(channel, server.host(), server.port());
     for (int awaited = encrypted.handshake(); awaited != 0; awaited = encrypted.handshake()) {
       long leftMs = deadline.leftMs();
