@@ -28,7 +28,7 @@ adoption() {
   debian_spares_the_data
 
   logged pg2 runuser -u postgres -- ln -s /etc/rale /var/lib/postgresql/link
-  at pg2 sh -c "sed 's|= /run/rale-pg|= /var/lib/postgresql/link|' /etc/rale/rale-pg.conf >linked.conf"
+  at pg2 sh -c "sed '/^data_directory/s|/rale/|/link/|' /etc/rale/rale-pg.conf >linked.conf"
   refused 'as user postgres' at pg2 rale-pg --config linked.conf reinit
 
   say 'the agent protects a cluster that release 0.3 has adopted'
