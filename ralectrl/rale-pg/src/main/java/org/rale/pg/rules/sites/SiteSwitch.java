@@ -42,6 +42,11 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
   private static final String LAGS_IN_REPLAY =
       "lags in replay, which would prolong the time without writes";
 
+  /** A forced demotion can interrupt a rewind or a clone, and then no site has a source for it. */
+  private static final String AWAITS_PRIMARY =
+      " If it needs a primary to rewind or clone from, take the demotion back with rale-pg site"
+          + " promote --force at the other site, and switch again when this site follows.";
+
   /** What the command is to do. */
   public sealed interface Verdict {}
 
@@ -407,7 +412,8 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
                 + (error ? " replies with an error" : " does not answer")
                 + reasons(),
             "Start or repair that server. If it is gone, run rale-pg forget --node %s there."
-                .formatted(name));
+                    .formatted(name)
+                + (cluster.site().state().mayPromoteBeside(state) ? AWAITS_PRIMARY : ""));
       }
     }
     // Two stores that were set up with one token could both be promoted after a single demotion.
