@@ -94,7 +94,12 @@ public final class FastFailover {
 
   /** Returns for how long a standby waits for a silent primary that has not paused lately. */
   public static long waitMs(Observation seen) {
-    return FailureDetector.patienceMs(seen) + LeaseExtension.announcedMs(seen.cluster());
+    return FailureDetector.patienceMs(seen) + extensionMs(seen);
+  }
+
+  private static long extensionMs(Observation seen) {
+    // The primary's clock may be 10 % slower.
+    return LeaseExtension.announcedMs(seen.cluster()) * 10 / 9;
   }
 
   /** Returns the name of the state, unless it is idle. */
@@ -167,8 +172,7 @@ public final class FastFailover {
     if (known != null && isTermOpen(seen)) {
       detector.primaryObjected(seen);
     }
-    // The primary's clock may be 10 % slower.
-    long dueAt = seen.now() + LeaseExtension.announcedMs(seen.cluster()) * 10 / 9;
+    long dueAt = seen.now() + extensionMs(seen);
     phase.enter(revision == 0 ? new Idle() : new Challenged(new Challenge(revision, dueAt)));
   }
 
