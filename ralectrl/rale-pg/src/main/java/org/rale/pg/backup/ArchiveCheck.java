@@ -156,7 +156,8 @@ public final class ArchiveCheck {
   private void rehearsePgBackRest(List<String> base, boolean writes)
       throws IOException, OperationException {
     String system = DataDirectory.system(host.data().path());
-    List<Repository> all = new Repository(new Tools(host, new Runner(host)), base).all();
+    Repository first = new Repository(new Tools(host, new Runner(host)), base);
+    List<Repository> all = first.all();
     // archive-push fails unless every repository takes the WAL.
     for (Repository repository : writes ? all : all.stream().limit(1).toList()) {
       Catalog catalog = repository.catalog();
@@ -166,13 +167,9 @@ public final class ArchiveCheck {
             "check its configuration, and that the repository is mounted");
       }
     }
-    for (String option : base) {
-      if (writes
-          && base.contains("--no-config")
-          && option.startsWith("--repo1-path=")
-          && base.stream().noneMatch(word -> word.matches("--repo1-(type|host)=.*"))) {
-        requireWritable(Path.of(option.split("=", 2)[1], "archive"));
-      }
+    Optional<Path> directory = first.directory();
+    if (writes && directory.isPresent()) {
+      requireWritable(directory.get().resolve("archive"));
     }
   }
 

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
@@ -141,7 +142,44 @@ public final class Repository implements ArchivedWal.Reader {
   @Override
   public void listArchive(Catalog.Database database, Consumer<String> paths)
       throws IOException, OperationException {
-    run(5 * QUERY_SECONDS, "repo-ls", List.of(repo(), "--recurse", archive(database)), paths);
+    // pgBackRest looks up the owner of each file, and so takes twenty times as long as find. If
+    // find
+    // fails, it is for pgBackRest to say whether that is an error.
+    Optional<Path> local = directory().map(each -> each.resolve(archive(database)));
+    if (local.isEmpty() || !find(local.get(), paths)) {
+      run(5 * QUERY_SECONDS, "repo-ls", List.of(repo(), "--recurse", archive(database)), paths);
+    }
+  }
+
+  /** Unlike a thread, a process can be given up if the file system hangs. */
+  private boolean find(Path directory, Consumer<String> paths)
+      throws IOException, OperationException {
+    List<String> words =
+        List.of(
+            "find",
+            "-H",
+            directory.toString(),
+            "-mindepth",
+            "1",
+            "-maxdepth",
+            "2",
+            "-printf",
+            "%P\\n");
+    boolean listed = attempt(5 * QUERY_SECONDS, words, paths).succeeded();
+    requireNotCancelled();
+    return listed;
+  }
+
+  /** Returns the repository's directory, if it is a plain one that the options alone describe. */
+  Optional<Path> directory() {
+    boolean plain =
+        isFirst()
+            && base.contains("--no-config")
+            && base.stream().noneMatch(word -> word.matches("--repo1-(type|host)=.*"));
+    return base.stream()
+        .filter(option -> plain && option.startsWith("--repo1-path="))
+        .map(option -> Path.of(option.split("=", 2)[1]))
+        .findFirst();
   }
 
   @Override
@@ -455,6 +493,11 @@ public final class Repository implements ArchivedWal.Reader {
     if (command.equals("info") || command.startsWith("repo-")) {
       words.addAll(List.of("--log-level-console=off", "--log-level-stderr=error"));
     }
+    return attempt(limitSeconds, words, reader);
+  }
+
+  private Runner.Output attempt(long limitSeconds, List<String> words, Consumer<String> reader)
+      throws IOException {
     return tools
         .runner()
         .run(

@@ -107,6 +107,32 @@ final class OwnConfigurationJobIT {
   }
 
   @Test
+  void plainDirectoryIsListedWithoutPgBackRestAndAsByIt(TestCluster cluster) throws Exception {
+    Path first = cluster.shared("first");
+    TestRepository repository = TestRepository.configured(cluster, "repo1-path=" + first);
+    repository.backUp();
+    Catalog.Database database = repository.backups().get(0).database();
+    List<String> expected = new ArrayList<>();
+    Repository.of(tools(repository.primary()), repository.policy())
+        .listArchive(database, expected::add);
+    String stanza = "--stanza=" + repository.policy().stanza();
+    Repository plain =
+        new Repository(
+            tools(repository.primary()),
+            List.of("false", "--no-config", "--repo1-path=" + first, stanza));
+
+    List<String> found = new ArrayList<>();
+    plain.listArchive(database, found::add);
+
+    assertThat(expected).anyMatch(path -> path.contains("/"));
+    assertThat(found).containsExactlyInAnyOrderElementsOf(expected);
+    // An archive that can't be read must not look empty.
+    Disk.delete(first.resolve("archive"));
+    assertThatThrownBy(() -> plain.listArchive(database, path -> {}))
+        .hasMessageContaining("repo-ls failed");
+  }
+
+  @Test
   void b02TablespacesAreFoundWithAPgBackRestBefore241(TestCluster cluster) throws Exception {
     Path first = cluster.shared("first");
     TestRepository repository =
