@@ -191,13 +191,6 @@ final class Commands {
       Server primary = cluster.primary();
       Server standby = cluster.standby();
       command(
-          "config set",
-          standby,
-          3,
-          "rale-pg config set work_mem=$n --yes",
-          "patronictl edit-config -p work_mem=$n --force;"
-              + " await \"select setting = '$n' from pg_settings where name = 'work_mem'\"");
-      command(
           "reload",
           standby,
           3,
@@ -233,6 +226,15 @@ final class Commands {
           1,
           "rale-pg switchover --yes" + writes,
           "patronictl switchover --force --leader " + primary + " --candidate " + standby + writes);
+      cluster.awaitHealthy();
+      // It comes last, because the agents then test the new files in the background.
+      command(
+          "config set",
+          cluster.standby(),
+          1,
+          "rale-pg config set work_mem=$n --yes",
+          "patronictl edit-config -p work_mem=$n --force;"
+              + " await \"select setting = '$n' from pg_settings where name = 'work_mem'\"");
     }
 
     private void command(

@@ -1,5 +1,6 @@
 package org.rale.process.lab.bench;
 
+import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
@@ -90,9 +91,11 @@ enum Dimension {
             "ulimit -n hard; exec pgbench -n -t 1 -c "
                 + size
                 + " -f - postgres <<<'\\sleep 1000 s'");
-        primary.awaitSql(
-            "select count(*) from pg_stat_activity where application_name = 'pgbench'",
-            Integer.toString(size));
+        String count = "select count(*) from pg_stat_activity where application_name = 'pgbench'";
+        Until.holds(
+            "all sessions have begun",
+            Duration.ofMinutes(5),
+            () -> primary.yields(count, Integer.toString(size)));
       }
       case DATABASES -> {
         String strategy = primary.majorVersion() >= 15 ? " strategy file_copy" : "";
