@@ -142,9 +142,8 @@ public final class Repository implements ArchivedWal.Reader {
   @Override
   public void listArchive(Catalog.Database database, Consumer<String> paths)
       throws IOException, OperationException {
-    // pgBackRest looks up the owner of each file, and so takes twenty times as long as find. If
-    // find
-    // fails, it is for pgBackRest to say whether that is an error.
+    // pgBackRest looks up the owner of each file, and so takes twenty times as long as find.
+    // If find fails, it is for pgBackRest to say whether that is an error.
     Optional<Path> local = directory().map(each -> each.resolve(archive(database)));
     if (local.isEmpty() || !find(local.get(), paths)) {
       run(5 * QUERY_SECONDS, "repo-ls", List.of(repo(), "--recurse", archive(database)), paths);
