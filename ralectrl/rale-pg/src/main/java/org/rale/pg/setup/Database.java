@@ -225,12 +225,9 @@ record Database(
         && names.out().lines().allMatch(name -> Text.number(name) < FIRST_USER_OID);
   }
 
-  /**
-   * Returns whether the user may have meant it to become the cluster's database. One that an
-   * earlier set-up has retired need not look empty, because autovacuum uses OIDs too.
-   */
+  /** One that an earlier set-up has retired need not look empty: autovacuum uses OIDs too. */
   boolean mayHaveData() throws Failure {
-    return !isEmpty() && (isActive() || !isStoppedWithoutTables());
+    return !isEmpty() && !isStoppedWithoutTables();
   }
 
   /** Keeps it from starting at boot, and then stops it. It deletes nothing. */

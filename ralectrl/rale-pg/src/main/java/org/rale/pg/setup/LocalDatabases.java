@@ -59,7 +59,7 @@ record LocalDatabases(@Nullable DatabaseAdoption adoption, List<Database> inTheW
         used.add(each);
       } else if (each.isActive()) {
         inTheWay.add(each);
-      } else if (candidate && holdsPort(each, draft) && !each.isEmpty()) {
+      } else if (candidate && holdsPort(each, draft) && each.mayHaveData()) {
         displaced.add(each);
       }
     }
@@ -116,7 +116,7 @@ record LocalDatabases(@Nullable DatabaseAdoption adoption, List<Database> inTheW
       }
       if (named || adoption != null) {
         requireUnused(each, draft);
-      } else if (each.mayHaveData()) {
+      } else if (!each.isEmpty()) {
         throw hasData(each, draft, founds);
       }
     }
@@ -141,7 +141,7 @@ record LocalDatabases(@Nullable DatabaseAdoption adoption, List<Database> inTheW
 
   /** Fails unless the holder of the port may give way to the database that was chosen. */
   static void requireUnused(Database holder, DraftSettings draft) throws Failure {
-    if (!holder.isEmpty() && !holder.isStoppedWithoutTables()) {
+    if (holder.mayHaveData()) {
       throw Failure.failed(
           "%s uses port %s and may have data, so it is left as it is"
               .formatted(holder, draft.get("port")),
