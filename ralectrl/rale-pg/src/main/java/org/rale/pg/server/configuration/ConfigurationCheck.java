@@ -123,7 +123,7 @@ public final class ConfigurationCheck {
   public static Optional<String> beforeRestore(
       Host host, Runner runner, Path directory, boolean trustsRules)
       throws IOException, OperationException {
-    try (ScratchCluster scratch = new ScratchCluster(host, runner, directory)) {
+    try (ScratchCluster scratch = new ScratchCluster(host, runner, directory, null)) {
       scratch.initdb();
       return new ConfigurationCheck(scratch, ServerConfiguration.ofData(host.data().path()))
           .run(Goal.START)

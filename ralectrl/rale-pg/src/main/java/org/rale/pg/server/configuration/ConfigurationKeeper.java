@@ -50,6 +50,9 @@ public final class ConfigurationKeeper {
   /** All trials use the same directory. */
   private final Object trialLock = new Object();
 
+  /** Guarded by {@link #trialLock}. */
+  private final ScratchTemplate template = new ScratchTemplate();
+
   private volatile @Nullable Runner backgroundRunner;
   private volatile @Nullable Snapshot parsed;
   private volatile @Nullable Snapshot reloadable;
@@ -216,7 +219,7 @@ public final class ConfigurationKeeper {
    */
   public Optional<Problem> testForRestart(Runner runner) throws IOException, OperationException {
     synchronized (trialLock) {
-      try (ScratchCluster scratch = new ScratchCluster(host, runner)) {
+      try (ScratchCluster scratch = new ScratchCluster(host, runner, template)) {
         ConfigurationCheck.Goal goal =
             reader.read().snapshot().equals(started.snapshot)
                 ? ConfigurationCheck.Goal.START_AGAIN
@@ -240,7 +243,7 @@ public final class ConfigurationKeeper {
   public Optional<String> testInstead(byte[] settings, byte[] rules)
       throws IOException, OperationException {
     synchronized (trialLock) {
-      try (Proposal proposal = new Proposal(host, rulesFile())) {
+      try (Proposal proposal = new Proposal(host, template, rulesFile())) {
         return proposal.whyNoStart(settings, rules);
       }
     }
@@ -250,7 +253,7 @@ public final class ConfigurationKeeper {
   public Optional<String> testChange(byte[] settings, byte[] rules)
       throws IOException, OperationException {
     synchronized (trialLock) {
-      try (Proposal proposal = new Proposal(host, rulesFile())) {
+      try (Proposal proposal = new Proposal(host, template, rulesFile())) {
         return proposal.whyHarmful(settings, rules);
       }
     }
@@ -336,7 +339,7 @@ public final class ConfigurationKeeper {
     ConfigurationCheck.Goal goal = ConfigurationCheck.Goal.START_ALONE;
     Optional.ofNullable(backgroundRunner).ifPresent(Runner::cancel);
     synchronized (trialLock) {
-      try (ScratchCluster scratch = new ScratchCluster(host, new Runner(host))) {
+      try (ScratchCluster scratch = new ScratchCluster(host, new Runner(host), template)) {
         Snapshot now = reader.read().snapshot();
         Verdict last = trials.on(now);
         if (last == null || last.goal() != goal) {

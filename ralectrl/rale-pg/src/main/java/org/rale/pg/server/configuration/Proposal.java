@@ -24,9 +24,9 @@ final class Proposal implements AutoCloseable {
   /**
    * @param presentRules the path of pg_hba.conf
    */
-  Proposal(Host host, Path presentRules) {
+  Proposal(Host host, ScratchTemplate template, Path presentRules) {
     this.host = host;
-    this.scratch = new ScratchCluster(host, new Runner(host));
+    this.scratch = new ScratchCluster(host, new Runner(host), template);
     this.settingsFile = host.data().file("postgresql.conf.proposed");
     this.rulesFile = Disk.withSuffix(presentRules, ".proposed");
   }

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.Text;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.host.Disk;
@@ -33,14 +34,16 @@ final class ScratchCluster implements AutoCloseable {
   final Host host;
   final Runner runner;
   final Path directory;
+  private final @Nullable ScratchTemplate template;
   private boolean created;
 
-  ScratchCluster(Host host, Runner runner) {
-    this(host, runner, host.data().beside(Sibling.TRIAL));
+  ScratchCluster(Host host, Runner runner, ScratchTemplate template) {
+    this(host, runner, host.data().beside(Sibling.TRIAL), template);
   }
 
-  ScratchCluster(Host host, Runner runner, Path directory) {
+  ScratchCluster(Host host, Runner runner, Path directory, @Nullable ScratchTemplate template) {
     this.host = host;
+    this.template = template;
     this.runner = runner;
     this.directory = directory;
   }
@@ -80,6 +83,24 @@ final class ScratchCluster implements AutoCloseable {
   /** Creates it without the server's slots. */
   void initdb() throws IOException, OperationException {
     Disk.delete(directory);
+    ScratchTemplate.Recipe recipe =
+        new ScratchTemplate.Recipe(
+            host.programs(),
+            host.version(),
+            host.settings().superuser(),
+            superusersPassword(),
+            // Larger segments would take too much room.
+            Math.min(DEFAULT_SEGMENT_MB, segmentMegabytes()));
+    if (template == null) {
+      initdb(recipe);
+    } else if (!template.unpack(recipe, directory)) {
+      initdb(recipe);
+      template.pack(recipe, directory);
+    }
+    created = true;
+  }
+
+  private void initdb(ScratchTemplate.Recipe recipe) throws IOException, OperationException {
     ProcessBuilder initdb =
         host.process(
             List.of(
@@ -88,13 +109,12 @@ final class ScratchCluster implements AutoCloseable {
                 "printf '%s\\n' \"$PGPASSWORD\" | \"$0\" --pwfile=/dev/stdin \"$@\"",
                 host.program("initdb"),
                 "--pgdata=" + directory,
-                "--username=" + host.settings().superuser(),
+                "--username=" + recipe.superuser(),
                 "--auth=trust",
                 "--no-locale",
-                // Larger segments would take too much room.
-                "--wal-segsize=" + Math.min(DEFAULT_SEGMENT_MB, segmentMegabytes()),
+                "--wal-segsize=" + recipe.segmentMegabytes(),
                 "--no-sync"));
-    String password = superusersPassword();
+    String password = recipe.password();
     initdb
         .environment()
         .put("PGPASSWORD", password.isEmpty() ? UUID.randomUUID().toString() : password);
@@ -102,7 +122,6 @@ final class ScratchCluster implements AutoCloseable {
     if (!output.succeeded()) {
       throw new OperationException("could not create " + directory + ": " + output.error());
     }
-    created = true;
   }
 
   /** The agent's password may be wrong if no rule has asked for it so far. */

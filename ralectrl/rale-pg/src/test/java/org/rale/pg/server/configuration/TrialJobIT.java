@@ -5,10 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.rale.agentkeys.Problem;
+import org.rale.pg.host.DataDirectory;
+import org.rale.pg.host.Host;
 import org.rale.pg.host.Runner;
+import org.rale.pg.managers.ServerConfiguration;
 import org.rale.pg.server.session.Tools;
 import org.rale.pg.supervisor.JobTests;
 import org.rale.pg.supervisor.Layout;
@@ -91,6 +96,34 @@ final class TrialJobIT {
     keeper.recoverFromFailedStart();
     assertThat(keeper.isBroken()).isFalse();
     assertThat(server.data().file("postgresql.conf")).content().contains("work_mem = 9MB");
+  }
+
+  @Test
+  void laterTrialsGetAnUnusedCopyOfTheFirstScratchCluster(TestCluster cluster) throws Exception {
+    TestServer server = cluster.primary(Layout.PLAIN);
+    ScratchTemplate template = new ScratchTemplate();
+    Set<String> systems = new HashSet<>();
+    for (String library : List.of("''", "missing", "auto_explain")) {
+      server.configure("shared_preload_libraries = " + library);
+      try (ScratchCluster scratch =
+          new ScratchCluster(server.host(), new Runner(server.host()), template)) {
+        ConfigurationCheck check =
+            new ConfigurationCheck(scratch, ServerConfiguration.ofData(server.data().path()));
+        assertThat(check.run(ConfigurationCheck.Goal.WRITES).isPresent())
+            .isEqualTo(library.equals("missing"));
+        systems.add(DataDirectory.system(scratch.directory));
+        Files.createFile(scratch.directory.resolve("used"));
+      }
+    }
+    assertThat(systems).as("each initdb makes another system").hasSize(1);
+
+    Host host = server.host();
+    Path unused = server.disk().resolve("unused");
+    var otherPassword =
+        new ScratchTemplate.Recipe(
+            host.programs(), host.version(), host.settings().superuser(), "changed", 1);
+    assertThat(template.unpack(otherPassword, unused)).isFalse();
+    assertThat(unused).doesNotExist();
   }
 
   private static ConfigurationKeeper restart(TestServer server) throws Exception {
