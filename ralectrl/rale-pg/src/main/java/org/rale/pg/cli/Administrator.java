@@ -20,6 +20,16 @@ final class Administrator {
   static ClientSettings settings(
       ParsedCommand arguments, ClientSettings settings, ClusterAdmin admin, boolean changes)
       throws Failure {
+    boolean grant = changes && !arguments.has(CommonOptions.DRY_RUN);
+    if (!arguments.has(CommonOptions.RALED_CONFIG)
+        && !settings.withLocalSocket(System.getenv()).equals(settings)) {
+      try {
+        // This saves loading TLS, only to learn that the agent's login is refused.
+        return settings.with(Setup.administrator(null, settings.cluster(), null, grant));
+      } catch (Failure e) {
+        // The configured endpoints may work without the local raled.
+      }
+    }
     String system = admin.state().system();
     try {
       if (changes) {
@@ -33,15 +43,7 @@ final class Administrator {
         String named = arguments.options().get(CommonOptions.RALED_CONFIG.name());
         Path config =
             named == null ? null : ValueParser.path(CommonOptions.RALED_CONFIG.name(), named);
-        return new ClientSettings(
-            settings.file(),
-            settings.cluster(),
-            settings.node(),
-            Setup.administrator(
-                config,
-                settings.cluster(),
-                system,
-                changes && !arguments.has(CommonOptions.DRY_RUN)));
+        return settings.with(Setup.administrator(config, settings.cluster(), system, grant));
       } catch (Failure e) {
         throw Failure.failed(
                 "rale-pg " + arguments.verb() + " needs an administrator of raled",

@@ -65,11 +65,16 @@ public record ClientSettings(Path file, String cluster, String node, StoreSettin
       }
       StoreSettings first =
           new StoreSettings(List.of(StoreSettings.UNIX + socket), store.tls(), store.login());
-      return new ClientSettings(file, cluster, node, first.with(store.endpoints()));
+      return with(first.with(store.endpoints()));
     } catch (Failure | IOException e) {
       // The configured endpoints don't depend on raled.conf.
       return this;
     }
+  }
+
+  /** Returns these settings with another way to raled. */
+  public ClientSettings with(StoreSettings other) {
+    return new ClientSettings(file, cluster, node, other);
   }
 
   /**

@@ -138,6 +138,26 @@ class SharedConfigurationIT {
     cluster.load().startApplication(cluster.jdbcUrl()).awaitCommit();
   }
 
+  @ClusterTest
+  @WithCluster(servers = 2)
+  void administratorNeedsNoTlsWhileTheLocalRaledRuns(PgCluster cluster) {
+    Server standby = cluster.standby();
+    standby.shell(
+        """
+        mkdir -p .config/rale; ln -s %s .config/rale/raled.conf
+        echo none >broken.crt
+        sed "s|^rale_ca_file.*|rale_ca_file = $PWD/broken.crt|" %s >broken.conf
+        """
+            .formatted(Machine.RALED_CONF, Server.AGENT_CONF));
+    String program = "'" + standby.release().script("postgresql/rale-pg") + "' --config ";
+    standby.shell(program + "broken.conf config set work_mem=7MB --yes");
+    assertEverywhere(cluster, "work_mem", "7MB");
+
+    Fault crash = standby.killRaled();
+    assertThat(standby.shell(program + Server.AGENT_CONF + " config show")).contains("7MB");
+    crash.heal();
+  }
+
   private static String command(Server server, String arguments) {
     return "'%s' --config %s config --raled-config %s %s"
         .formatted(
