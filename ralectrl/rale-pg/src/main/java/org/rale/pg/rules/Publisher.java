@@ -3,9 +3,12 @@ package org.rale.pg.rules;
 import static org.rale.pg.rules.cycle.Observation.LONG_AGO;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.AgentSiteView;
 import org.rale.agentkeys.AgentStatus;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.DiskState;
@@ -52,6 +55,9 @@ final class Publisher {
 
   /** A report that has only new positions waits this long, unless another agent needs it. */
   private static final long POSITIONS_MS = 500;
+
+  /** The same at a following site. Nothing waits for its positions while they keep advancing. */
+  private static final long FOLLOWING_POSITIONS_MS = 2000;
 
   private final Outbox out;
   private final DiskHealth disk;
@@ -172,6 +178,7 @@ final class Publisher {
   }
 
   private boolean isDue(Observation seen, AgentReport member, AgentReport stored) {
+    boolean follows = sites.isFollowingPrimary(seen) && news(member).equals(news(stored));
     boolean urgent =
         member.state() != stored.state()
             || member.barred() != stored.barred()
@@ -179,9 +186,28 @@ final class Publisher {
             || member.revoked() != stored.revoked()
             || member.receiverPort() != stored.receiverPort()
             || !member.slots().equals(stored.slots())
-            || (member.lsn() != stored.lsn() && !isLeaderServing(seen));
-    return (urgent || seen.since(publishedAt) >= POSITIONS_MS)
+            || (member.lsn() != stored.lsn() && !isLeaderServing(seen) && !follows);
+    return (urgent || seen.since(publishedAt) >= (follows ? FOLLOWING_POSITIONS_MS : POSITIONS_MS))
         && !member.isStoredIn(seen.cluster());
+  }
+
+  /** Returns the parts of a following server's report for which a command or a user may wait. */
+  private static List<@Nullable Object> news(AgentReport report) {
+    AgentStatus agent = report.agent();
+    AgentSiteView site = Objects.requireNonNullElse(agent.site(), AgentSiteView.NONE);
+    return Arrays.asList(
+        report.timeline(),
+        report.streaming(),
+        report.pause(),
+        report.pendingRestart(),
+        report.mayLead(),
+        report.maintenance(),
+        report.disk(),
+        agent.state(),
+        agent.problem(),
+        agent.warnings(),
+        site.marked(),
+        site.remote().stream().map(AgentSiteView.Remote::condition).toList());
   }
 
   private boolean isLeaderServing(Observation seen) {

@@ -47,6 +47,10 @@ final class ScenarioConditions {
       case "sites-whole" -> new SiteTrials(world.sites)::isWhole;
       case "site" -> () -> state().site().state().role().word().equals(rest.get(0));
       case "has-primary" -> () -> state().hasPrimary();
+      case "store-changes" -> {
+        int before = world.store.changes();
+        yield () -> world.store.changes() - before >= Integer.parseInt(rest.get(0));
+      }
       case "unconfirmed" -> () -> hasCritical(ProblemCode.SITE_UNCONFIRMED);
       case "primary-lost" -> () -> hasCritical(ProblemCode.PRIMARY_UNREACHABLE);
       case "lacked-for" ->
@@ -114,6 +118,7 @@ final class ScenarioConditions {
           () -> state().member(machine.name) != null && state().member(machine.name).barred();
       case "passes" ->
           () -> machine.agent != null && passes(machine.agent.roleStatus(), words.get(0));
+      case "reports-all-wal" -> () -> state().member(machine.name).lsn() == machine.disk.log.end();
       case "knows-lag" -> () -> state().member(machine.name).lagSeconds() >= 0;
       case "has-archived" -> () -> machine.disk.unarchived() == 0;
       case "has-stand-in" -> () -> machine.postgres.syncCommit.standInRow().isPresent();

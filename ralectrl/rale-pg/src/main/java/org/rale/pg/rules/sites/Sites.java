@@ -124,6 +124,11 @@ public final class Sites {
         || cluster.knowsNoDatabase();
   }
 
+  /** Returns whether the site follows, and this server streams from the other site's primary. */
+  public boolean isFollowingPrimary(Observation seen) {
+    return known.site().state().follows() && isStreamingFromPrimary(seen);
+  }
+
   private boolean isStreamingFromPrimary(Observation seen) {
     return seen.server() instanceof Server.Standby standby
         && standby.streaming()
