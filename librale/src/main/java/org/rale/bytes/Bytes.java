@@ -2,6 +2,7 @@ package org.rale.bytes;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An immutable byte string. The order is that of the bytes as unsigned numbers.
@@ -31,6 +32,13 @@ public final class Bytes implements Comparable<Bytes> {
   /** Encodes a text as UTF-8. */
   public static Bytes utf8(String text) {
     return wrap(text.getBytes(StandardCharsets.UTF_8));
+  }
+
+  /** Like {@link #utf8}, but returns null for a text that has half a surrogate pair. */
+  public static @Nullable Bytes exactUtf8(String text) {
+    // The round trip is several times as fast as a CharsetEncoder.
+    byte[] array = text.getBytes(StandardCharsets.UTF_8);
+    return new String(array, StandardCharsets.UTF_8).equals(text) ? wrap(array) : null;
   }
 
   public int length() {

@@ -319,13 +319,13 @@ public final class JsonLine {
   }
 
   private static long escapedLength(byte[] bytes) {
-    long length = 0;
+    long length = bytes.length;
     int i = 0;
-    while (i < bytes.length) {
+    while ((i = plainEnd(bytes, i, bytes.length)) < bytes.length) {
       int codePoint = Utf8.codePoint(bytes, i, bytes.length);
       boolean brief = "\"\\\n\r\t".indexOf(codePoint) >= 0;
       int plain = Utf8.length(codePoint);
-      length += brief ? 2 : Utf8.isUnprintable(codePoint) ? 6 : plain;
+      length += (brief ? 2 : Utf8.isUnprintable(codePoint) ? 6 : plain) - plain;
       i += plain;
     }
     return length;

@@ -9,9 +9,6 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import java.io.IOException;
-import java.nio.CharBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
@@ -366,14 +363,13 @@ final class JsonRequests {
    * Encodes a string as UTF-8. This fails if it contains half a surrogate pair, which JSON allows.
    */
   private static Bytes utf8(JsonMember member, String text) throws RefusedException {
-    try {
-      var buffer = StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(text));
-      return Bytes.copyOf(buffer.array(), buffer.arrayOffset(), buffer.limit());
-    } catch (CharacterCodingException e) {
+    Bytes bytes = Bytes.exactUtf8(text);
+    if (bytes == null) {
       throw badRequest(
           "'" + member.jsonName() + "' contains an unpaired surrogate",
           "send binary data as " + member.jsonName() + "_base64");
     }
+    return bytes;
   }
 
   private static Bytes decoded(JsonMember member, String encoded) throws RefusedException {

@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.rale.bytes.Bytes;
 
 class Utf8Test {
 
@@ -56,6 +58,26 @@ class Utf8Test {
         }
       }
     }
+  }
+
+  @Test
+  void exactEncodingRefusesOnlyLoneSurrogates() {
+    for (String text : List.of("", "what?", "\u00e4\ufffd", "\ud83d\ude00")) {
+      assertThat(Bytes.exactUtf8(text)).isEqualTo(Bytes.utf8(text));
+    }
+    assertThat(Bytes.exactUtf8("a\ud83d")).isNull();
+    assertThat(Bytes.exactUtf8("\ude00\ud83d")).isNull();
+  }
+
+  @Test
+  void textIsSentInBase64OnlyIfItsEscapesMakeItLonger() {
+    // Each has 15 bytes, and so 20 in Base64.
+    assertThat(shortField("aaaaaaaaa\u0001\u00e4aaa")).doesNotContain("base64");
+    assertThat(shortField("aaaaaaaaa\u0001\u00e4aa\"")).contains("base64");
+  }
+
+  private static String shortField(String text) {
+    return JsonLine.object().shortField("value", Bytes.utf8(text)).end();
   }
 
   @Test

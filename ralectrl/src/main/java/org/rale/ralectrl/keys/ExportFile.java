@@ -10,12 +10,8 @@ import com.fasterxml.jackson.core.io.JsonEOFException;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Base64;
@@ -156,17 +152,19 @@ public final class ExportFile implements Closeable {
     require(parser, earlier == null, "an item has its key or its value twice");
     require(parser, parser.currentToken() == JsonToken.VALUE_STRING, "a key or value is no string");
     String text = parser.getText();
+    Bytes bytes;
     try {
-      if (member.endsWith("_base64")) {
-        return Bytes.wrap(Base64.getDecoder().decode(text));
-      }
-      // The encoder reads an array several times as fast as a string.
-      CharBuffer chars = CharBuffer.wrap(text.toCharArray());
-      ByteBuffer utf8 = StandardCharsets.UTF_8.newEncoder().encode(chars);
-      return Bytes.copyOf(utf8.array(), utf8.arrayOffset(), utf8.limit());
-    } catch (IllegalArgumentException | CharacterCodingException e) {
-      throw new JsonParseException(parser, "\"" + member + "\" is not validly encoded", e);
+      bytes =
+          member.endsWith("_base64")
+              ? Bytes.wrap(Base64.getDecoder().decode(text))
+              : Bytes.exactUtf8(text);
+    } catch (IllegalArgumentException e) {
+      bytes = null;
     }
+    if (bytes == null) {
+      throw new JsonParseException(parser, "\"" + member + "\" is not validly encoded");
+    }
+    return bytes;
   }
 
   private static void require(JsonParser parser, boolean holds, String fault)
