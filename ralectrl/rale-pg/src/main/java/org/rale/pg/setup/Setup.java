@@ -56,15 +56,13 @@ public final class Setup {
   /**
    * Returns the way to this machine's raled as an administrator.
    *
-   * @param system the system identifier that the cluster must have there; null if the agent uses
-   *     this raled too
+   * @param system the system identifier that the cluster must have there
    * @param grant whether to let the agents of an older set-up read the shared configuration
    */
   public static StoreSettings administrator(
-      @Nullable Path raledConfig, String cluster, @Nullable String system, boolean grant)
-      throws Failure {
+      @Nullable Path raledConfig, String cluster, String system, boolean grant) throws Failure {
     try (LocalRaled raled = connect(raledConfig)) {
-      if (system != null && !new ClusterStore(raled, cluster).read().system().equals(system)) {
+      if (!new ClusterStore(raled, cluster).read().system().equals(system)) {
         throw Failure.failed("this machine's raled belongs to another cluster", null);
       }
       if (grant) {

@@ -130,11 +130,11 @@ final class SiteBench {
     }
     pgbench.createTables();
     Throughput.age(pgbench, () -> makePlain(follower()));
-    // The first run has most of the full-page writes.
-    measure(pgbench);
     List<Run> managed = new ArrayList<>();
     List<Run> plain = new ArrayList<>();
     for (int run = 0; run < Options.RUNS; run++) {
+      // This run has most of the full-page writes, and the reconnections after a suspension.
+      measure(pgbench);
       managed.add(measure(pgbench));
       Fault suspension = makePlain(follower());
       plain.add(measure(pgbench));
