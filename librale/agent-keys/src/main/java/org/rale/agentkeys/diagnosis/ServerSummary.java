@@ -32,7 +32,7 @@ public record ServerSummary(
     boolean outdated = member.acceptsWrites() && !chosen;
     long end =
         leader == null
-            ? SiteSummary.source(cluster).map(Position::lsn).orElse(Text.UNKNOWN)
+            ? SiteSummary.source(cluster, member).map(Position::lsn).orElse(Text.UNKNOWN)
             : leader.lsn();
     return new ServerSummary(
         outdated ? "old primary" : role(primary, chosen, cluster.quorum().contains(member.name())),

@@ -120,6 +120,23 @@ public record SiteSummary(SiteState own, SiteState other, List<Server> servers, 
             .map(AgentReport::position);
   }
 
+  /**
+   * Like {@link #source(ClusterState)}, for computing the lag of a standby. The reports of a
+   * following site are seconds apart, so a standby that streams is compared with its own.
+   */
+  public static Optional<Position> source(ClusterState state, AgentReport standby) {
+    return source(state)
+        .map(
+            latest ->
+                reportOf(standby, state).remote().stream()
+                    .filter(each -> state.site().state().follows() && standby.streaming())
+                    .filter(each -> each.condition() == Condition.PRIMARY)
+                    .map(Remote::position)
+                    .filter(each -> each.timeline() == latest.timeline())
+                    .findAny()
+                    .orElse(latest));
+  }
+
   /** Returns whether a server would be elected, if the site had not booted cold (P-20). */
   public static boolean awaitsConfirmation(ClusterState state) {
     return state.site().state().writes()

@@ -88,6 +88,28 @@ class SiteProblemsTest {
   }
 
   @Test
+  void laterReportOfAnotherServerDoesNotAddToTheLagOfAStandbyThatStreams() {
+    Position later = new Position(2, 90_000_000);
+    AgentSiteView ahead =
+        new AgentSiteView(
+            2,
+            List.of(new AgentSiteView.Remote("dr1", PRIMARY, later, "")),
+            1,
+            Position.ZERO,
+            false,
+            false);
+    ClusterState streams = following(FOLLOWING, report("pg1", ahead, null));
+    assertThat(ServerSummary.of(streams.member("pg2"), streams).lagBytes()).isEqualTo(1024);
+
+    ClusterState cutOff =
+        following(
+            FOLLOWING,
+            report("pg1", ahead, null),
+            States.STANDBY.replace("streaming=1", "streaming=0"));
+    assertThat(ServerSummary.of(cutOff.member("pg2"), cutOff).lagBytes()).isEqualTo(39_669_000);
+  }
+
+  @Test
   void theBestServerWithTheCurrentDatabaseDecidesTheLoss() {
     AgentSiteView behind = view(2, 40, PRIMARY, STREAMING);
     Problem replaced = Problem.of(ProblemCode.SITE_DATABASE_REPLACED, "restored");

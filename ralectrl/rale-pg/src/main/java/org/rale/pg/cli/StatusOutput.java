@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.StringJoiner;
 import java.util.TreeMap;
@@ -320,8 +321,9 @@ record StatusOutput(
    */
   private long lagBytes(AgentReport standby) {
     long replayed = Math.max(0, standby.replayed());
-    if (livePosition() >= 0) {
-      return Math.max(0, livePosition() - replayed);
+    Optional<Position> source = SiteSummary.source(state, standby);
+    if (source.isPresent()) {
+      return Math.max(0, source.get().lsn() - replayed);
     }
     long atLeast = state.position().lsn() - replayed;
     return atLeast > 0 ? atLeast : Text.UNKNOWN;

@@ -78,7 +78,9 @@ record PatroniView(
       json.name("tags").open('{').field("nofailover", true).close('}');
     }
     Optional<Position> end =
-        state.site().hasNoLeader() ? SiteSummary.source(state) : Optional.of(state.position());
+        state.site().hasNoLeader()
+            ? SiteSummary.source(state, member)
+            : Optional.of(state.position());
     if (member.state() == AgentReport.State.REPLICA && end.isPresent()) {
       json.field("lag", Math.max(0, end.get().lsn() - member.replayed()));
     } else if (!leads) {
