@@ -81,7 +81,9 @@ final class Jobs {
     finish(result);
   }
 
-  /** Each trial runs initdb, so a loop of them would load a machine that may have to take over. */
+  /**
+   * Each trial starts a server, so a loop of them would load a machine that may have to take over.
+   */
   private void requirePauseBetweenTrials() {
     cancelledTrials.removeIf(time -> world.now() - time > 5000);
     cancelledTrials.add(world.now());

@@ -91,11 +91,15 @@ final class ScratchCluster implements AutoCloseable {
             superusersPassword(),
             // Larger segments would take too much room.
             Math.min(DEFAULT_SEGMENT_MB, segmentMegabytes()));
-    if (template == null) {
-      initdb(recipe);
-    } else if (!template.unpack(recipe, directory)) {
-      initdb(recipe);
-      template.pack(recipe, directory);
+    try {
+      if (template == null) {
+        initdb(recipe);
+      } else if (!template.unpack(recipe, directory)) {
+        initdb(recipe);
+        template.pack(recipe, directory);
+      }
+    } catch (IOException e) {
+      throw notCreated(OperationException.of(e).text());
     }
     created = true;
   }
@@ -120,8 +124,12 @@ final class ScratchCluster implements AutoCloseable {
         .put("PGPASSWORD", password.isEmpty() ? UUID.randomUUID().toString() : password);
     Runner.Output output = runner.run(LIMIT_SECONDS, initdb, line -> true);
     if (!output.succeeded()) {
-      throw new OperationException("could not create " + directory + ": " + output.error());
+      throw notCreated(output.error());
     }
+  }
+
+  private OperationException notCreated(String reason) {
+    return new OperationException("could not create " + directory + ": " + reason);
   }
 
   /** The agent's password may be wrong if no rule has asked for it so far. */

@@ -1,6 +1,7 @@
 package org.rale.pg.server.configuration;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import java.io.IOException;
@@ -24,6 +25,7 @@ import org.rale.pg.config.Settings;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
+import org.rale.pg.host.OperationException;
 import org.rale.process.Until;
 import org.slf4j.helpers.NOPLogger;
 
@@ -108,6 +110,20 @@ class ConfigurationKeeperTest {
       assertThat(keeper.warnings()).isEmpty();
     }
     assertThat(home.resolve("initdb.runs")).as("at the looks 2, 8 and 20").hasContent("xxx");
+  }
+
+  @Test
+  void scratchClusterThatCannotBeCopiedCountsAsATrialThatCannotBeMade() throws Exception {
+    Path initdb =
+        Files.writeString(
+            home.resolve("initdb"),
+            "#!/bin/sh\nmkdir ${2#--pgdata=} && ln -s nowhere ${2#--pgdata=}/unreadable");
+    assertThat(initdb.toFile().setExecutable(true)).isTrue();
+
+    assertThatThrownBy(keeper::testAgain)
+        .isInstanceOf(OperationException.class)
+        .hasMessageContaining("could not create")
+        .hasMessageContaining("unreadable");
   }
 
   @Test

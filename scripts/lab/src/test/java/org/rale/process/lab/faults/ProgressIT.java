@@ -47,7 +47,7 @@ class ProgressIT {
   void checkpointBeforeRestartShowsProgress(PgCluster cluster) {
     Server primary = cluster.primary();
     primary.dirtyBuffers(64);
-    // The trial of the configuration comes first, and its initdb writes thousands of pages.
+    // The trial of the configuration comes first, and its scratch cluster has thousands of pages.
     Fault slow = primary.disk().limitPageWrites(400);
     Job restart = primary.startRalePg("restart");
     awaitProgress(cluster, primary, TaskProgress.Task.CHECKPOINT);
