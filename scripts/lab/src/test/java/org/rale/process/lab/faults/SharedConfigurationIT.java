@@ -140,7 +140,7 @@ class SharedConfigurationIT {
 
   @ClusterTest
   @WithCluster(servers = 2)
-  void administratorNeedsNoTlsWhileTheLocalRaledRuns(PgCluster cluster) {
+  void administratorNeedsNoTlsWhileTheLocalRaledAnswers(PgCluster cluster) {
     Server standby = cluster.standby();
     standby.shell(
         """
@@ -153,9 +153,9 @@ class SharedConfigurationIT {
     standby.shell(program + "broken.conf config set work_mem=7MB --yes");
     assertEverywhere(cluster, "work_mem", "7MB");
 
-    Fault crash = standby.killRaled();
+    Fault pause = standby.raled().suspend();
     assertThat(standby.shell(program + Server.AGENT_CONF + " config show")).contains("7MB");
-    crash.heal();
+    pause.heal();
   }
 
   private static String command(Server server, String arguments) {
