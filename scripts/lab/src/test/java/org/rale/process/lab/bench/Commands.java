@@ -219,6 +219,10 @@ final class Commands {
           "rale-pg reinit --yes" + streams,
           "patronictl reinit main --force --wait " + standby + streams);
       cluster.awaitHealthy();
+      // These slots have no clients, so the new clone lacks the WAL for their copies.
+      primary.sql(
+          "select pg_drop_replication_slot(slot_name) from pg_replication_slots"
+              + " where slot_name ^@ 'client'");
       String writes = "; await 'select not pg_is_in_recovery()'; psql -Xc 'select txid_current()'";
       command(
           "switchover",
