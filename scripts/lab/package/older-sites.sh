@@ -1,15 +1,16 @@
 # shellcheck shell=bash
-# Upgrades a pair of sites of the last release, and takes it through a drill and a disaster, under inserts.
+# Upgrades a pair of sites of the last release, with backups, and takes it through a drill and a disaster, under inserts.
 # shellcheck disable=SC2034,SC2154 # variables of scripts/package-trial
 
 older_sites() {
   pair_older_sites
   upgrade_site dr1 dr2 dr-witness
   upgrade_site pg1 pg2 witness
-  unite_configuration
+  follow_changelog_to_its_end
   drill_while_production_reboots
   change_rule
   lose_first_site
+  within 120 has_backup dr1
   boot_first_site_without_the_line
   has_rule "$(primary)" || fail 'the site that has taken over lacks the rule'
 }
@@ -27,19 +28,37 @@ pair_older_sites() {
   for machine in dr2 dr-witness; do joins_raled $machine; done
   pair_sites
   prepare_clients
+  back_up_both_sites
   logged pg1 rale-pg config set work_mem=12MB --yes
 }
+
+# upgrade_step NUMBER: a block of the steps for the latest release.
+upgrade_step() { follow docs/CHANGELOG.md "$(grep -m 1 -o 'Upgrading to .*' docs/CHANGELOG.md)" "$1"; }
 
 # upgrade_site SERVER SERVER WITNESS
 upgrade_site() {
   local machine started machines=("$@")
   started=$(start_time "$(primary)")
   say "$* are upgraded"
-  everywhere apt_get install "$package"
+  place['any member']=$3 place['every machine']=$*
+  upgrade_step 1
+  upgrade_step 2
   for machine in "$1" "$2"; do within 60 current "$machine" rale-pg; done
   synchronous
   has_ledger pg1 pg2 dr1 dr2
   [[ $(start_time "$(primary)") == "$started" ]] || fail 'the upgrade restarted the primary'
+}
+
+follow_changelog_to_its_end() {
+  local machine
+  for machine in dr1 "$(primary)"; do
+    within 60 at "$machine" ralectrl DOCTOR
+    place['a database server']=$machine
+    upgrade_step 3
+  done
+  unite_configuration
+  say "the backup of $from is replayed, with the WAL that both releases have archived"
+  logged "$(primary)" rale-pg backup verify --yes
 }
 
 unite_configuration() {
