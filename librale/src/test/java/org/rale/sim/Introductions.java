@@ -25,7 +25,7 @@ final class Introductions {
     this.world = world;
   }
 
-  /** Enables introductions, without affecting the earlier part of the run. */
+  /** Called when the faults are over, so that the seeds of known bugs keep their faults. */
   void begin() {
     begun = true;
   }

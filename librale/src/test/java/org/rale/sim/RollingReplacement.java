@@ -74,7 +74,6 @@ final class RollingReplacement {
       return false;
     }
     world.saw(CoveragePoint.RENEWAL);
-    world.introductions.begin();
     if (members.size() >= SPARES_ONE && dice.chance(0.5)) {
       Machine gone = world.machine(dice.pick(members).id());
       members.removeIf(member -> member.id() == gone.id);

@@ -126,6 +126,7 @@ final class Simulation {
     relocation.begin();
     runUntil(world.plan.faultyMicros());
     world.trace.add("the faults are over");
+    world.introductions.begin();
     relocation.end();
     faults.end();
     operator.end();
