@@ -51,6 +51,9 @@ final class ExpectedLog {
   /** The membership entries, indexed because judges need the last one after each turn. */
   private final TreeMap<Long, Entry> memberships = new TreeMap<>();
 
+  /** The last index at startup. */
+  private final long recoveredLast;
+
   private ArrayDeque<Mark> underWay = new ArrayDeque<>();
   private long snapshotIndex;
   private long last;
@@ -83,6 +86,7 @@ final class ExpectedLog {
     last = snapshotIndex;
     recovered.entries().forEach(this::put);
     durable = last;
+    recoveredLast = last;
   }
 
   private void put(Entry entry) {
@@ -251,6 +255,10 @@ final class ExpectedLog {
 
   long last() {
     return last;
+  }
+
+  long recoveredLast() {
+    return recoveredLast;
   }
 
   /** The last index that the disk has reported durable. */

@@ -121,10 +121,11 @@ final class StaleDiskCopy {
       world.schedule.after(0, this::end);
       return;
     }
-    // A snapshot that covers all the lost entries repairs the node.
+    // A snapshot that covers all the lost entries repairs the node. The copy may still have
+    // entries whose truncation was under way.
     if (now == process.machine
         && status.term() == term
-        && log.last() > lastInCopy
+        && log.last() > Math.max(lastInCopy, log.recoveredLast())
         && log.snapshotIndex() < remembered) {
       throw new SimFailure(
           "node "
