@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.raft.Location;
 import org.rale.raft.Member;
 import org.rale.request.Request;
+import org.rale.wire.CompletedMove;
 
 /**
  * During the faults of some runs, machines restart at other addresses: one at a time or all at
@@ -27,6 +28,9 @@ final class Relocation {
 
   /** When each node was last sent MOVE commands. */
   private final Map<Integer, Long> toldAt = new HashMap<>();
+
+  /** Where each node has completed its latest move, as far as it has been seen. */
+  private final Map<Integer, Location> completedAt = new HashMap<>();
 
   private boolean ending;
   private boolean over;
@@ -56,20 +60,42 @@ final class Relocation {
     }
     if (!world.judges.applied.membership().isEmpty() && world.operator().foundersKnow()) {
       List<Machine> moved = dice.chance(0.25) ? world.machines : List.of(dice.pick(world.machines));
+      noteCompletedMoves();
       moved.forEach(machine -> machine.crash(dice.chance(0.3)));
-      moved.forEach(machine -> machine.moveTo(freeLocation()));
+      moved.forEach(machine -> machine.moveTo(freeLocation(machine)));
       restart(moved);
     }
     world.schedule.after(dice.between(200_000, 4_000_000), this::strike);
   }
 
-  private Location freeLocation() {
+  private Location freeLocation(Machine moved) {
     while (true) {
       Location location = new Location("10.0.0." + (1 + dice.below(9)), 7400, 7401);
-      if (world.machines.stream().noneMatch(machine -> machine.location().equals(location))) {
+      if (world.machines.stream().noneMatch(machine -> machine.location().equals(location))
+          && !looksLikeACopy(moved, location)) {
         return location;
       }
     }
+  }
+
+  private void noteCompletedMoves() {
+    for (NodeProcess process : world.inCluster()) {
+      for (CompletedMove move : process.clusterView().moves()) {
+        if (move.nodeId() == process.id()) {
+          completedAt.put(move.nodeId(), move.to());
+        }
+      }
+    }
+  }
+
+  /**
+   * Whether the node would return from a move that is recorded, but that it has not applied.
+   * dev/SAFETY.md documents this limit.
+   */
+  private boolean looksLikeACopy(Machine moved, Location to) {
+    return to.equals(completedAt.get(moved.id))
+        && world.judges.applied.membership().members().stream()
+            .anyMatch(member -> member.id() == moved.id && !member.location().equals(to));
   }
 
   private void restart(List<Machine> moved) {
@@ -88,6 +114,7 @@ final class Relocation {
     if (over) {
       return;
     }
+    noteCompletedMoves();
     for (NodeProcess process : world.inCluster()) {
       if (!process.machine.isPaused()
           && world.schedule.now() >= toldAt.getOrDefault(process.id(), 0L)) {
