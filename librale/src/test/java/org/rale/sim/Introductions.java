@@ -11,6 +11,7 @@ import org.rale.wire.PeerMessage;
 /**
  * Models how a daemon treats a node of its cluster that has an unexpected disk. The node briefly
  * believes that it is connected, but the daemon accepts only the membership that names it (S-06).
+ * All nodes are trusted here, as with a secret or TLS.
  */
 final class Introductions {
   private static final long MOMENT_MICROS = 50_000;

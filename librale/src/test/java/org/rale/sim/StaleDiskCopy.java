@@ -125,7 +125,7 @@ final class StaleDiskCopy {
     // entries whose truncation was under way.
     if (now == process.machine
         && status.term() == term
-        && log.last() > Math.max(lastInCopy, log.recoveredLast())
+        && (log.last() > Math.max(lastInCopy, log.recoveredLast()) || log.cuts() > 0)
         && log.snapshotIndex() < remembered) {
       throw new SimFailure(
           "node "
