@@ -63,9 +63,14 @@ class UpgradeIT {
     Server primary = cluster.primary();
     Server standby = cluster.standby();
     upgrade(cluster, standby);
-    assertThat(standby.ralePg("list").output())
-        .contains("synchronous_mode is on")
-        .doesNotContain("lose nothing");
+    // The older agent's report stays in the store until the new agent has written its own.
+    Until.holds(
+        "list shows the standby's new mode",
+        () -> {
+          String list = standby.ralePg("list").output();
+          assertThat(list).doesNotContain("lose nothing");
+          return list.contains("synchronous_mode is on");
+        });
 
     cluster.machines().stream()
         .filter(machine -> machine != standby)
