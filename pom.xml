@@ -32,7 +32,7 @@
 
   <!-- All versions are here, except those in scripts/bench/peers. -->
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.reporting.outputEncoding>UTF-8</project.reporting.outputEncoding>
     <!-- Makes the jars reproducible. -->
@@ -47,15 +47,14 @@
     <jna.version>5.19.1</jna.version>
     <netty.version>4.2.22.Final</netty.version>
     <pgjdbc.version>42.7.15</pgjdbc.version>
-    <checker-qual.version>3.55.1</checker-qual.version>
+    <checker-qual.version>4.5.0</checker-qual.version>
     <picocli.version>4.7.7</picocli.version>
     <slf4j.version>2.0.20</slf4j.version>
 
     <!-- For the etcd API. -->
     <grpc.version>1.86.0</grpc.version>
     <protobuf.version>4.37.1</protobuf.version>
-    <!-- gRPC and protobuf depend on different versions of the next two. -->
-    <errorprone-annotations.version>2.54.0</errorprone-annotations.version>
+    <!-- gRPC and protobuf depend on different versions of this, and of Error Prone's annotations. -->
     <gson.version>2.15.0</gson.version>
     <prometheus.version>1.10.0</prometheus.version>
 
@@ -64,37 +63,34 @@
     <assertj.version>3.27.7</assertj.version>
     <!-- An etcd client. Its dependencies are raised to the server's versions. -->
     <jetcd.version>0.8.7</jetcd.version>
-    <hikaricp.version>5.1.0</hikaricp.version>
+    <hikaricp.version>7.1.0</hikaricp.version>
     <jazzer.version>0.30.0</jazzer.version>
-    <!-- ArchUnit and Jazzer are built for JUnit 5. -->
-    <junit.version>5.14.5</junit.version>
+    <junit.version>6.1.3</junit.version>
 
-    <!-- tools; the first two are the last releases that run on Java 17 -->
-    <errorprone.version>2.42.0</errorprone.version>
-    <google-java-format.version>1.28.0</google-java-format.version>
+    <!-- tools -->
+    <errorprone.version>2.54.0</errorprone.version>
+    <google-java-format.version>2.0.0</google-java-format.version>
     <nullaway.version>0.14.4</nullaway.version>
 
     <!-- Maven plugins -->
-    <antrun-plugin.version>3.1.0</antrun-plugin.version>
+    <antrun-plugin.version>3.2.0</antrun-plugin.version>
     <clean-plugin.version>3.5.0</clean-plugin.version>
     <compiler-plugin.version>3.16.0</compiler-plugin.version>
     <cyclonedx-plugin.version>2.9.3</cyclonedx-plugin.version>
     <dependency-plugin.version>3.11.0</dependency-plugin.version>
     <deploy-plugin.version>3.2.0</deploy-plugin.version>
-    <enforcer-plugin.version>3.7.0</enforcer-plugin.version>
+    <enforcer-plugin.version>3.8.0</enforcer-plugin.version>
     <install-plugin.version>3.2.0</install-plugin.version>
     <jacoco-plugin.version>0.8.16</jacoco-plugin.version>
     <jar-plugin.version>3.5.1</jar-plugin.version>
     <javadoc-plugin.version>3.12.0</javadoc-plugin.version>
-    <license-plugin.version>2.7.0</license-plugin.version>
-    <!-- Later ones need Maven 3.9. -->
-    <protobuf-plugin.version>3.10.3</protobuf-plugin.version>
+    <license-plugin.version>2.11.1</license-plugin.version>
+    <protobuf-plugin.version>5.1.14</protobuf-plugin.version>
     <resources-plugin.version>3.5.0</resources-plugin.version>
     <site-plugin.version>3.22.0</site-plugin.version>
     <source-plugin.version>3.4.0</source-plugin.version>
     <spotless-plugin.version>3.12.0</spotless-plugin.version>
-    <!-- Later ones need Maven 3.9. -->
-    <surefire-plugin.version>3.6.1</surefire-plugin.version>
+    <surefire-plugin.version>3.7.0</surefire-plugin.version>
 
     <!-- The checks of Error Prone that are off, and why.
          DoNotCallSuggester: the annotation it asks for is Error Prone's own, and not on our class path.
@@ -232,7 +228,7 @@
       <dependency>
         <groupId>com.google.errorprone</groupId>
         <artifactId>error_prone_annotations</artifactId>
-        <version>${errorprone-annotations.version}</version>
+        <version>${errorprone.version}</version>
       </dependency>
       <dependency>
         <groupId>com.google.code.gson</groupId>
@@ -298,7 +294,7 @@
       </dependency>
       <dependency>
         <groupId>com.tngtech.archunit</groupId>
-        <artifactId>archunit-junit5</artifactId>
+        <artifactId>archunit-junit6</artifactId>
         <version>${archunit.version}</version>
       </dependency>
       <dependency>
@@ -387,15 +383,15 @@
           <artifactId>protobuf-maven-plugin</artifactId>
           <version>${protobuf-plugin.version}</version>
           <configuration>
-            <protocVersion>${protobuf.version}</protocVersion>
-            <binaryMavenPlugins>
-              <binaryMavenPlugin>
+            <protoc>${protobuf.version}</protoc>
+            <plugins>
+              <plugin kind="binary-maven">
                 <groupId>io.grpc</groupId>
                 <artifactId>protoc-gen-grpc-java</artifactId>
                 <version>${grpc.version}</version>
                 <options>@generated=omit</options>
-              </binaryMavenPlugin>
-            </binaryMavenPlugins>
+              </plugin>
+            </plugins>
             <ignoreProjectDependencies>true</ignoreProjectDependencies>
           </configuration>
         </plugin>
@@ -585,10 +581,10 @@
               <configuration>
                 <rules>
                   <requireJavaVersion>
-                    <version>[17,)</version>
+                    <version>[25,)</version>
                   </requireJavaVersion>
                   <requireMavenVersion>
-                    <version>[3.8,)</version>
+                    <version>[3.10,)</version>
                   </requireMavenVersion>
                   <dependencyConvergence />
                   <banDuplicatePomDependencyVersions />
@@ -774,28 +770,15 @@
       </build>
     </profile>
 
-    <!-- Each javac brings new warnings. They are shown, but only those of Java 17, the version we
+    <!-- Each javac brings new warnings. They are shown, but only those of Java 25, the version we
          build for, stop the build. -->
     <profile>
       <id>newer-javac</id>
       <activation>
-        <jdk>[18,)</jdk>
+        <jdk>[26,)</jdk>
       </activation>
       <properties>
         <maven.compiler.failOnWarning>false</maven.compiler.failOnWarning>
-      </properties>
-    </profile>
-
-    <!-- google-java-format 1.28.0 does not run on Java 25, and releases that do need Java 21 and format
-         differently. So the format is checked on Java 17 to 24 only, and left alone later. -->
-    <profile>
-      <id>no-formatter</id>
-      <activation>
-        <jdk>[25,)</jdk>
-      </activation>
-      <properties>
-        <spotless.check.skip>true</spotless.check.skip>
-        <spotless.apply.skip>true</spotless.apply.skip>
       </properties>
     </profile>
 

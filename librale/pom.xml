@@ -56,7 +56,7 @@
     </dependency>
     <dependency>
       <groupId>com.tngtech.archunit</groupId>
-      <artifactId>archunit-junit5</artifactId>
+      <artifactId>archunit-junit6</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -72,6 +72,9 @@
   </dependencies>
 
   <build>
+    <filters>
+      <filter>${project.build.directory}/commit.properties</filter>
+    </filters>
     <finalName>librale</finalName>
     <resources>
       <resource>
@@ -93,7 +96,6 @@
               <goal>run</goal>
             </goals>
             <configuration>
-              <exportAntProperties>true</exportAntProperties>
               <target>
                 <exec executable="sh" dir="${project.basedir}/.." outputproperty="rale.commit">
                   <arg value="scripts/packaging/commit" />
@@ -101,6 +103,8 @@
                 <exec executable="sh" dir="${project.basedir}/.." outputproperty="rale.released">
                   <arg value="scripts/packaging/is-release" />
                 </exec>
+                <!-- exportAntProperties would warn of each property that Maven has already. -->
+                <echoproperties regex="^rale\.(commit|released)$" destfile="${project.build.directory}/commit.properties" />
               </target>
             </configuration>
           </execution>

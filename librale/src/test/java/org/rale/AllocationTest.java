@@ -49,7 +49,7 @@ final class AllocationTest {
    */
   private static long bytesEach(Operation operation) throws MalformedException {
     ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
-    long thread = Thread.currentThread().getId();
+    long thread = Thread.currentThread().threadId();
     long least = Long.MAX_VALUE;
     for (int round = 0; round < ROUNDS; round++) {
       long before = threads.getThreadAllocatedBytes(thread);

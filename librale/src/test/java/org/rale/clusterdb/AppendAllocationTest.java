@@ -30,9 +30,9 @@ class AppendAllocationTest {
       long least = Long.MAX_VALUE;
       for (int i = 0; i < APPENDS; i++) {
         DiskTask.Write write = Samples.large(2 + i * ENTRIES, ENTRIES, 1, BYTES);
-        long before = threads.getThreadAllocatedBytes(Thread.currentThread().getId());
+        long before = threads.getThreadAllocatedBytes(Thread.currentThread().threadId());
         db.perform(write);
-        long after = threads.getThreadAllocatedBytes(Thread.currentThread().getId());
+        long after = threads.getThreadAllocatedBytes(Thread.currentThread().threadId());
         least = Math.min(least, after - before);
       }
       // The check before each write of 256 KiB allocates a few hundred bytes.

@@ -161,19 +161,16 @@ public final class Archive {
       return;
     }
     scans.incrementAndGet();
-    background.execute(
-        () -> {
-          try {
-            scan(Math.max(2, from));
-          } catch (IOException e) {
-            host.log()
-                .warn(
-                    "could not search the archive for timelines: "
-                        + OperationException.of(e).text());
-          }
-          scans.decrementAndGet();
-          whenDone.run();
-        });
+    background.execute(() -> {
+      try {
+        scan(Math.max(2, from));
+      } catch (IOException e) {
+        host.log()
+            .warn("could not search the archive for timelines: " + OperationException.of(e).text());
+      }
+      scans.decrementAndGet();
+      whenDone.run();
+    });
   }
 
   public boolean isScanning() {
@@ -218,7 +215,7 @@ public final class Archive {
 
   /** Returns the forks in an archived history file, if there is one. A placeholder has none. */
   private Optional<List<Position>> history(long timeline, int seconds) throws IOException {
-    Path target = host.state("scanned-" + Thread.currentThread().getId());
+    Path target = host.state("scanned-" + Thread.currentThread().threadId());
     boolean fetched = restore(TimelineHistory.fileName(timeline), target, seconds);
     List<Position> forks = TimelineHistory.parse(Disk.read(target));
     return Files.deleteIfExists(target) && fetched ? Optional.of(forks) : Optional.empty();

@@ -39,7 +39,7 @@ public @interface JobTests {
 
     @Override
     public TestCluster resolveParameter(ParameterContext parameter, ExtensionContext test) {
-      return store(test).getOrComputeIfAbsent(TestCluster.class);
+      return store(test).computeIfAbsent(TestCluster.class);
     }
 
     @Override
