@@ -313,12 +313,11 @@ final class Engine {
     // Another thread's turn may give the reply, and leave no input that would wake this thread.
     Thread caller = Thread.currentThread();
     var unused =
-        reply.thenRun(
-            () -> {
-              if (!Thread.currentThread().equals(caller)) {
-                inbox.recheck();
-              }
-            });
+        reply.thenRun(() -> {
+          if (!Thread.currentThread().equals(caller)) {
+            inbox.recheck();
+          }
+        });
     while (!reply.isDone()) {
       if (!turn()) {
         await(reply::isDone);

@@ -58,16 +58,15 @@ record NodeSettings(int tickMs, ReplicaConfig replica) {
             true);
     List<Member> founders =
         config.founders().stream()
-            .map(
-                node ->
-                    new Member(
-                        node.id(),
-                        node.name(),
-                        node.host(),
-                        node.ralePort(),
-                        node.dstorePort(),
-                        0,
-                        true))
+            .map(node ->
+                new Member(
+                    node.id(),
+                    node.name(),
+                    node.host(),
+                    node.ralePort(),
+                    node.dstorePort(),
+                    0,
+                    true))
             .toList();
     ReplicaConfig replica =
         new ReplicaConfig(

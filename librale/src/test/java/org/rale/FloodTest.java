@@ -131,12 +131,11 @@ final class FloodTest {
     List<Thread> threads = new ArrayList<>();
     for (int i = 0; i < THREADS; i++) {
       Thread thread =
-          new Thread(
-              () -> {
-                for (int request = 0; request < CLIENTS * PIPELINED / THREADS; request++) {
-                  put(VALUE);
-                }
-              });
+          new Thread(() -> {
+            for (int request = 0; request < CLIENTS * PIPELINED / THREADS; request++) {
+              put(VALUE);
+            }
+          });
       thread.start();
       threads.add(thread);
     }

@@ -164,23 +164,19 @@ final class InterruptTest {
       node.processCommand("PUT large" + key + " " + "x".repeat(1 << 20));
     }
     node.close();
-    assertThatThrownBy(
-            () ->
-                open(
-                    (done, size) -> {
-                      throw new ArithmeticException();
-                    }))
+    assertThatThrownBy(() ->
+            open((done, size) -> {
+              throw new ArithmeticException();
+            }))
         .isInstanceOf(ArithmeticException.class);
     Set<Thread> reporters = new HashSet<>();
 
     Throwable thrown =
-        interrupted(
-            () ->
-                open(
-                    (done, size) -> {
-                      reporters.add(Thread.currentThread());
-                      Thread.currentThread().interrupt();
-                    }));
+        interrupted(() ->
+            open((done, size) -> {
+              reporters.add(Thread.currentThread());
+              Thread.currentThread().interrupt();
+            }));
 
     assertThat(thrown).isNull();
     assertThat(reporters).containsExactly(Thread.currentThread());
@@ -193,13 +189,12 @@ final class InterruptTest {
     Thread caller = Thread.currentThread();
     AtomicBoolean over = new AtomicBoolean();
     Thread pest =
-        new Thread(
-            () -> {
-              while (!over.get()) {
-                caller.interrupt();
-                Thread.yield();
-              }
-            });
+        new Thread(() -> {
+          while (!over.get()) {
+            caller.interrupt();
+            Thread.yield();
+          }
+        });
     caller.interrupt();
     pest.start();
 

@@ -63,9 +63,8 @@ final class GuardedFile implements Storage.StorageFile {
   GuardedFile(ChannelFile file) throws IOException {
     this(
         file,
-        new QuietStat(
-            path ->
-                Files.readAttributes(path, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS)));
+        new QuietStat(path ->
+            Files.readAttributes(path, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS)));
   }
 
   GuardedFile(ChannelFile file, Stat stat) throws IOException {

@@ -58,12 +58,11 @@ public sealed interface Outcome {
           succeeded,
           revision,
           results.stream()
-              .map(
-                  result ->
-                      result instanceof TxnResult.Got got
-                          ? new TxnResult.Got(
-                              got.revision(), got.createdRevision(), got.version(), null)
-                          : result)
+              .map(result ->
+                  result instanceof TxnResult.Got got
+                      ? new TxnResult.Got(
+                          got.revision(), got.createdRevision(), got.version(), null)
+                      : result)
               .toList());
     }
   }

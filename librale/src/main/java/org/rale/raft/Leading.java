@@ -170,12 +170,11 @@ final class Leading {
   private static long votersMissing(Membership of, Membership in) {
     return of.members().stream()
         .filter(Member::voter)
-        .filter(
-            voter ->
-                in.member(voter.id())
-                    .filter(Member::voter)
-                    .filter(same -> same.incarnation() == voter.incarnation())
-                    .isEmpty())
+        .filter(voter ->
+            in.member(voter.id())
+                .filter(Member::voter)
+                .filter(same -> same.incarnation() == voter.incarnation())
+                .isEmpty())
         .count();
   }
 

@@ -62,11 +62,10 @@ final class RaftOutput {
    * entries, so they will not become durable (S-02).
    */
   void cutFrom(long index) {
-    held.removeIf(
-        send ->
-            send.message() instanceof Message.AppendResponse answer
-                && answer.accepted()
-                && answer.index() >= index);
+    held.removeIf(send ->
+        send.message() instanceof Message.AppendResponse answer
+            && answer.accepted()
+            && answer.index() >= index);
   }
 
   void note(Event.Level level, String text) {

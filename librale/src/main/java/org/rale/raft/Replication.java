@@ -337,24 +337,23 @@ final class Replication {
   void dropDeparted() {
     departing
         .entrySet()
-        .removeIf(
-            entry -> {
-              Progress peer = peers.get(entry.getKey());
-              boolean knows =
-                  peer != null
-                      && peer.match() >= core.memberships.currentIndex()
-                      && core.commit() >= core.memberships.currentIndex();
-              if (peer != null && knows) {
-                sendHeartbeat(peer, 0);
-              }
-              if (knows || core.now >= entry.getValue()) {
-                peers.remove(entry.getKey());
-                core.out.add(new Effect.StopSnapshot(entry.getKey()));
-                core.out.add(new Effect.MembershipChanged(core.membership()));
-                return true;
-              }
-              return false;
-            });
+        .removeIf(entry -> {
+          Progress peer = peers.get(entry.getKey());
+          boolean knows =
+              peer != null
+                  && peer.match() >= core.memberships.currentIndex()
+                  && core.commit() >= core.memberships.currentIndex();
+          if (peer != null && knows) {
+            sendHeartbeat(peer, 0);
+          }
+          if (knows || core.now >= entry.getValue()) {
+            peers.remove(entry.getKey());
+            core.out.add(new Effect.StopSnapshot(entry.getKey()));
+            core.out.add(new Effect.MembershipChanged(core.membership()));
+            return true;
+          }
+          return false;
+        });
   }
 
   /**

@@ -142,11 +142,8 @@ public record ClusterView(
   /** What to tell a node of this cluster in a handshake, if this node knows of any move. */
   public Optional<History> historyFor(Identity other, History.Path path) {
     return Optional.ofNullable(standing.report())
-        .filter(
-            report ->
-                !superseded
-                    && other.clusterId() == self.clusterId()
-                    && other.nodeId() != self.nodeId())
+        .filter(report ->
+            !superseded && other.clusterId() == self.clusterId() && other.nodeId() != self.nodeId())
         .map(report -> report.by(path));
   }
 

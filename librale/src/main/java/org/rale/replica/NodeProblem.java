@@ -60,11 +60,10 @@ final class NodeProblem {
               .directions()
               .map(Failed::text)
               .or(() -> MissingVoters.missing(context).map(missing -> "no quorum: " + missing))
-              .orElseGet(
-                  () ->
-                      "no leader: enough voters are linked"
-                          + MissingVoters.silent(context)
-                              .orElse(" and an election should follow at once"));
+              .orElseGet(() ->
+                  "no leader: enough voters are linked"
+                      + MissingVoters.silent(context)
+                          .orElse(" and an election should follow at once"));
       case "no_link" ->
           "no link to the leader node "
               + leader

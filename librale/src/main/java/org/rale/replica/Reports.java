@@ -119,9 +119,8 @@ final class Reports {
   /** The measurements of a node, each as a STATUS field of its own. */
   private static Stream<Field> measurements(NodeInfo node) {
     return node.measured().stream()
-        .map(
-            field ->
-                new Field("peer_" + node.id() + "_" + field.name(), field.value(), field.number()));
+        .map(field ->
+            new Field("peer_" + node.id() + "_" + field.name(), field.value(), field.number()));
   }
 
   /** Sums up this node's state in one word for a DBA. */

@@ -93,10 +93,9 @@ final class GuardedFileTest {
   @Test
   void transientIoErrorIsNotTreatedAsFileLoss() throws Exception {
     assertThat(
-            checkWith(
-                channel -> {
-                  throw new IOException("Input/output error");
-                }))
+            checkWith(channel -> {
+              throw new IOException("Input/output error");
+            }))
         .isNull();
   }
 

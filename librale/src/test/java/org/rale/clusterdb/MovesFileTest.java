@@ -111,13 +111,12 @@ final class MovesFileTest {
   void S_04_powerLossLeavesTheWholeClusterOrNone() throws Exception {
     assertThat(
             outcomes(new DiskTask.Dissolve(3)).stream()
-                .map(
-                    found ->
-                        "cluster %s, term %d, entries %d"
-                            .formatted(
-                                found.identity().inCluster(),
-                                found.hardState().term(),
-                                found.entries().size())))
+                .map(found ->
+                    "cluster %s, term %d, entries %d"
+                        .formatted(
+                            found.identity().inCluster(),
+                            found.hardState().term(),
+                            found.entries().size())))
         .containsOnly("cluster true, term 1, entries 1", "cluster false, term 0, entries 0")
         .endsWith("cluster false, term 0, entries 0");
   }

@@ -27,11 +27,10 @@ class QuietStatTest {
   private int fullStats;
 
   private final QuietStat stat =
-      new QuietStat(
-          path -> {
-            fullStats++;
-            return Files.readAttributes(path, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
-          });
+      new QuietStat(path -> {
+        fullStats++;
+        return Files.readAttributes(path, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
+      });
 
   @BeforeEach
   void examineFile() throws IOException {

@@ -31,11 +31,10 @@ final class SalvageOnFullDiskTest {
   void S_21_salvageWaitsForDiskSpace() throws Exception {
     elsewhere.limitTo(0);
 
-    save(
-        (lack, failure) -> {
-          home.limitTo(++pauses < 50 ? 0 : Long.MAX_VALUE);
-          return true;
-        });
+    save((lack, failure) -> {
+      home.limitTo(++pauses < 50 ? 0 : Long.MAX_VALUE);
+      return true;
+    });
 
     assertThat(home.exists(LostFile.SAVED)).isTrue();
     assertThat(home.exists(LostFile.MARKER)).isFalse();

@@ -89,13 +89,12 @@ public final class SampleFiles {
       byte[] whole, Class<? extends FileRecord> type, boolean inSealedPart) throws Exception {
     long[] at = new long[1];
     try (ClusterDbFile file = ClusterDbFile.open(holding(whole), Layout.FILE)) {
-      file.records(
-          record -> {
-            boolean sealed = record.offset() < file.sealedEnd();
-            if (at[0] == 0 && type.isInstance(record) && sealed == inSealedPart) {
-              at[0] = record.offset();
-            }
-          });
+      file.records(record -> {
+        boolean sealed = record.offset() < file.sealedEnd();
+        if (at[0] == 0 && type.isInstance(record) && sealed == inSealedPart) {
+          at[0] = record.offset();
+        }
+      });
     }
     byte[] damaged = whole.clone();
     damaged[(int) at[0] + Layout.FRAME_HEADER_BYTES + 5] ^= 1;

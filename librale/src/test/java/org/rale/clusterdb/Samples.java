@@ -89,17 +89,16 @@ final class Samples {
     new Random(index).nextBytes(value);
     int count = (int) Math.min(keys, index - 1);
     IntStream.rangeClosed(1, count)
-        .forEach(
-            i -> {
-              StoreCommand put =
-                  new StoreCommand.Put(
-                      Origin.NONE, Bytes.utf8("key" + i), Bytes.copyOf(value, 0, value.length));
-              try {
-                store.apply(i, StoreCodec.encode(put));
-              } catch (MalformedException e) {
-                throw new IllegalStateException(e);
-              }
-            });
+        .forEach(i -> {
+          StoreCommand put =
+              new StoreCommand.Put(
+                  Origin.NONE, Bytes.utf8("key" + i), Bytes.copyOf(value, 0, value.length));
+          try {
+            store.apply(i, StoreCodec.encode(put));
+          } catch (MalformedException e) {
+            throw new IllegalStateException(e);
+          }
+        });
     store.skip(index);
     return store;
   }

@@ -133,10 +133,9 @@ final class DStoreModelTest {
     assertThat(store.leases())
         .isEqualTo(
             model.leases.entrySet().stream()
-                .map(
-                    lease ->
-                        new LeaseItem(
-                            lease.getKey(), lease.getValue(), model.keysOf(lease.getKey()).size()))
+                .map(lease ->
+                    new LeaseItem(
+                        lease.getKey(), lease.getValue(), model.keysOf(lease.getKey()).size()))
                 .toList());
     assertThat(store.liveBytes()).isEqualTo(liveBytes(model));
     assertThat(store.sessions().size()).isEqualTo(model.clients.size());

@@ -314,13 +314,12 @@ public final class NaiveStore {
     items.putAll(before);
     leaseOf.clear();
     leaseOf.putAll(leasesBefore);
-    attached.forEach(
-        (lease, keys) -> {
-          Outcome refusal = refusal(lease, keys);
-          if (refusal != null) {
-            refusals.add(refusal);
-          }
-        });
+    attached.forEach((lease, keys) -> {
+      Outcome refusal = refusal(lease, keys);
+      if (refusal != null) {
+        refusals.add(refusal);
+      }
+    });
     if (!refusals.isEmpty()) {
       changed.clear();
       return refusals.get(0);
@@ -392,18 +391,16 @@ public final class NaiveStore {
     }
     return all.stream()
         .map(StepResult.KeyItem::item)
-        .allMatch(
-            item ->
-                holds(
-                    compare.relation(),
-                    switch (compare.target()) {
-                      case REVISION -> Long.compare(item.revision(), compare.number());
-                      case CREATED_REVISION ->
-                          Long.compare(item.createdRevision(), compare.number());
-                      case VERSION -> Long.compare(item.version(), compare.number());
-                      case LEASE -> Long.compare(item.lease(), compare.number());
-                      case VALUE -> item.value().compareTo(compare.value());
-                    }));
+        .allMatch(item ->
+            holds(
+                compare.relation(),
+                switch (compare.target()) {
+                  case REVISION -> Long.compare(item.revision(), compare.number());
+                  case CREATED_REVISION -> Long.compare(item.createdRevision(), compare.number());
+                  case VERSION -> Long.compare(item.version(), compare.number());
+                  case LEASE -> Long.compare(item.lease(), compare.number());
+                  case VALUE -> item.value().compareTo(compare.value());
+                }));
   }
 
   private static boolean holds(Compare.Relation relation, int order) {

@@ -146,13 +146,12 @@ final class RequestFuzzTest {
           true,
           9,
           txn.then().stream()
-              .map(
-                  step ->
-                      step instanceof TxnOp.Put
-                          ? new TxnResult.Stored(3, 2)
-                          : step instanceof TxnOp.Delete
-                              ? new TxnResult.Deleted(1)
-                              : new TxnResult.Got(3, 2, 1, step.key()))
+              .map(step ->
+                  step instanceof TxnOp.Put
+                      ? new TxnResult.Stored(3, 2)
+                      : step instanceof TxnOp.Delete
+                          ? new TxnResult.Deleted(1)
+                          : new TxnResult.Got(3, 2, 1, step.key()))
               .map(TxnResult.class::cast)
               .toList());
     }

@@ -95,11 +95,8 @@ class CatchUpTest {
   void S_16_appendsToUnreachableFollowerStopAtInFlightLimitAndResumeLater() {
     ManualCluster cluster = ManualCluster.led();
     AtomicInteger lost = new AtomicInteger();
-    cluster.lose(
-        packet ->
-            packet.to() == 3
-                && packet.is(Message.AppendRequest.class)
-                && lost.incrementAndGet() > 0);
+    cluster.lose(packet ->
+        packet.to() == 3 && packet.is(Message.AppendRequest.class) && lost.incrementAndGet() > 0);
     cluster.write(1, 9);
     assertThat(lost).hasValue(Node.settings(1).maxInFlight());
     assertThat(cluster.commit(1)).isEqualTo(10);

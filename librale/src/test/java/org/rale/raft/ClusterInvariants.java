@@ -229,10 +229,9 @@ final class ClusterInvariants {
   boolean healed(RandomNode leader, long token) {
     boolean done =
         committed.stream()
-            .anyMatch(
-                entry ->
-                    entry.payload() instanceof Payload.Command command
-                        && text(command.bytes()).equals("healed" + token));
+            .anyMatch(entry ->
+                entry.payload() instanceof Payload.Command command
+                    && text(command.bytes()).equals("healed" + token));
     return done
         && leader.raft().membership().members().stream()
             .map(member -> nodes.get(member.id()))

@@ -147,9 +147,8 @@ class DurabilityTest {
   void S_01_aNewTermIsWrittenEvenWithoutAVote() {
     Node node = node(1, 1, 2, 3).start();
     assertThat(node.receive(2, new Message.Heartbeat(5, 0, 0, 1)))
-        .anyMatch(
-            effect ->
-                effect instanceof Effect.Persist write
-                    && new HardState(5, 0).equals(write.hardState()));
+        .anyMatch(effect ->
+            effect instanceof Effect.Persist write
+                && new HardState(5, 0).equals(write.hardState()));
   }
 }

@@ -207,17 +207,15 @@ class LateMessagesTest {
   @Test
   void S_06_staleRejectionsAreNotMistakenForFollowerDataLoss() {
     ManualCluster cluster = ManualCluster.led();
-    cluster.hold(
-        packet ->
-            packet.from() == 3
-                && packet.message() instanceof Message.AppendResponse response
-                && !response.accepted());
+    cluster.hold(packet ->
+        packet.from() == 3
+            && packet.message() instanceof Message.AppendResponse response
+            && !response.accepted());
     for (int round = 0; round < 20; round++) {
-      cluster.lose(
-          packet ->
-              packet.to() == 3
-                  && packet.message() instanceof Message.AppendRequest request
-                  && !request.entries().isEmpty());
+      cluster.lose(packet ->
+          packet.to() == 3
+              && packet.message() instanceof Message.AppendRequest request
+              && !request.entries().isEmpty());
       cluster.write(1, 1);
       cluster.run(HEARTBEAT);
       cluster.heal();

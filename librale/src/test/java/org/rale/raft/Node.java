@@ -229,13 +229,12 @@ final class Node {
 
   static Stream<Effect.Send> sends(List<Effect> effects) {
     return effects.stream()
-        .flatMap(
-            effect ->
-                effect instanceof Effect.Persist persist
-                    ? persist.then().stream()
-                    : Stream.of(effect)
-                        .filter(Effect.Send.class::isInstance)
-                        .map(Effect.Send.class::cast));
+        .flatMap(effect ->
+            effect instanceof Effect.Persist persist
+                ? persist.then().stream()
+                : Stream.of(effect)
+                    .filter(Effect.Send.class::isInstance)
+                    .map(Effect.Send.class::cast));
   }
 
   static <E extends Effect> List<E> only(List<Effect> effects, Class<E> kind) {

@@ -238,12 +238,11 @@ final class RandomCluster {
    */
   private boolean isForgotten(RandomNode node) {
     return nodes.values().stream()
-        .allMatch(
-            other ->
-                !other.durableMembership().contains(node.id)
-                    && (!other.isUp()
-                        || (!other.raft().membership().contains(node.id)
-                            && !other.raft().departing().contains(node.id))));
+        .allMatch(other ->
+            !other.durableMembership().contains(node.id)
+                && (!other.isUp()
+                    || (!other.raft().membership().contains(node.id)
+                        && !other.raft().departing().contains(node.id))));
   }
 
   /** The packet is kept for later, and one that was kept before may come in its place. */

@@ -53,10 +53,8 @@ class ReelectionTest {
   private static ElectionWorld withoutThirdNode(long seed) {
     RaftSettings[] defaults =
         IntStream.rangeClosed(1, 3)
-            .mapToObj(
-                id ->
-                    new RaftSettings(
-                        10, id, 10, 15, 30, 5, 1 << 16, 64, 1 << 20, 1 << 20, 1_000, true))
+            .mapToObj(id ->
+                new RaftSettings(10, id, 10, 15, 30, 5, 1 << 16, 64, 1 << 20, 1 << 20, 1_000, true))
             .toArray(RaftSettings[]::new);
     ElectionWorld world =
         new ElectionWorld(defaults, new ElectionWorld.Conditions(0.1, 0.1, 0, 0, 0, 0), seed);

@@ -30,9 +30,8 @@ final class ScriptCluster {
       case "node" -> node(ids.get(0), words);
       case "tick" -> cluster.tick(ids.get(0), ids.get(1));
       case "deliver" ->
-          cluster.deliver(
-              packet ->
-                  ids.isEmpty() || (ids.contains(packet.from()) && ids.contains(packet.to())));
+          cluster.deliver(packet ->
+              ids.isEmpty() || (ids.contains(packet.from()) && ids.contains(packet.to())));
       case "settle" -> cluster.settle();
       case "cut" -> cluster.cutOff(ids.stream().mapToInt(Integer::intValue).toArray());
       case "join" -> cluster.heal();

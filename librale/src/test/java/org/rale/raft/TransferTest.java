@@ -54,11 +54,10 @@ class TransferTest {
       refused |= effects.contains(new Effect.Refused(7, Refusal.BAD_TARGET));
       Node.sends(effects)
           .filter(send -> send.message() instanceof Message.AppendRequest)
-          .forEach(
-              send ->
-                  leader.receive(
-                      send.to(),
-                      accepted(1, ((Message.AppendRequest) send.message()).sequence(), 1, 1)));
+          .forEach(send ->
+              leader.receive(
+                  send.to(),
+                  accepted(1, ((Message.AppendRequest) send.message()).sequence(), 1, 1)));
     }
     assertThat(refused).isTrue();
     assertThat(Node.only(leader.propose("x"), Effect.Accepted.class)).hasSize(1);

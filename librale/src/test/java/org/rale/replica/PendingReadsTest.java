@@ -16,10 +16,8 @@ final class PendingReadsTest {
 
   private static ReplicaInput[] gets(int count) {
     return IntStream.rangeClosed(1, count)
-        .mapToObj(
-            token ->
-                new ReplicaInput.Submit(
-                    token, new Request.Get(Bytes.utf8("k" + token), false), 1_000))
+        .mapToObj(token ->
+            new ReplicaInput.Submit(token, new Request.Get(Bytes.utf8("k" + token), false), 1_000))
         .toArray(ReplicaInput[]::new);
   }
 

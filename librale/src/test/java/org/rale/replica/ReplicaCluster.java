@@ -105,13 +105,12 @@ final class ReplicaCluster {
           && raft.message() instanceof org.rale.raft.Message.SnapshotPiece) {
         pieces++;
       }
-      outgoing.add(
-          () -> {
-            Node other = nodes.get(to);
-            if (other != null && linked.getOrDefault(to, false)) {
-              other.inbox.add(new ReplicaInput.FromPeer(identity, message));
-            }
-          });
+      outgoing.add(() -> {
+        Node other = nodes.get(to);
+        if (other != null && linked.getOrDefault(to, false)) {
+          other.inbox.add(new ReplicaInput.FromPeer(identity, message));
+        }
+      });
     }
 
     @Override

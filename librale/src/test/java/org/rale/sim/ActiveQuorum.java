@@ -114,11 +114,10 @@ final class ActiveQuorum {
     if (all.removeIf(each -> each.index() <= status.durableIndex())) {
       syncedAt.put(leader, now);
     }
-    all.replaceAll(
-        each ->
-            each.index() <= status.commitIndex() && now - each.time() <= PROMPT_MICROS
-                ? new Appended(each.index(), each.time(), true)
-                : each);
+    all.replaceAll(each ->
+        each.index() <= status.commitIndex() && now - each.time() <= PROMPT_MICROS
+            ? new Appended(each.index(), each.time(), true)
+            : each);
     // An entry may be overdue as soon as it is the oldest, and the leader sees that at its next
     // tick.
     return now - syncedAt.getOrDefault(leader, 0L) > PROMPT_MICROS

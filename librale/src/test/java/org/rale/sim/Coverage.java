@@ -49,15 +49,14 @@ public final class Coverage {
     return situations.stream()
         .filter(what -> seeds >= what.enoughSeeds())
         .filter(what -> of(what) < what.perThousandSeeds() * seeds / 1_000)
-        .map(
-            what ->
-                String.format(
-                    Locale.ROOT,
-                    "too few %s: %d in %d seeds, at least %.0f were to be expected",
-                    what.words(),
-                    of(what),
-                    seeds,
-                    Math.ceil(what.perThousandSeeds() * seeds / 1_000)))
+        .map(what ->
+            String.format(
+                Locale.ROOT,
+                "too few %s: %d in %d seeds, at least %.0f were to be expected",
+                what.words(),
+                of(what),
+                seeds,
+                Math.ceil(what.perThousandSeeds() * seeds / 1_000)))
         .toList();
   }
 

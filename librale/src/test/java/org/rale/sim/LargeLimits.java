@@ -188,9 +188,8 @@ final class LargeLimits {
 
   private long hashes() {
     return world.members().stream()
-        .map(
-            process ->
-                process.replica().isApplying() ? process.id() : process.replica().stateHash())
+        .map(process ->
+            process.replica().isApplying() ? process.id() : process.replica().stateHash())
         .distinct()
         .count();
   }

@@ -248,11 +248,10 @@ final class OneCluster {
     List<Host> serving = new ArrayList<>();
     for (Host host : hosts) {
       write(host)
-          .ifPresent(
-              key -> {
-                acknowledged.add(key);
-                serving.add(host);
-              });
+          .ifPresent(key -> {
+            acknowledged.add(key);
+            serving.add(host);
+          });
     }
     for (Host host : serving) {
       require(

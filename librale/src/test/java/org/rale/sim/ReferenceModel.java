@@ -152,13 +152,12 @@ final class ReferenceModel {
   /** What changed after one index and up to another, of keys with the prefix. */
   List<KeyChange> changes(Bytes prefix, long after, long upTo) {
     List<KeyChange> changes = new ArrayList<>();
-    versions.forEach(
-        (key, all) -> {
-          if (key.startsWith(prefix)) {
-            all.subMap(after, false, Math.max(after, upTo), true)
-                .forEach((index, item) -> add(changes, key, index, item));
-          }
-        });
+    versions.forEach((key, all) -> {
+      if (key.startsWith(prefix)) {
+        all.subMap(after, false, Math.max(after, upTo), true)
+            .forEach((index, item) -> add(changes, key, index, item));
+      }
+    });
     return changes;
   }
 

@@ -97,10 +97,8 @@ final class Rehearsal {
     hosts.forEach(Host::stop);
     site.run(SETTLE_MS);
     if (connected && !hosts.equals(clones)) {
-      clones.forEach(
-          clone ->
-              require(
-                  cluster.write(clone).isEmpty(), clone + " serves while an original restarts"));
+      clones.forEach(clone ->
+          require(cluster.write(clone).isEmpty(), clone + " serves while an original restarts"));
     }
     hosts.forEach(Host::start);
     site.run(SETTLE_MS);

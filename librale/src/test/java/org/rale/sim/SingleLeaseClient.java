@@ -58,11 +58,8 @@ final class SingleLeaseClient {
     NodeProcess leader = world.leader();
     List<NodeProcess> members =
         world.members().stream()
-            .filter(
-                each ->
-                    leader == null
-                        || each == leader
-                        || world.network.carries(leader.id(), each.id()))
+            .filter(each ->
+                leader == null || each == leader || world.network.carries(leader.id(), each.id()))
             .toList();
     if (abandoned || members.isEmpty()) {
       return;

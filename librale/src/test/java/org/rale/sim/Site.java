@@ -68,11 +68,10 @@ final class Site {
       node =
           new StandaloneNode(
               world, world.machine(1).config(), self, founds ? List.of(self) : listed, disk, dice);
-      node.connect(
-          (to, message) ->
-              connections(this, to)
-                  .findFirst()
-                  .ifPresent(over -> inFlight.add(new Sent(over, this, message))));
+      node.connect((to, message) ->
+          connections(this, to)
+              .findFirst()
+              .ifPresent(over -> inFlight.add(new Sent(over, this, message))));
     }
 
     void stop() {
@@ -214,10 +213,9 @@ final class Site {
   private void dial(Host from, Member peer) {
     if (connections(from, peer.id()).noneMatch(each -> each.from == from)) {
       from.view().locationsOf(peer).stream()
-          .flatMap(
-              at ->
-                  running().stream()
-                      .filter(to -> to.address.equals(at) && to.isolated == from.isolated))
+          .flatMap(at ->
+              running().stream()
+                  .filter(to -> to.address.equals(at) && to.isolated == from.isolated))
           .filter(to -> !to.view().superseded())
           .findFirst()
           .ifPresent(to -> shakeHands(from, to));
@@ -279,14 +277,13 @@ final class Site {
     view.peer(newcomer.id)
         .map(Member::location)
         .filter(at -> at.equals(linked.address) || at.equals(newcomer.address))
-        .ifPresent(
-            at -> {
-              Host copy = at.equals(linked.address) ? newcomer : linked;
-              copy.node()
-                  .deliver(
-                      new ReplicaInput.FromPeer(
-                          view.self(), new PeerMessage.Duplicate(member.incarnation(), at)));
-            });
+        .ifPresent(at -> {
+          Host copy = at.equals(linked.address) ? newcomer : linked;
+          copy.node()
+              .deliver(
+                  new ReplicaInput.FromPeer(
+                      view.self(), new PeerMessage.Duplicate(member.incarnation(), at)));
+        });
     return Optional.of(Admission.twin(view, member));
   }
 }

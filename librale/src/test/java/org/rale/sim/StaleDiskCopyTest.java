@@ -52,11 +52,9 @@ final class StaleDiskCopyTest {
   StaleDiskCopyTest() {
     List<Member> founders = IntStream.rangeClosed(1, 3).mapToObj(Machine::member).toList();
     IntStream.rangeClosed(1, 3)
-        .forEach(
-            id ->
-                world.machines.add(
-                    new Machine(
-                        id, world, founders, new Watchers(0, world), FairnessLimits.DEFAULT)));
+        .forEach(id ->
+            world.machines.add(
+                new Machine(id, world, founders, new Watchers(0, world), FairnessLimits.DEFAULT)));
     world.setOperator(operator);
     world.machines.forEach(Machine::start);
     world.network.begin();

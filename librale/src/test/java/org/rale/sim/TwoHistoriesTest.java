@@ -71,11 +71,10 @@ final class TwoHistoriesTest {
     Host clone = rehearsal.clones().get(1);
     assertThat(clone.state()).isEqualTo("contested");
     assertThat(List.of(field(clone, "problem"), field(cluster.member(3), "cluster_warning")))
-        .allSatisfy(
-            text ->
-                assertThat(text)
-                    .contains("two histories", "3 keys", "10 keys", "10.7.0.")
-                    .doesNotContain("rejoin", ","));
+        .allSatisfy(text ->
+            assertThat(text)
+                .contains("two histories", "3 keys", "10 keys", "10.7.0.")
+                .doesNotContain("rejoin", ","));
     cluster.requireOneCluster();
     rehearsal.end();
     site.run(10_000);

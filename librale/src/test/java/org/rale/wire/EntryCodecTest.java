@@ -181,16 +181,15 @@ final class EntryCodecTest {
     Membership full =
         new Membership(
             IntStream.rangeClosed(1, Membership.MAX_MEMBERS)
-                .mapToObj(
-                    id ->
-                        new Member(
-                            id,
-                            "€".repeat(Limits.MAX_NAME_CHARS),
-                            "€".repeat(Limits.MAX_HOST_CHARS),
-                            1,
-                            2,
-                            3,
-                            true))
+                .mapToObj(id ->
+                    new Member(
+                        id,
+                        "€".repeat(Limits.MAX_NAME_CHARS),
+                        "€".repeat(Limits.MAX_HOST_CHARS),
+                        1,
+                        2,
+                        3,
+                        true))
                 .toList());
     for (Entry entry : List.of(command, new Entry(1, 1, new Payload.Members(full)))) {
       Bytes bytes = encoded(entry);

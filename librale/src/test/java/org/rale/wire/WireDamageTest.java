@@ -242,10 +242,8 @@ class WireDamageTest {
     samples
         .messages()
         .values()
-        .forEach(
-            kind ->
-                frames.add(
-                    written(out -> LinkCodec.encode(new PeerMessage.Raft(kind.get()), out))));
+        .forEach(kind ->
+            frames.add(written(out -> LinkCodec.encode(new PeerMessage.Raft(kind.get()), out))));
     return frames;
   }
 
@@ -264,12 +262,11 @@ class WireDamageTest {
   }
 
   private static byte[] sealed(int kind, Consumer<ByteWriter> payload) {
-    return written(
-        out -> {
-          int start = Frame.begin(out, kind);
-          payload.accept(out);
-          Frame.end(out, start, LinkCodec.MAX_PAYLOAD_BYTES);
-        });
+    return written(out -> {
+      int start = Frame.begin(out, kind);
+      payload.accept(out);
+      Frame.end(out, start, LinkCodec.MAX_PAYLOAD_BYTES);
+    });
   }
 
   private static byte[] written(Consumer<ByteWriter> content) {

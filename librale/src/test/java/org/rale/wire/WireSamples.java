@@ -140,10 +140,9 @@ final class WireSamples {
   private LeaseMessage leaseMessage() {
     long term = position();
     List<LeaseMessage.Renewal> renewals =
-        Stream.generate(
-                () ->
-                    new LeaseMessage.Renewal(
-                        position(), Math.min(term, position()), position(), ageMs()))
+        Stream.generate(() ->
+                new LeaseMessage.Renewal(
+                    position(), Math.min(term, position()), position(), ageMs()))
             .limit(random.nextInt(4))
             .toList();
     List<Long> leases = renewals.stream().map(LeaseMessage.Renewal::lease).toList();

@@ -39,12 +39,11 @@ class BenchTest {
   }
 
   private FakeServer server() throws IOException {
-    return FakeServer.tcp(
-        peer -> {
-          for (String line = peer.read(); line != null; line = peer.read()) {
-            peer.write(reply(line) + "\n");
-          }
-        });
+    return FakeServer.tcp(peer -> {
+      for (String line = peer.read(); line != null; line = peer.read()) {
+        peer.write(reply(line) + "\n");
+      }
+    });
   }
 
   private static Program.Run run(FakeServer server, String... words) {

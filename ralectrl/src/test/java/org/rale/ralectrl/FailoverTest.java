@@ -87,12 +87,11 @@ class FailoverTest {
     String outside = FakeServer.STATUS.replaceAll("\"cluster_size\":[0-9]+", "\"cluster_size\":0");
     String added = "{\"status\":\"ok\",\"node_id\":2,\"added\":true}";
     try (FakeServer emptied =
-            FakeServer.tcp(
-                peer -> {
-                  while (peer.read() != null) {
-                    peer.write(outside + "\n");
-                  }
-                });
+            FakeServer.tcp(peer -> {
+              while (peer.read() != null) {
+                peer.write(outside + "\n");
+              }
+            });
         FakeServer member = FakeServer.tcp(replying(added))) {
       ask(emptied.address() + "," + member.address(), "ADD", "2", "n2", "127.0.0.1", "1", "2");
       assertThat(emptied.requests()).noneMatch(line -> line.contains("ADD"));

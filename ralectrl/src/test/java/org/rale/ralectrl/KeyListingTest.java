@@ -251,11 +251,10 @@ class KeyListingTest {
       keys.add(index + "k".repeat(1_000));
     }
     String reply = whole("keys", keys.size(), "\"" + String.join("\",\"", keys) + "\"");
-    serve(
-        peer -> {
-          replies(reply).serve(peer);
-          sent.complete(null);
-        });
+    serve(peer -> {
+      replies(reply).serve(peer);
+      sent.complete(null);
+    });
     return String.join("\n", keys) + "\n";
   }
 

@@ -203,17 +203,16 @@ class LocalNodeTest {
     Path hidden = directory.resolve("hidden.sock");
     FakeServer node = FakeServer.unix(hidden, FakeServer.replying("{}"));
     Thread opener =
-        new Thread(
-            () -> {
-              try {
-                while (!Files.exists(file)) {
-                  Thread.onSpinWait();
-                }
-                Files.move(hidden, socket);
-              } catch (IOException e) {
-                throw new UncheckedIOException(e);
-              }
-            });
+        new Thread(() -> {
+          try {
+            while (!Files.exists(file)) {
+              Thread.onSpinWait();
+            }
+            Files.move(hidden, socket);
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        });
     opener.setDaemon(true);
     opener.start();
     return node;

@@ -24,12 +24,11 @@ class MembershipCommandsTest {
   @TempDir Path directory;
 
   private static FakeServer server(UnaryOperator<String> replies) throws IOException {
-    return FakeServer.tcp(
-        peer -> {
-          for (String line = peer.read(); line != null; line = peer.read()) {
-            peer.write(replies.apply(line.replaceFirst(".*\"command\":\"(\\w+)\".*", "$1")) + "\n");
-          }
-        });
+    return FakeServer.tcp(peer -> {
+      for (String line = peer.read(); line != null; line = peer.read()) {
+        peer.write(replies.apply(line.replaceFirst(".*\"command\":\"(\\w+)\".*", "$1")) + "\n");
+      }
+    });
   }
 
   /** A member of a cluster whose nodes have these names, and IDs from 1 on. */
@@ -41,13 +40,12 @@ class MembershipCommandsTest {
               .formatted(nodes.size() + 1, name));
     }
     String list = "{\"status\":\"ok\",\"nodes\":[" + String.join(",", nodes) + "]}";
-    return server(
-        command ->
-            switch (command) {
-              case "STATUS" -> FakeServer.STATUS;
-              case "LIST" -> list;
-              default -> DONE;
-            });
+    return server(command ->
+        switch (command) {
+          case "STATUS" -> FakeServer.STATUS;
+          case "LIST" -> list;
+          default -> DONE;
+        });
   }
 
   private static Program.Run run(FakeServer server, String... words) {
@@ -191,11 +189,10 @@ class MembershipCommandsTest {
   void statusWithWaitRetriesUntilAReadSucceeds() throws IOException {
     AtomicInteger reads = new AtomicInteger();
     try (FakeServer server =
-        server(
-            command ->
-                command.equals("STATUS")
-                    ? FakeServer.STATUS
-                    : reads.incrementAndGet() == 1 ? NO_LEADER : NO_KEYS)) {
+        server(command ->
+            command.equals("STATUS")
+                ? FakeServer.STATUS
+                : reads.incrementAndGet() == 1 ? NO_LEADER : NO_KEYS)) {
       run(server, "STATUS", "--wait", "-o", "json").printed(FakeServer.STATUS + "\n");
       assertThat(reads).hasValue(2);
     }

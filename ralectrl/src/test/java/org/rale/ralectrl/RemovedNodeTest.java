@@ -15,13 +15,12 @@ final class RemovedNodeTest {
       "{'status':'error','code':'FORBIDDEN','message':'10.0.0.1 is not in trusted_networks'}";
 
   private static FakeServer server(String status, String list, String add) throws IOException {
-    return FakeServer.tcp(
-        peer -> {
-          for (String line = peer.read(); line != null; line = peer.read()) {
-            String reply = line.contains("STATUS") ? status : line.contains("LIST") ? list : add;
-            peer.write(reply.replace('\'', '"') + "\n");
-          }
-        });
+    return FakeServer.tcp(peer -> {
+      for (String line = peer.read(); line != null; line = peer.read()) {
+        String reply = line.contains("STATUS") ? status : line.contains("LIST") ? list : add;
+        peer.write(reply.replace('\'', '"') + "\n");
+      }
+    });
   }
 
   private static FakeServer member(String cluster) throws IOException {

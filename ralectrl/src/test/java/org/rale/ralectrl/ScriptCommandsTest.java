@@ -103,11 +103,10 @@ class ScriptCommandsTest {
     AtomicInteger connections = new AtomicInteger();
     FakeServer.Conduct replies = replying(WRITTEN, NO_KEYS, WRITTEN);
     try (FakeServer server =
-        FakeServer.concurrent(
-            peer -> {
-              connections.incrementAndGet();
-              replies.serve(peer);
-            })) {
+        FakeServer.concurrent(peer -> {
+          connections.incrementAndGet();
+          replies.serve(peer);
+        })) {
       load(server, export(300)).printed("written 300, unchanged 0, kept 0, skipped 0\n");
       assertThat(server.requests()).filteredOn(line -> line.contains("\"RANGE\"")).hasSize(1);
       assertThat(connections).hasValue(2);
@@ -118,17 +117,16 @@ class ScriptCommandsTest {
   void importRetriesABatchWhoseKeptConnectionBreaks() throws IOException {
     AtomicInteger writes = new AtomicInteger();
     try (FakeServer server =
-        FakeServer.concurrent(
-            peer -> {
-              for (String line = peer.read(); line != null; line = peer.read()) {
-                if (line.contains("\"PUT\"") && writes.incrementAndGet() == 2) {
-                  return;
-                }
-                String reply = line.contains("\"RANGE\"") ? NO_KEYS : WRITTEN;
-                reply = line.contains("\"STATUS\"") ? FakeServer.STATUS : reply;
-                peer.write(reply.replace('\'', '"') + "\n");
-              }
-            })) {
+        FakeServer.concurrent(peer -> {
+          for (String line = peer.read(); line != null; line = peer.read()) {
+            if (line.contains("\"PUT\"") && writes.incrementAndGet() == 2) {
+              return;
+            }
+            String reply = line.contains("\"RANGE\"") ? NO_KEYS : WRITTEN;
+            reply = line.contains("\"STATUS\"") ? FakeServer.STATUS : reply;
+            peer.write(reply.replace('\'', '"') + "\n");
+          }
+        })) {
       load(server, export(129)).printed("written 129, unchanged 0, kept 0, skipped 0\n");
       assertThat(server.requests()).filteredOn(line -> line.contains("\"retry\"")).hasSize(1);
     }

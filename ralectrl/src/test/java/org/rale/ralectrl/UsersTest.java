@@ -138,12 +138,11 @@ class UsersTest {
   @ValueSource(booleans = {false, true})
   void aChangeWithoutAValidReplyIsNotSentAgain(boolean garbled) throws IOException {
     try (FakeServer server =
-        FakeServer.tcp(
-            peer -> {
-              peer.read();
-              peer.write("{\"status\":\"ok\"}\n");
-              (garbled ? FakeServer.replying("{") : FakeServer.closingAfter(1)).serve(peer);
-            })) {
+        FakeServer.tcp(peer -> {
+          peer.read();
+          peer.write("{\"status\":\"ok\"}\n");
+          (garbled ? FakeServer.replying("{") : FakeServer.closingAfter(1)).serve(peer);
+        })) {
       String twice = server.address() + "," + server.address();
       Program.Run run = new Program().run("ROLE", "add", "r", "--server", twice);
       assertThat(run.exit()).isEqualTo(6);

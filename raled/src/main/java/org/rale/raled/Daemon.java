@@ -195,11 +195,10 @@ final class Daemon {
     ReloadRequests callers = ReloadRequests.find(environment, runtimeDirectory);
     List<String> lines = new ArrayList<>();
     boolean accepted =
-        reload(
-            (level, line) -> {
-              log.atLevel(level).log("{}", line);
-              lines.add(line);
-            });
+        reload((level, line) -> {
+          log.atLevel(level).log("{}", line);
+          lines.add(line);
+        });
     callers.answer(accepted, lines);
   }
 
@@ -294,11 +293,10 @@ final class Daemon {
     } else {
       result
           .problems()
-          .forEach(
-              problem ->
-                  log.warn(
-                      "the TLS files have changed, but the old ones stay in force: {}",
-                      problem.render()));
+          .forEach(problem ->
+              log.warn(
+                  "the TLS files have changed, but the old ones stay in force: {}",
+                  problem.render()));
     }
   }
 

@@ -60,12 +60,11 @@ class FrozenFilesTest {
 
   private static Stream<Arguments> scenes(Map<String, Integer> firstReleases) throws IOException {
     return releases()
-        .flatMap(
-            release ->
-                firstReleases.keySet().stream()
-                    .sorted()
-                    .filter(scene -> firstReleases.get(scene) <= release)
-                    .map(scene -> Arguments.of(release, scene)));
+        .flatMap(release ->
+            firstReleases.keySet().stream()
+                .sorted()
+                .filter(scene -> firstReleases.get(scene) <= release)
+                .map(scene -> Arguments.of(release, scene)));
   }
 
   static Stream<Arguments> loneNodes() throws IOException {
@@ -152,13 +151,12 @@ class FrozenFilesTest {
             "3ff9c9001cb1d8ddfec3f08ee2f580e5",
             "log",
             "9a115ebc25a0a303b3ffee1a7437146d")
-        .forEach(
-            (place, client) ->
-                done(
-                    node,
-                    ("{'command':'PUT','key':'%s/retried','value':'once','client_id':'%s',"
-                            + "'sequence':1,'retry':true}")
-                        .formatted(place, client)));
+        .forEach((place, client) ->
+            done(
+                node,
+                ("{'command':'PUT','key':'%s/retried','value':'once','client_id':'%s',"
+                        + "'sequence':1,'retry':true}")
+                    .formatted(place, client)));
     assertContents(node);
   }
 
@@ -290,12 +288,9 @@ class FrozenFilesTest {
     if (expected.isObject()) {
       expected
           .properties()
-          .forEach(
-              member ->
-                  assertIncludes(
-                      where + "." + member.getKey(),
-                      actual.path(member.getKey()),
-                      member.getValue()));
+          .forEach(member ->
+              assertIncludes(
+                  where + "." + member.getKey(), actual.path(member.getKey()), member.getValue()));
     } else if (expected.isArray()) {
       assertThat(actual).as(where).hasSameSizeAs(expected);
       for (int i = 0; i < expected.size(); i++) {

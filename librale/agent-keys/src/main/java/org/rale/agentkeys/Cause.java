@@ -43,11 +43,10 @@ public record Cause(
     /** Returns the steps on one line, with their commands in quotes. */
     public static String onOneLine(List<Step> steps) {
       return steps.stream()
-          .map(
-              step ->
-                  step.commands().isEmpty()
-                      ? step.text()
-                      : step.text() + " \"" + String.join("\", then \"", step.commands()) + "\".")
+          .map(step ->
+              step.commands().isEmpty()
+                  ? step.text()
+                  : step.text() + " \"" + String.join("\", then \"", step.commands()) + "\".")
           .collect(Collectors.joining(" "));
     }
 

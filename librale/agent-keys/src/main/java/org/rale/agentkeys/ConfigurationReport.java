@@ -147,11 +147,10 @@ public record ConfigurationReport(
     return localValues.stream()
         .filter(each -> each.name.equals(name))
         .findFirst()
-        .or(
-            () ->
-                overrides.contains(name)
-                    ? Optional.of(new LocalValue(name, "", Source.FILES))
-                    : Optional.empty());
+        .or(() ->
+            overrides.contains(name)
+                ? Optional.of(new LocalValue(name, "", Source.FILES))
+                : Optional.empty());
   }
 
   /** Describes what overrides the shared configuration; empty if nothing does. */

@@ -128,12 +128,11 @@ final class Details {
     json.name("settings").open('{');
     inventory
         .settings()
-        .forEach(
-            (name, value) -> {
-              if (isExact(value)) {
-                json.field(name, value);
-              }
-            });
+        .forEach((name, value) -> {
+          if (isExact(value)) {
+            json.field(name, value);
+          }
+        });
     return json.close('}');
   }
 

@@ -82,13 +82,12 @@ public record SettingLine(String name, String written, boolean quoted, boolean w
   public static String unescape(String quoted) {
     return ESCAPE
         .matcher(quoted)
-        .replaceAll(
-            escape -> {
-              String rest = escape.group().substring(1);
-              return rest.equals("t")
-                  ? "\t"
-                  : rest.matches("[0-7]+|[bfnr]") ? "\0" : Matcher.quoteReplacement(rest);
-            });
+        .replaceAll(escape -> {
+          String rest = escape.group().substring(1);
+          return rest.equals("t")
+              ? "\t"
+              : rest.matches("[0-7]+|[bfnr]") ? "\0" : Matcher.quoteReplacement(rest);
+        });
   }
 
   /**

@@ -136,11 +136,10 @@ public record SharedConfiguration(
   public Optional<String> fault() {
     return faultOfLines()
         .or(own()::faultOfLines)
-        .or(
-            () ->
-                Bytes.utf8(encode()).length() > MAX_BYTES
-                    ? Optional.of("the configuration is larger than " + Text.size(MAX_BYTES))
-                    : Optional.empty());
+        .or(() ->
+            Bytes.utf8(encode()).length() > MAX_BYTES
+                ? Optional.of("the configuration is larger than " + Text.size(MAX_BYTES))
+                : Optional.empty());
   }
 
   private Optional<String> faultOfLines() {

@@ -137,16 +137,15 @@ public sealed interface TypedOrder {
       if (force) {
         arguments.put("force", "true");
       }
-      inPlace.ifPresent(
-          terms ->
-              arguments.putAll(
-                  Map.of(
-                      "in-place",
-                      "true",
-                      "archive",
-                      encode(terms.archive()),
-                      "alone",
-                      Boolean.toString(terms.alone()))));
+      inPlace.ifPresent(terms ->
+          arguments.putAll(
+              Map.of(
+                  "in-place",
+                  "true",
+                  "archive",
+                  encode(terms.archive()),
+                  "alone",
+                  Boolean.toString(terms.alone()))));
       time.ifPresent(at -> arguments.put("micros", Long.toString(toMicros(at))));
       return new Order(id, Order.Task.CHECK_RESTORE, servers, arguments);
     }

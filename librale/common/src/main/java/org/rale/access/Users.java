@@ -113,9 +113,8 @@ public record Users(
     return user.isAdmin()
         || user.roles().stream()
             .map(roles::get)
-            .anyMatch(
-                role ->
-                    role != null && role.rights().stream().anyMatch(right -> right.kind() == kind));
+            .anyMatch(role ->
+                role != null && role.rights().stream().anyMatch(right -> right.kind() == kind));
   }
 
   /** Returns the reply to {@code USER LIST}. */

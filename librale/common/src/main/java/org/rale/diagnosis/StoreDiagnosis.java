@@ -267,15 +267,14 @@ public record StoreDiagnosis(Cluster cluster) {
     // Any node may become the leader, whose setting counts.
     cluster.serving(node -> node.number("max_size_bytes") > 0).stream()
         .min(Comparator.comparingLong(node -> node.number("max_size_bytes")))
-        .flatMap(
-            node ->
-                limit(
-                    observer.number("live_bytes"),
-                    node.number("max_size_bytes"),
-                    "max_size",
-                    " on " + node.name(),
-                    "Delete keys, or raise max_size on all nodes and "
-                        + ServiceAdvice.of(cluster).restartEach()))
+        .flatMap(node ->
+            limit(
+                observer.number("live_bytes"),
+                node.number("max_size_bytes"),
+                "max_size",
+                " on " + node.name(),
+                "Delete keys, or raise max_size on all nodes and "
+                    + ServiceAdvice.of(cluster).restartEach()))
         .ifPresent(findings::add);
     cluster.serving().forEach(node -> disk(node).ifPresent(findings::add));
     return findings;

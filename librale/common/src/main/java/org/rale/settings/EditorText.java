@@ -50,13 +50,12 @@ public final class EditorText {
   public static Optional<String> readLeniently(
       Path file, Predicate<String> usable, List<ConfigProblem> problems) {
     return bytes(file, NAME_THE_FILE, problems)
-        .flatMap(
-            bytes -> {
-              String text = normalized(new String(bytes, UTF_8));
-              return bytes.length <= MAX_FILE_BYTES && usable.test(text)
-                  ? Optional.of(text)
-                  : text(bytes, new Place(file.toString(), 0), problems);
-            });
+        .flatMap(bytes -> {
+          String text = normalized(new String(bytes, UTF_8));
+          return bytes.length <= MAX_FILE_BYTES && usable.test(text)
+              ? Optional.of(text)
+              : text(bytes, new Place(file.toString(), 0), problems);
+        });
   }
 
   /** Whether this part of a leniently decoded text has neither a replacement nor a NUL. */

@@ -70,12 +70,11 @@ public record IpNetwork(InetAddress address, int prefixBits) {
     String[] parts = text.split("/", 2);
     InetAddress address =
         parseAddress(parts[0])
-            .orElseThrow(
-                () ->
-                    new BadValueException(
-                        "Expected an IP address or a network, such as 10.0.0.5 or 10.1.0.0/16,"
-                            + " instead of \"%s\". Host names and ports are not allowed."
-                                .formatted(text)));
+            .orElseThrow(() ->
+                new BadValueException(
+                    "Expected an IP address or a network, such as 10.0.0.5 or 10.1.0.0/16,"
+                        + " instead of \"%s\". Host names and ports are not allowed."
+                            .formatted(text)));
     int bits = address.getAddress().length * Byte.SIZE;
     if (parts.length == 1) {
       return new IpNetwork(address, bits);

@@ -124,11 +124,10 @@ public final class Authorities {
     X509Certificate end = chain.get(chain.size() - 1);
     Optional<X509Certificate> link =
         own.stream()
-            .filter(
-                each ->
-                    isSelfIssued(end)
-                        && !isSelfIssued(each)
-                        && each.getPublicKey().equals(end.getPublicKey()))
+            .filter(each ->
+                isSelfIssued(end)
+                    && !isSelfIssued(each)
+                    && each.getPublicKey().equals(end.getPublicKey()))
             .findFirst();
     link.ifPresent(each -> chain.set(chain.size() - 1, each));
     List<X509Certificate> left = new ArrayList<>(own);

@@ -128,12 +128,11 @@ class ConfigTextTest {
       problems.clear();
       int lines = text.toString().split("\n", -1).length;
       assertThat(parse(text.toString()))
-          .allSatisfy(
-              line -> {
-                assertThat(line.key()).isNotEmpty().doesNotContain("=", "#", "\n");
-                assertThat(line.value()).doesNotContain("\n");
-                assertThat(line.place().line()).isBetween(1, lines);
-              });
+          .allSatisfy(line -> {
+            assertThat(line.key()).isNotEmpty().doesNotContain("=", "#", "\n");
+            assertThat(line.value()).doesNotContain("\n");
+            assertThat(line.place().line()).isBetween(1, lines);
+          });
       assertThat(problems).allSatisfy(p -> assertThat(p.place().line()).isBetween(1, lines));
     }
   }

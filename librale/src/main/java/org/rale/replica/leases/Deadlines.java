@@ -96,12 +96,11 @@ public final class Deadlines {
   public void expire(LongConsumer propose) {
     long patience = context.writePatience();
     List<Long> again = new ArrayList<>();
-    ending.forEach(
-        (lease, end) -> {
-          if (renewals.now() - end.since() >= patience) {
-            again.add(lease);
-          }
-        });
+    ending.forEach((lease, end) -> {
+      if (renewals.now() - end.since() >= patience) {
+        again.add(lease);
+      }
+    });
     again.forEach(lease -> end(lease, propose));
     while (!inOrder.isEmpty()
         && inOrder.first().tick() <= renewals.now()

@@ -106,10 +106,9 @@ public final class Renewals {
     // A summary may be overtaken by renewals of leases that were granted after it.
     byLease
         .entrySet()
-        .removeIf(
-            entry ->
-                !listed.contains(entry.getKey())
-                    && !entry.getValue().isAfter(summary.term(), summary.number()));
+        .removeIf(entry ->
+            !listed.contains(entry.getKey())
+                && !entry.getValue().isAfter(summary.term(), summary.number()));
     merge(summary.renewals());
     completeAsOf(summary.term(), summary.index());
   }
@@ -140,11 +139,10 @@ public final class Renewals {
 
   private List<Renewal> all() {
     List<Renewal> all = new ArrayList<>(byLease.size());
-    byLease.forEach(
-        (lease, known) -> {
-          long ageMs = Math.min(Renewal.MAX_AGE_MS, Math.max(0, now - known.tick()) * tickMs);
-          all.add(new Renewal(lease, known.term(), known.number(), ageMs));
-        });
+    byLease.forEach((lease, known) -> {
+      long ageMs = Math.min(Renewal.MAX_AGE_MS, Math.max(0, now - known.tick()) * tickMs);
+      all.add(new Renewal(lease, known.term(), known.number(), ageMs));
+    });
     return all;
   }
 }

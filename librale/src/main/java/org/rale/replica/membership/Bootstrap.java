@@ -235,10 +235,8 @@ public final class Bootstrap {
     List<String> missing =
         others().stream()
             .filter(node -> !context.links.isUp(node.id()))
-            .map(
-                node ->
-                    where(node)
-                        + context.links.obstacle(node.id()).map(why -> ": " + why).orElse(""))
+            .map(node ->
+                where(node) + context.links.obstacle(node.id()).map(why -> ": " + why).orElse(""))
             .toList();
     return missing.isEmpty()
         ? Failures.notFounded(context.nodeId(), "it is being founded", "try again in a moment")

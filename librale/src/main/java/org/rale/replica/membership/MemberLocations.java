@@ -182,11 +182,10 @@ public final class MemberLocations {
     Location recorded = member.location();
     return configured(member.id())
         .filter(to -> !to.equals(recorded) && hasDisk(member) && !context.succession.isSuperseded())
-        .filter(
-            to ->
-                isAsked(member.id(), to)
-                    || !(isReachedAt(member.id(), recorded)
-                        || (to.isLoopback() && !recorded.isLoopback())))
+        .filter(to ->
+            isAsked(member.id(), to)
+                || !(isReachedAt(member.id(), recorded)
+                    || (to.isLoopback() && !recorded.isLoopback())))
         .map(member::at);
   }
 

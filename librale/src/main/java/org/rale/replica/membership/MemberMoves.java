@@ -173,12 +173,11 @@ public final class MemberMoves {
       // The node serves at once, so nothing else tells an administrator to wait.
       memberLocations.moving().stream()
           .filter(member -> member.id() == context.nodeId() && context.membership().size() > 1)
-          .forEach(
-              self ->
-                  context.note(
-                      Event.Level.WARNING,
-                      "this node is configured at %s but recorded at %s: if it has moved, move no other node until LIST shows the new address"
-                          .formatted(self.location(), recorded(self))));
+          .forEach(self ->
+              context.note(
+                  Event.Level.WARNING,
+                  "this node is configured at %s but recorded at %s: if it has moved, move no other node until LIST shows the new address"
+                      .formatted(self.location(), recorded(self))));
     } else if (context.now() >= remindAt) {
       remindAt = context.now() + context.config.ticks(REMIND_MS);
       warning().ifPresent(text -> context.note(Event.Level.WARNING, text));
@@ -192,15 +191,13 @@ public final class MemberMoves {
         .filter(member -> member.id() == context.nodeId())
         .findFirst()
         .or(() -> moving.stream().findFirst())
-        .map(
-            moved -> {
-              Failed why = refusal(moved).orElseGet(() -> delay(moved));
-              return "node %s is configured at %s but recorded at %s: %s; %s"
-                  .formatted(
-                      moved.id(), moved.location(), recorded(moved), why.detail(), why.hint())
-                  .replace(",", "")
-                  .replaceAll("\\p{Cntrl}+", " ");
-            });
+        .map(moved -> {
+          Failed why = refusal(moved).orElseGet(() -> delay(moved));
+          return "node %s is configured at %s but recorded at %s: %s; %s"
+              .formatted(moved.id(), moved.location(), recorded(moved), why.detail(), why.hint())
+              .replace(",", "")
+              .replaceAll("\\p{Cntrl}+", " ");
+        });
   }
 
   /** Answers the MOVE if its result is known or its time is up. Returns whether it is over. */
@@ -246,13 +243,12 @@ public final class MemberMoves {
   /** The obstacle that waiting does not remove; empty if this node knows none. */
   private Optional<Failed> refusal(Member moved) {
     return twinRefusal()
-        .map(
-            reason ->
-                notRecorded(
-                    moved,
-                    ErrorCode.MEMBERSHIP_REFUSED,
-                    reason,
-                    "a copy of a running node can't take its place"));
+        .map(reason ->
+            notRecorded(
+                moved,
+                ErrorCode.MEMBERSHIP_REFUSED,
+                reason,
+                "a copy of a running node can't take its place"));
   }
 
   /** The refusal from a member that is linked to another process with this node's disk. */

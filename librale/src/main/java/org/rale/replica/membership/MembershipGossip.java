@@ -164,11 +164,8 @@ public final class MembershipGossip {
   private Membership updated(Membership known, Membership newer) {
     return new Membership(
         known.members().stream()
-            .map(
-                member ->
-                    member.id() == context.nodeId()
-                        ? member
-                        : newer.member(member.id()).orElse(member))
+            .map(member ->
+                member.id() == context.nodeId() ? member : newer.member(member.id()).orElse(member))
             .toList());
   }
 

@@ -337,11 +337,9 @@ public final class Failures {
     return new Failed(
         ErrorCode.NO_LEADER,
         "no leader",
-        missing.orElseGet(
-            () ->
-                "enough voters are linked"
-                    + MissingVoters.silent(context)
-                        .orElse(", and none of them was elected in time")),
+        missing.orElseGet(() ->
+            "enough voters are linked"
+                + MissingVoters.silent(context).orElse(", and none of them was elected in time")),
         missing.isPresent()
             ? "start the others, or check the network between them"
             : "try again in a moment",

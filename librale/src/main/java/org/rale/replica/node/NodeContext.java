@@ -330,10 +330,9 @@ public final class NodeContext {
   /** How many of these voters this leader has heard in that tick or later, itself included. */
   public long heardSince(Membership members, long tick) {
     return members.voters().stream()
-        .filter(
-            voter ->
-                voter == nodeId()
-                    || peer(voter).map(peer -> now - peer.heardTicks() >= tick).orElse(false))
+        .filter(voter ->
+            voter == nodeId()
+                || peer(voter).map(peer -> now - peer.heardTicks() >= tick).orElse(false))
         .count();
   }
 

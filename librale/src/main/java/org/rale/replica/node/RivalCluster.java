@@ -132,10 +132,9 @@ public final class RivalCluster {
         && context.membership().size() == 1
         && context.store().isUnused()
         && context.raft().unappliedEntries().stream()
-            .noneMatch(
-                entry ->
-                    entry.payload() instanceof Payload.Command command
-                        && !TableFormat.isRaisedBy(command));
+            .noneMatch(entry ->
+                entry.payload() instanceof Payload.Command command
+                    && !TableFormat.isRaisedBy(command));
   }
 
   /** Whether a cluster that has a leader counts this node as its member, so that both serve. */

@@ -281,10 +281,9 @@ public final class Succession {
     context.viewChanged();
     confirmed =
         reports.entrySet().stream()
-            .flatMap(
-                each ->
-                    each.getValue().moves().stream()
-                        .filter(move -> confirms(each.getKey(), each.getValue(), move)))
+            .flatMap(each ->
+                each.getValue().moves().stream()
+                    .filter(move -> confirms(each.getKey(), each.getValue(), move)))
             .distinct()
             .toList();
     disputes.concedeRecorded();
@@ -292,26 +291,23 @@ public final class Succession {
     disputes.peerStopped(
         own != null
             && reports.entrySet().stream()
-                .anyMatch(
-                    each ->
-                        each.getValue().stopped()
-                            && each.getValue().moves().contains(own)
-                            && isInPlace(each.getKey(), each.getValue())));
-    reports.forEach(
-        (from, report) -> {
-          if (weigh(from, report)) {
-            ignored.add(from);
-          } else if (ignored.remove(from)) {
-            send(from, true);
-          }
-        });
+                .anyMatch(each ->
+                    each.getValue().stopped()
+                        && each.getValue().moves().contains(own)
+                        && isInPlace(each.getKey(), each.getValue())));
+    reports.forEach((from, report) -> {
+      if (weigh(from, report)) {
+        ignored.add(from);
+      } else if (ignored.remove(from)) {
+        send(from, true);
+      }
+    });
     long applied = context.raft().appliedIndex();
-    moves.removeOthersIf(
-        move ->
-            disputes.denies(move)
-                || (move.index() > reviewedAt
-                    && move.index() <= applied
-                    && history.fit(move) != Fit.RECORDED));
+    moves.removeOthersIf(move ->
+        disputes.denies(move)
+            || (move.index() > reviewedAt
+                && move.index() <= applied
+                && history.fit(move) != Fit.RECORDED));
     reviewedAt = applied;
     for (CompletedMove move : moves.all()) {
       if (move.index() > applied) {

@@ -200,9 +200,8 @@ public final class Backups {
     long longest = context.config.ticks(LONGEST_MS);
     backups
         .values()
-        .removeIf(
-            backup ->
-                context.now() - backup.lastAskedAt > patience
-                    || context.now() - backup.begunAt > longest);
+        .removeIf(backup ->
+            context.now() - backup.lastAskedAt > patience
+                || context.now() - backup.begunAt > longest);
   }
 }

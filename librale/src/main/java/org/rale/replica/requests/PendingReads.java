@@ -46,11 +46,8 @@ public final class PendingReads {
   private final ReadLimits readLimits;
 
   private final PriorityQueue<Operation> readable =
-      new PriorityQueue<>(
-          (a, b) ->
-              a.index() == b.index()
-                  ? Long.compare(a.id, b.id)
-                  : Long.compare(a.index(), b.index()));
+      new PriorityQueue<>((a, b) ->
+          a.index() == b.index() ? Long.compare(a.id, b.id) : Long.compare(a.index(), b.index()));
 
   public PendingReads(
       NodeContext context, Operations operations, Lessor leases, KeyWatches watches) {

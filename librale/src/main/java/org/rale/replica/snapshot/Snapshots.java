@@ -248,9 +248,8 @@ public final class Snapshots {
     if (receiver != null && !context.raft().isInstalling() && isObsolete(receiver)) {
       receiver = null;
     }
-    senders.forEach(
-        (peer, sender) ->
-            sender.stalled(context.now(), context.patience()).forEach(piece -> post(peer, piece)));
+    senders.forEach((peer, sender) ->
+        sender.stalled(context.now(), context.patience()).forEach(piece -> post(peer, piece)));
   }
 
   private boolean isObsolete(SnapshotReceiver half) {
@@ -314,12 +313,10 @@ public final class Snapshots {
    */
   private void answer(int to, SnapshotMeta meta, int next) {
     long term = context.raft().term();
-    context.disk.whenDurable(
-        () ->
-            context.out.send(
-                to,
-                new PeerMessage.Raft(
-                    new Message.SnapshotResponse(term, meta.index(), next, false))));
+    context.disk.whenDurable(() ->
+        context.out.send(
+            to,
+            new PeerMessage.Raft(new Message.SnapshotResponse(term, meta.index(), next, false))));
   }
 
   /** Installs the snapshot that has just come, because Raft asks for it. */

@@ -23,12 +23,11 @@ public final class StreamDestination implements Destination {
     BackupStream stream =
         new BackupStream(
             backup.clusterId(), download.meta(), backup.term(), new SecureRandom().nextLong());
-    download.fetch(
-        part -> {
-          Bytes bytes = stream.next(part.data(), part.last());
-          output.value(bytes, /* newline= */ false);
-          written += bytes.length();
-        });
+    download.fetch(part -> {
+      Bytes bytes = stream.next(part.data(), part.last());
+      output.value(bytes, /* newline= */ false);
+      written += bytes.length();
+    });
     return written;
   }
 

@@ -90,15 +90,14 @@ final class Driver implements Runnable {
    * connection, or the reason why there is none.
    */
   void open(Lane lane, Connector connector, int first) {
-    openers.execute(
-        () -> {
-          try {
-            Connector.Connected open = connector.from(first);
-            opened.add(() -> lane.take(open));
-          } catch (Failure e) {
-            opened.add(() -> lane.notOpened(e));
-          }
-          selector.wakeup();
-        });
+    openers.execute(() -> {
+      try {
+        Connector.Connected open = connector.from(first);
+        opened.add(() -> lane.take(open));
+      } catch (Failure e) {
+        opened.add(() -> lane.notOpened(e));
+      }
+      selector.wakeup();
+    });
   }
 }

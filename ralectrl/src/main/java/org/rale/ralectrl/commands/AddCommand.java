@@ -112,13 +112,11 @@ final class AddCommand implements Subcommand {
         return refusal.with(
             members.stream()
                 .filter(node -> !node.online() && Hosts.same(node.host(), add.host()))
-                .filter(
-                    node ->
-                        node.ralePort() == add.ralePort() || node.dstorePort() == add.dstorePort())
-                .map(
-                    node ->
-                        "Member %d is offline. If node %d replaces it, keep the ports, and first run: ralectrl REMOVE %d"
-                            .formatted(node.id(), add.id(), node.id()))
+                .filter(node ->
+                    node.ralePort() == add.ralePort() || node.dstorePort() == add.dstorePort())
+                .map(node ->
+                    "Member %d is offline. If node %d replaces it, keep the ports, and first run: ralectrl REMOVE %d"
+                        .formatted(node.id(), add.id(), node.id()))
                 .toList());
       }
       return members.stream()

@@ -94,14 +94,13 @@ final class ClusterCheck {
     }
     Failure cause = Collections.max(failures.values(), Comparator.comparingInt(ClusterCheck::rank));
     List<String> details = new ArrayList<>(isSilence(cause) ? List.of() : cause.details());
-    failures.forEach(
-        (server, failure) -> {
-          if (isSilence(failure)) {
-            details.addAll(failure.details());
-          } else if (failures.size() > 1) {
-            details.add(server + ": " + failure.text());
-          }
-        });
+    failures.forEach((server, failure) -> {
+      if (isSilence(failure)) {
+        details.addAll(failure.details());
+      } else if (failures.size() > 1) {
+        details.add(server + ": " + failure.text());
+      }
+    });
     throw Failure.of(ExitCode.UNAVAILABLE, cause.code(), cause.text(), details, cause.hint());
   }
 

@@ -163,12 +163,11 @@ final class LeaseCommand implements Subcommand {
 
   private static List<List<String>> rows(List<LeaseItem> leases) {
     return leases.stream()
-        .map(
-            lease ->
-                List.of(
-                    Long.toString(lease.id()),
-                    ValueParser.asSeconds(lease.ttlMs()),
-                    Integer.toString(lease.keys())))
+        .map(lease ->
+            List.of(
+                Long.toString(lease.id()),
+                ValueParser.asSeconds(lease.ttlMs()),
+                Integer.toString(lease.keys())))
         .toList();
   }
 }

@@ -108,12 +108,11 @@ final class UserCommand implements Subcommand {
 
   private static List<List<String>> rows(AccessResponse.Users users) {
     return users.users().stream()
-        .map(
-            user ->
-                List.of(
-                    user.name(),
-                    user.password() ? "yes" : "no",
-                    user.roles().isEmpty() ? "-" : String.join(", ", user.roles())))
+        .map(user ->
+            List.of(
+                user.name(),
+                user.password() ? "yes" : "no",
+                user.roles().isEmpty() ? "-" : String.join(", ", user.roles())))
         .toList();
   }
 }

@@ -74,14 +74,13 @@ final class GroupCheck {
           .flatMap(process -> UNIT.matcher(Disk.read(process.resolve("cgroup"))).results())
           .map(unit -> unit.group(1))
           .distinct()
-          .forEach(
-              unit ->
-                  check.warning(
-                      "processes of " + unit + " have the group rale on this machine" + EFFECT,
-                      "Make sure that neither the user postgres nor the unit has that group, and"
-                          + " that the agent's setting rale names no socket. "
-                          + EACH_SERVER
-                          + restart(unit)));
+          .forEach(unit ->
+              check.warning(
+                  "processes of " + unit + " have the group rale on this machine" + EFFECT,
+                  "Make sure that neither the user postgres nor the unit has that group, and"
+                      + " that the agent's setting rale names no socket. "
+                      + EACH_SERVER
+                      + restart(unit)));
     }
     return check.findings();
   }

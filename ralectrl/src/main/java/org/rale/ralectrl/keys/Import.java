@@ -135,12 +135,11 @@ public final class Import {
     // An export is sorted, so only an edited file needs the memory for all its keys.
     if (!survey.sorted) {
       Set<Bytes> seen = new HashSet<>();
-      file.read(
-          entry -> {
-            if (!seen.add(entry.key())) {
-              throw file.invalid("it has the key %s twice".formatted(Quoted.of(entry.key())));
-            }
-          });
+      file.read(entry -> {
+        if (!seen.add(entry.key())) {
+          throw file.invalid("it has the key %s twice".formatted(Quoted.of(entry.key())));
+        }
+      });
     }
     Entry longest = survey.longest;
     if (longest != null) {

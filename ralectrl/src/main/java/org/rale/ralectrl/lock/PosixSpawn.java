@@ -42,11 +42,10 @@ final class PosixSpawn {
                     Path.of(System.getProperty("java.io.tmpdir")),
                     Path.of("/dev/shm"),
                     Path.of(System.getProperty("user.home"))))
-            .orElseThrow(
-                () ->
-                    new IOException(
-                        "no directory can hold a native library; name one with"
-                            + " RALE_JAVA_OPTS=-Djava.io.tmpdir=DIRECTORY"));
+            .orElseThrow(() ->
+                new IOException(
+                    "no directory can hold a native library; name one with"
+                        + " RALE_JAVA_OPTS=-Djava.io.tmpdir=DIRECTORY"));
     System.getProperties().putIfAbsent("jna.tmpdir", directory.toString());
     // Otherwise JNA runs ldconfig, although the C library is already loaded.
     System.getProperties().putIfAbsent("jna.platform.library.path", "");

@@ -127,13 +127,12 @@ final class BashCompletion {
 
   private static String rows(Map<Candidates, List<String>> values) {
     StringBuilder rows = new StringBuilder();
-    values.forEach(
-        (candidates, patterns) ->
-            rows.append("    ")
-                .append(String.join(" | ", patterns))
-                .append(") ")
-                .append(offer(candidates))
-                .append(" ;;\n"));
+    values.forEach((candidates, patterns) ->
+        rows.append("    ")
+            .append(String.join(" | ", patterns))
+            .append(") ")
+            .append(offer(candidates))
+            .append(" ;;\n"));
     return rows.toString();
   }
 

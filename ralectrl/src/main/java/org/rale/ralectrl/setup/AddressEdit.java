@@ -29,11 +29,10 @@ final class AddressEdit {
         !after.listenAddress().equals(before.listenAddress())
             && !LocalNetwork.isLoopback(before.listenAddress())
             && ConfigText.parse("", text, new ArrayList<>()).stream()
-                .anyMatch(
-                    line ->
-                        line.key().equalsIgnoreCase("http_ip")
-                            && List.of(before.listenAddress(), "[" + before.listenAddress() + "]")
-                                .contains(line.value()));
+                .anyMatch(line ->
+                    line.key().equalsIgnoreCase("http_ip")
+                        && List.of(before.listenAddress(), "[" + before.listenAddress() + "]")
+                            .contains(line.value()));
     return httpFollows ? with(edited, "http_ip", after.listenAddress()) : edited;
   }
 

@@ -169,21 +169,20 @@ public final class JoinClient {
       List<String> notes = new ArrayList<>();
       ServerRing<ServerAddress> ring = new ServerRing<>(servers);
       T result =
-          ring.tryEach(
-              (server, remaining) -> {
-                try {
-                  return deadline.isOver() || anyOf(refusals, CLUSTER_WIDE)
-                      ? null
-                      : attempt.at(server, deadline);
-                } catch (Failure e) {
-                  if (e.json() == null && e.code() != ErrorCode.MEMBERSHIP_REFUSED) {
-                    notes.addAll(e.details());
-                  } else {
-                    refusals.add(e.with(List.of("This answer came from " + server + ".")));
-                  }
-                  return null;
-                }
-              });
+          ring.tryEach((server, remaining) -> {
+            try {
+              return deadline.isOver() || anyOf(refusals, CLUSTER_WIDE)
+                  ? null
+                  : attempt.at(server, deadline);
+            } catch (Failure e) {
+              if (e.json() == null && e.code() != ErrorCode.MEMBERSHIP_REFUSED) {
+                notes.addAll(e.details());
+              } else {
+                refusals.add(e.with(List.of("This answer came from " + server + ".")));
+              }
+              return null;
+            }
+          });
       if (result != null) {
         servers = ring.fromCurrent();
         return result;

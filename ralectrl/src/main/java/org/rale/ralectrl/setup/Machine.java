@@ -140,9 +140,8 @@ public record Machine(Path config, Path home, Kind kind, Path raled, Duration ti
   /** Returns the control socket; empty if its path would be too long for a socket. */
   Optional<Path> socket() {
     return Optional.of(runtime("raled.sock"))
-        .filter(
-            path ->
-                path.toString().getBytes(StandardCharsets.UTF_8).length <= MAX_SOCKET_PATH_BYTES);
+        .filter(path ->
+            path.toString().getBytes(StandardCharsets.UTF_8).length <= MAX_SOCKET_PATH_BYTES);
   }
 
   /** Returns the configuration that the installation offers to be filled in. */

@@ -143,17 +143,16 @@ class LaneTest {
   void repliesMayBeSplitAtAnyByte() throws Exception {
     Gets work = new Gets(200);
     Server server =
-        server(
-            (in, out) -> {
-              StringBuilder replies = new StringBuilder();
-              for (int key = 0; key < 200; key++) {
-                assertThat(in.readLine()).isEqualTo(request(key));
-                replies.append("OK: value").append(key).append('\n');
-              }
-              for (int at = 0, step = 1; at < replies.length(); at += step, step = step % 7 + 1) {
-                write(out, replies.substring(at, Math.min(replies.length(), at + step)));
-              }
-            });
+        server((in, out) -> {
+          StringBuilder replies = new StringBuilder();
+          for (int key = 0; key < 200; key++) {
+            assertThat(in.readLine()).isEqualTo(request(key));
+            replies.append("OK: value").append(key).append('\n');
+          }
+          for (int at = 0, step = 1; at < replies.length(); at += step, step = step % 7 + 1) {
+            write(out, replies.substring(at, Math.min(replies.length(), at + step)));
+          }
+        });
     run(work, 200, PATIENT, server);
     server.end().get();
     assertThat(work.replies).hasSize(200);
@@ -168,18 +167,17 @@ class LaneTest {
   void fullPipelineSendsOneNewRequestPerReply() throws Exception {
     Gets work = new Gets(20);
     Server server =
-        server(
-            (in, out) -> {
-              for (int key = 0; key < 4; key++) {
-                assertThat(in.readLine()).isEqualTo(request(key));
-              }
-              for (int key = 4; key < 20; key++) {
-                assertThat(in.ready()).as("more than 4 under way").isFalse();
-                write(out, "OK: x\n");
-                assertThat(in.readLine()).isEqualTo(request(key));
-              }
-              write(out, "OK: x\nOK: x\nOK: x\nOK: x\n");
-            });
+        server((in, out) -> {
+          for (int key = 0; key < 4; key++) {
+            assertThat(in.readLine()).isEqualTo(request(key));
+          }
+          for (int key = 4; key < 20; key++) {
+            assertThat(in.ready()).as("more than 4 under way").isFalse();
+            write(out, "OK: x\n");
+            assertThat(in.readLine()).isEqualTo(request(key));
+          }
+          write(out, "OK: x\nOK: x\nOK: x\nOK: x\n");
+        });
     run(work, 4, PATIENT, server);
     server.end().get();
     assertThat(work.replies).hasSize(20);
@@ -189,12 +187,11 @@ class LaneTest {
   void errorRepliesDoNotEndTheRun() throws Exception {
     Gets work = new Gets(3);
     Server server =
-        server(
-            (in, out) -> {
-              write(out, in.readLine().isEmpty() ? "" : "ERROR: no leader is known\n");
-              write(out, in.readLine().isEmpty() ? "" : "OK: \n");
-              write(out, in.readLine().isEmpty() ? "" : "\n");
-            });
+        server((in, out) -> {
+          write(out, in.readLine().isEmpty() ? "" : "ERROR: no leader is known\n");
+          write(out, in.readLine().isEmpty() ? "" : "OK: \n");
+          write(out, in.readLine().isEmpty() ? "" : "\n");
+        });
     run(work, 1, PATIENT, server);
     assertThat(work.replies).containsExactly("ERROR: no leader is known", "OK: ", "");
     assertThat(work.lost).isZero();
@@ -204,23 +201,21 @@ class LaneTest {
   void brokenConnectionLosesOnlyRequestsInFlight() throws Exception {
     Gets work = new Gets(30);
     Server first =
-        server(
-            (in, out) -> {
-              for (int key = 0; key < 13; key++) {
-                assertThat(in.readLine()).isEqualTo(request(key));
-                if (key < 3) {
-                  write(out, "OK: first\n");
-                }
-              }
-            });
+        server((in, out) -> {
+          for (int key = 0; key < 13; key++) {
+            assertThat(in.readLine()).isEqualTo(request(key));
+            if (key < 3) {
+              write(out, "OK: first\n");
+            }
+          }
+        });
     Server second =
-        server(
-            (in, out) -> {
-              for (int key = 13; key < 30; key++) {
-                assertThat(in.readLine()).isEqualTo(request(key));
-                write(out, "OK: second\n");
-              }
-            });
+        server((in, out) -> {
+          for (int key = 13; key < 30; key++) {
+            assertThat(in.readLine()).isEqualTo(request(key));
+            write(out, "OK: second\n");
+          }
+        });
     run(work, 10, PATIENT, first, second);
     first.end().get();
     second.end().get();
@@ -234,12 +229,11 @@ class LaneTest {
   void switchesServerAfterReplyTimeout() throws Exception {
     Gets work = new Gets(6);
     Server silent =
-        server(
-            (in, out) -> {
-              while (in.readLine() != null) {
-                // Never replies.
-              }
-            });
+        server((in, out) -> {
+          while (in.readLine() != null) {
+            // Never replies.
+          }
+        });
     Server second = server(LaneTest::echoing);
     run(work, 2, Duration.ofMillis(100), silent, second);
     silent.end().get();
@@ -262,12 +256,11 @@ class LaneTest {
   void unsolicitedReplyIsNotCounted() throws Exception {
     Gets work = new Gets(2);
     Server first =
-        server(
-            (in, out) -> {
-              in.readLine();
-              in.readLine();
-              write(out, "OK: 1\nOK: 2\nOK: 3\n");
-            });
+        server((in, out) -> {
+          in.readLine();
+          in.readLine();
+          write(out, "OK: 1\nOK: 2\nOK: 3\n");
+        });
     // The third line is read together with the second, when no request is in flight any more.
     run(work, 2, PATIENT, first);
     assertThat(work.replies).containsExactly("OK: 1", "OK: 2");
@@ -278,18 +271,17 @@ class LaneTest {
   void oversizedReplyDropsTheConnection() throws Exception {
     Gets work = new Gets(3);
     Server endless =
-        server(
-            (in, out) -> {
-              byte[] piece = "x".repeat(64 << 10).getBytes(US_ASCII);
-              for (int sent = 0; sent < (64 << 20); sent += piece.length) {
-                try {
-                  out.write(piece);
-                } catch (IOException e) {
-                  return;
-                }
-              }
-              throw new IOException("all of it was read");
-            });
+        server((in, out) -> {
+          byte[] piece = "x".repeat(64 << 10).getBytes(US_ASCII);
+          for (int sent = 0; sent < (64 << 20); sent += piece.length) {
+            try {
+              out.write(piece);
+            } catch (IOException e) {
+              return;
+            }
+          }
+          throw new IOException("all of it was read");
+        });
     Server second = server(LaneTest::echoing);
     run(work, 1, PATIENT, endless, second);
     endless.end().get();
@@ -324,17 +316,16 @@ class LaneTest {
   void noRequestIsSentAfterStop() throws Exception {
     Gets work = new Gets(Integer.MAX_VALUE);
     Server server =
-        server(
-            (in, out) -> {
-              for (int key = 0; key < 8; key++) {
-                in.readLine();
-              }
-              stop.set(true);
-              for (int key = 0; key < 8; key++) {
-                write(out, "OK: x\n");
-              }
-              assertThat(in.readLine()).as("a request after the stop").isNull();
-            });
+        server((in, out) -> {
+          for (int key = 0; key < 8; key++) {
+            in.readLine();
+          }
+          stop.set(true);
+          for (int key = 0; key < 8; key++) {
+            write(out, "OK: x\n");
+          }
+          assertThat(in.readLine()).as("a request after the stop").isNull();
+        });
     run(work, 8, PATIENT, server);
     server.end().get();
     assertThat(work.replies).hasSize(8);

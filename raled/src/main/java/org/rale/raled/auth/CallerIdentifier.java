@@ -134,15 +134,13 @@ public final class CallerIdentifier {
       return Optional.empty();
     }
     return Tls.certificate(channel)
-        .filter(
-            shown ->
-                Stream.concat(now.hosts(), now.formerHosts().stream())
-                    .noneMatch(host -> Certificates.names(shown, host)))
-        .map(
-            shown ->
-                "the certificate "
-                    + shown.getSubjectX500Principal()
-                    + " names no member that the other node knows: ADD the node, or if it is a"
-                    + " member, set a shared_secret on all nodes");
+        .filter(shown ->
+            Stream.concat(now.hosts(), now.formerHosts().stream())
+                .noneMatch(host -> Certificates.names(shown, host)))
+        .map(shown ->
+            "the certificate "
+                + shown.getSubjectX500Principal()
+                + " names no member that the other node knows: ADD the node, or if it is a"
+                + " member, set a shared_secret on all nodes");
   }
 }

@@ -139,11 +139,10 @@ final class CurrentUsers {
           if (response instanceof Response.Value value
               && (now == null || value.revision() > now.revision())) {
             reader.execute(
-                FatalErrors.guarded(
-                    () -> {
-                      read(value);
-                      then.accept(response);
-                    }));
+                FatalErrors.guarded(() -> {
+                  read(value);
+                  then.accept(response);
+                }));
             return;
           }
           boolean unknown = now == null || now.fault() != null;
@@ -183,10 +182,9 @@ final class CurrentUsers {
 
   private static boolean endsPassword(Users before, Users after) {
     return after.users().values().stream()
-        .anyMatch(
-            user -> {
-              User former = before.user(user.name());
-              return former != null && !user.passwords().containsAll(former.passwords());
-            });
+        .anyMatch(user -> {
+          User former = before.user(user.name());
+          return former != null && !user.passwords().containsAll(former.passwords());
+        });
   }
 }

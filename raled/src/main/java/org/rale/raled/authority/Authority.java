@@ -39,10 +39,8 @@ record Authority(X509Certificate certificate, String pem, Secret key, AuthorityC
       X509Certificate certificate =
           Certificates.ownFirst(
                   new PemFile(file, pem).certificates(), new PemFile(keyFile, key).key())
-              .orElseThrow(
-                  () ->
-                      new BadValueException(
-                          "It does not match the first certificate in " + file + "."))
+              .orElseThrow(() ->
+                  new BadValueException("It does not match the first certificate in " + file + "."))
               .get(0);
       return new Authority(
           certificate,

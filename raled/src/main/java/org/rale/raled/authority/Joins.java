@@ -149,12 +149,11 @@ public final class Joins implements KeyHandler, AutoCloseable {
     Invitation invitation =
         invitations
             .find(join.secret())
-            .orElseThrow(
-                () ->
-                    new RefusalException(
-                        ErrorCode.FORBIDDEN,
-                        "the token has expired, or this cluster does not know it",
-                        NEW_TOKEN));
+            .orElseThrow(() ->
+                new RefusalException(
+                    ErrorCode.FORBIDDEN,
+                    "the token has expired, or this cluster does not know it",
+                    NEW_TOKEN));
     Bytes machine = Invitations.hash(join.machine());
     Claim earlier = invitation.claim();
     if (earlier != null

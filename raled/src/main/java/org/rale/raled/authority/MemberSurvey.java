@@ -37,15 +37,12 @@ record MemberSurvey(List<NodeInfo> members, Map<Integer, NodeReport> reports) {
     }
     Map<Integer, NodeReport> reports = new HashMap<>(Map.of(self, own));
     // A member that lost its disk, or its replacement, may answer at the member's address.
-    asked.forEach(
-        (id, answer) ->
-            answer
-                .join()
-                .filter(
-                    report ->
-                        report.number("node_id") == id
-                            && !report.text("state").equals("no_cluster"))
-                .ifPresent(report -> reports.put(id, report)));
+    asked.forEach((id, answer) ->
+        answer
+            .join()
+            .filter(report ->
+                report.number("node_id") == id && !report.text("state").equals("no_cluster"))
+            .ifPresent(report -> reports.put(id, report)));
     return new MemberSurvey(own.members(), reports);
   }
 
@@ -78,11 +75,10 @@ record MemberSurvey(List<NodeInfo> members, Map<Integer, NodeReport> reports) {
   void requireTls() throws RefusalException {
     List<String> plain =
         members.stream()
-            .filter(
-                member ->
-                    Optional.ofNullable(reports.get(member.id()))
-                        .filter(report -> report.text(Renewal.FIELD).isEmpty())
-                        .isPresent())
+            .filter(member ->
+                Optional.ofNullable(reports.get(member.id()))
+                    .filter(report -> report.text(Renewal.FIELD).isEmpty())
+                    .isPresent())
             .map(NodeInfo::name)
             .toList();
     if (!plain.isEmpty()) {

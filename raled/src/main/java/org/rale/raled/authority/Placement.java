@@ -65,12 +65,11 @@ record Placement(int nodeId, String name, @Nullable NodeInfo replaced) {
     // Other machines may be joining at this moment.
     invitations.open().stream()
         .map(Invitations.Invitation::claim)
-        .filter(
-            claim ->
-                claim != null
-                    && claim.nodeId() != id
-                    && !claim.address().equals(address(join))
-                    && (replaced == null || claim.nodeId() != replaced.id()))
+        .filter(claim ->
+            claim != null
+                && claim.nodeId() != id
+                && !claim.address().equals(address(join))
+                && (replaced == null || claim.nodeId() != replaced.id()))
         .forEach(claim -> taken.add(Objects.requireNonNull(claim).name()));
     return new Placement(
         id,

@@ -108,9 +108,8 @@ public final class Renewal implements AutoCloseable {
         read(file)
             .flatMap(certificate -> ServerCertificate.of(file, certificate))
             .map(ServerCertificate::cluster)
-            .ifPresent(
-                cluster ->
-                    sharedNames.apply(cluster).ifPresent(names -> wanted.put(cluster, names)));
+            .ifPresent(cluster ->
+                sharedNames.apply(cluster).ifPresent(names -> wanted.put(cluster, names)));
       }
     } catch (IOException | DirectoryIteratorException e) {
       // The check that follows reports this.
@@ -181,10 +180,9 @@ public final class Renewal implements AutoCloseable {
     Duration life = CertificateTool.validity(certificate);
     Optional<SharedNames> otherNames =
         ServerCertificate.of(file, certificate)
-            .flatMap(
-                server ->
-                    Optional.ofNullable(wanted.get(server.cluster()))
-                        .filter(names -> !names.names().equals(server.sharedNames())));
+            .flatMap(server ->
+                Optional.ofNullable(wanted.get(server.cluster()))
+                    .filter(names -> !names.names().equals(server.sharedNames())));
     if ((now.isBefore(begin) || now.isAfter(end.minus(life.dividedBy(3))) || otherNames.isPresent())
         && certificate.getBasicConstraints() < 0
         && authority.haveIssued(List.of(certificate))) {

@@ -169,12 +169,11 @@ public final class Rotations implements KeyHandler, AutoCloseable {
 
   private void retryInAMinute(Runnable task) {
     CompletableFuture.delayedExecutor(1, TimeUnit.MINUTES)
-        .execute(
-            () -> {
-              if (!offer(rotations, task) && !rotations.isShutdown()) {
-                retryInAMinute(task);
-              }
-            });
+        .execute(() -> {
+          if (!offer(rotations, task) && !rotations.isShutdown()) {
+            retryInAMinute(task);
+          }
+        });
   }
 
   /**
@@ -245,12 +244,11 @@ public final class Rotations implements KeyHandler, AutoCloseable {
   }
 
   private KeyFiles files() throws RefusalException {
-    return files.orElseThrow(
-        () ->
-            new RefusalException(
-                ErrorCode.NOT_SUPPORTED,
-                "ROTATE needs the files and settings of INIT or JOIN",
-                "operate/SECURITY.md says how to rotate credentials by hand"));
+    return files.orElseThrow(() ->
+        new RefusalException(
+            ErrorCode.NOT_SUPPORTED,
+            "ROTATE needs the files and settings of INIT or JOIN",
+            "operate/SECURITY.md says how to rotate credentials by hand"));
   }
 
   private String rotate(boolean force) throws RefusalException {

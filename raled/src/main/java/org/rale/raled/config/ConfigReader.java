@@ -139,15 +139,14 @@ public final class ConfigReader {
   /** A variable does have an effect if the file expands it, or if it led to this file. */
   private void warnAboutIgnoredVariables(String source) {
     new TreeMap<>(IgnoredKeys.VARIABLES)
-        .forEach(
-            (variable, advice) -> {
-              String value = environment.getOrDefault(variable, "");
-              if (!value.isEmpty() && !conf.expands(variable) && !source.startsWith(value)) {
-                problems.add(
-                    ConfigProblem.warning(
-                        Place.variable(variable), "this variable has no effect", advice));
-              }
-            });
+        .forEach((variable, advice) -> {
+          String value = environment.getOrDefault(variable, "");
+          if (!value.isEmpty() && !conf.expands(variable) && !source.startsWith(value)) {
+            problems.add(
+                ConfigProblem.warning(
+                    Place.variable(variable), "this variable has no effect", advice));
+          }
+        });
   }
 
   private void readLine(ConfigKey<?> key, Line line) {
@@ -255,13 +254,12 @@ public final class ConfigReader {
       }
       Nearest.to(name, ConfigKeys.names())
           .filter(close -> Nearest.edits(name, close) <= 2)
-          .ifPresent(
-              close ->
-                  problems.add(
-                      ConfigProblem.warning(
-                          Place.variable(variable),
-                          "this variable has no effect",
-                          "Did you mean " + RaledConf.variable(close) + "?")));
+          .ifPresent(close ->
+              problems.add(
+                  ConfigProblem.warning(
+                      Place.variable(variable),
+                      "this variable has no effect",
+                      "Did you mean " + RaledConf.variable(close) + "?")));
     }
   }
 
@@ -271,16 +269,15 @@ public final class ConfigReader {
       return;
     }
     Invisible.in(text)
-        .ifPresent(
-            character ->
-                problems.add(
-                    ConfigProblem.warning(
-                        place,
-                        "the value of " + key.name() + " contains " + character,
-                        "It is part of the value. Before you remove it, "
-                            + (key.isSecret()
-                                ? "check whether the other nodes have it too."
-                                : "rename any file that has it in its name."))));
+        .ifPresent(character ->
+            problems.add(
+                ConfigProblem.warning(
+                    place,
+                    "the value of " + key.name() + " contains " + character,
+                    "It is part of the value. Before you remove it, "
+                        + (key.isSecret()
+                            ? "check whether the other nodes have it too."
+                            : "rename any file that has it in its name."))));
     try {
       Object value = key.kind().parse(text);
       given.put(key.name(), new Given(value, key.isSecret() ? value.toString() : text, place));

@@ -72,9 +72,8 @@ record CredentialsReader(List<ConfigProblem> problems) {
     Instant now = Instant.now();
     credentials
         .expiry(now)
-        .ifPresent(
-            message ->
-                warn(certificate, message, "Nodes and clients reject an expired certificate."));
+        .ifPresent(message ->
+            warn(certificate, message, "Nodes and clients reject an expired certificate."));
     if (now.isBefore(own.getNotBefore().toInstant())) {
       warn(
           certificate,

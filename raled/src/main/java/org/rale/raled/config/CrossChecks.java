@@ -182,13 +182,12 @@ record CrossChecks(Settings settings, List<ConfigProblem> problems) {
         .find(COMMUNICATION_SOCKET)
         .map(path -> path.toString().getBytes(StandardCharsets.UTF_8).length)
         .filter(length -> length > MAX_SOCKET_PATH_BYTES)
-        .ifPresent(
-            length ->
-                fail(
-                    "the path of communication_socket is too long",
-                    "It is " + length + " bytes long; the limit is " + MAX_SOCKET_PATH_BYTES + ".",
-                    "Choose a shorter path; it may be relative.",
-                    COMMUNICATION_SOCKET));
+        .ifPresent(length ->
+            fail(
+                "the path of communication_socket is too long",
+                "It is " + length + " bytes long; the limit is " + MAX_SOCKET_PATH_BYTES + ".",
+                "Choose a shorter path; it may be relative.",
+                COMMUNICATION_SOCKET));
   }
 
   /** Logs that share a file must rotate it in the same way. Otherwise lines would be lost. */

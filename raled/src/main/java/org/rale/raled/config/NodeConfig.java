@@ -98,10 +98,9 @@ public record NodeConfig(
      */
     public List<Path> files(boolean detached) {
       return all().stream()
-          .filter(
-              log ->
-                  log.destination() == LogDestination.FILE
-                      || (detached && log.destination() != LogDestination.SYSLOG))
+          .filter(log ->
+              log.destination() == LogDestination.FILE
+                  || (detached && log.destination() != LogDestination.SYSLOG))
           .map(log -> directory.resolve(log.file()))
           .toList();
     }
@@ -186,12 +185,11 @@ public record NodeConfig(
   /** The directory with all of the node's keys, if they are arranged as by INIT and JOIN. */
   public Optional<Path> keyDirectory() {
     return authorityKey()
-        .filter(
-            key ->
-                security.requireAuth()
-                    && isBeside(key, ConfigKeys.TLS_CA_FILE, "ca.crt")
-                    && isBeside(key, ConfigKeys.TLS_CERT_FILE, "node.crt")
-                    && isBeside(key, ConfigKeys.SHARED_SECRET_FILE, "secret"))
+        .filter(key ->
+            security.requireAuth()
+                && isBeside(key, ConfigKeys.TLS_CA_FILE, "ca.crt")
+                && isBeside(key, ConfigKeys.TLS_CERT_FILE, "node.crt")
+                && isBeside(key, ConfigKeys.SHARED_SECRET_FILE, "secret"))
         .map(key -> key.resolveSibling(""));
   }
 

@@ -143,13 +143,12 @@ record SecurityReader(Settings settings, List<ConfigProblem> problems) {
       String text = SecretLine.stripped(line);
       Place place = new Place(file.toString(), number);
       Invisible.in(text)
-          .ifPresent(
-              character ->
-                  problems.add(
-                      ConfigProblem.warning(
-                          place,
-                          "the secret contains " + character,
-                          "It is part of the secret, so every node must have it.")));
+          .ifPresent(character ->
+              problems.add(
+                  ConfigProblem.warning(
+                      place,
+                      "the secret contains " + character,
+                      "It is part of the secret, so every node must have it.")));
       try {
         secretOf(text).ifPresent(secrets::add);
       } catch (BadValueException e) {
@@ -193,14 +192,13 @@ record SecurityReader(Settings settings, List<ConfigProblem> problems) {
   private boolean checkPrivate(ConfigKey<?> key, Path file) {
     try {
       PrivateFile.remedy(file)
-          .ifPresent(
-              command ->
-                  fail(
-                      settings.firstPlace(key),
-                      "other users can read or write " + file,
-                      "It contains "
-                          + (key.equals(SHARED_SECRET_FILE) ? "the secret." : "a private key."),
-                      "Run: " + command));
+          .ifPresent(command ->
+              fail(
+                  settings.firstPlace(key),
+                  "other users can read or write " + file,
+                  "It contains "
+                      + (key.equals(SHARED_SECRET_FILE) ? "the secret." : "a private key."),
+                  "Run: " + command));
       return true;
     } catch (NoSuchFileException e) {
       fail(

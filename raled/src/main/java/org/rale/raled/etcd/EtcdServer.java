@@ -82,10 +82,9 @@ public final class EtcdServer {
     Authentication authentication = new Authentication(access);
     List<ServerServiceDefinition> guarded =
         services.stream()
-            .map(
-                service ->
-                    ServerInterceptors.intercept(
-                        service, new UnsupportedCalls(), authentication, calls))
+            .map(service ->
+                ServerInterceptors.intercept(
+                    service, new UnsupportedCalls(), authentication, calls))
             .toList();
     calls.viewChanged(view.get());
     List<ServerServiceDefinition> overGrpc = new ArrayList<>(guarded);

@@ -55,11 +55,10 @@ record HealthRoutes(RequestHandler requests, EtcdNode node) {
   private void health(FullHttpRequest request, HttpResponder answer) {
     boolean local = parameters(request).getOrDefault("serializable", List.of()).contains("true");
     run(local ? Check.SERIALIZABLE_READ : Check.LINEARIZABLE_READ)
-        .thenAccept(
-            result -> {
-              boolean healthy = result.equals(PASSED);
-              send(answer, healthy, HttpResponder.JSON, "{\"health\":\"" + healthy + "\"}");
-            });
+        .thenAccept(result -> {
+          boolean healthy = result.equals(PASSED);
+          send(answer, healthy, HttpResponder.JSON, "{\"health\":\"" + healthy + "\"}");
+        });
   }
 
   private void probe(List<Check> all, FullHttpRequest request, HttpResponder answer) {
@@ -69,23 +68,22 @@ record HealthRoutes(RequestHandler requests, EtcdNode node) {
         all.stream().filter(check -> !excluded.contains(check.toString())).toList();
     List<CompletableFuture<String>> results = checks.stream().map(this::run).toList();
     CompletableFuture.allOf(results.toArray(CompletableFuture<?>[]::new))
-        .thenRun(
-            () -> {
-              StringBuilder lines = new StringBuilder();
-              boolean passed = true;
-              for (int i = 0; i < checks.size(); i++) {
-                String result = results.get(i).join();
-                passed &= result.equals(PASSED);
-                lines
-                    .append(result.equals(PASSED) ? "[+]" : "[-]")
-                    .append(checks.get(i))
-                    .append(' ')
-                    .append(result)
-                    .append('\n');
-              }
-              String details = !passed || parameters.containsKey("verbose") ? lines.toString() : "";
-              send(answer, passed, HttpResponder.TEXT, passed ? details + PASSED + "\n" : details);
-            });
+        .thenRun(() -> {
+          StringBuilder lines = new StringBuilder();
+          boolean passed = true;
+          for (int i = 0; i < checks.size(); i++) {
+            String result = results.get(i).join();
+            passed &= result.equals(PASSED);
+            lines
+                .append(result.equals(PASSED) ? "[+]" : "[-]")
+                .append(checks.get(i))
+                .append(' ')
+                .append(result)
+                .append('\n');
+          }
+          String details = !passed || parameters.containsKey("verbose") ? lines.toString() : "";
+          send(answer, passed, HttpResponder.TEXT, passed ? details + PASSED + "\n" : details);
+        });
   }
 
   /** The result is {@link #PASSED}, or says what has failed. */

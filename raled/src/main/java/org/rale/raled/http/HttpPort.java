@@ -127,13 +127,12 @@ public final class HttpPort {
   private void forEach(BiConsumer<HttpConnection, ChannelHandlerContext> action) {
     for (Channel connection : connections) {
       new GuardedLoop(connection.eventLoop())
-          .execute(
-              () -> {
-                ChannelHandlerContext ctx = connection.pipeline().context(HttpConnection.class);
-                if (ctx != null) {
-                  action.accept((HttpConnection) ctx.handler(), ctx);
-                }
-              });
+          .execute(() -> {
+            ChannelHandlerContext ctx = connection.pipeline().context(HttpConnection.class);
+            if (ctx != null) {
+              action.accept((HttpConnection) ctx.handler(), ctx);
+            }
+          });
     }
   }
 

@@ -50,11 +50,10 @@ public final class HostResolver implements AutoCloseable {
       return;
     }
     try {
-      lookups.execute(
-          () -> {
-            Answer found = lookUp(host);
-            loop.execute(() -> answer.accept(found));
-          });
+      lookups.execute(() -> {
+        Answer found = lookUp(host);
+        loop.execute(() -> answer.accept(found));
+      });
     } catch (RejectedExecutionException e) {
       answer.accept(new Answer.Unknown("too many lookups are waiting for the name server"));
     } catch (OutOfMemoryError e) {

@@ -42,12 +42,11 @@ public final class LoopScheduler implements Scheduler {
   public void soon(Runnable turn) {
     if (!asked.get() && asked.compareAndSet(false, true)) {
       // A last task that another last task adds would run in the same round.
-      tasks.execute(
-          () -> {
-            if (!loop.isShuttingDown()) {
-              loop.executeAfterEventLoopIteration(() -> run(turn));
-            }
-          });
+      tasks.execute(() -> {
+        if (!loop.isShuttingDown()) {
+          loop.executeAfterEventLoopIteration(() -> run(turn));
+        }
+      });
     }
   }
 

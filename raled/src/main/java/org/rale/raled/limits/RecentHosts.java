@@ -56,9 +56,8 @@ public final class RecentHosts {
     long now = nanoClock.getAsLong();
     seen.values().removeIf(nanos -> now - nanos > MEMORY_NANOS);
     List<String> hosts = new ArrayList<>();
-    seen.forEach(
-        (host, nanos) ->
-            hosts.add(0, host + " (" + TimeUnit.NANOSECONDS.toSeconds(now - nanos) + " s ago)"));
+    seen.forEach((host, nanos) ->
+        hosts.add(0, host + " (" + TimeUnit.NANOSECONDS.toSeconds(now - nanos) + " s ago)"));
     return String.join("; ", hosts);
   }
 }

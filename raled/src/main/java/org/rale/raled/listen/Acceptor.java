@@ -100,10 +100,9 @@ final class Acceptor {
             () -> layers.security().tls().isPresent() && layers.allowsPlain(), System::nanoTime);
     this.parser = new CommandParser(limits.maxValueBytes());
     this.anonymous =
-        new AnonymousConnections(
-            channel ->
-                layers.security().settings().requireAuth()
-                    || !layers.security().hosts().trusts(channel));
+        new AnonymousConnections(channel ->
+            layers.security().settings().requireAuth()
+                || !layers.security().hosts().trusts(channel));
     int files = OpenFiles.limit();
     ConnectionSlots slots = ConnectionSlots.within(files);
     ConnectionSlots.warning(files, limits.maxConnections()).ifPresent(log::warn);

@@ -33,11 +33,10 @@ public final class PlainClients {
     open.put(channel, refused ? Optional.empty() : Optional.ofNullable(channel.remoteAddress()));
     channel
         .closeFuture()
-        .addListener(
-            closed -> {
-              open.getOrDefault(channel, Optional.empty()).ifPresent(served::add);
-              open.remove(channel);
-            });
+        .addListener(closed -> {
+          open.getOrDefault(channel, Optional.empty()).ifPresent(served::add);
+          open.remove(channel);
+        });
   }
 
   /**

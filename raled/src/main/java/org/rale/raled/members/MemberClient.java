@@ -138,25 +138,23 @@ public final class MemberClient implements AutoCloseable {
                     }
                   })
               .connect(addresses.get(0), server.port());
-      connecting.addListener(
-          done -> {
-            if (!done.isSuccess()) {
-              tryNext(
-                  addresses, new IOException(ConnectErrors.describe(done.cause()), done.cause()));
-              return;
-            }
-            connection.greet(
-                login.get(),
-                timeoutMs,
-                () -> result.complete(connection),
-                failure -> {
-                  if (leaveOutMore(leftOut, failure.getCause())) {
-                    dial(addresses, leftOut);
-                  } else {
-                    tryNext(addresses, failure);
-                  }
-                });
-          });
+      connecting.addListener(done -> {
+        if (!done.isSuccess()) {
+          tryNext(addresses, new IOException(ConnectErrors.describe(done.cause()), done.cause()));
+          return;
+        }
+        connection.greet(
+            login.get(),
+            timeoutMs,
+            () -> result.complete(connection),
+            failure -> {
+              if (leaveOutMore(leftOut, failure.getCause())) {
+                dial(addresses, leftOut);
+              } else {
+                tryNext(addresses, failure);
+              }
+            });
+      });
     }
 
     private boolean leaveOutMore(Set<Layer> leftOut, @Nullable Throwable cause) {

@@ -120,10 +120,8 @@ public final class MemberConnection implements AutoCloseable {
         parsing(line -> parser.parse(request, line), reply::complete, reply::completeExceptionally);
     channel()
         .eventLoop()
-        .execute(
-            () ->
-                send(
-                    RequestWriter.toJson(request, OptionalInt.of(timeoutMs)), timeoutMs, answered));
+        .execute(() ->
+            send(RequestWriter.toJson(request, OptionalInt.of(timeoutMs)), timeoutMs, answered));
     return reply;
   }
 

@@ -94,12 +94,11 @@ public final class MemberStatuses implements AutoCloseable {
   /** The reports of the members that have answered within the last seconds, by node id. */
   public Map<Integer, NodeReport> current() {
     Map<Integer, NodeReport> current = new HashMap<>();
-    entries.forEach(
-        (id, entry) -> {
-          if (isYounger(entry, CURRENT_NANOS)) {
-            current.put(id, entry.report);
-          }
-        });
+    entries.forEach((id, entry) -> {
+      if (isYounger(entry, CURRENT_NANOS)) {
+        current.put(id, entry.report);
+      }
+    });
     return current;
   }
 

@@ -80,12 +80,11 @@ record NodeSnapshots(MetricSnapshots.Builder all) {
     certificates(figures.certificatesUsed());
     figures
         .certificateExpires()
-        .ifPresent(
-            end ->
-                gauge(
-                    "rale_certificate_expiry_timestamp_seconds",
-                    "When the certificate of this node expires, in seconds since 1970.",
-                    end.getEpochSecond()));
+        .ifPresent(end ->
+            gauge(
+                "rale_certificate_expiry_timestamp_seconds",
+                "When the certificate of this node expires, in seconds since 1970.",
+                end.getEpochSecond()));
     access(figures.access());
     histogram(
         "rale_sync_duration_seconds",

@@ -95,15 +95,14 @@ final class PostgresSnapshots {
     } else {
       gauges = recent.get().join();
     }
-    gauges.points.forEach(
-        (gauge, points) -> {
-          GaugeSnapshot.Builder snapshot =
-              GaugeSnapshot.builder()
-                  .name("rale_pg_" + gauge.name().toLowerCase(Locale.ROOT))
-                  .help(gauge.help);
-          points.forEach(snapshot::dataPoint);
-          all.metricSnapshot(snapshot.build());
-        });
+    gauges.points.forEach((gauge, points) -> {
+      GaugeSnapshot.Builder snapshot =
+          GaugeSnapshot.builder()
+              .name("rale_pg_" + gauge.name().toLowerCase(Locale.ROOT))
+              .help(gauge.help);
+      points.forEach(snapshot::dataPoint);
+      all.metricSnapshot(snapshot.build());
+    });
     count(
         all,
         gauges,
@@ -125,13 +124,12 @@ final class PostgresSnapshots {
       String help,
       ToLongFunction<NearMisses> count) {
     CounterSnapshot.Builder snapshot = CounterSnapshot.builder().name("rale_pg_" + name).help(help);
-    reading.nearMisses.forEach(
-        (labels, misses) ->
-            snapshot.dataPoint(
-                CounterSnapshot.CounterDataPointSnapshot.builder()
-                    .value((double) count.applyAsLong(misses))
-                    .labels(labels)
-                    .build()));
+    reading.nearMisses.forEach((labels, misses) ->
+        snapshot.dataPoint(
+            CounterSnapshot.CounterDataPointSnapshot.builder()
+                .value((double) count.applyAsLong(misses))
+                .labels(labels)
+                .build()));
     if (!reading.nearMisses.isEmpty()) {
       all.metricSnapshot(snapshot.build());
     }
@@ -207,16 +205,15 @@ final class PostgresSnapshots {
       cluster
           .lastPromotion()
           .filter(last -> !cluster.follows())
-          .ifPresent(
-              last -> {
-                number(
-                    Gauge.LAST_PROMOTION_TIMESTAMP_SECONDS,
-                    labels,
-                    Math.floorDiv(last.epochMs(), 1000));
-                if (!last.cause().message().isEmpty()) {
-                  flag(Gauge.LAST_PROMOTION_PLANNED, labels, last.cause().isPlanned());
-                }
-              });
+          .ifPresent(last -> {
+            number(
+                Gauge.LAST_PROMOTION_TIMESTAMP_SECONDS,
+                labels,
+                Math.floorDiv(last.epochMs(), 1000));
+            if (!last.cause().message().isEmpty()) {
+              flag(Gauge.LAST_PROMOTION_PLANNED, labels, last.cause().isPlanned());
+            }
+          });
       if (cluster.diagnosis().lastBackup() != 0) {
         number(Gauge.LAST_BACKUP_TIMESTAMP_SECONDS, labels, cluster.diagnosis().lastBackup());
       }

@@ -50,11 +50,10 @@ record Probes(MonitoredNode node) {
             .channel()
             .eventLoop()
             .schedule(() -> answer.complete(late), TIMEOUT_MS + GRACE_MS, TimeUnit.MILLISECONDS);
-    answer.thenAccept(
-        first -> {
-          timer.cancel(false);
-          session.execute(() -> then.accept(first));
-        });
+    answer.thenAccept(first -> {
+      timer.cancel(false);
+      session.execute(() -> then.accept(first));
+    });
     ask.accept(answer::complete);
   }
 

@@ -24,14 +24,13 @@ public record StartupRoutes(Supplier<Failed> refusal, BooleanSupplier started) {
 
   /** Ends the connection. A client of etcd, which sends a POST, gets an error first. */
   private static final Route CLOSED =
-      Route.any(
-          (request, answer) -> {
-            if (request.method().equals(HttpMethod.POST)) {
-              answer.unavailable(Unavailable.NOT_DONE, Unavailable.json(STARTING));
-            } else {
-              answer.close();
-            }
-          });
+      Route.any((request, answer) -> {
+        if (request.method().equals(HttpMethod.POST)) {
+          answer.unavailable(Unavailable.NOT_DONE, Unavailable.json(STARTING));
+        } else {
+          answer.close();
+        }
+      });
 
   /**
    * @param refusal supplies the node's current refusal
@@ -53,12 +52,11 @@ public record StartupRoutes(Supplier<Failed> refusal, BooleanSupplier started) {
     }
     return switch (path) {
       case "/health" ->
-          Route.get(
-              (request, answer) ->
-                  answer.whole(
-                      HttpResponseStatus.SERVICE_UNAVAILABLE,
-                      HttpResponder.JSON,
-                      "{\"health\":\"false\"}"));
+          Route.get((request, answer) ->
+              answer.whole(
+                  HttpResponseStatus.SERVICE_UNAVAILABLE,
+                  HttpResponder.JSON,
+                  "{\"health\":\"false\"}"));
       // A liveness probe must not restart a node that reads a large file.
       case "/livez", "/livez/serializable_read" ->
           Route.get((request, answer) -> Probes.answer(answer, true, "ok"));

@@ -78,10 +78,9 @@ final class Collector {
     if (!old) {
       postgres
           .clusters()
-          .forEach(
-              each ->
-                  PostgresDiagnosis.causes(each, store)
-                      .forEach(cause -> explained.add(cause.offlineNode())));
+          .forEach(each ->
+              PostgresDiagnosis.causes(each, store)
+                  .forEach(cause -> explained.add(cause.offlineNode())));
     }
     List<Finding> findings =
         new ArrayList<>(StoreFindings.of(examined, !postgres.clusters().isEmpty(), explained));

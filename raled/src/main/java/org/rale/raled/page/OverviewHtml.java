@@ -147,11 +147,10 @@ final class OverviewHtml {
                 : ", and all " + store.nodes().size() + " nodes are online.");
     String primaries =
         overview.postgres().stream()
-            .map(
-                each ->
-                    each.follows()
-                        ? "Cluster " + each.name() + " follows the other site"
-                        : each.chosen() + " is primary of " + each.name())
+            .map(each ->
+                each.follows()
+                    ? "Cluster " + each.name() + " follows the other site"
+                    : each.chosen() + " is primary of " + each.name())
             .collect(Collectors.joining(", "));
     int count = overview.postgres().size();
     if (count == 0) {
@@ -204,12 +203,11 @@ final class OverviewHtml {
     cluster.history().stream()
         .filter(each -> each.isRecentFailover(now))
         .reduce((earlier, later) -> later)
-        .ifPresent(
-            each ->
-                figure(
-                    "Last failover",
-                    Age.ofEpochMilli(each.epochMs(), now).phrase(),
-                    each.to().isEmpty() ? "" : "to " + each.to()));
+        .ifPresent(each ->
+            figure(
+                "Last failover",
+                Age.ofEpochMilli(each.epochMs(), now).phrase(),
+                each.to().isEmpty() ? "" : "to " + each.to()));
     html.add("</dl>\n");
   }
 
@@ -438,16 +436,15 @@ final class OverviewHtml {
     html.add(
         "<table><thead><tr><th scope=\"col\">Slot</th><th scope=\"col\">State</th>"
             + "<th scope=\"col\" class=\"number\">Behind</th></tr></thead><tbody>\n");
-    clients.forEach(
-        (slot, client) -> {
-          html.add(
-              "<tr><th scope=\"row\">{}</th><td class=\"{}\">{}</td>",
-              slot,
-              client.needsAttention() ? "wrong" : "",
-              client.state().word());
-          number(client.lagBytes() < 0 ? "–" : Phrases.bytes(client.lagBytes()));
-          html.add("</tr>\n");
-        });
+    clients.forEach((slot, client) -> {
+      html.add(
+          "<tr><th scope=\"row\">{}</th><td class=\"{}\">{}</td>",
+          slot,
+          client.needsAttention() ? "wrong" : "",
+          client.state().word());
+      number(client.lagBytes() < 0 ? "–" : Phrases.bytes(client.lagBytes()));
+      html.add("</tr>\n");
+    });
     html.add("</tbody></table>");
   }
 

@@ -110,22 +110,18 @@ public final class Page implements AutoCloseable {
   }
 
   private Route live(Function<State, String> body) {
-    return Route.get(
-        (request, answer) ->
-            recent
-                .get()
-                .thenAcceptAsync(
-                    state ->
-                        answer.whole(state.status, headers(HTML, "no-store"), body.apply(state)),
-                    answer.session()::execute));
+    return Route.get((request, answer) ->
+        recent
+            .get()
+            .thenAcceptAsync(
+                state -> answer.whole(state.status, headers(HTML, "no-store"), body.apply(state)),
+                answer.session()::execute));
   }
 
   /** A new version of the program has other addresses for its files, so browsers may keep them. */
   private static Route file(String content, String type) {
-    return Route.get(
-        (request, answer) ->
-            answer.whole(
-                HttpResponseStatus.OK, headers(type, "max-age=31536000, immutable"), content));
+    return Route.get((request, answer) ->
+        answer.whole(HttpResponseStatus.OK, headers(type, "max-age=31536000, immutable"), content));
   }
 
   private static HttpHeaders headers(String type, String caching) {

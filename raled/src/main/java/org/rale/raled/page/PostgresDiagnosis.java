@@ -57,23 +57,20 @@ final class PostgresDiagnosis {
       }
     }
     List<Finding> findings = new ArrayList<>();
-    restarts.forEach(
-        (settings, servers) ->
-            findings.add(
-                new Finding(
-                    Finding.Level.HINT,
-                    need(name, servers, "attention"),
-                    "A restart is pending for " + String.join(", ", settings) + ".",
-                    List.of(),
-                    List.of(
-                        new Cause.Step("", Causes.restartCommands(cluster.state(), servers))))));
-    notes.forEach(
-        (note, servers) ->
-            findings.add(
-                new Finding(
-                    Finding.Level.HINT,
-                    need(name, servers, "attention"),
-                    Phrases.sentence(note, cluster.names()))));
+    restarts.forEach((settings, servers) ->
+        findings.add(
+            new Finding(
+                Finding.Level.HINT,
+                need(name, servers, "attention"),
+                "A restart is pending for " + String.join(", ", settings) + ".",
+                List.of(),
+                List.of(new Cause.Step("", Causes.restartCommands(cluster.state(), servers))))));
+    notes.forEach((note, servers) ->
+        findings.add(
+            new Finding(
+                Finding.Level.HINT,
+                need(name, servers, "attention"),
+                Phrases.sentence(note, cluster.names()))));
     return findings;
   }
 

@@ -54,15 +54,13 @@ final class Claims {
     handler.refuse(
         refused,
         (reply, call) ->
-            peers.loop.execute(
-                () -> {
-                  report(hello.sender(), credible, reply);
-                  call.filter(PeerMessage.Call.class::isInstance)
-                      .map(PeerMessage.Call.class::cast)
-                      .filter(
-                          it -> it.purpose() == PeerMessage.Call.Purpose.ADD ? mayAdd : credible)
-                      .ifPresent(it -> peers.events().called(hello.sender(), it));
-                }));
+            peers.loop.execute(() -> {
+              report(hello.sender(), credible, reply);
+              call.filter(PeerMessage.Call.class::isInstance)
+                  .map(PeerMessage.Call.class::cast)
+                  .filter(it -> it.purpose() == PeerMessage.Call.Purpose.ADD ? mayAdd : credible)
+                  .ifPresent(it -> peers.events().called(hello.sender(), it));
+            }));
   }
 
   /**

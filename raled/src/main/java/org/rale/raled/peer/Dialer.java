@@ -326,25 +326,24 @@ final class Dialer {
   private void connect(InetSocketAddress address) {
     ChannelFuture connecting = environment.connect(this, address);
     attempt = connecting.channel();
-    connecting.addListener(
-        done -> {
-          if (done.isSuccess() || state != State.DIALLING) {
-            return;
-          }
-          if (redial) {
-            if (redialled) {
-              // Datagrams from a member's new address would otherwise keep the old one in use.
-              countFailure();
-            }
-            dial();
-          } else {
-            if (done.cause() instanceof ConnectTimeoutException) {
-              // The kernel has repeated this attempt already, so it counts for all rounds.
-              failures += RECORDED_ROUNDS - 1;
-            }
-            fail(reason(address, done.cause()));
-          }
-        });
+    connecting.addListener(done -> {
+      if (done.isSuccess() || state != State.DIALLING) {
+        return;
+      }
+      if (redial) {
+        if (redialled) {
+          // Datagrams from a member's new address would otherwise keep the old one in use.
+          countFailure();
+        }
+        dial();
+      } else {
+        if (done.cause() instanceof ConnectTimeoutException) {
+          // The kernel has repeated this attempt already, so it counts for all rounds.
+          failures += RECORDED_ROUNDS - 1;
+        }
+        fail(reason(address, done.cause()));
+      }
+    });
   }
 
   private void fail(String reason) {

@@ -87,13 +87,12 @@ final class InboundHandshake extends LinkHandshake {
 
   @Override
   public void noCommonVersion(LinkHandler handler, String reason) {
-    peers.loop.execute(
-        () -> {
-          peers.counters.count(Drop.REFUSED_HANDSHAKE);
-          // The caller has not said who it is.
-          Identity self = Founding.disguise(peers.view().self());
-          handler.refuse(new Refused(self, Handshake.Refusal.VERSION, reason));
-        });
+    peers.loop.execute(() -> {
+      peers.counters.count(Drop.REFUSED_HANDSHAKE);
+      // The caller has not said who it is.
+      Identity self = Founding.disguise(peers.view().self());
+      handler.refuse(new Refused(self, Handshake.Refusal.VERSION, reason));
+    });
   }
 
   @Override

@@ -124,31 +124,29 @@ final class LinkHandler extends ChannelDuplexHandler {
    * @param welcome the answer to send if the other node dialled, otherwise null
    */
   void open(Link openLink, Handshake.@Nullable Welcome welcome) {
-    runInLoop(
-        () -> {
-          if (state == State.CLOSED) {
-            return;
-          }
-          state = State.OPEN;
-          link = openLink;
-          opened.run();
-          if (welcome != null) {
-            context().write(writer.encode(context().alloc(), welcome));
-          }
-          held.forEach(each -> write(each.batch(), each.promise()));
-          held.clear();
-          context().flush();
-        });
+    runInLoop(() -> {
+      if (state == State.CLOSED) {
+        return;
+      }
+      state = State.OPEN;
+      link = openLink;
+      opened.run();
+      if (welcome != null) {
+        context().write(writer.encode(context().alloc(), welcome));
+      }
+      held.forEach(each -> write(each.batch(), each.promise()));
+      held.clear();
+      context().flush();
+    });
   }
 
   /** Sends a message of the transport's own. Any thread may call this. */
   void tell(PeerMessage message) {
-    runInLoop(
-        () -> {
-          if (state != State.CLOSED) {
-            context().writeAndFlush(writer.encode(context().alloc(), message));
-          }
-        });
+    runInLoop(() -> {
+      if (state != State.CLOSED) {
+        context().writeAndFlush(writer.encode(context().alloc(), message));
+      }
+    });
   }
 
   /** Answers the handshake with a refusal, then closes. Any thread may call this. */
@@ -165,19 +163,16 @@ final class LinkHandler extends ChannelDuplexHandler {
    */
   void refuse(
       Handshake.Refused refused, BiConsumer<Optional<Parting>, Optional<PeerMessage>> closed) {
-    runInLoop(
-        () -> {
-          if (state != State.CLOSED) {
-            state = State.REFUSED;
-            context().writeAndFlush(writer.encode(context().alloc(), refused));
-            channel()
-                .closeFuture()
-                .addListener(
-                    done ->
-                        closed.accept(
-                            Optional.ofNullable(replyToRefusal), Optional.ofNullable(call)));
-          }
-        });
+    runInLoop(() -> {
+      if (state != State.CLOSED) {
+        state = State.REFUSED;
+        context().writeAndFlush(writer.encode(context().alloc(), refused));
+        channel()
+            .closeFuture()
+            .addListener(done ->
+                closed.accept(Optional.ofNullable(replyToRefusal), Optional.ofNullable(call)));
+      }
+    });
   }
 
   /**
@@ -190,13 +185,12 @@ final class LinkHandler extends ChannelDuplexHandler {
   }
 
   private void closeAfter(Supplier<ByteBuf> lastMessage) {
-    runInLoop(
-        () -> {
-          if (state != State.CLOSED) {
-            state = State.CLOSED;
-            context().writeAndFlush(lastMessage.get()).addListener(ChannelFutureListener.CLOSE);
-          }
-        });
+    runInLoop(() -> {
+      if (state != State.CLOSED) {
+        state = State.CLOSED;
+        context().writeAndFlush(lastMessage.get()).addListener(ChannelFutureListener.CLOSE);
+      }
+    });
   }
 
   /**
@@ -204,18 +198,17 @@ final class LinkHandler extends ChannelDuplexHandler {
    * LinkTiming#PROBE_TIMEOUT_MS}. Any thread may call this.
    */
   void probe() {
-    runInLoop(
-        () -> {
-          long probeSent = timing.nanoClock().getAsLong();
-          sendKeepAlive();
-          runAfter(
-              LinkTiming.PROBE_TIMEOUT_MS,
-              () -> {
-                if (lastHeardNanos - probeSent <= 0) {
-                  close("the peer has reconnected, and this older link is silent");
-                }
-              });
-        });
+    runInLoop(() -> {
+      long probeSent = timing.nanoClock().getAsLong();
+      sendKeepAlive();
+      runAfter(
+          LinkTiming.PROBE_TIMEOUT_MS,
+          () -> {
+            if (lastHeardNanos - probeSent <= 0) {
+              close("the peer has reconnected, and this older link is silent");
+            }
+          });
+    });
   }
 
   /**

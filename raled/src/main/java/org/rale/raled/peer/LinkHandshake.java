@@ -47,20 +47,19 @@ abstract sealed class LinkHandshake implements LinkOwner
 
   @Override
   public void parted(Link link, PeerMessage.Parting parting) {
-    peers.loop.execute(
-        () -> {
-          int nodeId = link.peer.nodeId();
-          Optional<Refused> unconfirmed = links.provisional.remove(link);
-          unconfirmed.ifPresent(refused -> rejected(link, refused));
-          // A node that dialled and got only a provisional link may run on a replaced disk. Its
-          // reason then says nothing about the member.
-          boolean isMember = link.isReported() || (unconfirmed.isPresent() && link.dialled);
-          if (isMember && peers.get(nodeId) != null && !peers.isClosed()) {
-            peers.logLimiter.noteRejection(nodeId, peers.nanos());
-            peers
-                .events()
-                .linkRefused(nodeId, new Refused(link.peer, parting.refusal(), parting.reason()));
-          }
-        });
+    peers.loop.execute(() -> {
+      int nodeId = link.peer.nodeId();
+      Optional<Refused> unconfirmed = links.provisional.remove(link);
+      unconfirmed.ifPresent(refused -> rejected(link, refused));
+      // A node that dialled and got only a provisional link may run on a replaced disk. Its
+      // reason then says nothing about the member.
+      boolean isMember = link.isReported() || (unconfirmed.isPresent() && link.dialled);
+      if (isMember && peers.get(nodeId) != null && !peers.isClosed()) {
+        peers.logLimiter.noteRejection(nodeId, peers.nanos());
+        peers
+            .events()
+            .linkRefused(nodeId, new Refused(link.peer, parting.refusal(), parting.reason()));
+      }
+    });
   }
 }

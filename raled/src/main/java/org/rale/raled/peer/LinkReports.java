@@ -49,13 +49,12 @@ record LinkReports(PeerTable peers) {
         before == null
             || (now.inCluster() && before.identity.clusterId() != now.clusterId())
             || before.version != link.version;
-    link.report(
-        () -> {
-          if (changed) {
-            peer.reported = new Reported(now, link.version);
-            peers.events().linkUp(now, link.priority, link.version);
-          }
-        });
+    link.report(() -> {
+      if (changed) {
+        peer.reported = new Reported(now, link.version);
+        peers.events().linkUp(now, link.priority, link.version);
+      }
+    });
     log.atLevel(peers.logLimiter.levelOfLinkChange(peer.nodeId, peers.nanos()))
         .log(
             "link to node {} is open ({}, {})",

@@ -96,13 +96,12 @@ public final class NettyTransport implements Transport {
   public void start(PeerEvents events, ClusterView first) {
     viewChanged(first);
     peers.start(events, first);
-    peers.loop.execute(
-        () -> {
-          datagrams.applySecurity();
-          port.open(datagrams);
-          links.publish(first);
-          datagrams.probe();
-        });
+    peers.loop.execute(() -> {
+      datagrams.applySecurity();
+      port.open(datagrams);
+      links.publish(first);
+      datagrams.probe();
+    });
   }
 
   @Override

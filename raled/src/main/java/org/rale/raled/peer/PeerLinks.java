@@ -206,12 +206,11 @@ final class PeerLinks implements Dialer.Environment {
               }
             })
         .connect(address)
-        .addListener(
-            done -> {
-              if (!done.isSuccess()) {
-                unanswered.remove(handler);
-              }
-            });
+        .addListener(done -> {
+          if (!done.isSuccess()) {
+            unanswered.remove(handler);
+          }
+        });
   }
 
   @Override

@@ -81,13 +81,12 @@ final class ProvisionalLinks {
   /** Confirms the links to nodes that the current view accepts. */
   void confirmKnown() {
     new LinkedHashMap<>(entries)
-        .forEach(
-            (link, entry) -> {
-              if (Admission.judge(peers.view(), link.peer).isEmpty()) {
-                entries.remove(link);
-                entry.handshake.confirmed(link);
-              }
-            });
+        .forEach((link, entry) -> {
+          if (Admission.judge(peers.view(), link.peer).isEmpty()) {
+            entries.remove(link);
+            entry.handshake.confirmed(link);
+          }
+        });
   }
 
   void close() {

@@ -61,12 +61,11 @@ final class Patroni {
     Map<String, String> keys = new HashMap<>();
     entries.forEach((key, entry) -> keys.put(key, entry.value()));
     Map<String, Map<String, String>> members = new TreeMap<>();
-    keys.forEach(
-        (key, value) -> {
-          if (key.startsWith(SERVERS)) {
-            members.put(key.substring(SERVERS.length()), fields(value));
-          }
-        });
+    keys.forEach((key, value) -> {
+      if (key.startsWith(SERVERS)) {
+        members.put(key.substring(SERVERS.length()), fields(value));
+      }
+    });
     Map<String, String> config = fields(keys.get("config"));
     boolean founded = keys.getOrDefault("initialize", "").matches("[0-9]+") && !config.isEmpty();
     if (!founded && members.values().stream().noneMatch(member -> member.containsKey("state"))) {
@@ -81,9 +80,8 @@ final class Patroni {
             AgentNumbers.parse(leader.get("xlog_location")));
     long timeline = AgentNumbers.parse(leader.get("timeline"));
     List<Server> servers = new ArrayList<>();
-    members.forEach(
-        (member, fields) ->
-            servers.add(server(member, fields, member.equals(chosen), sync, end, timeline)));
+    members.forEach((member, fields) ->
+        servers.add(server(member, fields, member.equals(chosen), sync, end, timeline)));
     boolean paused = "true".equals(config.get("pause"));
     List<PrimaryChange> history = history(keys.get("history"));
     long recorded =
@@ -270,11 +268,10 @@ final class Patroni {
     Optional.ofNullable(json).flatMap(JsonInput::object).stream()
         .flatMap(ObjectNode::propertyStream)
         .limit(MAX_FIELDS)
-        .forEach(
-            field -> {
-              JsonNode value = field.getValue();
-              fields.put(field.getKey(), value.isObject() ? value.toString() : value.asText(""));
-            });
+        .forEach(field -> {
+          JsonNode value = field.getValue();
+          fields.put(field.getKey(), value.isObject() ? value.toString() : value.asText(""));
+        });
     return fields;
   }
 }

@@ -65,12 +65,11 @@ final class PortProbe {
     ChannelFuture attempt =
         socket.channel().connect(addresses.get(attempts.size() % addresses.size()));
     attempts.add(attempt);
-    attempt.addListener(
-        done -> {
-          if (done.isSuccess()) {
-            finish(Result.REACHED);
-          }
-        });
+    attempt.addListener(done -> {
+      if (done.isSuccess()) {
+        finish(Result.REACHED);
+      }
+    });
     if (attempts.size() < ATTEMPTS) {
       loop.schedule(this::attempt, INTERVAL_MS);
     } else {

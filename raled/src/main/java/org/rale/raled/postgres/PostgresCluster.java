@@ -125,12 +125,11 @@ public record PostgresCluster(
     return history.stream()
         .reduce((earlier, later) -> later)
         .filter(last -> last.timeline() >= timeline)
-        .filter(
-            last ->
-                incidents.stream()
-                    // The timelines may prove the order, whatever the clocks said.
-                    .filter(each -> last.timeline() != timeline || each.timeline() >= timeline)
-                    .noneMatch(
-                        each -> each.cause().replacesDatabase() && each.endMs() > last.epochMs()));
+        .filter(last ->
+            incidents.stream()
+                // The timelines may prove the order, whatever the clocks said.
+                .filter(each -> last.timeline() != timeline || each.timeline() >= timeline)
+                .noneMatch(
+                    each -> each.cause().replacesDatabase() && each.endMs() > last.epochMs()));
   }
 }

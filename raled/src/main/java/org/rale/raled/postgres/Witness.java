@@ -84,16 +84,15 @@ public final class Witness implements AutoCloseable {
    */
   public void submit(
       Request.Probe request, List<Member> members, int timeoutMs, Consumer<Response> reply) {
-    loop.execute(
-        () -> {
-          if (admit(request.cluster())) {
-            new Round(request, members, reply).read(timeoutMs);
-          } else {
-            reply.accept(
-                Response.Failed.of(
-                    ErrorCode.OVERLOADED, "too many PROBE requests", "try again in a second"));
-          }
-        });
+    loop.execute(() -> {
+      if (admit(request.cluster())) {
+        new Round(request, members, reply).read(timeoutMs);
+      } else {
+        reply.accept(
+            Response.Failed.of(
+                ErrorCode.OVERLOADED, "too many PROBE requests", "try again in a second"));
+      }
+    });
   }
 
   private boolean admit(String cluster) {

@@ -25,16 +25,15 @@ public final class CertificateUsage {
   /** Notes a connection whose handshake has succeeded. */
   void connected(Channel connection) {
     Tls.certificate(connection)
-        .ifPresent(
-            shown -> {
-              Name name =
-                  new Name(
-                      shown.getSubjectX500Principal().getName(),
-                      shown.getIssuerX500Principal().getName(),
-                      shown.getNotAfter().toInstant());
-              count(name, 1);
-              connection.closeFuture().addListener(closed -> count(name, -1));
-            });
+        .ifPresent(shown -> {
+          Name name =
+              new Name(
+                  shown.getSubjectX500Principal().getName(),
+                  shown.getIssuerX500Principal().getName(),
+                  shown.getNotAfter().toInstant());
+          count(name, 1);
+          connection.closeFuture().addListener(closed -> count(name, -1));
+        });
   }
 
   private synchronized void count(Name name, int more) {

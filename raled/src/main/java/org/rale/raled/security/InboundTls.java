@@ -51,12 +51,11 @@ final class InboundTls extends SslHandler {
     public void execute(Runnable step) {
       Channel connection = channel;
       waiting = true;
-      thread.execute(
-          () -> {
-            if (connection == null || connection.isOpen()) {
-              step.run();
-            }
-          });
+      thread.execute(() -> {
+        if (connection == null || connection.isOpen()) {
+          step.run();
+        }
+      });
     }
   }
 

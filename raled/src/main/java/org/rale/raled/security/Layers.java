@@ -104,10 +104,9 @@ public record Layers(SecurityContext security) {
   public Optional<String> misnamed(Channel channel, Member member) {
     return Tls.certificate(channel)
         .filter(shown -> !allowsPlain() && !Certificates.names(shown, member.host()))
-        .map(
-            shown ->
-                "the certificate of node %d does not name %s: issue it a certificate for that address"
-                    .formatted(member.id(), member.host()));
+        .map(shown ->
+            "the certificate of node %d does not name %s: issue it a certificate for that address"
+                .formatted(member.id(), member.host()));
   }
 
   /** Describes a configured layer that a link lacks, for the operators of both nodes. */

@@ -96,14 +96,13 @@ final class LinkAddressFile {
   private static String lines(Map<End, InetAddress> links) {
     return links.entrySet().stream()
         .filter(link -> !link.getValue().isLoopbackAddress())
-        .map(
-            link ->
-                "%s %016x %s %s\n"
-                    .formatted(
-                        link.getKey().nodeId(),
-                        link.getKey().incarnation(),
-                        link.getKey().dialled() ? "out" : "in",
-                        NetUtil.toAddressString(link.getValue())))
+        .map(link ->
+            "%s %016x %s %s\n"
+                .formatted(
+                    link.getKey().nodeId(),
+                    link.getKey().incarnation(),
+                    link.getKey().dialled() ? "out" : "in",
+                    NetUtil.toAddressString(link.getValue())))
         .sorted()
         .collect(Collectors.joining());
   }

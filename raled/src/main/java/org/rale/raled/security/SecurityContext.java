@@ -76,12 +76,11 @@ public final class SecurityContext {
     SslHandler handler = tls.get().accepting(connection, http);
     handler
         .handshakeFuture()
-        .addListener(
-            done -> {
-              if (done.isSuccess()) {
-                usage.connected(connection);
-              }
-            });
+        .addListener(done -> {
+          if (done.isSuccess()) {
+            usage.connected(connection);
+          }
+        });
     return handler;
   }
 

@@ -58,10 +58,8 @@ public final class TlsFailure {
   /** Whether the other side's certificate comes from a RALE authority that is not trusted here. */
   public static boolean isForeignAuthority(Throwable failure) {
     return causes(failure)
-        .anyMatch(
-            cause ->
-                cause instanceof Authorities.UnknownIssuerException unknown
-                    && unknown.isGenerated());
+        .anyMatch(cause ->
+            cause instanceof Authorities.UnknownIssuerException unknown && unknown.isGenerated());
   }
 
   /**

@@ -227,11 +227,10 @@ public final class ClientSession {
 
   /** Closes the connection to release its unread replies. Any thread may call this. */
   void dropSlowReader() {
-    loop.execute(
-        () ->
-            StalledReader.close(
-                stalledReaderContext,
-                "it reads its replies too slowly, and newer data needs the memory"));
+    loop.execute(() ->
+        StalledReader.close(
+            stalledReaderContext,
+            "it reads its replies too slowly, and newer data needs the memory"));
   }
 
   private void close() {

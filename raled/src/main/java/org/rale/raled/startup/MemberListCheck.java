@@ -45,11 +45,10 @@ public final class MemberListCheck {
   public static Optional<String> warningOfOwnEntry(Founder own, Membership known) {
     return known
         .member(own.id())
-        .filter(
-            member ->
-                !member.name().equals(own.name())
-                    || member.ralePort() != own.ralePort()
-                    || member.dstorePort() != own.dstorePort())
+        .filter(member ->
+            !member.name().equals(own.name())
+                || member.ralePort() != own.ralePort()
+                || member.dstorePort() != own.dstorePort())
         .map(member -> difference(own, member));
   }
 

@@ -96,11 +96,10 @@ final class ReplyWriter {
     startedWrites++;
     ChannelFuture write = ctx.writeAndFlush(bytes);
     lastWrite = write;
-    write.addListener(
-        done -> {
-          completedWrites++;
-          memory.add(-size);
-        });
+    write.addListener(done -> {
+      completedWrites++;
+      memory.add(-size);
+    });
     bytesSinceFlush += size;
     // A client that reads long replies quickly must not keep the event loop to itself either.
     if (bytesSinceFlush >= ClientLimits.MAX_UNREAD_BYTES

@@ -110,21 +110,19 @@ public final class GuardedNode implements AutoCloseable {
       ParsedLine parsed = parser.parse(line.getBytes(StandardCharsets.UTF_8));
       CompletableFuture<byte[]> reply = new CompletableFuture<>();
       if (parsed instanceof ParsedLine.Access request) {
-        session.execute(
-            () ->
-                session.submit(
-                    session.authenticator().caller(),
-                    request.request(),
-                    PATIENCE_MS,
-                    rendered(parsed, reply, ReplyRenderer::render)));
+        session.execute(() ->
+            session.submit(
+                session.authenticator().caller(),
+                request.request(),
+                PATIENCE_MS,
+                rendered(parsed, reply, ReplyRenderer::render)));
       } else if (parsed instanceof ParsedLine.Parsed request) {
-        session.execute(
-            () ->
-                session.submit(
-                    session.authenticator().caller(),
-                    request.request(),
-                    PATIENCE_MS,
-                    rendered(parsed, reply, ReplyRenderer::render)));
+        session.execute(() ->
+            session.submit(
+                session.authenticator().caller(),
+                request.request(),
+                PATIENCE_MS,
+                rendered(parsed, reply, ReplyRenderer::render)));
       } else {
         throw new IllegalArgumentException(line + " is no request: " + parsed);
       }

@@ -318,11 +318,10 @@ class GrpcTest {
 
   @Test
   void compressedRequestsAreRefused() {
-    assertThatThrownBy(
-            () ->
-                ClusterGrpc.newBlockingStub(channel)
-                    .withCompression("gzip")
-                    .memberList(MemberListRequest.getDefaultInstance()))
+    assertThatThrownBy(() ->
+            ClusterGrpc.newBlockingStub(channel)
+                .withCompression("gzip")
+                .memberList(MemberListRequest.getDefaultInstance()))
         .hasMessageContaining("UNIMPLEMENTED")
         .hasMessageContaining("gzip");
   }

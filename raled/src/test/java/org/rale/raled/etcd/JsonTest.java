@@ -193,12 +193,11 @@ class JsonTest {
   void writeInFlightAtShutdownGetsAnError() throws Exception {
     CompletableFuture<Request> submitted = new CompletableFuture<>();
     try (ScriptedServer silent =
-            new ScriptedServer(
-                (request, timeoutMs, reply) -> {
-                  if (request instanceof Request.Change) {
-                    submitted.complete(request);
-                  }
-                });
+            new ScriptedServer((request, timeoutMs, reply) -> {
+              if (request instanceof Request.Change) {
+                submitted.complete(request);
+              }
+            });
         Socket client = new Socket(InetAddress.getLoopbackAddress(), silent.port())) {
       client.getOutputStream().write(keptAlive("/v3/lease/revoke", "curl/8.0").getBytes(UTF_8));
       submitted.get(20, TimeUnit.SECONDS);

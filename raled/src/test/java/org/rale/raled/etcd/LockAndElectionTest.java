@@ -86,13 +86,12 @@ class LockAndElectionTest extends LiveNodeFixture {
   @Test
   void aQueueGetsTheLockInOrderAndEachWaiterChecksOnce() throws Exception {
     AtomicInteger checks = new AtomicInteger();
-    node.observe(
-        request -> {
-          // The node's own probes have no conditions.
-          if (request instanceof Request.Read read && !read.txn().compares().isEmpty()) {
-            checks.incrementAndGet();
-          }
-        });
+    node.observe(request -> {
+      // The node's own probes have no conditions.
+      if (request instanceof Request.Read read && !read.txn().compares().isEmpty()) {
+        checks.incrementAndGet();
+      }
+    });
     List<ListenableFuture<LockResponse>> queue = new ArrayList<>();
     for (int i = 0; i < 20; i++) {
       long lease = lease();
@@ -113,12 +112,11 @@ class LockAndElectionTest extends LiveNodeFixture {
   void waiterDoesNotTakeTheEndOfALaterWaiterForThatOfTheHolder() throws Exception {
     ByteString key = lock(lease()).get(PATIENCE_S, TimeUnit.SECONDS).getKey();
     BlockingQueue<Request> watches = new LinkedBlockingQueue<>();
-    node.observe(
-        request -> {
-          if (request instanceof Request.Watch) {
-            watches.add(request);
-          }
-        });
+    node.observe(request -> {
+      if (request instanceof Request.Watch) {
+        watches.add(request);
+      }
+    });
     ListenableFuture<LockResponse> waits = lock(lease());
     watches.take();
 

@@ -100,13 +100,12 @@ class PastReadsTest extends LiveNodeFixture {
                           .build())
                   .getSucceeded())
           .isTrue();
-      assertThatThrownBy(
-              () ->
-                  kv.txn(
-                      ifAbsent("none")
-                          .addSuccess(write("k", "third"))
-                          .addSuccess(read("k", revision))
-                          .build()))
+      assertThatThrownBy(() ->
+              kv.txn(
+                  ifAbsent("none")
+                      .addSuccess(write("k", "third"))
+                      .addSuccess(read("k", revision))
+                      .build()))
           .hasMessageContaining(revision == FUTURE ? "future revision" : "has been compacted");
     }
     assertThat(node.command("GET k")).isEqualTo("OK: second");
@@ -165,13 +164,12 @@ class PastReadsTest extends LiveNodeFixture {
     put("k", "first");
     raceWithFlag();
 
-    assertThatThrownBy(
-            () ->
-                kv.txn(
-                    ifAbsent("flag")
-                        .addFailure(write("k", "second"))
-                        .addFailure(read("k", FUTURE))
-                        .build()))
+    assertThatThrownBy(() ->
+            kv.txn(
+                ifAbsent("flag")
+                    .addFailure(write("k", "second"))
+                    .addFailure(read("k", FUTURE))
+                    .build()))
         .hasMessageContaining("future revision");
     assertThat(node.command("GET k")).isEqualTo("OK: first");
   }

@@ -95,12 +95,11 @@ class RevisionsTest extends LiveNodeFixture {
   @Test
   void laggingNodeTimesOutRatherThanGuessTheRevisionOfANoOp() throws Exception {
     try (ScriptedServer behind =
-        new ScriptedServer(
-            (request, ms, reply) ->
-                reply.accept(
-                    request instanceof Request.Change
-                        ? new Response.Deleted(0, 20)
-                        : Failed.of(ErrorCode.OVERLOADED, "busy")))) {
+        new ScriptedServer((request, ms, reply) ->
+            reply.accept(
+                request instanceof Request.Change
+                    ? new Response.Deleted(0, 20)
+                    : Failed.of(ErrorCode.OVERLOADED, "busy")))) {
       assertThat(behind.post("/v3/kv/deleterange", "{\"key\":\"aw==\"}"))
           .contains("request timed out");
     }

@@ -260,13 +260,12 @@ class HooksTest {
     hooks.viewChanged(view(1, 5, 3));
     await(() -> !read("up").isEmpty());
     Thread hurry =
-        new Thread(
-            () -> {
-              while (!logged("killed the running hook")) {
-                hooks.hurry();
-                LockSupport.parkNanos(5_000_000);
-              }
-            });
+        new Thread(() -> {
+          while (!logged("killed the running hook")) {
+            hooks.hurry();
+            LockSupport.parkNanos(5_000_000);
+          }
+        });
     hurry.start();
     hooks.stop(LONG.multipliedBy(10));
     hurry.join();

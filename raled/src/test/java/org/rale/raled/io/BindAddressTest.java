@@ -25,11 +25,10 @@ class BindAddressTest {
   @Test
   void warnsIfHostNameResolvesToLoopback() throws UnknownHostException {
     assertThat(BindAddress.warning("db1", address("127.0.1.1")))
-        .hasValueSatisfying(
-            text ->
-                assertThat(text)
-                    .startsWith("the name db1 is 127.0.1.1 on this machine")
-                    .contains("/etc/hosts", "bind_ip"));
+        .hasValueSatisfying(text ->
+            assertThat(text)
+                .startsWith("the name db1 is 127.0.1.1 on this machine")
+                .contains("/etc/hosts", "bind_ip"));
     assertThat(BindAddress.warning("db1", address("198.51.100.1"))).isEmpty();
   }
 

@@ -34,22 +34,20 @@ class LoopSchedulerTest {
   private void inOneRound(Runnable work) throws Exception {
     CompletableFuture<Void> ended = new CompletableFuture<>();
     var loop = loops.peerLoop();
-    loop.execute(
-        () -> {
-          work.run();
-          loop.execute(() -> loop.executeAfterEventLoopIteration(() -> ended.complete(null)));
-        });
+    loop.execute(() -> {
+      work.run();
+      loop.execute(() -> loop.executeAfterEventLoopIteration(() -> ended.complete(null)));
+    });
     ended.get();
   }
 
   @Test
   void taskScheduledTwiceInOneLoopIterationRunsOnce() throws Exception {
     Runnable turn = turns::incrementAndGet;
-    inOneRound(
-        () -> {
-          scheduler.soon(turn);
-          scheduler.soon(turn);
-        });
+    inOneRound(() -> {
+      scheduler.soon(turn);
+      scheduler.soon(turn);
+    });
     assertThat(turns).hasValue(1);
     inOneRound(() -> scheduler.soon(turn));
     assertThat(turns).hasValue(2);
@@ -60,11 +58,10 @@ class LoopSchedulerTest {
     CompletableFuture<Long> taken = new CompletableFuture<>();
     Runnable turn = () -> taken.complete(System.nanoTime());
     long due = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(20);
-    inOneRound(
-        () -> {
-          scheduler.at(due + TimeUnit.HOURS.toNanos(1), turn);
-          scheduler.at(due, turn);
-        });
+    inOneRound(() -> {
+      scheduler.at(due + TimeUnit.HOURS.toNanos(1), turn);
+      scheduler.at(due, turn);
+    });
     assertThat(taken.get()).isGreaterThanOrEqualTo(due);
   }
 

@@ -214,15 +214,14 @@ final class NetworkTest {
     Client client = new Client(network(nio));
     int requests = 50_000;
     Thread writer =
-        new Thread(
-            () -> {
-              try {
-                client.say("GET abcdefgh\n".repeat(requests));
-                client.socket.shutdownOutput();
-              } catch (IOException e) {
-                throw new IllegalStateException(e);
-              }
-            });
+        new Thread(() -> {
+          try {
+            client.say("GET abcdefgh\n".repeat(requests));
+            client.socket.shutdownOutput();
+          } catch (IOException e) {
+            throw new IllegalStateException(e);
+          }
+        });
     writer.start();
     for (int i = 0; i < requests; i++) {
       assertThat(client.hear()).isEqualTo("OK: abcdefgh");
@@ -359,14 +358,13 @@ final class NetworkTest {
     Network network = network(false);
     Client stuck = new Client(network);
     Thread writer =
-        new Thread(
-            () -> {
-              try {
-                stuck.say(("GET " + "k".repeat(1_000) + "\n").repeat(100_000));
-              } catch (IOException e) {
-                // The test is over, and closed the connection.
-              }
-            });
+        new Thread(() -> {
+          try {
+            stuck.say(("GET " + "k".repeat(1_000) + "\n").repeat(100_000));
+          } catch (IOException e) {
+            // The test is over, and closed the connection.
+          }
+        });
     writer.start();
     Client good = new Client(network);
     for (int i = 0; i < 100; i++) {
@@ -429,17 +427,16 @@ final class NetworkTest {
   void S_17_keepsServingAfterManyConnectionsSendGarbage() throws Exception {
     Network network = network(false);
     IntStream.range(0, 50)
-        .forEach(
-            seed -> {
-              byte[] garbage = new byte[10_000];
-              new java.util.Random(seed).nextBytes(garbage);
-              try (Socket socket =
-                  new Socket(InetAddress.getLoopbackAddress(), network.dstoreAddress().getPort())) {
-                socket.getOutputStream().write(garbage);
-              } catch (IOException e) {
-                // Cut off in the middle, which is fine.
-              }
-            });
+        .forEach(seed -> {
+          byte[] garbage = new byte[10_000];
+          new java.util.Random(seed).nextBytes(garbage);
+          try (Socket socket =
+              new Socket(InetAddress.getLoopbackAddress(), network.dstoreAddress().getPort())) {
+            socket.getOutputStream().write(garbage);
+          } catch (IOException e) {
+            // Cut off in the middle, which is fine.
+          }
+        });
     // Some of them may still be in the accept queue, and use up the connection slots.
     TestNode.until("a client is served", () -> pongs(network));
   }

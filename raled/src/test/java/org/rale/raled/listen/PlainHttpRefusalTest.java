@@ -20,11 +20,10 @@ class PlainHttpRefusalTest {
     // In one task, as ProtocolDetector does it.
     channel
         .eventLoop()
-        .execute(
-            () -> {
-              ChannelHandlerContext ctx = channel.pipeline().addLast(refusal).context(refusal);
-              refusal.channelRead(ctx, Unpooled.copiedBuffer(request, US_ASCII));
-            });
+        .execute(() -> {
+          ChannelHandlerContext ctx = channel.pipeline().addLast(refusal).context(refusal);
+          refusal.channelRead(ctx, Unpooled.copiedBuffer(request, US_ASCII));
+        });
     channel.runPendingTasks();
     StringBuilder answer = new StringBuilder();
     for (ByteBuf part = channel.readOutbound(); part != null; part = channel.readOutbound()) {

@@ -94,11 +94,10 @@ class TlsClientsTest {
                           @Override
                           public void channelActive(ChannelHandlerContext ctx) {
                             ctx.writeAndFlush(Unpooled.copiedBuffer(requests, US_ASCII))
-                                .addListener(
-                                    sent ->
-                                        ((SslHandler) layer)
-                                            .closeOutbound()
-                                            .addListener(closed -> channel.shutdownOutput()));
+                                .addListener(sent ->
+                                    ((SslHandler) layer)
+                                        .closeOutbound()
+                                        .addListener(closed -> channel.shutdownOutput()));
                           }
 
                           @Override

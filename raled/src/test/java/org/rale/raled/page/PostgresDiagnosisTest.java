@@ -40,9 +40,8 @@ class PostgresDiagnosisTest {
     FakeTable table = new FakeTable().healthy().put("pg/main/" + key, value);
     assertThat(
             PostgresDiagnosis.of(table.cluster(), StoreNodes.UNKNOWN).stream()
-                .map(
-                    finding ->
-                        finding.headline().replace("PostgreSQL main", finding.level().name()))
+                .map(finding ->
+                    finding.headline().replace("PostgreSQL main", finding.level().name()))
                 .collect(Collectors.joining(", ")))
         .isEqualTo(findings);
   }
@@ -69,13 +68,12 @@ class PostgresDiagnosisTest {
     Diagnosis diagnosis =
         new Diagnosis(
             Stream.of(servers.split(" "))
-                .map(
-                    server ->
-                        Problem.of(
-                                ProblemCode.PROGRAMS_REPLACED,
-                                "they were replaced",
-                                "run rale-pg restart --node " + server)
-                            .about(server))
+                .map(server ->
+                    Problem.of(
+                            ProblemCode.PROGRAMS_REPLACED,
+                            "they were replaced",
+                            "run rale-pg restart --node " + server)
+                        .about(server))
                 .toList());
     PostgresCluster cluster =
         new PostgresCluster(

@@ -218,9 +218,8 @@ final class DatagramsTest {
         });
     long answered = ++round;
     two.send(1, new PeerMessage.Raft(new Message.HeartbeatResponse(1, answered, -1)));
-    one.awaitMessage(
-        message ->
-            message.equals(new PeerMessage.Raft(new Message.HeartbeatResponse(1, answered, -1))));
+    one.awaitMessage(message ->
+        message.equals(new PeerMessage.Raft(new Message.HeartbeatResponse(1, answered, -1))));
   }
 
   @Test

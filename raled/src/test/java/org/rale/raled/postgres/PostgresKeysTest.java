@@ -27,13 +27,12 @@ class PostgresKeysTest {
   }
 
   private PostgresKeys.Found find() {
-    return PostgresKeys.find(
-        (request, timeoutMs, reply) -> {
-          reads++;
-          Request.Read read = (Request.Read) request;
-          assertThat(read.local()).isTrue();
-          reply.accept(table.read(read));
-        });
+    return PostgresKeys.find((request, timeoutMs, reply) -> {
+      reads++;
+      Request.Read read = (Request.Read) request;
+      assertThat(read.local()).isTrue();
+      reply.accept(table.read(read));
+    });
   }
 
   private void ralePg(String cluster) throws Exception {

@@ -35,10 +35,9 @@ public final class TestSessions {
   /** Does the same for routes that submit nothing through the session. */
   public static ClientSession http(Channel channel) {
     return http(
-        of(
-            (request, timeoutMs, reply) -> {
-              throw new AssertionError(request);
-            }),
+        of((request, timeoutMs, reply) -> {
+          throw new AssertionError(request);
+        }),
         channel);
   }
 }

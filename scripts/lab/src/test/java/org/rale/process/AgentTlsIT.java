@@ -133,11 +133,10 @@ class AgentTlsIT {
     for (String file : files) {
       settings.append("\nrale_").append(file.replace("=", "_file = " + home + "/"));
     }
-    return patiently(
-        () -> {
-          Cli.Ended ended = RalePg.start(home, settings.toString(), "", "status").end();
-          return ended.out() + ended.err();
-        });
+    return patiently(() -> {
+      Cli.Ended ended = RalePg.start(home, settings.toString(), "", "status").end();
+      return ended.out() + ended.err();
+    });
   }
 
   /** On a busy machine, a handshake or a login may take longer than rale-pg waits. */

@@ -163,9 +163,8 @@ class AnonymousClientsIT {
                 "content-type application/grpc",
                 "te trailers")
             .map(header -> header.split(" ", 2))
-            .map(
-                pair ->
-                    "\0" + (char) pair[0].length() + pair[0] + (char) pair[1].length() + pair[1])
+            .map(pair ->
+                "\0" + (char) pair[0].length() + pair[0] + (char) pair[1].length() + pair[1])
             .collect(Collectors.joining());
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     DataOutputStream frames = new DataOutputStream(bytes);

@@ -160,9 +160,8 @@ class CommandsIT {
       JsonNode reply = json("{\"command\":\"WATCH\",\"prefix\":\"watch/\",\"from\":" + from + "}");
       reply
           .get("events")
-          .forEach(
-              event ->
-                  seen.add(event.get("event").textValue() + " " + event.get("key").textValue()));
+          .forEach(event ->
+              seen.add(event.get("event").textValue() + " " + event.get("key").textValue()));
       from = reply.get("revision").longValue();
     }
     assertThat(seen).containsExactly("PUT watch/b", "DELETE watch/a");

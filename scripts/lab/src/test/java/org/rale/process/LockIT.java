@@ -313,9 +313,8 @@ class LockIT {
             Files.readString(pid)
                 .lines()
                 .filter(line -> line.startsWith("SigCgt:"))
-                .anyMatch(
-                    line ->
-                        (Long.parseUnsignedLong(line.substring(7).strip(), 16) & 0x80000) != 0));
+                .anyMatch(line ->
+                    (Long.parseUnsignedLong(line.substring(7).strip(), 16) & 0x80000) != 0));
     Signal.send("INT", waiting.pid());
     assertThat(waiting.waitFor()).isEqualTo(130);
     assertThat(read("never")).isEmpty();

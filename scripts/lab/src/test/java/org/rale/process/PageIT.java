@@ -112,14 +112,13 @@ class PageIT {
             .end();
     JsonLine report = JsonLine.object().field("command", "TXN").name("then").open('[');
     Map.of("pg/main/node/pg1", "state=replica", "pg/main/detail/node/pg1", details)
-        .forEach(
-            (key, value) ->
-                report
-                    .open('{')
-                    .field("command", "PUT")
-                    .field("key", key)
-                    .field("value", value)
-                    .close('}'));
+        .forEach((key, value) ->
+            report
+                .open('{')
+                .field("command", "PUT")
+                .field("key", key)
+                .field("value", value)
+                .close('}'));
     assertThat(cluster.leader().ask(report.close(']').end())).contains("\"succeeded\":true");
     Browser.Tab tab = browser.open().go(page(cluster.leader()));
     shows(tab, message);

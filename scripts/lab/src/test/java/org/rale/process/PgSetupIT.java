@@ -390,11 +390,10 @@ class PgSetupIT {
             .limit(1)
             .flatMap(pid -> ProcessHandle.of(Long.parseLong(pid.strip().split(" ")[0])).stream())
             .filter(process -> process.info().commandLine().orElse("").contains(home.toString()))
-            .forEach(
-                process -> {
-                  all.add(process);
-                  process.descendants().forEach(all::add);
-                });
+            .forEach(process -> {
+              all.add(process);
+              process.descendants().forEach(all::add);
+            });
       } catch (IOException e) {
         // That process was never started.
       }

@@ -244,17 +244,16 @@ class ShellIT {
   /** Sends this reply to every client, until the socket is closed. */
   private static void answer(ServerSocket server, String reply) {
     Thread thread =
-        new Thread(
-            () -> {
-              while (!server.isClosed()) {
-                try (Socket client = server.accept()) {
-                  client.getInputStream().readAllBytes();
-                  client.getOutputStream().write(reply.getBytes(UTF_8));
-                } catch (IOException e) {
-                  // The client is gone, or the test is over.
-                }
-              }
-            });
+        new Thread(() -> {
+          while (!server.isClosed()) {
+            try (Socket client = server.accept()) {
+              client.getInputStream().readAllBytes();
+              client.getOutputStream().write(reply.getBytes(UTF_8));
+            } catch (IOException e) {
+              // The client is gone, or the test is over.
+            }
+          }
+        });
     thread.setDaemon(true);
     thread.start();
   }

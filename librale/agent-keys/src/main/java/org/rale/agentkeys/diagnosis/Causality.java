@@ -78,12 +78,9 @@ record Causality(ClusterState state, List<Problem> problems, StoreNodes store) {
       // A replacement has removed the member on that server's machine, and has added none.
       case STORE_TOO_FEW_VOTERS ->
           nodeBeside(state.holder())
-              .flatMap(
-                  node ->
-                      first(
-                          each ->
-                              each.code() == SERVER_MISSING
-                                  && nodeBeside(each.subject()).isEmpty()));
+              .flatMap(node ->
+                  first(each ->
+                      each.code() == SERVER_MISSING && nodeBeside(each.subject()).isEmpty()));
       case BLOCKED_BY_MAINTENANCE -> any(MAINTENANCE);
       case POOLERS_PAUSED -> any(CUTOVER_IN_PROGRESS);
       case NO_FAILOVER_CANDIDATE ->
@@ -98,13 +95,11 @@ record Causality(ClusterState state, List<Problem> problems, StoreNodes store) {
       case STANDBY_NOT_STREAMING ->
           obstacle(server)
               .or(() -> any(PORT_UNREACHABLE))
-              .or(
-                  () ->
-                      first(
-                          each ->
-                              each.code() == LOGIN_FAILED
-                                  && each.subject().equals(server)
-                                  && names(each, state.holder())));
+              .or(() ->
+                  first(each ->
+                      each.code() == LOGIN_FAILED
+                          && each.subject().equals(server)
+                          && names(each, state.holder())));
       case STANDBY_LAGGING ->
           on(
               server,
@@ -122,10 +117,9 @@ record Causality(ClusterState state, List<Problem> problems, StoreNodes store) {
           NO_ROOM_FOR_CLONE ->
           on(server, DISK_FAILING, DISK_HUNG);
       case LOGIN_FAILED, FAST_FAILOVER_UNREACHABLE ->
-          first(
-              each ->
-                  (isAbsence(each) || each.code() == STANDBY_NOT_RUNNING)
-                      && names(effect, each.subject()));
+          first(each ->
+              (isAbsence(each) || each.code() == STANDBY_NOT_RUNNING)
+                  && names(effect, each.subject()));
       case SWITCHOVER_TARGET_LAGGING ->
           byPrecedence(
               each -> names(effect, each.subject()), STANDBY_LAGGING, REPLAY_NEEDS_RESTART);
@@ -173,13 +167,11 @@ record Causality(ClusterState state, List<Problem> problems, StoreNodes store) {
   private Optional<Problem> machineNamedBy(Problem effect) {
     // The last report of a deposed primary is out of date.
     return on(effect.subject(), PRIMARY_DEPOSED)
-        .or(
-            () ->
-                first(
-                    each ->
-                        nodeLostWith(each)
-                            .filter(node -> isAbout(effect, node) || namesHost(effect, node))
-                            .isPresent()));
+        .or(() ->
+            first(each ->
+                nodeLostWith(each)
+                    .filter(node -> isAbout(effect, node) || namesHost(effect, node))
+                    .isPresent()));
   }
 
   private boolean namesHost(Problem problem, StoreNodes.Node node) {
@@ -209,9 +201,8 @@ record Causality(ClusterState state, List<Problem> problems, StoreNodes store) {
   private Optional<Problem> standbyOutage(Predicate<String> matters) {
     return problems.stream()
         .map(Problem::subject)
-        .filter(
-            name ->
-                !name.equals(state.holder()) && member(name).map(AgentReport::mayLead).orElse(true))
+        .filter(name ->
+            !name.equals(state.holder()) && member(name).map(AgentReport::mayLead).orElse(true))
         .filter(matters)
         .flatMap(name -> outage(name).stream())
         .findFirst();

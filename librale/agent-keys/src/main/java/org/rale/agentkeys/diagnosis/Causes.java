@@ -118,12 +118,11 @@ public final class Causes {
             .toList();
     return new Cause(
         lost.isPresent() ? Cause.Kind.MACHINE : Cause.Kind.PROBLEM,
-        lost.map(
-                node ->
-                    root.subject()
-                        + " "
-                        + silence(node)
-                        + ": its machine is down or cut off, or neither raled nor its agent runs")
+        lost.map(node ->
+                root.subject()
+                    + " "
+                    + silence(node)
+                    + ": its machine is down or cut off, or neither raled nor its agent runs")
             .orElse(describe(root)),
         consequences,
         Causality.isAbsence(root)
@@ -138,9 +137,8 @@ public final class Causes {
     List<Problem> notable = new ArrayList<>(consequences);
     notable.removeIf(each -> each.code() == ProblemCode.STORE_ENDPOINT_UNUSABLE);
     consequences.stream()
-        .filter(
-            each ->
-                each.code() == ProblemCode.TASK_FAILED || each.code() == ProblemCode.COMMAND_FAILED)
+        .filter(each ->
+            each.code() == ProblemCode.TASK_FAILED || each.code() == ProblemCode.COMMAND_FAILED)
         .skip(1)
         .forEach(notable::remove);
     return notable;

@@ -114,11 +114,10 @@ public record Diagnosis(
     problems.addAll(risks.keySet());
     List<Problem> accepted =
         problems.stream()
-            .filter(
-                problem ->
-                    isAccepted(problem, problem.code().word(), state)
-                        || (risks.containsKey(problem)
-                            && isAccepted(problem, risks.get(problem), state)))
+            .filter(problem ->
+                isAccepted(problem, problem.code().word(), state)
+                    || (risks.containsKey(problem)
+                        && isAccepted(problem, risks.get(problem), state)))
             .toList();
     problems.removeAll(accepted);
     AgentReport leader = state.leader();

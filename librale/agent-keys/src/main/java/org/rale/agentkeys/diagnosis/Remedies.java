@@ -59,21 +59,18 @@ record Remedies(ClusterState state, StoreNodes store) {
     if (!hasSource) {
       // Its disk may have the only copy of some commits, so nothing must suggest replacing it.
       problems.stream()
-          .filter(
-              each ->
-                  each.code() == ProblemCode.NOT_SYNCHRONOUS
-                      || each.code() == ProblemCode.MISSING_WAL)
+          .filter(each ->
+              each.code() == ProblemCode.NOT_SYNCHRONOUS || each.code() == ProblemCode.MISSING_WAL)
           .flatMap(each -> Stream.ofNullable(state.member(each.subject())))
           .filter(member -> member.mayLead() && !state.site().hasNoLeader())
           .max(Comparator.comparing(AgentReport::position))
-          .ifPresent(
-              best ->
-                  steps.add(
-                      Step.of(
-                          "Only if its data is lost, give up the commits that "
-                              + best.name()
-                              + " lacks:",
-                          "rale-pg failover --to " + best.name())));
+          .ifPresent(best ->
+              steps.add(
+                  Step.of(
+                      "Only if its data is lost, give up the commits that "
+                          + best.name()
+                          + " lacks:",
+                      "rale-pg failover --to " + best.name())));
       if (steps.size() > 1) {
         steps.addAll(ArchiveBacklog.adviceBeforeLoss(state));
       }
@@ -91,17 +88,15 @@ record Remedies(ClusterState state, StoreNodes store) {
    */
   private List<Step> forAddition(String options) {
     return store.replacement().apply("").stream()
-        .map(
-            step ->
-                new Step(
-                    step.text(),
-                    step.commands().stream()
-                        .map(
-                            command ->
-                                command.equals(StoreNodes.JOIN)
-                                    ? StoreNodes.joinCommand("TOKEN", options)
-                                    : command)
-                        .toList()))
+        .map(step ->
+            new Step(
+                step.text(),
+                step.commands().stream()
+                    .map(command ->
+                        command.equals(StoreNodes.JOIN)
+                            ? StoreNodes.joinCommand("TOKEN", options)
+                            : command)
+                    .toList()))
         .toList();
   }
 

@@ -82,13 +82,12 @@ record SiteProblems(ClusterState state, SiteSummary site) {
     return SiteSummary.reportOf(member, state).remote().stream()
         .filter(each -> each.name().equals(primary.name()) && !each.silence().isEmpty())
         .findFirst()
-        .map(
-            each ->
-                Problem.of(
-                    ProblemCode.PRIMARY_UNREACHABLE,
-                    "cannot connect to the other site's primary at %s: %s"
-                        .formatted(primary.address().display(), each.silence()),
-                    "check this server's network, and the agent's log"));
+        .map(each ->
+            Problem.of(
+                ProblemCode.PRIMARY_UNREACHABLE,
+                "cannot connect to the other site's primary at %s: %s"
+                    .formatted(primary.address().display(), each.silence()),
+                "check this server's network, and the agent's log"));
   }
 
   private Problem inDrill() {

@@ -126,15 +126,14 @@ public record SiteSummary(SiteState own, SiteState other, List<Server> servers, 
    */
   public static Optional<Position> source(ClusterState state, AgentReport standby) {
     return source(state)
-        .map(
-            latest ->
-                reportOf(standby, state).remote().stream()
-                    .filter(each -> state.site().state().follows() && standby.streaming())
-                    .filter(each -> each.condition() == Condition.PRIMARY)
-                    .map(Remote::position)
-                    .filter(each -> each.timeline() == latest.timeline())
-                    .findAny()
-                    .orElse(latest));
+        .map(latest ->
+            reportOf(standby, state).remote().stream()
+                .filter(each -> state.site().state().follows() && standby.streaming())
+                .filter(each -> each.condition() == Condition.PRIMARY)
+                .map(Remote::position)
+                .filter(each -> each.timeline() == latest.timeline())
+                .findAny()
+                .orElse(latest));
   }
 
   /** Returns whether a server would be elected, if the site had not booted cold (P-20). */

@@ -97,25 +97,21 @@ public final class SlotRisks {
   static Map<Problem, String> ofStalledClients(ClusterState state) {
     Map<Problem, String> warnings = new LinkedHashMap<>();
     SlotClient.of(state)
-        .forEach(
-            (slot, client) -> {
-              if (client.state() == SlotClient.State.STALLED) {
-                String entry = ProblemCode.SLOT_STALLED.word() + ":" + slot;
-                String message =
-                    "the client of the slot %s has made no progress for at least %d minutes"
-                        .formatted(slot, SlotClient.PATIENCE.toMinutes());
-                String remedy =
-                    "see the client's log or, if the client will not return, run select pg_drop_replication_slot('%s')"
-                        .formatted(slot);
-                warnings.put(
-                    Problem.of(
-                            ProblemCode.SLOT_STALLED,
-                            message,
-                            remedy + Diagnosis.howToAccept(entry))
-                        .about(state.holder()),
-                    entry);
-              }
-            });
+        .forEach((slot, client) -> {
+          if (client.state() == SlotClient.State.STALLED) {
+            String entry = ProblemCode.SLOT_STALLED.word() + ":" + slot;
+            String message =
+                "the client of the slot %s has made no progress for at least %d minutes"
+                    .formatted(slot, SlotClient.PATIENCE.toMinutes());
+            String remedy =
+                "see the client's log or, if the client will not return, run select pg_drop_replication_slot('%s')"
+                    .formatted(slot);
+            warnings.put(
+                Problem.of(ProblemCode.SLOT_STALLED, message, remedy + Diagnosis.howToAccept(entry))
+                    .about(state.holder()),
+                entry);
+          }
+        });
     return warnings;
   }
 
@@ -186,14 +182,13 @@ public final class SlotRisks {
     return successors.stream()
         .filter(each -> !state.has(Key.SYNC) && !each.streaming())
         .findFirst()
-        .map(
-            each ->
-                risk(
-                    "the client of "
-                        + subject
-                        + " could skip commits after a failover to "
-                        + each.name(),
-                    "make that standby stream again, or set synchronous_mode to on"));
+        .map(each ->
+            risk(
+                "the client of "
+                    + subject
+                    + " could skip commits after a failover to "
+                    + each.name(),
+                "make that standby stream again, or set synchronous_mode to on"));
   }
 
   private static boolean retainsLess(Inventory standby, String slot, long needed) {

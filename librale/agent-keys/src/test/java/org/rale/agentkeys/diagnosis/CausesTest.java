@@ -23,10 +23,8 @@ class CausesTest {
       StoreNodes.seenBy(
           Map.of(),
           IntStream.rangeClosed(1, 3)
-              .mapToObj(
-                  id ->
-                      new StoreNodes.Node(
-                          "n" + id, new Address("db" + id, 7401), true, id != 2, -1))
+              .mapToObj(id ->
+                  new StoreNodes.Node("n" + id, new Address("db" + id, 7401), true, id != 2, -1))
               .toList());
 
   private static List<Cause> causes(ClusterState state) {

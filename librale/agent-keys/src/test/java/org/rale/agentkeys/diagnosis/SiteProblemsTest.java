@@ -282,10 +282,9 @@ class SiteProblemsTest {
                 SiteStates.of(writes(1), writes(4), view(1, 0, PRIMARY, STREAMING)),
                 SiteStates.of(writes(1), writes(4), view(1, 0, UNREACHABLE, UNREACHABLE)),
                 SiteStates.of(writes(4), writes(1), view(4, 0, PRIMARY, STREAMING))))
-        .allSatisfy(
-            state ->
-                assertThat(only(state, ProblemCode.SITES_BOTH_WRITE, Severity.CRITICAL).hint())
-                    .contains("rale-pg site demote"));
+        .allSatisfy(state ->
+            assertThat(only(state, ProblemCode.SITES_BOTH_WRITE, Severity.CRITICAL).hint())
+                .contains("rale-pg site demote"));
   }
 
   @Test

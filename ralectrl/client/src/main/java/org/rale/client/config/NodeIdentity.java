@@ -141,12 +141,11 @@ public record NodeIdentity(ConfigFile config) {
     Map<String, String> both = new HashMap<>(variables);
     config
         .environment()
-        .forEach(
-            (name, value) -> {
-              if (!value.isEmpty()) {
-                both.put(name, value);
-              }
-            });
+        .forEach((name, value) -> {
+          if (!value.isEmpty()) {
+            both.put(name, value);
+          }
+        });
     return !Objects.equals(wanted, stated(with(own, both), key));
   }
 

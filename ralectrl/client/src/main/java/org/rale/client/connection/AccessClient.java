@@ -38,11 +38,8 @@ public record AccessClient(
     AttemptLog log = new AttemptLog(request, ClusterClient.seconds(timeout));
     Reply reply =
         new ServerRing<>(servers)
-            .tryEach(
-                (server, remaining) ->
-                    deadline.isOver()
-                        ? null
-                        : attempt(server, request, deadline.part(remaining), log));
+            .tryEach((server, remaining) ->
+                deadline.isOver() ? null : attempt(server, request, deadline.part(remaining), log));
     if (reply == null) {
       throw log.failure();
     }

@@ -78,16 +78,14 @@ final class LongPoll implements Closeable {
       AttemptLog log = log(request.get());
       List<ServerReply> tooOld = new ArrayList<>();
       ServerReply reply =
-          servers.tryEach(
-              (server, remaining) -> {
-                Request next = request.get();
-                // A watch without a revision waits for no change, but for a majority.
-                boolean starts = next instanceof Request.Watch watch && watch.from() < 0;
-                Duration wait = starts ? timeout : FIRST_POLL;
-                Deadline part = deadline.part(remaining);
-                return attempt(
-                    server, next, wait, tooOld.isEmpty() ? part : soon(part), log, tooOld);
-              });
+          servers.tryEach((server, remaining) -> {
+            Request next = request.get();
+            // A watch without a revision waits for no change, but for a majority.
+            boolean starts = next instanceof Request.Watch watch && watch.from() < 0;
+            Duration wait = starts ? timeout : FIRST_POLL;
+            Deadline part = deadline.part(remaining);
+            return attempt(server, next, wait, tooOld.isEmpty() ? part : soon(part), log, tooOld);
+          });
       if (reply != null) {
         return reply;
       }

@@ -130,13 +130,12 @@ public final class Picocli {
           command.isEmpty() ? message : command + ": " + message, program.helpHint(command));
     }
     Map<String, String> found = new HashMap<>();
-    options.forEach(
-        (name, added) -> {
-          Object value = added.getValue();
-          if (value != null && !value.equals(false)) {
-            found.put(name, value.toString());
-          }
-        });
+    options.forEach((name, added) -> {
+      Object value = added.getValue();
+      if (value != null && !value.equals(false)) {
+        found.put(name, value.toString());
+      }
+    });
     List<PositionalParamSpec> positional = spec.positionalParameters();
     List<String> positions =
         command.isEmpty()

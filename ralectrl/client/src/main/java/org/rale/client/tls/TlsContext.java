@@ -100,11 +100,10 @@ public final class TlsContext {
     PrivateKey key = key(keyPath);
     List<X509Certificate> chain =
         Certificates.ownFirst(found, key)
-            .orElseThrow(
-                () ->
-                    unusable(
-                        keyPath,
-                        "The private key does not match the certificate in " + certificate + "."));
+            .orElseThrow(() ->
+                unusable(
+                    keyPath,
+                    "The private key does not match the certificate in " + certificate + "."));
     // The cluster may trust other authorities than this client does, so a chain is sent whole.
     return new KeyManager[] {
       new OwnCertificate(

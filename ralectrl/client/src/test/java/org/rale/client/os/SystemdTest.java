@@ -34,10 +34,9 @@ class SystemdTest {
   }
 
   private Systemd answering(int code, String out, String... errors) {
-    return new Systemd(
-        command -> {
-          commands.add(String.join(" ", command));
-          return new Subprocess.Result(code, out, List.of(errors));
-        });
+    return new Systemd(command -> {
+      commands.add(String.join(" ", command));
+      return new Subprocess.Result(code, out, List.of(errors));
+    });
   }
 }

@@ -227,16 +227,15 @@ public final class ConfigurationChange {
       Map<String, ConfigurationReport> reports = admin.configurationReports(state);
       reports.keySet().retainAll(servers);
       List<String> late = new ArrayList<>();
-      reports.forEach(
-          (server, report) -> {
-            if (!done.test(report)) {
-              late.add(
-                  server
-                      + (report.current().error().isEmpty()
-                          ? ""
-                          : " (" + report.current().error() + ")"));
-            }
-          });
+      reports.forEach((server, report) -> {
+        if (!done.test(report)) {
+          late.add(
+              server
+                  + (report.current().error().isEmpty()
+                      ? ""
+                      : " (" + report.current().error() + ")"));
+        }
+      });
       String waiting = "waiting for %s to %s the change".formatted(String.join(", ", late), verb);
       if (late.isEmpty()) {
         return reports;

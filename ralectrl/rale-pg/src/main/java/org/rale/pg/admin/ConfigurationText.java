@@ -137,13 +137,12 @@ public final class ConfigurationText {
                 hba,
                 text -> SharedBlock.rules(text).stream().allMatch(EditorText::isIntact),
                 problems)
-            .orElseThrow(
-                () ->
-                    Failure.failed(
-                        hba + ": " + problems.get(0).message(),
-                        Files.isReadable(hba)
-                            ? problems.get(0).hint()
-                            : "Run this on a database server, as root."));
+            .orElseThrow(() ->
+                Failure.failed(
+                    hba + ": " + problems.get(0).message(),
+                    Files.isReadable(hba)
+                        ? problems.get(0).hint()
+                        : "Run this on a database server, as root."));
     Map<String, String> settings = new TreeMap<>();
     for (String name : files.settings().keySet()) {
       // The agent notes the settings that it manages, and each server has its own certificate.

@@ -28,22 +28,20 @@ public record OtherSiteProfile(ClusterAdmin admin, String password) {
   public SiteProfile require(ClusterState state) throws Failure, InterruptedException {
     SiteReply.Answer answer =
         find(state)
-            .orElseThrow(
-                () ->
-                    Failure.failed(
-                        state.site().state().writes()
-                            ? "no server of the other site answers that it follows this one"
-                            : "no primary of the other site answers that has this database",
-                        "See rale-pg list, and repeat the command."));
+            .orElseThrow(() ->
+                Failure.failed(
+                    state.site().state().writes()
+                        ? "no server of the other site answers that it follows this one"
+                        : "no primary of the other site answers that has this database",
+                    "See rale-pg list, and repeat the command."));
     try (SiteLink link = linkTo(answer, state)) {
       return read(link)
           .filter(each -> each.union() != SiteProfile.Union.IMPOSSIBLE && each.common() != null)
-          .orElseThrow(
-              () ->
-                  Failure.failed(
-                      answer.node() + " at the other site offers no shared configuration",
-                      "All servers there need release 0.9 or later, and shared_configuration = on."
-                          + " If they have both, see rale-pg check there, and try again."));
+          .orElseThrow(() ->
+              Failure.failed(
+                  answer.node() + " at the other site offers no shared configuration",
+                  "All servers there need release 0.9 or later, and shared_configuration = on."
+                      + " If they have both, see rale-pg check there, and try again."));
     }
   }
 

@@ -31,14 +31,13 @@ final class RequestLease implements AutoCloseable {
     long lease = store.grant(TTL_MS);
     id = lease;
     onSignal =
-        new ShutdownAction(
-            () -> {
-              onInterrupt.run();
-              // The main thread is still using the connection.
-              try (ClusterAdmin own = new ClusterAdmin(admin.settings, admin.listener)) {
-                revoke(own.store, lease);
-              }
-            });
+        new ShutdownAction(() -> {
+          onInterrupt.run();
+          // The main thread is still using the connection.
+          try (ClusterAdmin own = new ClusterAdmin(admin.settings, admin.listener)) {
+            revoke(own.store, lease);
+          }
+        });
   }
 
   long id() {

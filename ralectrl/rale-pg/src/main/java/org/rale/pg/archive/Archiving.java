@@ -276,12 +276,11 @@ public final class Archiving {
     return archiver.failed().stream()
         .filter(queue::isDeferred)
         .findFirst()
-        .map(
-            name ->
-                Problem.of(
-                    ProblemCode.ARCHIVE_FAILING,
-                    "archive_command has failed for " + name + ", which will be tried again",
-                    "see the server log"))
+        .map(name ->
+            Problem.of(
+                ProblemCode.ARCHIVE_FAILING,
+                "archive_command has failed for " + name + ", which will be tried again",
+                "see the server log"))
         .orElse(null);
   }
 

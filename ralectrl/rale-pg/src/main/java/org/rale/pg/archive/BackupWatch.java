@@ -27,10 +27,9 @@ final class BackupWatch {
         !cloning
             && !wasCloning
             && present.stream()
-                .anyMatch(
-                    name ->
-                        !known.contains(name)
-                            && !Disk.read(wal.file(name)).contains("LABEL: " + Source.CLONE_LABEL));
+                .anyMatch(name ->
+                    !known.contains(name)
+                        && !Disk.read(wal.file(name)).contains("LABEL: " + Source.CLONE_LABEL));
     known = present;
     wasCloning = cloning;
     return ended;

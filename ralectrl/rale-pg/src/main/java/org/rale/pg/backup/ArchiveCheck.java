@@ -99,20 +99,18 @@ public final class ArchiveCheck {
     String unquoted =
         Pattern.compile("\"([^\"]*)\"|'([^']*)'")
             .matcher(line)
-            .replaceAll(
-                quoted -> {
-                  String text = quoted.group().substring(1, quoted.group().length() - 1);
-                  return Text.consistsOf(text, PATH_MARKS + "%") ? text : "?";
-                });
+            .replaceAll(quoted -> {
+              String text = quoted.group().substring(1, quoted.group().length() - 1);
+              return Text.consistsOf(text, PATH_MARKS + "%") ? text : "?";
+            });
     // With alternatives, a part that fails proves nothing.
     return unquoted.contains("||")
         ? List.of()
         : Stream.of(unquoted.split("&&|[;|]"))
             .map(command -> List.of(command.strip().split("\\s+")))
-            .takeWhile(
-                words ->
-                    (Text.consistsOf(words.get(0), PATH_MARKS) || words.get(0).equals("["))
-                        && !words.get(0).matches("\\.|source|export|cd|mkdir|if|case|for|while"))
+            .takeWhile(words ->
+                (Text.consistsOf(words.get(0), PATH_MARKS) || words.get(0).equals("["))
+                    && !words.get(0).matches("\\.|source|export|cd|mkdir|if|case|for|while"))
             .toList();
   }
 

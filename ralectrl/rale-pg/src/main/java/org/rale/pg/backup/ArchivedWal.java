@@ -168,30 +168,28 @@ public final class ArchivedWal {
 
   private List<Lineage.Run> runs() {
     List<Lineage.Run> runs = new ArrayList<>();
-    segments.forEach(
-        (directory, all) -> {
-          // Higher numbers are from a time with smaller segments.
-          BitSet numbers = all.get(0, (int) ((1L << 32) / segmentSize));
-          long base = Long.parseLong(directory, 8, 16, 16) << 32;
-          for (int from = numbers.nextSetBit(0); from >= 0; ) {
-            int to = numbers.nextClearBit(from);
-            runs.add(
-                new Lineage.Run(
-                    WalDirectory.timelineOf(directory),
-                    base + from * segmentSize,
-                    base + to * segmentSize));
-            from = numbers.nextSetBit(to);
-          }
-        });
+    segments.forEach((directory, all) -> {
+      // Higher numbers are from a time with smaller segments.
+      BitSet numbers = all.get(0, (int) ((1L << 32) / segmentSize));
+      long base = Long.parseLong(directory, 8, 16, 16) << 32;
+      for (int from = numbers.nextSetBit(0); from >= 0; ) {
+        int to = numbers.nextClearBit(from);
+        runs.add(
+            new Lineage.Run(
+                WalDirectory.timelineOf(directory),
+                base + from * segmentSize,
+                base + to * segmentSize));
+        from = numbers.nextSetBit(to);
+      }
+    });
     return runs;
   }
 
   private Stream<String> names() {
     HexFormat hex = HexFormat.of().withUpperCase();
     return segments.entrySet().stream()
-        .flatMap(
-            each ->
-                each.getValue().stream().mapToObj(last -> each.getKey() + hex.toHexDigits(last)));
+        .flatMap(each ->
+            each.getValue().stream().mapToObj(last -> each.getKey() + hex.toHexDigits(last)));
   }
 
   Catalog catalog() {

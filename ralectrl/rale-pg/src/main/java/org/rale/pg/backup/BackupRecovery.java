@@ -189,12 +189,11 @@ final class BackupRecovery {
     }
     result
         .halfDropped()
-        .forEach(
-            object ->
-                run.warn(
-                    object
-                        + " is invalid, because its DROP had begun before the target: drop it, or"
-                        + " restore to an earlier time"));
+        .forEach(object ->
+            run.warn(
+                object
+                    + " is invalid, because its DROP had begun before the target: drop it, or"
+                    + " restore to an earlier time"));
     result.unopened().forEach(database -> run.warn("could not open " + database));
     for (String subscription : result.disabled()) {
       run.warn(

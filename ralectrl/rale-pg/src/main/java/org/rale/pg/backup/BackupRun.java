@@ -122,11 +122,10 @@ record BackupRun(
         catalog.backups().stream()
             .filter(each -> !before.backups().contains(each))
             .reduce((earlier, later) -> later)
-            .orElseThrow(
-                () ->
-                    new OperationException(
-                        "the repository does not list the new backup",
-                        "rale-pg needs pgBackRest 2.38 or later"));
+            .orElseThrow(() ->
+                new OperationException(
+                    "the repository does not list the new backup",
+                    "rale-pg needs pgBackRest 2.38 or later"));
     Optional<String> sound = Optional.empty();
     if (backup.damaged()) {
       Lineage lineage = BackupTimer.lineage(host, repository, catalog, backup.end().timeline());

@@ -187,12 +187,11 @@ final class BackupSchedule {
     }
     return last(catalog.backups().stream())
         .filter(each -> each.isMisdated(now))
-        .map(
-            each ->
-                Problem.of(
-                    ProblemCode.BACKUP_MISDATED,
-                    "the backup " + each.label() + " is dated in the future",
-                    "check the clocks, and " + hint));
+        .map(each ->
+            Problem.of(
+                ProblemCode.BACKUP_MISDATED,
+                "the backup " + each.label() + " is dated in the future",
+                "check the clocks, and " + hint));
   }
 
   private static Optional<Catalog.Backup> misdatedFull(Catalog catalog, Instant now) {

@@ -90,15 +90,14 @@ public final class BackupTimer {
       lostAtLook = lostUntil;
       Runner runner = new Runner(host);
       running = runner;
-      background.execute(
-          () -> {
-            Findings result =
-                look(Repository.of(new Tools(host, runner), policy), policy, cluster, needed);
-            if (!runner.cancelled()) {
-              last = new Look(result);
-            }
-            running = null;
-          });
+      background.execute(() -> {
+        Findings result =
+            look(Repository.of(new Tools(host, runner), policy), policy, cluster, needed);
+        if (!runner.cancelled()) {
+          last = new Look(result);
+        }
+        running = null;
+      });
     }
     return found.findings().problems(policy, now);
   }
@@ -277,14 +276,13 @@ public final class BackupTimer {
           Problem.of(ProblemCode.BACKUP_OVERDUE, "there is no backup of this database", hint));
     }
     return faults(other, catalog, lineage).stream()
-        .map(
-            each ->
-                each.code() == ProblemCode.BACKUP_DAMAGED
-                    ? Problem.of(
-                        each.code(),
-                        "its last backup has corrupt pages",
-                        "repair the database, and " + hint + " --type=full")
-                    : each)
+        .map(each ->
+            each.code() == ProblemCode.BACKUP_DAMAGED
+                ? Problem.of(
+                    each.code(),
+                    "its last backup has corrupt pages",
+                    "repair the database, and " + hint + " --type=full")
+                : each)
         .toList();
   }
 

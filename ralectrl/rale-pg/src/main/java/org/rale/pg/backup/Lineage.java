@@ -47,10 +47,8 @@ public final class Lineage {
     Run unrelated = new Run(0, 0, 0);
     backups =
         all.stream()
-            .filter(
-                each ->
-                    ancestry.getOrDefault(each.end().timeline(), unrelated).to()
-                        >= each.end().lsn())
+            .filter(each ->
+                ancestry.getOrDefault(each.end().timeline(), unrelated).to() >= each.end().lsn())
             .toList();
     for (Run run : runs) {
       Run needed = ancestry.getOrDefault(run.timeline(), unrelated);

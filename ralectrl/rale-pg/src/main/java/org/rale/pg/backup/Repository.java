@@ -132,10 +132,9 @@ public final class Repository implements ArchivedWal.Reader {
     return Catalog.parse(output.last()).backups().stream()
         .filter(each -> each.label().equals(backup.label()))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new OperationException(
-                    "the backup " + backup.label() + " has just expired", "try again"))
+        .orElseThrow(() ->
+            new OperationException(
+                "the backup " + backup.label() + " has just expired", "try again"))
         .tablespaces();
   }
 
@@ -317,10 +316,9 @@ public final class Repository implements ArchivedWal.Reader {
     copy("backup", options, percent -> progress.accept("backing up, " + percent + "%")).stream()
         // Neither needs attention: a differential backup has its full one's compression, and
         // compares checksums after a failover.
-        .filter(
-            warning ->
-                !warning.contains("cannot alter compress-type")
-                    && !warning.contains("a timeline switch has occurred"))
+        .filter(warning ->
+            !warning.contains("cannot alter compress-type")
+                && !warning.contains("a timeline switch has occurred"))
         .forEach(warn);
   }
 

@@ -250,10 +250,9 @@ public final class Restore implements AutoCloseable {
         "history",
         plan.lineage().wal().forks().stream()
             .filter(fork -> fork.lsn() >= plan.backups().get(0).begin())
-            .map(
-                fork ->
-                    "timeline %d up to %s, then "
-                        .formatted(fork.timeline(), Position.format(fork.lsn())))
+            .map(fork ->
+                "timeline %d up to %s, then "
+                    .formatted(fork.timeline(), Position.format(fork.lsn())))
             .collect(Collectors.joining("", "", "timeline " + plan.lineage().timeline())));
     plan.lastCommit().ifPresent(commit -> run.found("last-archived", Period.format(commit.time())));
     if (plan.stop().isExact()

@@ -312,11 +312,10 @@ record RestorePlan(
         lineage.backups().stream()
             .filter(each -> target.admits(each) && each.end().lsn() <= period.limit())
             .reduce((earlier, later) -> later)
-            .orElseThrow(
-                () ->
-                    new OperationException(
-                        "no such backup leads to timeline " + lineage.timeline(),
-                        "see rale-pg backup list, and choose another with --timeline"));
+            .orElseThrow(() ->
+                new OperationException(
+                    "no such backup leads to timeline " + lineage.timeline(),
+                    "see rale-pg backup list, and choose another with --timeline"));
     if (target.timeline() == 0
         && target.label().isEmpty()
         && branches.mayBeOfDrill(latest, lineage)) {
@@ -341,10 +340,9 @@ record RestorePlan(
           reach == period.limit()
               ? "a restore has left timeline %1$d before the target, and only --timeline %1$d follows it further"
                   .formatted(lineage.timeline())
-              : gap.map(
-                      segment ->
-                          "the archive lacks the WAL segment %s, which follows the backup %s"
-                              .formatted(segment, latest.label()))
+              : gap.map(segment ->
+                      "the archive lacks the WAL segment %s, which follows the backup %s"
+                          .formatted(segment, latest.label()))
                   .orElse(
                       last.fault().isEmpty()
                           ? "the archive has no commit after the target, so it may lack some before"

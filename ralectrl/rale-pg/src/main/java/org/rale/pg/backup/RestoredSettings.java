@@ -64,10 +64,9 @@ final class RestoredSettings {
           SharedBlock.withoutMarkers(Files.readString(rules, StandardCharsets.ISO_8859_1));
       String forStandbys =
           AccessRule.in(Disk.read(host.data().file("pg_hba.conf"))).stream()
-              .filter(
-                  rule ->
-                      rule.isForReplication(host.settings().replicationUser())
-                          && !SharedBlock.rules(restored).contains(rule.text()))
+              .filter(rule ->
+                  rule.isForReplication(host.settings().replicationUser())
+                      && !SharedBlock.rules(restored).contains(rule.text()))
               .map(rule -> rule.text() + "\n")
               .collect(Collectors.joining());
       write(rules, forStandbys + restored);

@@ -67,11 +67,10 @@ record Retention(Map<String, String> settings, boolean automatic) {
   /** Returns the options for exactly this retention, whatever a section for expire says. */
   List<String> options() {
     return NAMES.stream()
-        .map(
-            name ->
-                settings.containsKey(name)
-                    ? "--repo1-retention-" + name + "=" + settings.get(name)
-                    : "--reset-repo1-retention-" + name)
+        .map(name ->
+            settings.containsKey(name)
+                ? "--repo1-retention-" + name + "=" + settings.get(name)
+                : "--reset-repo1-retention-" + name)
         .toList();
   }
 

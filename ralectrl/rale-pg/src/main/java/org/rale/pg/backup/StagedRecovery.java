@@ -98,16 +98,15 @@ record StagedRecovery(
     List<String> disabled = new ArrayList<>();
     try (PrivateServer server =
         PrivateServer.start(run.tools(), directory, configured, settings(stop))) {
-      server.awaitReady(
-          segment ->
-              run.progress(
-                  "replaying the WAL segment " + segment,
-                  new TaskProgress(
-                      TaskProgress.Task.REPLAY,
-                      WalDirectory.isSegment(segment)
-                          ? lineage.segments().startOf(segment) - backup.begin()
-                          : 0,
-                      Text.UNKNOWN)));
+      server.awaitReady(segment ->
+          run.progress(
+              "replaying the WAL segment " + segment,
+              new TaskProgress(
+                  TaskProgress.Task.REPLAY,
+                  WalDirectory.isSegment(segment)
+                      ? lineage.segments().startOf(segment) - backup.begin()
+                      : 0,
+                  Text.UNKNOWN)));
       contents = onSharedCatalogs(server, CONTENTS);
       for (String hex : values(contents, "database")) {
         run.progress("opening " + database(hex));

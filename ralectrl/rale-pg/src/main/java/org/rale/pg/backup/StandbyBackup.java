@@ -117,10 +117,9 @@ public final class StandbyBackup {
     try {
       return new Stanza(tools, policy, warning -> {})
           .catalog().backups().stream()
-              .filter(
-                  each ->
-                      each.database().system().equals(primary.system())
-                          && each.end().timeline() == primary.wal().end().timeline())
+              .filter(each ->
+                  each.database().system().equals(primary.system())
+                      && each.end().timeline() == primary.wal().end().timeline())
               .reduce((earlier, later) -> later)
               .filter(Catalog.Backup::damaged)
               .map(Catalog.Backup::label);
@@ -243,12 +242,11 @@ public final class StandbyBackup {
     return lineage.wal().forks().stream()
             .map(Position::lsn)
             .filter(lsn -> lsn >= backup.begin())
-            .allMatch(
-                lsn ->
-                    lineage
-                        .fileAt(lsn)
-                        .map(lineage.segments().nameAt(lsn)::equals)
-                        .orElse(lineage.segments().floor(lsn) < lsn))
+            .allMatch(lsn ->
+                lineage
+                    .fileAt(lsn)
+                    .map(lineage.segments().nameAt(lsn)::equals)
+                    .orElse(lineage.segments().floor(lsn) < lsn))
         && LongStream.rangeClosed(backup.end().timeline() + 1, lineage.timeline())
             .allMatch(archive::hasHistory);
   }

@@ -90,10 +90,8 @@ public final class Stanza implements ArchivedWal.Reader {
     return among.contains(wanted)
         ? Optional.of(wanted)
         : among.stream()
-            .filter(
-                each ->
-                    each.system().equals(wanted.system())
-                        && each.version().equals(wanted.version()))
+            .filter(each ->
+                each.system().equals(wanted.system()) && each.version().equals(wanted.version()))
             .reduce((earlier, later) -> later);
   }
 

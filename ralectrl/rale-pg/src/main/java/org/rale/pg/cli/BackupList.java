@@ -61,12 +61,11 @@ record BackupList(Dialog dialog, Settings settings) {
       Catalog.Database database =
           catalog
               .current()
-              .orElseThrow(
-                  () ->
-                      Failure.failed(
-                          "%s has no stanza %s".formatted(policy.path(), policy.stanza()),
-                          "Check that the repository is reachable, and the name given by"
-                              + " --stanza."));
+              .orElseThrow(() ->
+                  Failure.failed(
+                      "%s has no stanza %s".formatted(policy.path(), policy.stanza()),
+                      "Check that the repository is reachable, and the name given by"
+                          + " --stanza."));
       ArchivedWal archive = new ArchivedWal(stanza, catalog, database);
 
       printBackups(catalog.backups(), GivenUp.in(policy, host, state).backups(catalog));

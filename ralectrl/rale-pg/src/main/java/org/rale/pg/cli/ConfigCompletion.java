@@ -57,17 +57,11 @@ record ConfigCompletion(
     Map<String, String> ineffective = new TreeMap<>();
     if (!pending.isEmpty() && arguments.has(ConfigCommand.RESTART)) {
       pending = restart(state);
-      pending.forEach(
-          (server, names) ->
-              note(
-                  ineffective,
-                  server,
-                  withoutOverridden(names, reports),
-                  "unchanged by the restart"));
+      pending.forEach((server, names) ->
+          note(ineffective, server, withoutOverridden(names, reports), "unchanged by the restart"));
     }
-    reports.forEach(
-        (server, report) ->
-            note(ineffective, server, reviewOverrides(server, report), "overridden"));
+    reports.forEach((server, report) ->
+        note(ineffective, server, reviewOverrides(server, report), "overridden"));
     Optional<Failure> failure = failure(ineffective);
     output.applied(version, difference, reports, ineffective.keySet(), pending, state, failure);
     return failure;

@@ -132,12 +132,11 @@ record ConfigOutput(
             + (applied.isEmpty() ? " is stored" : " is applied on " + String.join(", ", applied)));
     others.forEach(
         server -> line(server + ": gets it when it is running with shared_configuration = on"));
-    reports.forEach(
-        (server, report) -> {
-          if (!report.overridesNote().isEmpty()) {
-            line(server + ": " + report.overridesNote());
-          }
-        });
+    reports.forEach((server, report) -> {
+      if (!report.overridesNote().isEmpty()) {
+        line(server + ": " + report.overridesNote());
+      }
+    });
     pending.forEach(
         (server, names) -> line(server + ": a restart is pending for " + String.join(", ", names)));
     if (!pending.isEmpty()) {

@@ -170,11 +170,10 @@ final class CopyDialog {
     }
     working = true;
     ShutdownAction onSignal =
-        new ShutdownAction(
-            () -> {
-              cancel(run, "the command was interrupted");
-              Processes.await(CLEANUP_MS, 20, () -> !working);
-            });
+        new ShutdownAction(() -> {
+          cancel(run, "the command was interrupted");
+          Processes.await(CLEANUP_MS, 20, () -> !working);
+        });
     Thread watcher = new Thread(() -> watch(run), "copy");
     watcher.setDaemon(true);
     watcher.start();

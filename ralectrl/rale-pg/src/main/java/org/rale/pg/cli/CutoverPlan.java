@@ -43,9 +43,8 @@ record CutoverPlan(
     Cutover.Method method =
         restore
             .inPlace()
-            .map(
-                terms ->
-                    terms.alone() ? Cutover.Method.IN_PLACE : Cutover.Method.IN_PLACE_WITH_STANDBY)
+            .map(terms ->
+                terms.alone() ? Cutover.Method.IN_PLACE : Cutover.Method.IN_PLACE_WITH_STANDBY)
             .orElse(Cutover.Method.BESIDE);
     boolean backsUp =
         restore.inPlace().filter(terms -> terms.alone() && terms.archive().isPresent()).isPresent();

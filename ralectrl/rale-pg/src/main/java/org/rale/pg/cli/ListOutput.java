@@ -173,10 +173,9 @@ record ListOutput(Screen screen, String cluster, StoreNodes store, Instant now) 
       if (state.member(server.name()) == null) {
         boolean down =
             causes.stream()
-                .anyMatch(
-                    each ->
-                        each.kind() == Cause.Kind.MACHINE
-                            && each.problems().get(0).subject().equals(server.name()));
+                .anyMatch(each ->
+                    each.kind() == Cause.Kind.MACHINE
+                        && each.problems().get(0).subject().equals(server.name()));
         rows.add(
             new Row(
                 List.of(
@@ -217,12 +216,11 @@ record ListOutput(Screen screen, String cluster, StoreNodes store, Instant now) 
       return;
     }
     List<Row> rows = new ArrayList<>(List.of(new Row(SLOT_HEADER, Color.BOLD)));
-    clients.forEach(
-        (slot, client) ->
-            rows.add(
-                new Row(
-                    List.of(slot, client.state().word(), lag(client.lagBytes())),
-                    client.needsAttention() ? Color.YELLOW : Color.NONE)));
+    clients.forEach((slot, client) ->
+        rows.add(
+            new Row(
+                List.of(slot, client.state().word(), lag(client.lagBytes())),
+                client.needsAttention() ? Color.YELLOW : Color.NONE)));
     screen.skipLine();
     table(rows, Columns.fitting(SLOT_HEADER, rows.stream().map(Row::cells).toList(), 1));
   }

@@ -47,10 +47,8 @@ record RepeatedCutover(ParsedCommand arguments, ClusterState state) {
   /** Returns the latest cutover, if it is of this command's kind and was not canceled. */
   private Optional<Cutover> last() {
     return Optional.ofNullable(Cutover.of(state))
-        .filter(
-            last ->
-                last.kind().word().equals(arguments.verb())
-                    && last.phase() != Cutover.Phase.CANCELED);
+        .filter(last ->
+            last.kind().word().equals(arguments.verb()) && last.phase() != Cutover.Phase.CANCELED);
   }
 
   /** Returns the cutover that --finish means, which may be finished already. */
@@ -61,11 +59,10 @@ record RepeatedCutover(ParsedCommand arguments, ClusterState state) {
             ? "; the last %s was canceled: %s".formatted(stored.kind().word(), stored.reason())
             : "";
     return last()
-        .orElseThrow(
-            () ->
-                Failure.failed(
-                    "there is no " + arguments.verb() + " to finish" + canceled,
-                    "See rale-pg history and rale-pg list."));
+        .orElseThrow(() ->
+            Failure.failed(
+                "there is no " + arguments.verb() + " to finish" + canceled,
+                "See rale-pg history and rale-pg list."));
   }
 
   /**
@@ -148,24 +145,20 @@ record RepeatedCutover(ParsedCommand arguments, ClusterState state) {
   Optional<String> notice(List<PrimaryChange> history, Instant now) {
     return unfinished()
         .map(last -> "the " + last.describe() + ", which has not finished")
-        .or(
-            () ->
-                history.stream()
-                    .filter(each -> each.cause().code() == ChangeCause.Code.DATABASE_RESTORED)
-                    .filter(each -> Age.ofEpochMilli(each.epochMs(), now).isWithin(RECENT))
-                    .reduce((earlier, later) -> later)
-                    .map(
-                        last ->
-                            "the %s, which ended at %s"
-                                .formatted(
-                                    last.cause().message(),
-                                    RestoreTarget.format(
-                                        Instant.ofEpochSecond(last.epochMs() / 1000)))))
-        .map(
-            earlier ->
-                "A RESTORE HAS JUST BEEN MADE: "
-                    + earlier
-                    + ". This is a new restore, which replaces the already restored database"
-                    + " again.");
+        .or(() ->
+            history.stream()
+                .filter(each -> each.cause().code() == ChangeCause.Code.DATABASE_RESTORED)
+                .filter(each -> Age.ofEpochMilli(each.epochMs(), now).isWithin(RECENT))
+                .reduce((earlier, later) -> later)
+                .map(last ->
+                    "the %s, which ended at %s"
+                        .formatted(
+                            last.cause().message(),
+                            RestoreTarget.format(Instant.ofEpochSecond(last.epochMs() / 1000)))))
+        .map(earlier ->
+            "A RESTORE HAS JUST BEEN MADE: "
+                + earlier
+                + ". This is a new restore, which replaces the already restored database"
+                + " again.");
   }
 }

@@ -73,15 +73,11 @@ final class RestoreTarget {
     return ZoneId.getAvailableZoneIds().stream()
         .filter(wanted::equalsIgnoreCase)
         .map(ZoneId::of)
-        .flatMap(
-            zone ->
-                zone.getRules().getValidOffsets(local).stream()
-                    .map(offset -> ZonedDateTime.ofStrict(local, offset, zone)))
-        .filter(
-            time ->
-                DateTimeFormatter.ofPattern("z", Locale.US)
-                    .format(time)
-                    .equalsIgnoreCase(abbreviation))
+        .flatMap(zone ->
+            zone.getRules().getValidOffsets(local).stream()
+                .map(offset -> ZonedDateTime.ofStrict(local, offset, zone)))
+        .filter(time ->
+            DateTimeFormatter.ofPattern("z", Locale.US).format(time).equalsIgnoreCase(abbreviation))
         .map(ZonedDateTime::toInstant)
         .toList();
   }

@@ -200,13 +200,12 @@ record StatusOutput(
     check.addVerdict(json).field("fast_failover", state.term() != 0);
     if (!zones.isEmpty()) {
       json.name("zones").open('[');
-      zones.forEach(
-          (zone, obstacle) ->
-              json.open('{')
-                  .field("zone", zone)
-                  .field("loss_survived", obstacle.isEmpty())
-                  .fieldOrNull("reason", obstacle)
-                  .close('}'));
+      zones.forEach((zone, obstacle) ->
+          json.open('{')
+              .field("zone", zone)
+              .field("loss_survived", obstacle.isEmpty())
+              .fieldOrNull("reason", obstacle)
+              .close('}'));
       json.close(']');
     }
     addSlots(json);
@@ -222,13 +221,12 @@ record StatusOutput(
     Map<String, SlotClient> clients = SlotClient.of(state);
     if (!clients.isEmpty()) {
       json.name("slots").open('[');
-      clients.forEach(
-          (slot, client) ->
-              json.open('{')
-                  .field("slot", slot)
-                  .field("state", client.state().word())
-                  .fieldOrNull("lag_bytes", client.lagBytes())
-                  .close('}'));
+      clients.forEach((slot, client) ->
+          json.open('{')
+              .field("slot", slot)
+              .field("state", client.state().word())
+              .fieldOrNull("lag_bytes", client.lagBytes())
+              .close('}'));
       json.close(']');
     }
   }

@@ -60,9 +60,8 @@ record SwitchoverReview(ClusterAdmin admin, boolean force, Consumer<String> warn
   /** Returns the standbys that a switchover could promote: the named one, or else all. */
   private static List<AgentReport> streaming(ClusterState state, String named) {
     return state.members().stream()
-        .filter(
-            each ->
-                named.isEmpty() ? each.streaming() && each.mayLead() : each.name().equals(named))
+        .filter(each ->
+            named.isEmpty() ? each.streaming() && each.mayLead() : each.name().equals(named))
         .toList();
   }
 
@@ -123,11 +122,10 @@ record SwitchoverReview(ClusterAdmin admin, boolean force, Consumer<String> warn
   private void warnOfRisks(ClusterState state, Predicate<String> mayBeTarget) {
     Diagnosis diagnosis = Diagnosis.of(state);
     Stream.concat(diagnosis.problems().stream(), diagnosis.accepted().stream())
-        .filter(
-            each ->
-                each.code() == ProblemCode.SLOT_LOST_AT_FAILOVER
-                    || each.code() == ProblemCode.AGENT_SETTING_DIFFERS
-                    || (each.code().isDamage() && mayBeTarget.test(each.subject())))
+        .filter(each ->
+            each.code() == ProblemCode.SLOT_LOST_AT_FAILOVER
+                || each.code() == ProblemCode.AGENT_SETTING_DIFFERS
+                || (each.code().isDamage() && mayBeTarget.test(each.subject())))
         .forEach(each -> warn.accept(each.summary()));
   }
 }

@@ -174,14 +174,13 @@ public final class Proxies {
   /** HAProxy takes the last colon for that of the port, also in an IPv6 address. */
   private static String serverLines(Servers servers, String ifRemote) {
     return servers.all().stream()
-        .map(
-            server ->
-                "    server %s %s check port %d%s"
-                    .formatted(
-                        server.name(),
-                        server.address(),
-                        server.healthPort(),
-                        servers.remote().contains(server) ? ifRemote : ""))
+        .map(server ->
+            "    server %s %s check port %d%s"
+                .formatted(
+                    server.name(),
+                    server.address(),
+                    server.healthPort(),
+                    servers.remote().contains(server) ? ifRemote : ""))
         .collect(Collectors.joining("\n"));
   }
 

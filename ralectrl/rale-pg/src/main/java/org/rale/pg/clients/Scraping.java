@@ -46,11 +46,10 @@ public record Scraping(List<Address> targets, List<String> closed, boolean tls, 
             .map(MemberStatus::report)
             .filter(report -> report != null && report.text("http_port") != null)
             .findFirst()
-            .orElseThrow(
-                () ->
-                    Failure.failed(
-                        "raled serves no metrics, because it has no HTTP port",
-                        "Set http_port = 2379 in each raled.conf, and run rale-restart there."));
+            .orElseThrow(() ->
+                Failure.failed(
+                    "raled serves no metrics, because it has no HTTP port",
+                    "Set http_port = 2379 in each raled.conf, and run rale-restart there."));
     List<Address> targets = new ArrayList<>();
     List<String> closed = new ArrayList<>();
     for (MemberStatus member : members) {

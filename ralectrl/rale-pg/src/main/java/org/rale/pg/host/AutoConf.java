@@ -140,14 +140,13 @@ public final class AutoConf {
    * with | if an empty value was replaced.
    */
   public synchronized boolean manage(Map<String, String> values) throws IOException {
-    return writer.edit(
-        before -> {
-          String text = before;
-          for (Map.Entry<String, String> each : values.entrySet()) {
-            text = managing(text, each.getKey(), each.getValue());
-          }
-          return text;
-        });
+    return writer.edit(before -> {
+      String text = before;
+      for (Map.Entry<String, String> each : values.entrySet()) {
+        text = managing(text, each.getKey(), each.getValue());
+      }
+      return text;
+    });
   }
 
   private static String managing(String text, String name, String value) {
@@ -224,12 +223,11 @@ public final class AutoConf {
   /** Removes what only works with an agent. A standby keeps its primary_conninfo. */
   public synchronized void release(boolean standby) throws IOException {
     String source = standby ? get("primary_conninfo") : null;
-    writer.edit(
-        text ->
-            with(
-                with(lines(text, /* own= */ false), "wal_log_hints", "on"),
-                "primary_conninfo",
-                source));
+    writer.edit(text ->
+        with(
+            with(lines(text, /* own= */ false), "wal_log_hints", "on"),
+            "primary_conninfo",
+            source));
   }
 
   /** Replaces a text wherever it occurs. */

@@ -140,10 +140,9 @@ public record DataLayout(Path directory) {
       String name =
           MOUNT_ESCAPE
               .matcher(fields.length > 4 ? fields[4] : "")
-              .replaceAll(
-                  octal ->
-                      Matcher.quoteReplacement(
-                          Character.toString(Integer.parseInt(octal.group(1), 8))));
+              .replaceAll(octal ->
+                  Matcher.quoteReplacement(
+                      Character.toString(Integer.parseInt(octal.group(1), 8))));
       if (name.startsWith(real + "/")) {
         mounts.add(Path.of(name));
       }

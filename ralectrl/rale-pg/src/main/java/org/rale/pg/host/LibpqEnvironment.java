@@ -111,12 +111,11 @@ public final class LibpqEnvironment {
       Map<String, String> environment, Map<String, String> parameters) {
     if (parameters.keySet().stream().noneMatch(name -> name.matches(WITHOUT_VARIABLE))) {
       environment.remove(SERVICE);
-      parameters.forEach(
-          (name, value) -> {
-            if (name.matches(SECURITY)) {
-              environment.put("PG" + name.replace("_", "").toUpperCase(Locale.ROOT), value);
-            }
-          });
+      parameters.forEach((name, value) -> {
+        if (name.matches(SECURITY)) {
+          environment.put("PG" + name.replace("_", "").toUpperCase(Locale.ROOT), value);
+        }
+      });
     }
   }
 

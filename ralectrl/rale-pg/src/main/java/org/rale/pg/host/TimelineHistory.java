@@ -52,12 +52,11 @@ public final class TimelineHistory {
     return RESTORE
         .matcher(text)
         .results()
-        .map(
-            found ->
-                new Restore(
-                    Long.parseLong(found.group(1)),
-                    Instant.ofEpochMilli(Long.parseLong(found.group(2))),
-                    found.group(3) == null ? 0 : Long.parseLong(found.group(3))))
+        .map(found ->
+            new Restore(
+                Long.parseLong(found.group(1)),
+                Instant.ofEpochMilli(Long.parseLong(found.group(2))),
+                found.group(3) == null ? 0 : Long.parseLong(found.group(3))))
         .toList();
   }
 

@@ -128,11 +128,10 @@ public final class WalDirectory {
 
   private boolean isReachable(long timeline, ControlFile control) {
     return forks(timeline).stream()
-        .anyMatch(
-            fork ->
-                fork.timeline() == control.timeline()
-                    && fork.lsn() > control.checkpoint()
-                    && fork.lsn() >= control.minRecoveryPoint());
+        .anyMatch(fork ->
+            fork.timeline() == control.timeline()
+                && fork.lsn() > control.checkpoint()
+                && fork.lsn() >= control.minRecoveryPoint());
   }
 
   /** Returns the highest timeline that has a history; 0 if none has. */
@@ -355,9 +354,8 @@ public final class WalDirectory {
     String first = segmentAt(timeline, control.checkpoint(), control.segmentSize());
     List<String> candidates =
         contents.names().stream()
-            .filter(
-                name ->
-                    name.compareTo(first) >= 0 && isSegment(name) && timelineOf(name) == timeline)
+            .filter(name ->
+                name.compareTo(first) >= 0 && isSegment(name) && timelineOf(name) == timeline)
             .toList();
     while (candidates.size() > SCANNED_SEGMENTS) {
       int middle = candidates.size() / 2;

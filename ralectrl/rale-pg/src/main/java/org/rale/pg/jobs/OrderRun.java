@@ -127,12 +127,11 @@ public final class OrderRun implements Runnable {
     }
     try (SqlSession session = SqlSession.openRegular(context.host(), SqlSession.DATABASE)) {
       BadPages.parse(session.row("select " + BadPages.EXPRESSION).text())
-          .ifPresent(
-              found ->
-                  context.warn(
-                      found.describe("the primary")
-                          + ": unless they have been repaired since, "
-                          + consequence));
+          .ifPresent(found ->
+              context.warn(
+                  found.describe("the primary")
+                      + ": unless they have been repaired since, "
+                      + consequence));
     } catch (SQLException e) {
       // A primary that does not answer is a reason for a restore, and an upgrade fails by itself.
     }

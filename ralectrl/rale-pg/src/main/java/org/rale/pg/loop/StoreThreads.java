@@ -202,25 +202,23 @@ final class StoreThreads {
   /** The caller reads the file, so that no disk can delay an exchange. */
   private synchronized void reconnect() {
     StoreSettings current = settings.storeWithMembers();
-    tasks.add(
-        () -> {
-          channel.close();
-          channel = new StoreChannel(current, log::warn);
-          store = new ClusterStore(channel, cluster);
-          Objects.requireNonNull(witnesses).close();
-          witnesses = new WitnessConnections(channel, cluster);
-          reconfigured.release();
-        });
+    tasks.add(() -> {
+      channel.close();
+      channel = new StoreChannel(current, log::warn);
+      store = new ClusterStore(channel, cluster);
+      Objects.requireNonNull(witnesses).close();
+      witnesses = new WitnessConnections(channel, cluster);
+      reconfigured.release();
+    });
   }
 
   /** Ends a lease, and waits a few seconds at most. */
   void revoke(long lease) throws InterruptedException {
     FutureTask<Boolean> task =
-        new FutureTask<>(
-            () -> {
-              store.revoke(lease);
-              return true;
-            });
+        new FutureTask<>(() -> {
+          store.revoke(lease);
+          return true;
+        });
     tasks.add(task);
     try {
       task.get(REVOKE_MS, TimeUnit.MILLISECONDS);
@@ -273,12 +271,11 @@ final class StoreThreads {
       EndpointCheck.withoutSpare(channel).ifPresent(warning -> unusable.put("", warning));
       // The reason for one lost machine keeps changing, so each endpoint is logged once.
       logged.retainAll(unusable.keySet());
-      unusable.forEach(
-          (endpoint, warning) -> {
-            if (logged.add(endpoint)) {
-              log.warn(warning.text());
-            }
-          });
+      unusable.forEach((endpoint, warning) -> {
+        if (logged.add(endpoint)) {
+          log.warn(warning.text());
+        }
+      });
       warnings = List.copyOf(unusable.values());
     }
   }

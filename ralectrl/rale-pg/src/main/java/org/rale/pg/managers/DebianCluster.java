@@ -45,10 +45,8 @@ public record DebianCluster(Path root, Path directory) {
   static List<DebianCluster> all(Path root) {
     return list(root.resolve("etc/postgresql"), "*").stream()
         .flatMap(version -> list(version, "*").stream())
-        .map(
-            entry ->
-                entry.resolveSibling(
-                    Disk.name(entry).replaceFirst("^\\.(.+)\\" + SUFFIX + "$", "$1")))
+        .map(entry ->
+            entry.resolveSibling(Disk.name(entry).replaceFirst("^\\.(.+)\\" + SUFFIX + "$", "$1")))
         .distinct()
         .map(directory -> new DebianCluster(root, directory))
         .filter(cluster -> Files.exists(cluster.mainFile()))
@@ -149,10 +147,9 @@ public record DebianCluster(Path root, Path directory) {
     return Stream.concat(
             dependents(directory).stream(),
             Stream.of(agentSettings, data().resolve("pg_hba.conf"), data().resolve("pg_ident.conf"))
-                .filter(
-                    file ->
-                        Disk.real(file).startsWith(Disk.real(directory))
-                            || ForeignFiles.text(file).contains(directory + "/"))
+                .filter(file ->
+                    Disk.real(file).startsWith(Disk.real(directory))
+                        || ForeignFiles.text(file).contains(directory + "/"))
                 .map(Disk::name))
         .distinct()
         .toList();

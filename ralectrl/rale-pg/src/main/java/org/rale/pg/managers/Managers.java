@@ -79,9 +79,8 @@ public record Managers(Path root, Path data, Path settings) {
     return list(root.resolve("proc"), "[0-9]*").stream()
         .flatMap(process -> Invocation.ofProcess(process, root).stream())
         .filter(command -> Program.of(command).equals(Optional.of(Program.PATRONI)))
-        .filter(
-            command ->
-                command.arguments().stream().anyMatch(word -> isSame(command.path(word), file)))
+        .filter(command ->
+            command.arguments().stream().anyMatch(word -> isSame(command.path(word), file)))
         .map(command -> Disk.real(command.directory()))
         .toList();
   }
@@ -146,17 +145,16 @@ public record Managers(Path root, Path data, Path settings) {
         .flatMap(
             command -> Program.of(command).filter(program -> manages(program, command)).stream())
         .findFirst()
-        .map(
-            program ->
-                new Manager(
-                    program,
-                    source,
-                    "%s starts %s on %s at boot, and it would accept writes beside the primary"
-                        .formatted(source, program.title, data),
-                    // These two have other work, and must not be disabled.
-                    program == Program.PACEMAKER || program == Program.SUPERVISORD
-                        ? program.remedy
-                        : remedy));
+        .map(program ->
+            new Manager(
+                program,
+                source,
+                "%s starts %s on %s at boot, and it would accept writes beside the primary"
+                    .formatted(source, program.title, data),
+                // These two have other work, and must not be disabled.
+                program == Program.PACEMAKER || program == Program.SUPERVISORD
+                    ? program.remedy
+                    : remedy));
   }
 
   private boolean manages(Program program, Invocation command) {

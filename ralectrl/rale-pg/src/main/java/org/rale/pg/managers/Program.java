@@ -120,16 +120,13 @@ public enum Program {
     Stream<String> files =
         command.arguments().stream()
             .map(command::path)
-            .flatMap(
-                path ->
-                    Files.isDirectory(path) ? list(path, "*.{yml,yaml}").stream() : Stream.of(path))
+            .flatMap(path ->
+                Files.isDirectory(path) ? list(path, "*.{yml,yaml}").stream() : Stream.of(path))
             .map(ForeignFiles::text);
     List<String> named =
         Stream.concat(files, command.variable("PATRONI_CONFIGURATION").stream())
-            .flatMap(
-                yaml ->
-                    valuesAfter(yaml, "\\bdata_dir[\"']?\\s*:\\s*(?:(?:&\\S+|[>|]-?)\\s+)?")
-                        .stream())
+            .flatMap(yaml ->
+                valuesAfter(yaml, "\\bdata_dir[\"']?\\s*:\\s*(?:(?:&\\S+|[>|]-?)\\s+)?").stream())
             .toList();
     // An alias of YAML could stand for any directory.
     return named.stream().anyMatch(value -> value.startsWith("*"))
@@ -141,12 +138,11 @@ public enum Program {
     return command
         .option("-f", "--config-file")
         .map(name -> Stream.of(command.path(name)))
-        .orElseGet(
-            () ->
-                Stream.concat(
-                        Stream.of(command.directory(), command.path("/etc")),
-                        list(command.path("/etc/repmgr"), "*").stream())
-                    .map(directory -> directory.resolve("repmgr.conf")));
+        .orElseGet(() ->
+            Stream.concat(
+                    Stream.of(command.directory(), command.path("/etc")),
+                    list(command.path("/etc/repmgr"), "*").stream())
+                .map(directory -> directory.resolve("repmgr.conf")));
   }
 
   /** Covers the resource agents pgsql and pgsqlms, and resources that are Debian's units. */
@@ -177,12 +173,11 @@ public enum Program {
         command
             .option("-c", "--configuration")
             .map(command::path)
-            .or(
-                () ->
-                    Stream.of("supervisord.conf", "etc/supervisord.conf", "/etc/supervisord.conf")
-                        .map(command::path)
-                        .filter(Files::exists)
-                        .findFirst())
+            .or(() ->
+                Stream.of("supervisord.conf", "etc/supervisord.conf", "/etc/supervisord.conf")
+                    .map(command::path)
+                    .filter(Files::exists)
+                    .findFirst())
             .orElse(command.path("/etc/supervisor/supervisord.conf"));
     List<Path> files = new ArrayList<>(List.of(main));
     for (String glob :

@@ -154,9 +154,8 @@ public final class CloneCheck {
       // PostgreSQL does not count what pgBackRest reads.
       found =
           StandbyBackup.damagedOfPrimary(new Tools(host, runner), source.inspect())
-              .map(
-                  label ->
-                      "the latest backup of %s, %s, has bad pages".formatted(primaryName(), label));
+              .map(label ->
+                  "the latest backup of %s, %s, has bad pages".formatted(primaryName(), label));
     }
     if (found.isPresent()) {
       throw new OperationException(

@@ -81,12 +81,11 @@ final class CopiedDatabases implements Consumer<WalRecord> {
   Set<Long> miscopiedAmong(Set<Long> existing) {
     Set<Long> wrong = new HashSet<>(miscopied);
     // DROP DATABASE also removes the files before it logs that.
-    copies.forEach(
-        (original, ofOriginal) -> {
-          if (!existing.contains(original)) {
-            wrong.addAll(ofOriginal);
-          }
-        });
+    copies.forEach((original, ofOriginal) -> {
+      if (!existing.contains(original)) {
+        wrong.addAll(ofOriginal);
+      }
+    });
     wrong.retainAll(existing);
     return wrong;
   }

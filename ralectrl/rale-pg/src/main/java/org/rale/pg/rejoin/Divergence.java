@@ -194,10 +194,9 @@ public final class Divergence {
     ControlFile control = host.data().control();
     long size = control.segmentSize();
     List<String> names = new ArrayList<>(wal.writtenSegments(control));
-    names.removeIf(
-        name ->
-            WalDirectory.timelineOf(name) < fork.timeline()
-                || WalDirectory.startOf(name, size) + size <= fork.lsn());
+    names.removeIf(name ->
+        WalDirectory.timelineOf(name) < fork.timeline()
+            || WalDirectory.startOf(name, size) + size <= fork.lsn());
     if (names.isEmpty()) {
       return;
     }

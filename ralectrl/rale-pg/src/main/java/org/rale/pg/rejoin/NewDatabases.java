@@ -137,10 +137,9 @@ final class NewDatabases {
     }
     return copies.miscopiedAmong(databases(primary, "true")).stream()
         .min(Long::compare)
-        .map(
-            oid ->
-                "the primary has moved the database with OID %s, or has copied it from a template that has changed since"
-                    .formatted(oid));
+        .map(oid ->
+            "the primary has moved the database with OID %s, or has copied it from a template that has changed since"
+                .formatted(oid));
   }
 
   /**

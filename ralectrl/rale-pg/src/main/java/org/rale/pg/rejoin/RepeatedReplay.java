@@ -68,9 +68,8 @@ public final class RepeatedReplay {
     databases.addAll(RelationFiles.databaseDirectories(data));
     return copies.miscopiedAmong(databases).stream()
         .min(Long::compare)
-        .map(
-            oid ->
-                "recovery copies the database with OID %s again, from files that have changed since"
-                    .formatted(oid));
+        .map(oid ->
+            "recovery copies the database with OID %s again, from files that have changed since"
+                .formatted(oid));
   }
 }

@@ -34,18 +34,16 @@ public final class RewindObstacles {
     UnmanagedFiles files = new UnmanagedFiles(data);
     return Stream.concat(
             files.besideLinkedFiles().stream()
-                .map(
-                    file ->
-                        impossible(
-                            "pg_rewind would delete " + file,
-                            "move it away, unless another data directory, such as a kept one, links"
-                                + " to it")),
+                .map(file ->
+                    impossible(
+                        "pg_rewind would delete " + file,
+                        "move it away, unless another data directory, such as a kept one, links"
+                            + " to it")),
             files.foreignConfiguration().stream()
-                .map(
-                    file ->
-                        impossible(
-                            "pg_rewind cannot overwrite " + file,
-                            "move it out of the data directory, or change its owner")))
+                .map(file ->
+                    impossible(
+                        "pg_rewind cannot overwrite " + file,
+                        "move it out of the data directory, or change its owner")))
         .findFirst();
   }
 

@@ -129,11 +129,10 @@ final class Candidate implements AgentRole {
     return seen.since(contest.vacantSince()) < ADVICE_DELAY_MS
         && seen.cluster().members().stream()
             .map(AgentReport::name)
-            .anyMatch(
-                name ->
-                    !name.equals(seen.node())
-                        && (name.equals(seen.cluster().lastHolder())
-                            || seen.cluster().quorum().contains(name)));
+            .anyMatch(name ->
+                !name.equals(seen.node())
+                    && (name.equals(seen.cluster().lastHolder())
+                        || seen.cluster().quorum().contains(name)));
   }
 
   /** Without any database, the first agent to take the lock creates one. */

@@ -181,12 +181,11 @@ final class CuttingOver implements AgentRole {
     ClusterState cluster = seen.cluster();
     return Successors.canReplace(cluster, seen.node())
         && cluster.members().stream()
-            .anyMatch(
-                member ->
-                    member.state() == AgentReport.State.REPLICA
-                        && member.mayTakeOver()
-                        && cluster.syncAllows(member.name())
-                        && shutdown.hasReached(seen, member));
+            .anyMatch(member ->
+                member.state() == AgentReport.State.REPLICA
+                    && member.mayTakeOver()
+                    && cluster.syncAllows(member.name())
+                    && shutdown.hasReached(seen, member));
   }
 
   private void convert(Observation seen, Cutover cutover) {

@@ -319,15 +319,14 @@ final class FollowingSite implements AgentRole {
     }
     Comparator<SiteReply.Answer> byWal = Comparator.comparing(answer -> answer.wal().end());
     return sites.remote.answers(seen).stream()
-        .filter(
-            answer ->
-                answer.report().settled()
-                    && !answer.writable()
-                    && sites.isMarked()
-                    && sites.hasRecorded(seen, answer.report().site())
-                    && answer.report().system().equals(seen.data().system())
-                    && answer.wal().includes(seen.position())
-                    && answer.wal().end().isAfter(seen.position()))
+        .filter(answer ->
+            answer.report().settled()
+                && !answer.writable()
+                && sites.isMarked()
+                && sites.hasRecorded(seen, answer.report().site())
+                && answer.report().system().equals(seen.data().system())
+                && answer.wal().includes(seen.position())
+                && answer.wal().end().isAfter(seen.position()))
         .max(byWal.thenComparing(answer -> answer.address().equals(standby.vitals().source())));
   }
 

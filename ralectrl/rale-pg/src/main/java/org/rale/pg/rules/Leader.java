@@ -190,13 +190,12 @@ final class Leader implements AgentRole {
     }
     resignation
         .decide(seen, heldSince, progress)
-        .ifPresent(
-            reason -> {
-              phase.enter(new Releasing(reason), reason);
-              shortLease.surrender(token);
-              contest.noteFailure(seen);
-              shutdown.fence(seen, reason + ", so a standby is to take over");
-            });
+        .ifPresent(reason -> {
+          phase.enter(new Releasing(reason), reason);
+          shortLease.surrender(token);
+          contest.noteFailure(seen);
+          shutdown.fence(seen, reason + ", so a standby is to take over");
+        });
   }
 
   /** Returns whether this would still be the agent's role, if it were not {@link Leaving}. */

@@ -247,10 +247,9 @@ final class Leaving implements AgentRole {
     standbys.retainAll(candidates(seen));
     List<String> lagging =
         seen.cluster().members().stream()
-            .filter(
-                member ->
-                    member.lagSeconds() * 1000 >= SwitchoverChecks.MAX_LAG_MS
-                        || (leader != null && leader.isStalled(member.name())))
+            .filter(member ->
+                member.lagSeconds() * 1000 >= SwitchoverChecks.MAX_LAG_MS
+                    || (leader != null && leader.isStalled(member.name())))
             .map(AgentReport::name)
             .toList();
     if (!lagging.containsAll(standbys)) {

@@ -243,10 +243,8 @@ record AdoptionReview(
       // The plan has announced these without their values.
       after
           .keySet()
-          .removeIf(
-              name ->
-                  name.matches(
-                      "restore_command|ssl(_(cert|key|ca)_file)?|" + SlotSettings.KEEP_SIZE));
+          .removeIf(name ->
+              name.matches("restore_command|ssl(_(cert|key|ca)_file)?|" + SlotSettings.KEEP_SIZE));
       before.changesTo(after).stream()
           .filter(change -> !changes.contains(change))
           .forEach(change -> listener.warn(change.toString()));

@@ -159,11 +159,10 @@ record ClusterWaiter(
   private static boolean awaitsTurn(AgentReport self, ClusterState state) {
     return state.site().state().follows()
         && state.members().stream()
-            .anyMatch(
-                other ->
-                    !other.equals(self)
-                        && other.state() == AgentReport.State.CLONE
-                        && other.agent().problemText().isEmpty());
+            .anyMatch(other ->
+                !other.equals(self)
+                    && other.state() == AgentReport.State.CLONE
+                    && other.agent().problemText().isEmpty());
   }
 
   private static String activity(AgentReport self) {

@@ -190,9 +190,8 @@ final class DraftSettings {
     set("data_directory", home.resolve("data"));
     set("bin_directory", "/usr/bin");
     Service.unitOf(file)
-        .ifPresent(
-            unit ->
-                set("state_directory", "/run/" + unit.replace(".service", "").replace('@', '-')));
+        .ifPresent(unit ->
+            set("state_directory", "/run/" + unit.replace(".service", "").replace('@', '-')));
     if (!postgres.test("-w", Path.of("/var/run/postgresql"))) {
       set("socket_directory", home);
     }

@@ -90,10 +90,9 @@ record EffectiveSettings(Map<String, String> values, Set<String> chosen) {
     OPTION
         .matcher(spelledOut)
         .results()
-        .forEach(
-            option ->
-                options.put(
-                    option.group(1).toLowerCase(Locale.ROOT).replace('-', '_'), option.group(2)));
+        .forEach(option ->
+            options.put(
+                option.group(1).toLowerCase(Locale.ROOT).replace('-', '_'), option.group(2)));
     return options;
   }
 
@@ -122,17 +121,16 @@ record EffectiveSettings(Map<String, String> values, Set<String> chosen) {
 
   List<Change> changesTo(Map<String, String> after) {
     List<Change> changes = new ArrayList<>();
-    values.forEach(
-        (name, value) -> {
-          String next = after.getOrDefault(name, value);
-          boolean same =
-              name.equals(ListenAddresses.NAME)
-                  ? ListenAddresses.of(next).equals(ListenAddresses.of(value))
-                  : next.equals(value);
-          if (!same && !name.matches(TRANSLATED)) {
-            changes.add(new Change(name, value, next));
-          }
-        });
+    values.forEach((name, value) -> {
+      String next = after.getOrDefault(name, value);
+      boolean same =
+          name.equals(ListenAddresses.NAME)
+              ? ListenAddresses.of(next).equals(ListenAddresses.of(value))
+              : next.equals(value);
+      if (!same && !name.matches(TRANSLATED)) {
+        changes.add(new Change(name, value, next));
+      }
+    });
     return changes;
   }
 

@@ -81,9 +81,8 @@ record Installation(Path bin, int version) {
     }
     Optional<Installation> best =
         available.stream()
-            .filter(
-                each ->
-                    wanted == NEWEST ? each.version >= OLDEST_SUPPORTED : each.version == wanted)
+            .filter(each ->
+                wanted == NEWEST ? each.version >= OLDEST_SUPPORTED : each.version == wanted)
             .max(Comparator.comparingInt(Installation::version));
     if (best.isEmpty()) {
       String missing =

@@ -68,11 +68,10 @@ record ListenAddresses(List<String> items) {
     List<InetAddress> wanted = external(own).isEmpty() ? own : external(own);
     boolean listens =
         items.stream()
-            .anyMatch(
-                item ->
-                    item.equals("*")
-                        || item.equalsIgnoreCase(host)
-                        || wanted.stream().anyMatch(address -> covers(item, address)));
+            .anyMatch(item ->
+                item.equals("*")
+                    || item.equalsIgnoreCase(host)
+                    || wanted.stream().anyMatch(address -> covers(item, address)));
     return listens
         ? this
         : new ListenAddresses(Stream.concat(items.stream(), Stream.of(host)).toList());

@@ -64,11 +64,10 @@ final class LocalRaled implements ClusterStore.Channel, AutoCloseable {
         members.stream()
             .filter(member -> member.id() == id)
             .findAny()
-            .orElseThrow(
-                () ->
-                    Failure.failed(
-                        "this machine's raled is not a member of a cluster",
-                        "Run ralectrl INIT, JOIN or ADD first."));
+            .orElseThrow(() ->
+                Failure.failed(
+                    "this machine's raled is not a member of a cluster",
+                    "Run ralectrl INIT, JOIN or ADD first."));
     workingDirectory =
         Disk.real(Path.of("/proc/" + Text.number(status.getOrDefault("pid", "")) + "/cwd"));
   }

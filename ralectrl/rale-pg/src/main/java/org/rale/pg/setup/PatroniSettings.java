@@ -231,11 +231,10 @@ record PatroniSettings(Yaml local, Yaml dynamic, Path directory) {
     member
         .toLowerCase(Locale.ROOT)
         .codePoints()
-        .forEach(
-            c -> {
-              String letter = Character.toString(c).replaceAll("[-.]", "_");
-              name.append(letter.matches("[a-z0-9_]") ? letter : "u%04d".formatted(c));
-            });
+        .forEach(c -> {
+          String letter = Character.toString(c).replaceAll("[-.]", "_");
+          name.append(letter.matches("[a-z0-9_]") ? letter : "u%04d".formatted(c));
+        });
     return name.substring(0, Math.min(63, name.length()));
   }
 

@@ -134,9 +134,8 @@ record PatroniSlots(
     result
         .out()
         .lines()
-        .forEach(
-            slot ->
-                listener.changed(
-                    "dropped Patroni's replication slot " + slot.replace("|", "") + where));
+        .forEach(slot ->
+            listener.changed(
+                "dropped Patroni's replication slot " + slot.replace("|", "") + where));
   }
 }

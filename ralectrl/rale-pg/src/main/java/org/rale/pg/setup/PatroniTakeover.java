@@ -144,10 +144,9 @@ final class PatroniTakeover {
     boolean otherLeads =
         state.has(Key.SYSTEM)
             || listed.stream()
-                .anyMatch(
-                    member ->
-                        member.text("Role").equals("Leader")
-                            && !member.text("Member").equals(settings.local().text("name")));
+                .anyMatch(member ->
+                    member.text("Role").equals("Leader")
+                        && !member.text("Member").equals(settings.local().text("name")));
     // Once the cluster has a database, an agent never starts this server as a second primary.
     boolean takenOver = state.has(Key.SYSTEM) && !draft.fresh;
     if (!takenOver && !isStandby() && (otherLeads || !(database.isRunning() || wasLeader()))) {
@@ -180,10 +179,9 @@ final class PatroniTakeover {
     Map<String, String> imported = new TreeMap<>(draft.values());
     imported
         .keySet()
-        .removeIf(
-            key ->
-                !settings.settings().containsKey(key)
-                    && !Set.of("cluster", "node", "host", "port", "data_directory").contains(key));
+        .removeIf(key ->
+            !settings.settings().containsKey(key)
+                && !Set.of("cluster", "node", "host", "port", "data_directory").contains(key));
     return new TakeoverPlan(
         List.of(
             "pause Patroni's cluster, stop and disable Patroni here, and rename "

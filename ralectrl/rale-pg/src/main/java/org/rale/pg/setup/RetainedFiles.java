@@ -74,9 +74,8 @@ final class RetainedFiles {
                 .filter(Objects::nonNull)
                 .flatMap(tls -> Stream.of(tls.authorities(), tls.certificate(), tls.key()))
                 .filter(Objects::nonNull))
-        .filter(
-            file ->
-                Files.exists(file) && (homes.contains(Disk.parent(file)) || belongsToRale(file)))
+        .filter(file ->
+            Files.exists(file) && (homes.contains(Disk.parent(file)) || belongsToRale(file)))
         .forEach(credentials::add);
   }
 
@@ -89,11 +88,10 @@ final class RetainedFiles {
   boolean belongsToRale(Path path) {
     return Stream.of(path.normalize(), Disk.real(path))
         .filter(each -> !each.startsWith(data) && !each.startsWith(Disk.real(data)))
-        .anyMatch(
-            each ->
-                credentials.contains(each)
-                    || directories.stream().anyMatch(each::startsWith)
-                    || PACKAGED.matcher(each.toString()).matches());
+        .anyMatch(each ->
+            credentials.contains(each)
+                || directories.stream().anyMatch(each::startsWith)
+                || PACKAGED.matcher(each.toString()).matches());
   }
 
   /** Copies the files, and makes the configuration name the copies. It can be repeated. */

@@ -106,12 +106,11 @@ public final class SiteLink implements AutoCloseable {
 
   /** A name lookup can be neither limited nor interrupted, so the asking thread does none. */
   private final ExecutorService worker =
-      Executors.newSingleThreadExecutor(
-          task -> {
-            Thread thread = new Thread(task, "site-link");
-            thread.setDaemon(true);
-            return thread;
-          });
+      Executors.newSingleThreadExecutor(task -> {
+        Thread thread = new Thread(task, "site-link");
+        thread.setDaemon(true);
+        return thread;
+      });
 
   private Future<?> last = CompletableFuture.completedFuture(null);
   private volatile boolean started;

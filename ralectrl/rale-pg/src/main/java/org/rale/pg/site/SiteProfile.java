@@ -116,10 +116,8 @@ public record SiteProfile(
       settings.remove("pg_hba.conf");
       settings
           .keySet()
-          .removeIf(
-              name ->
-                  !SharedConfiguration.isShareable(name)
-                      || SharedConfiguration.belongsToSite(name));
+          .removeIf(name ->
+              !SharedConfiguration.isShareable(name) || SharedConfiguration.belongsToSite(name));
       List<String> rules =
           new ArrayList<>(
               SharedBlock.rules(Disk.read(files.path("hba_file", data, "pg_hba.conf"))));
@@ -157,14 +155,13 @@ public record SiteProfile(
     List<String> settingsUnlike(InForce other) {
       Set<String> names = new TreeSet<>(settings.keySet());
       names.addAll(other.settings.keySet());
-      names.removeIf(
-          name ->
-              settings.isEmpty()
-                  || other.settings.isEmpty()
-                  || has(exempt, name)
-                  || has(other.exempt, name)
-                  || has(other.pending, name)
-                  || value(name).equals(other.value(name)));
+      names.removeIf(name ->
+          settings.isEmpty()
+              || other.settings.isEmpty()
+              || has(exempt, name)
+              || has(other.exempt, name)
+              || has(other.pending, name)
+              || value(name).equals(other.value(name)));
       return List.copyOf(names);
     }
 
@@ -216,11 +213,10 @@ public record SiteProfile(
    */
   public static Optional<SiteProfile> of(SiteReply.Answer answer, String text) {
     return parse(text)
-        .filter(
-            profile ->
-                profile.pairing.equals(answer.report().pairing())
-                    && profile.node.equals(answer.node())
-                    && profile.token == answer.report().token());
+        .filter(profile ->
+            profile.pairing.equals(answer.report().pairing())
+                && profile.node.equals(answer.node())
+                && profile.token == answer.report().token());
   }
 
   static Optional<SiteProfile> parse(String text) {

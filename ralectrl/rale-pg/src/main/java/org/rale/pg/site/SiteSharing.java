@@ -341,10 +341,9 @@ public final class SiteSharing {
     found.forEach(each -> foundSince.putIfAbsent(each.code(), now));
     List<Problem> lasting =
         found.stream()
-            .filter(
-                each ->
-                    each.code() == ProblemCode.SHARED_CONFIGURATION_NOT_APPLIED
-                        || now - foundSince.getOrDefault(each.code(), now) >= SETTLE_MS)
+            .filter(each ->
+                each.code() == ProblemCode.SHARED_CONFIGURATION_NOT_APPLIED
+                    || now - foundSince.getOrDefault(each.code(), now) >= SETTLE_MS)
             .toList();
     lasting.stream()
         .filter(each -> !warnings.contains(each))

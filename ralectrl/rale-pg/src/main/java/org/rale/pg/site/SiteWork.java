@@ -75,12 +75,11 @@ public final class SiteWork {
 
   /** See {@link Action.AskSite}. */
   public void ask(Address server) {
-    background.execute(
-        () -> {
-          SiteReply reply = replyOf(server);
-          host.remote().replied(reply);
-          inputs.accept(new AgentInput.SiteReplied(reply));
-        });
+    background.execute(() -> {
+      SiteReply reply = replyOf(server);
+      host.remote().replied(reply);
+      inputs.accept(new AgentInput.SiteReplied(reply));
+    });
   }
 
   /** Does {@link SiteLink#read} in the session in which the rules have that server asked. */
@@ -128,33 +127,31 @@ public final class SiteWork {
 
   private synchronized void closeNeedlessLinks() {
     Map.copyOf(links)
-        .forEach(
-            (server, link) -> {
-              if (!host.remote().has(server) && !cluster.get().otherSite().has(server)) {
-                links.remove(server);
-                link.session().close();
-              }
-            });
+        .forEach((server, link) -> {
+          if (!host.remote().has(server) && !cluster.get().otherSite().has(server)) {
+            links.remove(server);
+            link.session().close();
+          }
+        });
   }
 
   /** See {@link Action.PublishSite}. */
   public void publish(SiteMark mark, @Nullable ServerReport next) {
     host.remote().setMark(mark);
     long start = starts.get();
-    background.execute(
-        () -> {
-          // The rules may have a server follow as soon as they have the result.
-          password.refresh(latest(), cluster.get().system());
-          closeNeedlessLinks();
-          String error = "";
-          try {
-            directory.writeMark(mark);
-            replaceReport(next, start);
-          } catch (IOException e) {
-            error = OperationException.of(e).text();
-          }
-          inputs.accept(new AgentInput.SitePublished(error));
-        });
+    background.execute(() -> {
+      // The rules may have a server follow as soon as they have the result.
+      password.refresh(latest(), cluster.get().system());
+      closeNeedlessLinks();
+      String error = "";
+      try {
+        directory.writeMark(mark);
+        replaceReport(next, start);
+      } catch (IOException e) {
+        error = OperationException.of(e).text();
+      }
+      inputs.accept(new AgentInput.SitePublished(error));
+    });
   }
 
   /** It needs no sync, because PostgreSQL does not outlive the machine. */

@@ -398,15 +398,14 @@ final class BackgroundMaintenance {
 
   private void start(String purpose, Task task) {
     if (running.add(purpose)) {
-      background.execute(
-          () -> {
-            try {
-              task.run();
-            } catch (IOException e) {
-              host.log().warn("could not " + purpose + ": " + OperationException.of(e).text());
-            }
-            running.remove(purpose);
-          });
+      background.execute(() -> {
+        try {
+          task.run();
+        } catch (IOException e) {
+          host.log().warn("could not " + purpose + ": " + OperationException.of(e).text());
+        }
+        running.remove(purpose);
+      });
     }
   }
 }

@@ -168,13 +168,12 @@ record Durability(List<Risk> risks, boolean awaitsReplay) {
         .filter(risk -> !passing.contains(risk.entry()))
         .filter(risk -> !settings.durabilityExceptions().entries().contains(risk.entry()))
         .limit(MAX_REPORTED)
-        .map(
-            risk ->
-                Problem.of(
-                    ProblemCode.DURABILITY_RISK,
-                    risk.description(),
-                    "run %s or, if that is intended, add %s to %s in rale-pg.conf"
-                        .formatted(risk.remedy(), risk.entry(), DurabilityExceptions.KEY)))
+        .map(risk ->
+            Problem.of(
+                ProblemCode.DURABILITY_RISK,
+                risk.description(),
+                "run %s or, if that is intended, add %s to %s in rale-pg.conf"
+                    .formatted(risk.remedy(), risk.entry(), DurabilityExceptions.KEY)))
         .toList();
   }
 }

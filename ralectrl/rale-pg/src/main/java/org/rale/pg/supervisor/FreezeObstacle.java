@@ -62,13 +62,12 @@ record FreezeObstacle(String description, String remedy) {
       SqlSession session, long routineAge, Collection<String> ownSlots) throws SQLException {
     return session.query(OLDEST_XMIN.formatted(routineAge)).stream()
         .findFirst()
-        .map(
-            row ->
-                switch (row.text("kind")) {
-                  case "slot" -> ofSlot(row, ownSlots.contains(row.text("name")));
-                  case "feedback" -> ofFeedback(row.text("place"), row.text("name"));
-                  default -> ofTransaction(row, "holds back VACUUM");
-                });
+        .map(row ->
+            switch (row.text("kind")) {
+              case "slot" -> ofSlot(row, ownSlots.contains(row.text("name")));
+              case "feedback" -> ofFeedback(row.text("place"), row.text("name"));
+              default -> ofTransaction(row, "holds back VACUUM");
+            });
   }
 
   static Optional<FreezeObstacle> holdingMultixacts(SqlSession session) throws SQLException {

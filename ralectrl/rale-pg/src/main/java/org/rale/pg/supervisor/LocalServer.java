@@ -308,11 +308,10 @@ public final class LocalServer implements AutoCloseable {
   /** See {@link Action.Fence}. */
   public void fence() {
     long number = guard.requestFence();
-    fences.execute(
-        () -> {
-          guard.fence(number);
-          serverChanged();
-        });
+    fences.execute(() -> {
+      guard.fence(number);
+      serverChanged();
+    });
   }
 
   /** See {@link Action.ProbeDisk}. */
@@ -368,22 +367,20 @@ public final class LocalServer implements AutoCloseable {
     ClusterState state = cluster;
     long fencesSeen = guard.fences();
     // A job begins and ends on the poll thread, so that no poll sees half of its changes.
-    polls.execute(
-        () -> {
-          guard.fence(fencesSeen);
-          Data data = poller.data();
-          if (changesData) {
-            poller.freeze();
-          }
-          jobs.execute(
-              () -> {
-                Job.Result result = run.run(wanted, data, state);
-                if (wanted instanceof Job.Clone clone && result instanceof Job.Result.Done) {
-                  run.awaitSlot(clone, () -> cluster);
-                }
-                polls.execute(() -> finishJob(result, changesData));
-              });
-        });
+    polls.execute(() -> {
+      guard.fence(fencesSeen);
+      Data data = poller.data();
+      if (changesData) {
+        poller.freeze();
+      }
+      jobs.execute(() -> {
+        Job.Result result = run.run(wanted, data, state);
+        if (wanted instanceof Job.Clone clone && result instanceof Job.Result.Done) {
+          run.awaitSlot(clone, () -> cluster);
+        }
+        polls.execute(() -> finishJob(result, changesData));
+      });
+    });
   }
 
   /** See {@link JobRun#isRewriting}. */

@@ -62,12 +62,11 @@ final class LoginProbe {
     }
     if (Uptime.now() >= dueAt) {
       running = true;
-      background.execute(
-          () -> {
-            long pauseMs = attempt(logged);
-            dueAt = Uptime.now() + pauseMs;
-            running = false;
-          });
+      background.execute(() -> {
+        long pauseMs = attempt(logged);
+        dueAt = Uptime.now() + pauseMs;
+        running = false;
+      });
     }
   }
 

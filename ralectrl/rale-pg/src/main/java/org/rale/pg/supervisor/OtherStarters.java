@@ -122,17 +122,16 @@ final class OtherStarters {
             .ifPresent(text -> warnings.add(Problem.of(ProblemCode.OTHER_MANAGER, text)));
       } else if (ours || each.port().equals(Integer.toString(host.settings().address().port()))) {
         each.ignoredEdit(data)
-            .ifPresent(
-                file ->
-                    warnings.add(
-                        Problem.of(
-                            ProblemCode.CONFIG_EDIT_IGNORED,
-                            "the edit of " + file + " has no effect",
-                            "repeat it in "
-                                + data
-                                + ", then touch "
-                                + each.directory()
-                                + "/start.conf")));
+            .ifPresent(file ->
+                warnings.add(
+                    Problem.of(
+                        ProblemCode.CONFIG_EDIT_IGNORED,
+                        "the edit of " + file + " has no effect",
+                        "repeat it in "
+                            + data
+                            + ", then touch "
+                            + each.directory()
+                            + "/start.conf")));
       }
     }
     return warnings;

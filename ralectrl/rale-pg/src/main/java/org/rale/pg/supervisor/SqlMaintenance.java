@@ -435,9 +435,8 @@ final class SqlMaintenance {
   private void replaceWarnings(String prefix, Map<String, Problem> found) {
     warnings
         .keySet()
-        .removeIf(
-            topic ->
-                topic.startsWith(prefix) && !found.containsKey(topic.substring(prefix.length())));
+        .removeIf(topic ->
+            topic.startsWith(prefix) && !found.containsKey(topic.substring(prefix.length())));
     found.forEach((topic, warning) -> warn(prefix + topic, warning));
   }
 

@@ -66,11 +66,10 @@ public final class Subscriptions {
         session.query(AT_RISK, Subscription.class).stream().filter(this::isDue).toList();
     failed.retainAll(due);
     if (!due.isEmpty() && running.compareAndSet(false, true)) {
-      background.execute(
-          () -> {
-            due.stream().filter(this::isDue).forEach(this::alter);
-            running.set(false);
-          });
+      background.execute(() -> {
+        due.stream().filter(this::isDue).forEach(this::alter);
+        running.set(false);
+      });
     }
     return due.stream().filter(each -> !failed.contains(each)).map(Subscription::entry).toList();
   }

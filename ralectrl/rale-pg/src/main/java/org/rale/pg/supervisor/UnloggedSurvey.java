@@ -79,12 +79,11 @@ final class UnloggedSurvey {
     if (request == 0) {
       last = UnloggedTables.UNASKED;
     } else if (request != last.survey() && running.compareAndSet(false, true)) {
-      background.execute(
-          () -> {
-            last = survey(request);
-            running.set(false);
-            onAnswer.run();
-          });
+      background.execute(() -> {
+        last = survey(request);
+        running.set(false);
+        onAnswer.run();
+      });
     }
     return last;
   }

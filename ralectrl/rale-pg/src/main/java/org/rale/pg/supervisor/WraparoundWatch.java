@@ -134,11 +134,10 @@ final class WraparoundWatch {
     }
     // A login to another database may wait, and a poll must not.
     if (!searches.isEmpty() && searching.compareAndSet(false, true)) {
-      background.execute(
-          () -> {
-            searches.forEach(Runnable::run);
-            searching.set(false);
-          });
+      background.execute(() -> {
+        searches.forEach(Runnable::run);
+        searching.set(false);
+      });
     }
     return problems;
   }

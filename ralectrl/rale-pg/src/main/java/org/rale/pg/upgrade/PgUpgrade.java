@@ -90,10 +90,9 @@ public record PgUpgrade(Tools before, Tools after) {
           all.add("\n" + Disk.name(file) + ":");
           all.addAll(lines);
           lines.stream()
-              .filter(
-                  line ->
-                      file.toString().endsWith(".txt")
-                          || line.matches("pg_\\w+: (error:|from TOC).*|FATAL: .*"))
+              .filter(line ->
+                  file.toString().endsWith(".txt")
+                      || line.matches("pg_\\w+: (error:|from TOC).*|FATAL: .*"))
               .forEach(causes::add);
         }
       }

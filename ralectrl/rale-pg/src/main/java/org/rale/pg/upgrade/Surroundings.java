@@ -36,12 +36,11 @@ final class Surroundings {
     places.stream()
         .flatMap(place -> namedAfter(version, place).stream())
         .distinct()
-        .forEach(
-            directory ->
-                run.warn(
-                    ("the upgraded database stays in %s, although that is named after the old"
-                            + " version: do not delete it when you remove PostgreSQL %s")
-                        .formatted(directory, version)));
+        .forEach(directory ->
+            run.warn(
+                ("the upgraded database stays in %s, although that is named after the old"
+                        + " version: do not delete it when you remove PostgreSQL %s")
+                    .formatted(directory, version)));
   }
 
   /** Returns whether WAL is archived to a place that is not known to depend on the version. */

@@ -107,11 +107,10 @@ public final class Upgrade {
             .map(Path::of)
             .filter(place -> Files.isExecutable(place.resolve("postgres")))
             .findFirst()
-            .orElseThrow(
-                () ->
-                    new OperationException(
-                        "there is no PostgreSQL in " + String.join(" or ", places),
-                        "install the new version on every server"));
+            .orElseThrow(() ->
+                new OperationException(
+                    "there is no PostgreSQL in " + String.join(" or ", places),
+                    "install the new version on every server"));
     for (String program :
         List.of(
             "initdb",
@@ -394,12 +393,9 @@ public final class Upgrade {
     }
     if (host.version() < 17) {
       run.query(SqlSession.DATABASE, "select subname from pg_subscription")
-          .forEach(
-              row ->
-                  run.warn(
-                      "the subscription "
-                          + row.text()
-                          + " will be disabled, and lose its position"));
+          .forEach(row ->
+              run.warn(
+                  "the subscription " + row.text() + " will be disabled, and lose its position"));
     }
     if (policy.isEmpty() && run.cluster().has(Key.ARCHIVE_BACKLOG)) {
       run.warn(
@@ -435,11 +431,10 @@ public final class Upgrade {
           .filter(
               line -> line.contains(" ERROR:  ") && !line.contains(" ERROR:  " + DUPLICATE_OBJECT))
           .limit(3)
-          .forEach(
-              line ->
-                  run.warn(
-                      "the rehearsal leaves out an object that could not be copied: "
-                          + line.split(" ERROR:  ", 2)[1]));
+          .forEach(line ->
+              run.warn(
+                  "the rehearsal leaves out an object that could not be copied: "
+                      + line.split(" ERROR:  ", 2)[1]));
       server.stop();
     }
     // The real pg_upgrade meets the agent's settings too.

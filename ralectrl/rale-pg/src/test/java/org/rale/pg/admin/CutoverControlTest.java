@@ -75,9 +75,8 @@ final class CutoverControlTest {
             Cutover.Method.IN_PLACE,
             "");
 
-    assertThatThrownBy(
-            () ->
-                CutoverControl.requireAsPlanned(planned, new ClusterState(keys, null), cutover, 0))
+    assertThatThrownBy(() ->
+            CutoverControl.requireAsPlanned(planned, new ClusterState(keys, null), cutover, 0))
         .hasMessageContaining("since the plan");
   }
 

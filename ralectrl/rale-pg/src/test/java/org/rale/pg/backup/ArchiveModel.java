@@ -164,12 +164,11 @@ final class ArchiveModel implements ArchivedWal.Reader, WalEvents {
 
   static List<Lineage.Run> runs(Collection<String> names, long size) {
     return names.stream()
-        .map(
-            name ->
-                new Lineage.Run(
-                    WalDirectory.timelineOf(name),
-                    WalDirectory.startOf(name, size),
-                    WalDirectory.startOf(name, size) + size))
+        .map(name ->
+            new Lineage.Run(
+                WalDirectory.timelineOf(name),
+                WalDirectory.startOf(name, size),
+                WalDirectory.startOf(name, size) + size))
         .toList();
   }
 
@@ -178,9 +177,8 @@ final class ArchiveModel implements ArchivedWal.Reader, WalEvents {
     histories.keySet().forEach(number -> paths.accept(TimelineHistory.fileName(number)));
     archived
         .keySet()
-        .forEach(
-            name ->
-                paths.accept(name.substring(0, 16) + "/" + name + "-" + "0".repeat(40) + ".gz"));
+        .forEach(name ->
+            paths.accept(name.substring(0, 16) + "/" + name + "-" + "0".repeat(40) + ".gz"));
   }
 
   @Override
@@ -221,9 +219,8 @@ final class ArchiveModel implements ArchivedWal.Reader, WalEvents {
         kind == Kind.COMMIT
             ? Stream.of(5, 40)
                 .limit(whole ? 2 : 1)
-                .map(
-                    minute ->
-                        new Event(start + 20L * minute, hour.plus(Duration.ofMinutes(minute))))
+                .map(minute ->
+                    new Event(start + 20L * minute, hour.plus(Duration.ofMinutes(minute))))
             : Stream.of(new Event(start + 40, hour))
                 .filter(event -> promoted.contains(lineage.timeline()));
     List<Event> events = all.filter(event -> event.lsn() >= from && event.lsn() < to).toList();

@@ -313,11 +313,10 @@ final class BackupJobIT {
 
     assertThat(problems(cluster))
         .singleElement()
-        .satisfies(
-            problem -> {
-              assertThat(problem.message()).contains("Permission denied").doesNotContain("chown");
-              assertThat(problem.hint()).contains("chown -R " + Host.user() + ": " + stanza + ";");
-            });
+        .satisfies(problem -> {
+          assertThat(problem.message()).contains("Permission denied").doesNotContain("chown");
+          assertThat(problem.hint()).contains("chown -R " + Host.user() + ": " + stanza + ";");
+        });
   }
 
   @Test

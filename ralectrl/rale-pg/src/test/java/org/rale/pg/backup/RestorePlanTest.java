@@ -203,11 +203,10 @@ final class RestorePlanTest {
   })
   void rangeEndsWithItsLastCommit(String events, String expected) throws Exception {
     assertThat(ranges(ArchiveModel.of(events)))
-        .map(
-            range ->
-                range.from().toString().substring(11, 16)
-                    + "-"
-                    + range.to().toString().substring(11, 16))
+        .map(range ->
+            range.from().toString().substring(11, 16)
+                + "-"
+                + range.to().toString().substring(11, 16))
         .containsExactly(expected.split(" "));
   }
 

@@ -81,10 +81,9 @@ final class SideCopyJobIT {
       assertThatThrownBy(() -> SideCopy.requireUsable(alias.resolve("a/b"), List.of()))
           .hasMessageContaining("lies inside");
     }
-    assertThatThrownBy(
-            () ->
-                SideCopy.requireUsable(
-                    primary.data().beside(Sibling.NEW), List.of(primary.data().path())))
+    assertThatThrownBy(() ->
+            SideCopy.requireUsable(
+                primary.data().beside(Sibling.NEW), List.of(primary.data().path())))
         .hasMessageContaining("overlaps");
   }
 }

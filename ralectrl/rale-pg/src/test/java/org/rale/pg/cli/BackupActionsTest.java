@@ -59,10 +59,8 @@ final class BackupActionsTest {
     var policy = new BackupPolicy(BackupPolicy.Location.DIRECTORY, "/backups", "main", null, 2);
     List<Order.Reply> checks =
         Stream.of(first, second)
-            .map(
-                count ->
-                    new Order.Reply(
-                        1, Order.Reply.State.DONE, "", Map.of("backups", count), List.of()))
+            .map(count ->
+                new Order.Reply(1, Order.Reply.State.DONE, "", Map.of("backups", count), List.of()))
             .toList();
 
     assertThat(BackupActions.adopt(policy, checks).keep()).isEqualTo(keep);

@@ -112,9 +112,8 @@ class ParsedCommandTest {
     List<String> others = List.of("run", "list", "status", "check", "history", "client-config");
     assertThat(CommandTable.COMMANDS)
         .filteredOn(command -> !others.contains(command.name()))
-        .allSatisfy(
-            command ->
-                assertThat(command.options()).contains(CommonOptions.YES, CommonOptions.OUTPUT));
+        .allSatisfy(command ->
+            assertThat(command.options()).contains(CommonOptions.YES, CommonOptions.OUTPUT));
   }
 
   @Test

@@ -200,10 +200,8 @@ final class SiteDialogTest {
     SiteSwitch basis =
         new SiteSwitch(States.healthy(site("writing", 1), other(role, 2)), List.of());
 
-    assertThatThrownBy(
-            () ->
-                dialog(Kind.DEMOTE, "demote", true, "no/")
-                    .obtain(new Proposal(basis, List.of(), risk)))
+    assertThatThrownBy(() ->
+            dialog(Kind.DEMOTE, "demote", true, "no/").obtain(new Proposal(basis, List.of(), risk)))
         .hasMessageContaining("not confirmed");
     assertThat(output.toString(UTF_8))
         .contains(words, "Stop the primary, pg1", "site: barman, capture.", "public.staging");

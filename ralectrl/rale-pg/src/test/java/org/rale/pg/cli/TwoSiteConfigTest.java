@@ -38,10 +38,8 @@ final class TwoSiteConfigTest {
     assertThatThrownBy(
             () -> TwoSiteConfig.requireAllowed(none, none.with(own("jit", RULES)), false))
         .hasMessageContaining("only to shared ones");
-    assertThatThrownBy(
-            () ->
-                TwoSiteConfig.requireAllowed(
-                    none, none.with(own("archive_mode", List.of())), false))
+    assertThatThrownBy(() ->
+            TwoSiteConfig.requireAllowed(none, none.with(own("archive_mode", List.of())), false))
         .hasMessageContaining("needs no override");
   }
 }

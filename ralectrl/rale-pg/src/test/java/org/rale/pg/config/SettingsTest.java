@@ -416,11 +416,10 @@ class SettingsTest {
     assertThat(startup.settings().store().endpoints()).containsExactly("unix:/a,b/s", "c:1");
     assertThat(startup.skipped())
         .singleElement()
-        .satisfies(
-            problem -> {
-              assertThat(problem.code()).isEqualTo(ProblemCode.STORE_ENDPOINT_UNUSABLE);
-              assertThat(problem.text()).contains(item, file.toString(), "rale-pg reload");
-            });
+        .satisfies(problem -> {
+          assertThat(problem.code()).isEqualTo(ProblemCode.STORE_ENDPOINT_UNUSABLE);
+          assertThat(problem.text()).contains(item, file.toString(), "rale-pg reload");
+        });
     assertThatThrownBy(() -> StartupSettings.read(file, settings -> false))
         .hasMessageContaining(item);
   }

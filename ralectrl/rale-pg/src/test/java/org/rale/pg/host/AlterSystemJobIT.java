@@ -131,16 +131,15 @@ final class AlterSystemJobIT {
   }
 
   private static void onceBefore(DiskStep.Kind kind, Statement statement) {
-    DiskStep.LISTENER.set(
-        step -> {
-          if (step.kind() == kind) {
-            DiskStep.LISTENER.remove();
-            try {
-              statement.run();
-            } catch (SQLException e) {
-              throw new IOException(e);
-            }
-          }
-        });
+    DiskStep.LISTENER.set(step -> {
+      if (step.kind() == kind) {
+        DiskStep.LISTENER.remove();
+        try {
+          statement.run();
+        } catch (SQLException e) {
+          throw new IOException(e);
+        }
+      }
+    });
   }
 }

@@ -83,13 +83,12 @@ class AutoConfTest {
     AutoConf conf = new AutoConf(data);
     conf.set("synchronous_standby_names", "earlier");
     String altered = Files.readString(conf.file()) + "work_mem = '5MB'\n";
-    DiskStep.LISTENER.set(
-        step -> {
-          if (step.path().equals(data)) {
-            DiskStep.LISTENER.remove();
-            Files.writeString(conf.file(), altered);
-          }
-        });
+    DiskStep.LISTENER.set(step -> {
+      if (step.path().equals(data)) {
+        DiskStep.LISTENER.remove();
+        Files.writeString(conf.file(), altered);
+      }
+    });
 
     conf.set("synchronous_standby_names", "later");
 

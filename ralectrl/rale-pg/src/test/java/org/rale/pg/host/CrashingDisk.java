@@ -90,14 +90,12 @@ public final class CrashingDisk {
 
   private void watch(Work work, DiskStep.Listener listener) throws Exception {
     tableSteps = 0;
-    DiskStep.LISTENER.set(
-        step -> {
-          if (step.path().startsWith(root)
-              && (step.kind() != DiskStep.Kind.DELETE || Disk.exists(step.path()))) {
-            listener.before(
-                new DiskStep(step.kind(), resolved(step.path()), resolved(step.target())));
-          }
-        });
+    DiskStep.LISTENER.set(step -> {
+      if (step.path().startsWith(root)
+          && (step.kind() != DiskStep.Kind.DELETE || Disk.exists(step.path()))) {
+        listener.before(new DiskStep(step.kind(), resolved(step.path()), resolved(step.target())));
+      }
+    });
     try {
       work.run();
     } finally {
@@ -143,13 +141,12 @@ public final class CrashingDisk {
         // What was not synced inside the source of a rename is now at risk under the new name.
         left.removeIf(
             earlier -> earlier.path().equals(undo.path()) && !earlier.synced().equals(undo.path()));
-        left.replaceAll(
-            earlier ->
-                new Undo(
-                    earlier.step(),
-                    renamed(earlier.path(), undo.step()),
-                    earlier.before(),
-                    renamed(earlier.synced(), undo.step())));
+        left.replaceAll(earlier ->
+            new Undo(
+                earlier.step(),
+                renamed(earlier.path(), undo.step()),
+                earlier.before(),
+                renamed(earlier.synced(), undo.step())));
       } else if (undo.step().kind() != DiskStep.Kind.WRITE) {
         left.removeIf(earlier -> earlier.path().startsWith(undo.path()));
       }

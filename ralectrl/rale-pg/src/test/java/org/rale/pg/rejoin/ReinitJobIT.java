@@ -346,10 +346,8 @@ final class ReinitJobIT {
             result.isDone()
                 || Disk.read(primary.host().state("postgresql.log"))
                         .lines()
-                        .filter(
-                            line ->
-                                line.contains(
-                                    "lower(current_setting('synchronous_standby_names'))"))
+                        .filter(line ->
+                            line.contains("lower(current_setting('synchronous_standby_names'))"))
                         .count()
                     > 1);
     new ReinitRequest(standby.host().settings()).complete();

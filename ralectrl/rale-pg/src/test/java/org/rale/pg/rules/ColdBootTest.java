@@ -32,12 +32,11 @@ final class ColdBootTest {
 
   private static String elect(SiteFixture f) {
     var unused = f.publish();
-    return f.decide(
-        seen -> {
-          if (f.sites().mayElect(seen)) {
-            f.parts().out.info(ELECTS);
-          }
-        });
+    return f.decide(seen -> {
+      if (f.sites().mayElect(seen)) {
+        f.parts().out.info(ELECTS);
+      }
+    });
   }
 
   private static void seePrimary(SiteFixture f) {

@@ -146,10 +146,9 @@ final class SiteRolesTest {
     f.put("primary=pg2 i 0");
     history.serving(f.seen());
     String outcome =
-        f.decide(
-            seen ->
-                history.record(
-                    seen, new StandbyProgress(f.parts().out, f.parts().disk, f.parts().witnesses)));
+        f.decide(seen ->
+            history.record(
+                seen, new StandbyProgress(f.parts().out, f.parts().disk, f.parts().witnesses)));
     assertThat(outcome).contains("code=site_promoted").doesNotContain("pg1");
   }
 

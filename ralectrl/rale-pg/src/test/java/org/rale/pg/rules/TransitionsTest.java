@@ -56,11 +56,10 @@ final class TransitionsTest {
         EXPECTATION
             .matcher(Files.readString(file))
             .results()
-            .forEach(
-                line ->
-                    untested
-                        .getOrDefault(line.group(1), new ArrayList<>())
-                        .removeIf(rule -> isOnPath(rule, line.group(2).split(" -> "))));
+            .forEach(line ->
+                untested
+                    .getOrDefault(line.group(1), new ArrayList<>())
+                    .removeIf(rule -> isOnPath(rule, line.group(2).split(" -> "))));
       }
     }
     assertThat(untested).allSatisfy((subject, rules) -> assertThat(rules).isEmpty());

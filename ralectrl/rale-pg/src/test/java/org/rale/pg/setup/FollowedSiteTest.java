@@ -120,10 +120,9 @@ final class FollowedSiteTest {
     assertRefused(following("site", "other-site"), "database of its own");
     assertRefused(following("detail/node/pg2"), "older than release 0.8");
     assertRefused(following("restored=1"), "restored");
-    assertThatThrownBy(
-            () ->
-                FollowedSite.check(
-                    TOKEN, ClusterState.EMPTY, new Founder("pg1", true, false, 3), "pg2"))
+    assertThatThrownBy(() ->
+            FollowedSite.check(
+                TOKEN, ClusterState.EMPTY, new Founder("pg1", true, false, 3), "pg2"))
         .hasMessageContaining("pg1 has begun to make a database");
   }
 

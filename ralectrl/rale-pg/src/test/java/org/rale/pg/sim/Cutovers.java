@@ -232,9 +232,8 @@ final class Cutovers {
     if (cutover.method() != Cutover.Method.BESIDE) {
       world.machines.stream()
           .filter(each -> each != machine)
-          .forEach(
-              each ->
-                  world.overwrites.give(each, new Consent.ToCutover(cutover.id()), machine.name));
+          .forEach(each ->
+              world.overwrites.give(each, new Consent.ToCutover(cutover.id()), machine.name));
     }
     world.commits.forced(machine, required);
     world.stints.add(required.stint());

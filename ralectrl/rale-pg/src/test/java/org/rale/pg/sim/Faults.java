@@ -401,10 +401,9 @@ final class Faults {
         || world.store.state().get(Key.TIMELINE).number() != primary.disk.log.timeline()
         || !world.store.state().holder().equals(primary.name)
         || world.machines.stream()
-            .anyMatch(
-                machine ->
-                    machine.has(Trouble.RESTORE_HANGS)
-                        || (machine != primary && !follows(machine, primary)))) {
+            .anyMatch(machine ->
+                machine.has(Trouble.RESTORE_HANGS)
+                    || (machine != primary && !follows(machine, primary)))) {
       return;
     }
     world.saw(Seen.FOREIGN_HISTORY);

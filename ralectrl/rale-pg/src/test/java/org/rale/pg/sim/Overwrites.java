@@ -97,19 +97,18 @@ final class Overwrites {
         machine.suspect = true;
       }
     }
-    given.forEach(
-        (machine, consent) -> {
-          Job.Clone.Method method = consent.allows(world.store.state());
-          AgentReport member = world.store.state().member(machine.name);
-          Problem problem = member == null ? null : member.agent().problem();
-          if (member != null
-              && member.state() != AgentReport.State.CLONE
-              && (method == Job.Clone.Method.BESIDE
-                  || (problem != null && problem.code() == ProblemCode.CLONE_FAILED))) {
-            machine.reinit = false;
-            machine.suspect = true;
-          }
-        });
+    given.forEach((machine, consent) -> {
+      Job.Clone.Method method = consent.allows(world.store.state());
+      AgentReport member = world.store.state().member(machine.name);
+      Problem problem = member == null ? null : member.agent().problem();
+      if (member != null
+          && member.state() != AgentReport.State.CLONE
+          && (method == Job.Clone.Method.BESIDE
+              || (problem != null && problem.code() == ProblemCode.CLONE_FAILED))) {
+        machine.reinit = false;
+        machine.suspect = true;
+      }
+    });
     given.keySet().removeIf(machine -> !machine.reinit);
   }
 

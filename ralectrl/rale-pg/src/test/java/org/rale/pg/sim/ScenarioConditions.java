@@ -217,10 +217,9 @@ final class ScenarioConditions {
     return primary != null
         && world.now() - primary.postgres.lastAcknowledgedAt <= COMMIT_GAP_MS
         && world.machines.stream()
-            .allMatch(
-                each ->
-                    each.postgres != null
-                        && each.postgres.confined == confined
-                        && (each == primary || each.postgres.recovery.streamsFrom(primary)));
+            .allMatch(each ->
+                each.postgres != null
+                    && each.postgres.confined == confined
+                    && (each == primary || each.postgres.recovery.streamsFrom(primary)));
   }
 }

@@ -93,14 +93,13 @@ final class SiteChannel {
     }
     publishing = true;
     intended = action.mark();
-    write(
-        () -> {
-          if (world.isTraced() && !machine.mark.equals(action.mark())) {
-            world.trace(machine, "is marked", action.mark().encode().replace('\n', ' '));
-          }
-          machine.mark = action.mark();
-          write(() -> replaceReport(action.report()));
-        });
+    write(() -> {
+      if (world.isTraced() && !machine.mark.equals(action.mark())) {
+        world.trace(machine, "is marked", action.mark().encode().replace('\n', ' '));
+      }
+      machine.mark = action.mark();
+      write(() -> replaceReport(action.report()));
+    });
   }
 
   private void replaceReport(@Nullable ServerReport report) {

@@ -56,10 +56,8 @@ final class SiteWriters {
   boolean isForcedUnseen(World site) {
     return of(site).forcedAt >= 0
         && site.machines.stream()
-            .noneMatch(
-                each ->
-                    each.report != null
-                        && each.report.site().number() >= of(site).promoted.number());
+            .noneMatch(each ->
+                each.report != null && each.report.site().number() >= of(site).promoted.number());
   }
 
   /** Returns whether the other site was forced while this command was under way. */
@@ -107,19 +105,17 @@ final class SiteWriters {
     History there = of(other);
     boolean answered =
         command.replies.stream()
-            .anyMatch(
-                reply ->
-                    reply instanceof SiteReply.Answer answer
-                        && answer.report().site().number() >= there.promoted.number());
+            .anyMatch(reply ->
+                reply instanceof SiteReply.Answer answer
+                    && answer.report().site().number() >= there.promoted.number());
     Stint opened =
         there.firstStint < other.stints.size() ? other.stints.get(there.firstStint) : null;
     return answered
         || (opened != null
             && command.site.machines.stream()
-                .anyMatch(
-                    each ->
-                        each.disk != null
-                            && each.disk.log.shared(opened.upTo(opened.end)) > opened.start()));
+                .anyMatch(each ->
+                    each.disk != null
+                        && each.disk.log.shared(opened.upTo(opened.end)) > opened.start()));
   }
 
   /** Judges a server that an agent has made writable. */

@@ -249,12 +249,11 @@ final class Trials {
     // In mode strict, commits also wait for a standby, which may need a rewind or a long replay.
     boolean canFollow =
         standbys.stream()
-            .anyMatch(
-                each ->
-                    each != next
-                        && next.disk.log.contains(each.disk.log)
-                        && (world.plan.zones().isEmpty()
-                            || each.policy.traits().isApartFrom(next.policy.traits())));
+            .anyMatch(each ->
+                each != next
+                    && next.disk.log.contains(each.disk.log)
+                    && (world.plan.zones().isEmpty()
+                        || each.policy.traits().isApartFrom(next.policy.traits())));
     if (next.policy.mode() != Policy.Mode.STRICT || (canFollow && fault != Fault.SLOW_REPLAY)) {
       require(
           world.await(end - world.now(), () -> promoted.lastAcknowledgedAt >= 0),

@@ -144,13 +144,12 @@ final class UnusualSettings {
     List<String> fixed = server.sql("select name from pg_settings where context ~ 'backend'");
     StringBuilder sql = new StringBuilder("create role app; grant app to replicator;");
     for (String object : List.of("database postgres", "role postgres", "role replicator")) {
-      values.forEach(
-          (name, value) -> {
-            if (!fixed.contains(name)) {
-              String written = name.equals("search_path") ? value : "'" + value + "'";
-              sql.append("alter %s set %s = %s;".formatted(object, name, written));
-            }
-          });
+      values.forEach((name, value) -> {
+        if (!fixed.contains(name)) {
+          String written = name.equals("search_path") ? value : "'" + value + "'";
+          sql.append("alter %s set %s = %s;".formatted(object, name, written));
+        }
+      });
       sql.append("alter %s set role = app;".formatted(object));
     }
     server.sql(sql.toString());

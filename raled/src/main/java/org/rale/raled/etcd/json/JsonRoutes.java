@@ -112,10 +112,8 @@ public final class JsonRoutes {
   private static boolean hasTooManyValues(ByteBuf body) {
     int[] values = {0};
     return body.readableBytes() > MAX_VALUES
-        && body.forEachByte(
-                sign ->
-                    (sign != ',' && sign != ';' && sign != '{' && sign != '[')
-                        || ++values[0] <= MAX_VALUES)
+        && body.forEachByte(sign ->
+            (sign != ',' && sign != ';' && sign != '{' && sign != '[') || ++values[0] <= MAX_VALUES)
             >= 0;
   }
 

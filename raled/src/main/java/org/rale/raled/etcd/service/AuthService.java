@@ -348,16 +348,14 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
             client.caller(),
             request,
             EtcdNode.timeLeftMs(),
-            EtcdNode.<AccessResponse>inContext(
-                response -> {
-                  if (response instanceof AccessResponse.Refused refused) {
-                    call.onError(
-                        AuthErrors.of(request, refused.failure(), access.users())
-                            .asRuntimeException());
-                  } else {
-                    then.accept(response);
-                  }
-                }));
+            EtcdNode.<AccessResponse>inContext(response -> {
+              if (response instanceof AccessResponse.Refused refused) {
+                call.onError(
+                    AuthErrors.of(request, refused.failure(), access.users()).asRuntimeException());
+              } else {
+                then.accept(response);
+              }
+            }));
   }
 
   private static String own(String role) {

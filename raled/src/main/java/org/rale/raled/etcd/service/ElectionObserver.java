@@ -106,13 +106,12 @@ final class ElectionObserver {
   private void sendLeaderIfChanged(long revision) {
     ElectionService.oldest(contenders.values())
         .filter(leader -> leader.item().revision() != told)
-        .ifPresent(
-            leader -> {
-              told = leader.item().revision();
-              if (!ended) {
-                call.onNext(elections.answer(leader, revision));
-              }
-            });
+        .ifPresent(leader -> {
+          told = leader.item().revision();
+          if (!ended) {
+            call.onNext(elections.answer(leader, revision));
+          }
+        });
   }
 
   private void fail(Failed failed) {

@@ -125,11 +125,10 @@ public final class KvService extends KVGrpc.KVImplBase {
   private static boolean isSerializable(TxnRequest request) {
     return request.getSuccessCount() + request.getFailureCount() > 0
         && Stream.concat(request.getSuccessList().stream(), request.getFailureList().stream())
-            .allMatch(
-                step ->
-                    step.getRequestCase() == RequestOp.RequestCase.REQUEST_TXN
-                        ? isSerializable(step.getRequestTxn())
-                        : step.getRequestRange().getSerializable());
+            .allMatch(step ->
+                step.getRequestCase() == RequestOp.RequestCase.REQUEST_TXN
+                    ? isSerializable(step.getRequestTxn())
+                    : step.getRequestRange().getSerializable());
   }
 
   @Override

@@ -188,15 +188,14 @@ public final class OpenCalls implements ServerInterceptor {
       if (status == null) {
         return;
       }
-      session.execute(
-          () -> {
-            if (finish()) {
-              delegate().close(status, new Metadata());
-              if (service != null) {
-                service.onCancel();
-              }
-            }
-          });
+      session.execute(() -> {
+        if (finish()) {
+          delegate().close(status, new Metadata());
+          if (service != null) {
+            service.onCancel();
+          }
+        }
+      });
     }
 
     /** For a call that began without a leader: the loss of it was noticed before. */

@@ -52,12 +52,11 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     this.call = call;
     this.progress = new WatchProgress(node, this);
     call.setOnCancelHandler(this::end);
-    call.setOnReadyHandler(
-        () -> {
-          flush();
-          List.copyOf(watches.values()).forEach(KeyWatch::proceed);
-          endIfIdle();
-        });
+    call.setOnReadyHandler(() -> {
+      flush();
+      List.copyOf(watches.values()).forEach(KeyWatch::proceed);
+      endIfIdle();
+    });
   }
 
   @Override

@@ -167,13 +167,12 @@ public final class SealedHandler extends ByteToMessageCodec<ByteBuf> {
   private void runInLoop(ChannelHandlerContext ctx, Runnable next) {
     try {
       ctx.executor()
-          .execute(
-              () -> {
-                computing = false;
-                if (!failed && ctx.channel().isActive()) {
-                  next.run();
-                }
-              });
+          .execute(() -> {
+            computing = false;
+            if (!failed && ctx.channel().isActive()) {
+              next.run();
+            }
+          });
     } catch (RejectedExecutionException e) {
       // The node ends, and its connections with it.
     }

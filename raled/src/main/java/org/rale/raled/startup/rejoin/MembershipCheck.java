@@ -139,10 +139,8 @@ record MembershipCheck(
     return !recorded.equals(new Location(self.host(), self.ralePort(), self.dstorePort()))
         && own.membership()
             .member(self.id())
-            .filter(
-                entry ->
-                    entry.incarnation() == known.incarnation()
-                        && !entry.location().equals(recorded))
+            .filter(entry ->
+                entry.incarnation() == known.incarnation() && !entry.location().equals(recorded))
             .isPresent();
   }
 

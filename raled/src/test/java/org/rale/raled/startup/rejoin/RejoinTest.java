@@ -487,13 +487,12 @@ class RejoinTest {
     rejoin.prepare();
     leader.noAdd = Optional.of(Failed.of(ErrorCode.MEMBERSHIP_REFUSED, "one at a time"));
     Thread heals =
-        new Thread(
-            () -> {
-              while (leader.asked(Request.Add.class).size() < 2) {
-                Thread.onSpinWait();
-              }
-              leader.noAdd = Optional.empty();
-            });
+        new Thread(() -> {
+          while (leader.asked(Request.Add.class).size() < 2) {
+            Thread.onSpinWait();
+          }
+          leader.noAdd = Optional.empty();
+        });
     heals.start();
     rejoin.enter();
     heals.join();

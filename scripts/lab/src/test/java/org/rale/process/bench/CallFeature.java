@@ -196,25 +196,23 @@ record CallFeature(String name, String unit, int small, int large, Body body) {
   /** From a put until all watchers have its event. */
   private static void fanOut(Turn turn, StoreClient client, int count) throws Exception {
     List<Watcher> watchers = watch(client, Collections.nCopies(count, SCRATCH));
-    turn.repeat(
-        () -> {
-          client.put(SCRATCH, VALUE);
-          for (Watcher each : watchers) {
-            await(each, 1);
-          }
-        });
+    turn.repeat(() -> {
+      client.put(SCRATCH, VALUE);
+      for (Watcher each : watchers) {
+        await(each, 1);
+      }
+    });
     close(client, watchers);
   }
 
   /** Each watcher has a key of its own. From a put until its watcher has the event. */
   private static void oneOfMany(Turn turn, StoreClient client, int count) throws Exception {
     List<Watcher> watchers = watch(client, keys(SCRATCH, 0, count));
-    turn.repeat(
-        () -> {
-          int number = random(count);
-          client.put(key(SCRATCH, number), VALUE);
-          await(watchers.get(number), 1);
-        });
+    turn.repeat(() -> {
+      int number = random(count);
+      client.put(key(SCRATCH, number), VALUE);
+      await(watchers.get(number), 1);
+    });
     close(client, watchers);
   }
 
@@ -239,12 +237,11 @@ record CallFeature(String name, String unit, int small, int large, Body body) {
   private static void replay(Turn turn, StoreClient client, int changes) throws Exception {
     long before = revision(client);
     fill(client, SCRATCH, 0, changes, NO_LEASE);
-    turn.repeat(
-        () -> {
-          try (Watcher watcher = client.watch(SCRATCH, before)) {
-            await(watcher, changes);
-          }
-        });
+    turn.repeat(() -> {
+      try (Watcher watcher = client.watch(SCRATCH, before)) {
+        await(watcher, changes);
+      }
+    });
     client.delete(SCRATCH);
   }
 
@@ -272,21 +269,19 @@ record CallFeature(String name, String unit, int small, int large, Body body) {
     for (int index = 0; index < count; index++) {
       long lease = client.grant();
       leases.add(lease);
-      contenders.add(
-          () -> {
-            try (StoreClient own = turn.connect()) {
-              own.lock("lock", lease).run();
-            }
-            return null;
-          });
+      contenders.add(() -> {
+        try (StoreClient own = turn.connect()) {
+          own.lock("lock", lease).run();
+        }
+        return null;
+      });
     }
     ExecutorService threads = Executors.newFixedThreadPool(count);
-    turn.repeat(
-        () -> {
-          for (Future<Void> each : threads.invokeAll(contenders)) {
-            each.get();
-          }
-        });
+    turn.repeat(() -> {
+      for (Future<Void> each : threads.invokeAll(contenders)) {
+        each.get();
+      }
+    });
     threads.shutdown();
     for (long lease : leases) {
       client.revoke(lease);

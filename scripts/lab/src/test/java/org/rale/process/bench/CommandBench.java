@@ -58,11 +58,10 @@ final class CommandBench {
     List<CompareTable.Name> names = new ArrayList<>();
     for (Contender each : CompareBench.contenders(workspace.home)) {
       System.err.println("compare: starting three nodes of " + each.label());
-      workspace.launch(
-          () -> {
-            each.start();
-            return null;
-          });
+      workspace.launch(() -> {
+        each.start();
+        return null;
+      });
       names.add(new CompareTable.Name(each.key(), each.label()));
       contenders.add(
           each instanceof RaleCluster rale

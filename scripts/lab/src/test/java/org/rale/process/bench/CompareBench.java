@@ -149,15 +149,14 @@ final class CompareBench {
   }
 
   private void start(Contender contender) throws Exception {
-    workspace.launch(
-        () -> {
-          contender.start();
-          String protocol = contender.protocol();
-          if (!clients.containsKey(protocol)) {
-            clients.put(protocol, new LoadProcess(workspace, Contender.libraries(protocol)));
-          }
-          return null;
-        });
+    workspace.launch(() -> {
+      contender.start();
+      String protocol = contender.protocol();
+      if (!clients.containsKey(protocol)) {
+        clients.put(protocol, new LoadProcess(workspace, Contender.libraries(protocol)));
+      }
+      return null;
+    });
     contender.address();
   }
 

@@ -117,10 +117,9 @@ final class EtcdCommands extends Commands {
   long transact(String prefix, IntStream numbers, long lease) throws IOException {
     String puts =
         numbers
-            .mapToObj(
-                number ->
-                    "{\"request_put\":{\"key\":\"%s\",\"value\":\"%s\",\"lease\":\"%s\"}}"
-                        .formatted(base64(key(prefix, number)), base64(value(number)), lease))
+            .mapToObj(number ->
+                "{\"request_put\":{\"key\":\"%s\",\"value\":\"%s\",\"lease\":\"%s\"}}"
+                    .formatted(base64(key(prefix, number)), base64(value(number)), lease))
             .collect(Collectors.joining(","));
     return post(leader, "kv/txn", "{\"success\":[" + puts + "]}").at("/header/revision").asLong();
   }

@@ -59,10 +59,8 @@ final class FairnessBench {
     }
     Workspace workspace = new Workspace();
     FairnessBench bench =
-        workspace.launch(
-            () ->
-                new FairnessBench(
-                    workspace, Double.parseDouble(args[0]), args[1].equals("follower")));
+        workspace.launch(() ->
+            new FairnessBench(workspace, Double.parseDouble(args[0]), args[1].equals("follower")));
     try {
       bench.run(floods);
     } catch (IOException e) {

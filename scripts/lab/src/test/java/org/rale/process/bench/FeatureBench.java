@@ -96,11 +96,10 @@ final class FeatureBench {
    */
   private void add(Contender store, String own, String peer) throws Exception {
     say("starting three nodes of " + store.label());
-    workspace.launch(
-        () -> {
-          store.start();
-          return null;
-        });
+    workspace.launch(() -> {
+      store.start();
+      return null;
+    });
     String address = store.address();
     Client jetcd =
         JetcdDriver.builder("http://" + address, Boolean.getBoolean("direct"))
@@ -114,12 +113,11 @@ final class FeatureBench {
     }
     interfaces.put("gRPC", () -> new JetcdClient(jetcd));
     interfaces.put("HTTP", () -> new GatewayClient(address));
-    interfaces.forEach(
-        (name, connector) -> {
-          // etcd's own protocol is gRPC.
-          String same = peer.equals("etcd ") && !name.equals("HTTP") ? "gRPC" : name;
-          columns.add(new Column(own + name, peer.isEmpty() ? "" : peer + same, connector));
-        });
+    interfaces.forEach((name, connector) -> {
+      // etcd's own protocol is gRPC.
+      String same = peer.equals("etcd ") && !name.equals("HTTP") ? "gRPC" : name;
+      columns.add(new Column(own + name, peer.isEmpty() ? "" : peer + same, connector));
+    });
     fillers.add(() -> new JetcdClient(jetcd));
   }
 

@@ -30,12 +30,11 @@ final class Relay implements AutoCloseable {
   private static final int CONNECT_MS = 2_000;
 
   private final ScheduledExecutorService clock =
-      Executors.newSingleThreadScheduledExecutor(
-          task -> {
-            Thread thread = new Thread(task, "relay-clock");
-            thread.setDaemon(true);
-            return thread;
-          });
+      Executors.newSingleThreadScheduledExecutor(task -> {
+        Thread thread = new Thread(task, "relay-clock");
+        thread.setDaemon(true);
+        return thread;
+      });
   private final List<Closeable> ports = new ArrayList<>();
   private final LongAdder came = new LongAdder();
   private final LongAdder left = new LongAdder();

@@ -224,12 +224,11 @@ final class Chaos {
           hashes.putAll(now);
           return now.size() == 1;
         });
-    hashes.forEach(
-        (index, different) -> {
-          if (different.size() > 1) {
-            throw new AssertionError("different tables at index " + index + ": " + different);
-          }
-        });
+    hashes.forEach((index, different) -> {
+      if (different.size() > 1) {
+        throw new AssertionError("different tables at index " + index + ": " + different);
+      }
+    });
     System.out.println("chaos: state hash at last_applied: " + hashes);
   }
 

@@ -30,12 +30,11 @@ public record Advice(Server observer, String phrase, String text) {
       throw new IllegalStateException(output);
     }
     return Stream.of(output.split("\\n(?=\\S)"))
-        .map(
-            entry ->
-                entry
-                    .replaceAll("(?m)^ {14}(.*)$", "\t$1\t")
-                    .replaceAll("\\n *", " ")
-                    .replace('\t', '\n'))
+        .map(entry ->
+            entry
+                .replaceAll("(?m)^ {14}(.*)$", "\t$1\t")
+                .replaceAll("\\n *", " ")
+                .replace('\t', '\n'))
         .filter(entry -> entry.contains(phrase))
         .toList();
   }

@@ -36,21 +36,20 @@ final class Cache {
     String name = kind + "-" + UUID.nameUUIDFromBytes(key.getBytes(UTF_8));
     // A file lock excludes only other processes.
     synchronized (LOCKS.computeIfAbsent(name, unused -> new Object())) {
-      return unchecked(
-          () -> {
-            Path entry = root().resolve(name);
-            try (RandomAccessFile lock = new RandomAccessFile(entry + ".lock", "rw")) {
-              lock.getChannel().lock();
-              if (!Files.exists(entry)) {
-                removeUnused(entry.getParent(), kind);
-                Path draft = Path.of(entry + ".new");
-                remove(draft);
-                maker.accept(Files.createDirectory(draft));
-                Files.move(draft, entry);
-              }
-              return Files.setLastModifiedTime(entry, FileTime.from(Instant.now()));
-            }
-          });
+      return unchecked(() -> {
+        Path entry = root().resolve(name);
+        try (RandomAccessFile lock = new RandomAccessFile(entry + ".lock", "rw")) {
+          lock.getChannel().lock();
+          if (!Files.exists(entry)) {
+            removeUnused(entry.getParent(), kind);
+            Path draft = Path.of(entry + ".new");
+            remove(draft);
+            maker.accept(Files.createDirectory(draft));
+            Files.move(draft, entry);
+          }
+          return Files.setLastModifiedTime(entry, FileTime.from(Instant.now()));
+        }
+      });
     }
   }
 
@@ -83,16 +82,15 @@ final class Cache {
 
   /** Returns a text that changes with any file at or below the path. */
   static String fingerprint(Path path) {
-    return unchecked(
-        () -> {
-          try (Stream<Path> files = Files.walk(path)) {
-            return files
-                .sorted()
-                .map(Path::toFile)
-                .filter(File::isFile)
-                .map(file -> file + " " + file.length() + " " + file.lastModified() + "\n")
-                .collect(Collectors.joining());
-          }
-        });
+    return unchecked(() -> {
+      try (Stream<Path> files = Files.walk(path)) {
+        return files
+            .sorted()
+            .map(Path::toFile)
+            .filter(File::isFile)
+            .map(file -> file + " " + file.length() + " " + file.lastModified() + "\n")
+            .collect(Collectors.joining());
+      }
+    });
   }
 }

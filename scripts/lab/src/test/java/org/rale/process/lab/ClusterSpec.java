@@ -96,11 +96,10 @@ public record ClusterSpec(
 
     Assumptions.assumeTrue(numbers.isEmpty() || !older.isEmpty(), "no older release was given");
     return IntStream.rangeClosed(1, machines)
-        .mapToObj(
-            number ->
-                numbers.equals("all") || numbers.contains(Integer.toString(number))
-                    ? new Release(unchecked(() -> Path.of(older).toRealPath()))
-                    : Release.CURRENT)
+        .mapToObj(number ->
+            numbers.equals("all") || numbers.contains(Integer.toString(number))
+                ? new Release(unchecked(() -> Path.of(older).toRealPath()))
+                : Release.CURRENT)
         .toList();
   }
 

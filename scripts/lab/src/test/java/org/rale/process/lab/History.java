@@ -61,18 +61,14 @@ public final class History {
   /** Describes each pair of instances that were writable at once. */
   synchronized List<String> overlaps() {
     List<String> found = new ArrayList<>();
-    writable.forEach(
-        (one, earlier) ->
-            writable.forEach(
-                (other, later) -> {
-                  if (earlier.firstReply < later.firstReply
-                      && later.firstReply < earlier.lastRequest) {
-                    found.add(
-                        "two writable servers: %s still was %d ms after %s"
-                            .formatted(
-                                one, (earlier.lastRequest - later.firstReply) / 1_000_000, other));
-                  }
-                }));
+    writable.forEach((one, earlier) ->
+        writable.forEach((other, later) -> {
+          if (earlier.firstReply < later.firstReply && later.firstReply < earlier.lastRequest) {
+            found.add(
+                "two writable servers: %s still was %d ms after %s"
+                    .formatted(one, (earlier.lastRequest - later.firstReply) / 1_000_000, other));
+          }
+        }));
     return found;
   }
 
@@ -83,21 +79,20 @@ public final class History {
     List<String> found = new ArrayList<>();
     Map<Instance, Span> theirs = other.spans();
     for (Map.Entry<Instance, Span> own : spans().entrySet()) {
-      theirs.forEach(
-          (instance, span) -> {
-            long from = Math.max(own.getValue().firstReply, span.firstReply);
-            long to = Math.min(own.getValue().lastRequest, span.lastRequest);
-            // A single answer makes a span that ends before it begins.
-            boolean overlap =
-                own.getValue().firstReply < span.firstReply
-                    ? from < own.getValue().lastRequest
-                    : from < span.lastRequest;
-            if (overlap && allowed.stream().noneMatch(each -> each.from <= from && to <= each.to)) {
-              found.add(
-                  "two writable sites: %s and %s, for %d ms"
-                      .formatted(own.getKey(), instance, Math.max(0, to - from) / 1_000_000));
-            }
-          });
+      theirs.forEach((instance, span) -> {
+        long from = Math.max(own.getValue().firstReply, span.firstReply);
+        long to = Math.min(own.getValue().lastRequest, span.lastRequest);
+        // A single answer makes a span that ends before it begins.
+        boolean overlap =
+            own.getValue().firstReply < span.firstReply
+                ? from < own.getValue().lastRequest
+                : from < span.lastRequest;
+        if (overlap && allowed.stream().noneMatch(each -> each.from <= from && to <= each.to)) {
+          found.add(
+              "two writable sites: %s and %s, for %d ms"
+                  .formatted(own.getKey(), instance, Math.max(0, to - from) / 1_000_000));
+        }
+      });
     }
     return found;
   }
@@ -111,10 +106,9 @@ public final class History {
     return commits.stream()
             .anyMatch(later -> !later.instance.equals(commit.instance) && later.sent > commit.sent)
         && commits.stream()
-            .noneMatch(
-                later ->
-                    later.instance.equals(commit.instance)
-                        && later.sent - commit.sent > window.toNanos());
+            .noneMatch(later ->
+                later.instance.equals(commit.instance)
+                    && later.sent - commit.sent > window.toNanos());
   }
 
   /** Whether 15 of the commits were acknowledged in the last two seconds. */

@@ -188,10 +188,9 @@ public final class Load {
     String started = primary.sql("select " + STARTED);
     List<History.Commit> later =
         commits().stream()
-            .filter(
-                commit ->
-                    commit.acknowledged() >= before
-                        && !commit.instance().equals(new History.Instance(primary.name(), started)))
+            .filter(commit ->
+                commit.acknowledged() >= before
+                    && !commit.instance().equals(new History.Instance(primary.name(), started)))
             .toList();
     assertThat(later.stream().filter(commit -> commit.sent() > after).map(History.Commit::id))
         .as("the rows after the target")
@@ -253,12 +252,11 @@ public final class Load {
     cluster
         .servers()
         .forEach(server -> polls.put(server, pollers.get(server).samples.get() + ENOUGH_POLLS));
-    polls.forEach(
-        (server, enough) ->
-            Until.holds(
-                server + " has answered often enough to be judged",
-                limit,
-                () -> pollers.get(server).samples.get() >= enough));
+    polls.forEach((server, enough) ->
+        Until.holds(
+            server + " has answered often enough to be judged",
+            limit,
+            () -> pollers.get(server).samples.get() >= enough));
   }
 
   private Stream<Sampler> samplers() {
@@ -290,12 +288,11 @@ public final class Load {
             .map(Long::valueOf)
             .collect(Collectors.toSet());
     List<Long> missing = new ArrayList<>();
-    acknowledged.forEach(
-        (source, commits) ->
-            commits.stream()
-                .filter(commit -> !present.contains(commit.id()))
-                .filter(commit -> !(asynchronous && source.precedesFailover(commit, PgCluster.TTL)))
-                .forEach(commit -> missing.add(commit.id())));
+    acknowledged.forEach((source, commits) ->
+        commits.stream()
+            .filter(commit -> !present.contains(commit.id()))
+            .filter(commit -> !(asynchronous && source.precedesFailover(commit, PgCluster.TTL)))
+            .forEach(commit -> missing.add(commit.id())));
     return missing;
   }
 

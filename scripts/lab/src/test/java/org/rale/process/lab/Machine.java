@@ -248,13 +248,11 @@ public sealed class Machine permits Server {
    * Sends a line to raled's control socket, and returns the reply. Throws after 3 s without one.
    */
   public String askRaled(String line) {
-    return unchecked(
-        () -> {
-          try (Socket socket =
-              new UnixSocketFactory(path(RALED_SOCKET).toString()).createSocket()) {
-            return firstLine(socket, line + "\n");
-          }
-        });
+    return unchecked(() -> {
+      try (Socket socket = new UnixSocketFactory(path(RALED_SOCKET).toString()).createSocket()) {
+        return firstLine(socket, line + "\n");
+      }
+    });
   }
 
   static String firstLine(Socket socket, String request) throws IOException {

@@ -88,16 +88,15 @@ final class Namespace implements AutoCloseable {
   /** Calls the action in a thread of this network. Sockets stay in the network that made them. */
   <T> T inNetwork(Callable<T> action) {
     FutureTask<T> task =
-        new FutureTask<>(
-            () -> {
-              int descriptor = libc("open", proc("ns/net").toString(), 0);
-              try {
-                libc("setns", descriptor, 0);
-              } finally {
-                libc("close", descriptor);
-              }
-              return action.call();
-            });
+        new FutureTask<>(() -> {
+          int descriptor = libc("open", proc("ns/net").toString(), 0);
+          try {
+            libc("setns", descriptor, 0);
+          } finally {
+            libc("close", descriptor);
+          }
+          return action.call();
+        });
     Thread thread = new Thread(task, "lab-network");
     thread.setDaemon(true);
     thread.start();

@@ -183,21 +183,20 @@ public final class PatroniCluster extends PgCluster {
 
   /** Java's HTTP clients would connect from threads outside the machine's network. */
   private static JsonNode ask(Machine machine, String route, Map<String, Object> request) {
-    return machine.inNetwork(
-        () -> {
-          String body = Store.JSON.writeValueAsString(request);
-          try (Socket socket = new Socket(Proxy.NO_PROXY)) {
-            socket.connect(new InetSocketAddress(machine.address(), ETCD_PORT), 3000);
-            socket.setSoTimeout(3000);
-            socket
-                .getOutputStream()
-                .write(
-                    "POST /v3/%s HTTP/1.0\r\nContent-Length: %d\r\n\r\n%s"
-                        .formatted(route, body.length(), body)
-                        .getBytes(UTF_8));
-            String reply = new String(socket.getInputStream().readAllBytes(), UTF_8);
-            return Store.JSON.readTree(reply.split("\r\n\r\n", 2)[1]);
-          }
-        });
+    return machine.inNetwork(() -> {
+      String body = Store.JSON.writeValueAsString(request);
+      try (Socket socket = new Socket(Proxy.NO_PROXY)) {
+        socket.connect(new InetSocketAddress(machine.address(), ETCD_PORT), 3000);
+        socket.setSoTimeout(3000);
+        socket
+            .getOutputStream()
+            .write(
+                "POST /v3/%s HTTP/1.0\r\nContent-Length: %d\r\n\r\n%s"
+                    .formatted(route, body.length(), body)
+                    .getBytes(UTF_8));
+        String reply = new String(socket.getInputStream().readAllBytes(), UTF_8);
+        return Store.JSON.readTree(reply.split("\r\n\r\n", 2)[1]);
+      }
+    });
   }
 }

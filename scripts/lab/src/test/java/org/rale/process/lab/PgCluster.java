@@ -355,16 +355,15 @@ public sealed class PgCluster implements Fixture permits PatroniCluster {
           // The store may still describe the time before a fault.
           return primary.isPrimary()
               && servers().stream()
-                  .allMatch(
-                      server ->
-                          server == primary
-                              || ((warm.contains(server.name()) || server.isStreaming())
-                                  && primary.yields(
-                                      "select bool_or(state = 'streaming') from pg_stat_replication"
-                                          + " where application_name = '"
-                                          + server
-                                          + "'",
-                                      "t")));
+                  .allMatch(server ->
+                      server == primary
+                          || ((warm.contains(server.name()) || server.isStreaming())
+                              && primary.yields(
+                                  "select bool_or(state = 'streaming') from pg_stat_replication"
+                                      + " where application_name = '"
+                                      + server
+                                      + "'",
+                                  "t")));
         });
   }
 
@@ -464,10 +463,9 @@ public sealed class PgCluster implements Fixture permits PatroniCluster {
     List<Long> lost = load.missingOn(primary, !spec.isSynchronous());
     return lost.stream()
         .findFirst()
-        .map(
-            first ->
-                "lost commits: %s lacks %d acknowledged rows, such as %d"
-                    .formatted(primary, lost.size(), first));
+        .map(first ->
+            "lost commits: %s lacks %d acknowledged rows, such as %d"
+                .formatted(primary, lost.size(), first));
   }
 
   @Override

@@ -37,13 +37,9 @@ enum ProductCanary {
   /** Starts the cluster with patched files mounted over the checkout's, until a machine reboots. */
   void start(PgCluster cluster, Path scratch) throws IOException {
     Map<Path, Path> copies = build(scratch);
-    cluster.start(
-        server ->
-            copies.forEach(
-                (original, copy) ->
-                    server
-                        .runAsRoot("mount", "--bind", copy.toString(), original.toString())
-                        .require()));
+    cluster.start(server ->
+        copies.forEach((original, copy) ->
+            server.runAsRoot("mount", "--bind", copy.toString(), original.toString()).require()));
   }
 
   private Map<Path, Path> build(Path scratch) throws IOException {

@@ -110,10 +110,9 @@ public final class Runner {
             report);
     totals.add(report);
     if (report.hasPassed()) {
-      unchecked(
-          () ->
-              Files.writeString(
-                  RECORD, run.name() + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND));
+      unchecked(() ->
+          Files.writeString(
+              RECORD, run.name() + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND));
     }
   }
 }

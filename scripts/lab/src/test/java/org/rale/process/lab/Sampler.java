@@ -61,11 +61,10 @@ final class Sampler {
     stopped = true;
     Session current = session;
     if (current != null) {
-      unchecked(
-          () -> {
-            current.jdbc().abort(Runnable::run);
-            return null;
-          });
+      unchecked(() -> {
+        current.jdbc().abort(Runnable::run);
+        return null;
+      });
     }
   }
 }

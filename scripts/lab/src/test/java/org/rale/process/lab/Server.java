@@ -260,11 +260,10 @@ public final class Server extends Machine {
   /** Returns the libpq string with which a program on this server can replicate from another. */
   public String replicationConninfo(Server source) {
     Properties settings = new Properties();
-    unchecked(
-        () -> {
-          settings.load(new java.io.StringReader(read(AGENT_CONF)));
-          return null;
-        });
+    unchecked(() -> {
+      settings.load(new java.io.StringReader(read(AGENT_CONF)));
+      return null;
+    });
     return "host=%s user=%s dbname=postgres sslmode=verify-full sslrootcert=%s sslcert=%s sslkey=%s"
         .formatted(
             source.address(),
@@ -351,14 +350,13 @@ public final class Server extends Machine {
   public int httpStatus(String route) {
     return cluster
         .client()
-        .inNetwork(
-            () -> {
-              try (Socket socket = new Socket(Proxy.NO_PROXY)) {
-                socket.connect(new InetSocketAddress(address(), 8008), 3000);
-                return Integer.parseInt(
-                    firstLine(socket, "GET " + route + " HTTP/1.0\r\n\r\n").split(" ")[1]);
-              }
-            });
+        .inNetwork(() -> {
+          try (Socket socket = new Socket(Proxy.NO_PROXY)) {
+            socket.connect(new InetSocketAddress(address(), 8008), 3000);
+            return Integer.parseInt(
+                firstLine(socket, "GET " + route + " HTTP/1.0\r\n\r\n").split(" ")[1]);
+          }
+        });
   }
 
   public Log agentLog() {

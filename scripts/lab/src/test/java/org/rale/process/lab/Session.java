@@ -55,10 +55,8 @@ public final class Session implements AutoCloseable {
             "socketFactoryArg",
             socket.toString()));
     return new Session(
-            unchecked(
-                () ->
-                    DriverManager.getConnection(
-                        "jdbc:postgresql://127.0.0.1/" + database, properties)))
+            unchecked(() ->
+                DriverManager.getConnection("jdbc:postgresql://127.0.0.1/" + database, properties)))
         .timeout(Until.PATIENCE);
   }
 
@@ -69,11 +67,10 @@ public final class Session implements AutoCloseable {
 
   /** Limits the wait for each reply; zero for no limit. The statement is never canceled. */
   public Session timeout(Duration limit) {
-    return unchecked(
-        () -> {
-          connection.setNetworkTimeout(Runnable::run, (int) limit.toMillis());
-          return this;
-        });
+    return unchecked(() -> {
+      connection.setNetworkTimeout(Runnable::run, (int) limit.toMillis());
+      return this;
+    });
   }
 
   /** Runs statements in turn. Returns the rows of the last as psql -At prints them. */

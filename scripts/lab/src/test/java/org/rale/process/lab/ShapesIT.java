@@ -96,24 +96,23 @@ class ShapesIT {
   }
 
   private static int datagramsDelivered(Machine from, Machine to) {
-    return unchecked(
-        () -> {
-          InetSocketAddress address = new InetSocketAddress(to.address(), 9000);
-          int received = 0;
-          try (DatagramSocket receiver = to.inNetwork(() -> new DatagramSocket(address));
-              DatagramSocket sender = from.inNetwork(DatagramSocket::new)) {
-            for (int sent = 0; sent < 200; sent++) {
-              sender.send(new DatagramPacket(new byte[1], 1, address));
-            }
-            receiver.setSoTimeout(1500);
-            for (; received < 200; received++) {
-              receiver.receive(new DatagramPacket(new byte[1], 1));
-            }
-          } catch (java.net.SocketTimeoutException e) {
-            // The others were lost.
-          }
-          return received;
-        });
+    return unchecked(() -> {
+      InetSocketAddress address = new InetSocketAddress(to.address(), 9000);
+      int received = 0;
+      try (DatagramSocket receiver = to.inNetwork(() -> new DatagramSocket(address));
+          DatagramSocket sender = from.inNetwork(DatagramSocket::new)) {
+        for (int sent = 0; sent < 200; sent++) {
+          sender.send(new DatagramPacket(new byte[1], 1, address));
+        }
+        receiver.setSoTimeout(1500);
+        for (; received < 200; received++) {
+          receiver.receive(new DatagramPacket(new byte[1], 1));
+        }
+      } catch (java.net.SocketTimeoutException e) {
+        // The others were lost.
+      }
+      return received;
+    });
   }
 
   private static long millis(Runnable action) {

@@ -86,13 +86,9 @@ final class Site implements AutoCloseable {
       first.note("second site: " + event);
     }
     byte[] line = (Instant.now() + " " + event + "\n").getBytes(UTF_8);
-    unchecked(
-        () ->
-            Files.write(
-                path(LOGS + "/test.log"),
-                line,
-                StandardOpenOption.CREATE,
-                StandardOpenOption.APPEND));
+    unchecked(() ->
+        Files.write(
+            path(LOGS + "/test.log"), line, StandardOpenOption.CREATE, StandardOpenOption.APPEND));
   }
 
   /** Records something that may change roles or end sessions. */

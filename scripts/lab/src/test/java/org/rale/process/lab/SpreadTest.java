@@ -59,11 +59,8 @@ class SpreadTest {
   @Test
   void upgradesLeaveTheOldestVersionAndReachTheNewest() throws Exception {
     assertThat(runs("upgrade", 0, 14, 15, 16, 17, 18))
-        .map(
-            run ->
-                run.options().get("rale.lab.postgresql")
-                    + " to "
-                    + run.options().get("rale.lab.newer"))
+        .map(run ->
+            run.options().get("rale.lab.postgresql") + " to " + run.options().get("rale.lab.newer"))
         .containsExactly("14 to 15", "17 to 18");
   }
 

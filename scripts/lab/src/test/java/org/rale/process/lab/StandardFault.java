@@ -29,11 +29,10 @@ public enum StandardFault {
   SUSPEND_RALED(cluster -> cluster.primary().raled().suspend()),
   POWER_OFF(cluster -> cluster.primary().powerOff()),
   CUT(cluster -> cluster.primary().link().cut()),
-  SWITCHOVER(
-      cluster -> {
-        cluster.switchOver();
-        return Fault.SELF_HEALING;
-      }),
+  SWITCHOVER(cluster -> {
+    cluster.switchOver();
+    return Fault.SELF_HEALING;
+  }),
   DISK_HUNG(cluster -> cluster.primary().disk().hang()),
   DISK_FULL(cluster -> cluster.primary().disk().fill()),
   DISK_SLOW(cluster -> cluster.primary().disk().delaySyncs(Duration.ofSeconds(1))),
@@ -46,47 +45,43 @@ public enum StandardFault {
   LINK_CUT(cluster -> cluster.primary().link().cutFrom(cluster.standby())),
 
   /** The primary is lost, and a standby's PostgreSQL is killed in the middle of a fast failover. */
-  LOST_THEN_KILLED(
-      cluster -> {
-        Server standby = cluster.standby();
-        Fault loss = cluster.primary().powerOff();
-        Unchecked.sleep(Duration.ofMillis(400));
-        kill(standby.postgres());
-        return loss;
-      }),
+  LOST_THEN_KILLED(cluster -> {
+    Server standby = cluster.standby();
+    Fault loss = cluster.primary().powerOff();
+    Unchecked.sleep(Duration.ofMillis(400));
+    kill(standby.postgres());
+    return loss;
+  }),
 
   /** No machine reaches another for three seconds. */
-  NETWORK_OUT(
-      cluster -> {
-        cluster.machine(1).link().cutAll().healAfter(Duration.ofSeconds(3));
-        return Fault.SELF_HEALING;
-      }),
+  NETWORK_OUT(cluster -> {
+    cluster.machine(1).link().cutAll().healAfter(Duration.ofSeconds(3));
+    return Fault.SELF_HEALING;
+  }),
 
   /** While the standbys are down, two timelines begin, usually in one segment. */
-  CRASH_TWICE(
-      cluster -> {
-        Server primary = cluster.primary();
-        Fault absence = Fault.all(cluster.standbys().stream().map(Server::stopAgent).toList());
-        for (int crash = 0; crash < 2; crash++) {
-          kill(primary.postgres());
-          Until.holds(primary + " has recovered", primary::isPrimary);
-        }
-        absence.heal();
-        return Fault.SELF_HEALING;
-      }),
+  CRASH_TWICE(cluster -> {
+    Server primary = cluster.primary();
+    Fault absence = Fault.all(cluster.standbys().stream().map(Server::stopAgent).toList());
+    for (int crash = 0; crash < 2; crash++) {
+      kill(primary.postgres());
+      Until.holds(primary + " has recovered", primary::isPrimary);
+    }
+    absence.heal();
+    return Fault.SELF_HEALING;
+  }),
 
   /** The agent of a former primary is restarted once pg_rewind has begun to read. */
-  RESTART_IN_REWIND(
-      cluster -> {
-        Server former = cluster.primary();
-        Log log = former.agentLog().fromNow();
-        Fault crash = former.divergeAndKill();
-        cluster.awaitNewPrimary(former);
-        crash.heal();
-        log.await("pg_rewind: connected");
-        former.endAgent("USR1").heal();
-        return Fault.SELF_HEALING;
-      }),
+  RESTART_IN_REWIND(cluster -> {
+    Server former = cluster.primary();
+    Log log = former.agentLog().fromNow();
+    Fault crash = former.divergeAndKill();
+    cluster.awaitNewPrimary(former);
+    crash.heal();
+    log.await("pg_rewind: connected");
+    former.endAgent("USR1").heal();
+    return Fault.SELF_HEALING;
+  }),
 
   /**
    * The WAL stalls while sessions create and rewrite tables, indexes and a database. Then the
@@ -95,15 +90,14 @@ public enum StandardFault {
   WAL_STALLED(StrayFiles::inject),
 
   /** All machines lose power, and boot again at once. */
-  POWER_CUT(
-      cluster -> {
-        // Otherwise the last machines could react to the loss of the first.
-        Fault silence = cluster.machine(1).link().cutAll();
-        cluster.machines().forEach(Machine::powerOff);
-        silence.heal();
-        cluster.machines().forEach(Machine::boot);
-        return Fault.SELF_HEALING;
-      });
+  POWER_CUT(cluster -> {
+    // Otherwise the last machines could react to the loss of the first.
+    Fault silence = cluster.machine(1).link().cutAll();
+    cluster.machines().forEach(Machine::powerOff);
+    silence.heal();
+    cluster.machines().forEach(Machine::boot);
+    return Fault.SELF_HEALING;
+  });
 
   private static final Set<StandardFault> LOSE_PRIMARY =
       EnumSet.of(KILL_ALL, POWER_OFF, CUT, LOST_THEN_KILLED, WAL_STALLED);

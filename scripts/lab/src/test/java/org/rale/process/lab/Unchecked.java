@@ -27,11 +27,10 @@ final class Unchecked {
   }
 
   static void sleep(Duration duration) {
-    unchecked(
-        () -> {
-          Thread.sleep(duration.toMillis());
-          return null;
-        });
+    unchecked(() -> {
+      Thread.sleep(duration.toMillis());
+      return null;
+    });
   }
 
   /** Returns a file's text; empty if the file, or the process that it describes, is gone. */

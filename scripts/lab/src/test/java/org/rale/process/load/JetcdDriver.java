@@ -182,14 +182,13 @@ public final class JetcdDriver implements Driver {
   }
 
   private void end(int slot, CompletableFuture<Integer> valueBytes) {
-    valueBytes.whenComplete(
-        (bytes, error) -> {
-          if (error == null) {
-            listener.succeeded(slot, bytes);
-          } else {
-            failed(slot, error);
-          }
-        });
+    valueBytes.whenComplete((bytes, error) -> {
+      if (error == null) {
+        listener.succeeded(slot, bytes);
+      } else {
+        failed(slot, error);
+      }
+    });
   }
 
   private <T> T failed(int slot, Throwable error) {

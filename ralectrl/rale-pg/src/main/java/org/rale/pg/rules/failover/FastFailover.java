@@ -296,12 +296,11 @@ public final class FastFailover {
     return self != null
         && seen.since(challenge.dueAt()) < seen.policy().ttlMs()
         && seen.cluster().members().stream()
-            .anyMatch(
-                other ->
-                    Criterion.SOUND_DISK.prefers(other, self)
-                        && other.mayTakeOver()
-                        && other.revoked() == challenge.revision()
-                        && other.lsn() >= own);
+            .anyMatch(other ->
+                Criterion.SOUND_DISK.prefers(other, self)
+                    && other.mayTakeOver()
+                    && other.revoked() == challenge.revision()
+                    && other.lsn() >= own);
   }
 
   /**
@@ -312,14 +311,13 @@ public final class FastFailover {
     long own = seen.data().wal().endOn(seen.cluster().position().timeline());
     return seen.since(challenge.dueAt()) < PRIORITY_MS
         && seen.cluster().members().stream()
-            .anyMatch(
-                other ->
-                    outranks(seen, other, challenge)
-                        && seen.cluster().quorum().contains(other.name())
-                        && other.state() == AgentReport.State.REPLICA
-                        && other.disk() == DiskState.OK
-                        && other.mayTakeOver()
-                        && (other.revoked() != challenge.revision() || other.lsn() >= own));
+            .anyMatch(other ->
+                outranks(seen, other, challenge)
+                    && seen.cluster().quorum().contains(other.name())
+                    && other.state() == AgentReport.State.REPLICA
+                    && other.disk() == DiskState.OK
+                    && other.mayTakeOver()
+                    && (other.revoked() != challenge.revision() || other.lsn() >= own));
   }
 
   /**

@@ -40,19 +40,16 @@ final class ReplayLag {
     return rivals(seen)
         .filter(other -> other.revoked() == challenge && other.lsn() > seen.position().lsn())
         .max(Comparator.comparingLong(AgentReport::lsn))
-        .filter(
-            other ->
-                other.timeline() == seen.position().timeline()
-                    && (other.barred()
-                        || Criterion.isBehind(other.replayed(), standby.replayed())));
+        .filter(other ->
+            other.timeline() == seen.position().timeline()
+                && (other.barred() || Criterion.isBehind(other.replayed(), standby.replayed())));
   }
 
   private static Stream<AgentReport> rivals(Observation seen) {
     return seen.cluster().members().stream()
-        .filter(
-            other ->
-                other.isHotStandby()
-                    && !other.name().equals(seen.node())
-                    && seen.cluster().quorum().contains(other.name()));
+        .filter(other ->
+            other.isHotStandby()
+                && !other.name().equals(seen.node())
+                && seen.cluster().quorum().contains(other.name()));
   }
 }

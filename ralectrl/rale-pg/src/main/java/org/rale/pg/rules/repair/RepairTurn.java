@@ -80,10 +80,9 @@ final class RepairTurn {
    */
   static boolean hasSpareCopy(Observation seen, boolean equal) {
     return others(seen).stream()
-        .filter(
-            each ->
-                each.state() == AgentReport.State.REPLICA
-                    || (each.state() == AgentReport.State.DEAD && isIn(each, Repair.Queued.class)))
+        .filter(each ->
+            each.state() == AgentReport.State.REPLICA
+                || (each.state() == AgentReport.State.DEAD && isIn(each, Repair.Queued.class)))
         .anyMatch(each -> !equal || canReplace(seen, each));
   }
 

@@ -117,14 +117,13 @@ public record DrillSwitch(SiteSwitch basis) {
   /** Returns why a drill at the other site keeps this one from handing the writes over. */
   public Optional<Refusal> obstacleToHandover() {
     return serverInDrill(basis.replies())
-        .map(
-            node ->
-                new Refusal(
-                    false,
-                    "the other site holds a drill, or %s there still has the data of one"
-                        .formatted(node),
-                    "End the drill with rale-pg site demote --drill there, and wait until that"
-                        + " site follows again."));
+        .map(node ->
+            new Refusal(
+                false,
+                "the other site holds a drill, or %s there still has the data of one"
+                    .formatted(node),
+                "End the drill with rale-pg site demote --drill there, and wait until that"
+                    + " site follows again."));
   }
 
   /** Returns why a drill at either site rules out a promotion without force. */
@@ -138,12 +137,9 @@ public record DrillSwitch(SiteSwitch basis) {
     }
     return serverInDrill(local)
         .map(node -> stillInDrill(node, SiteHints.PRODUCTION_DEMOTED))
-        .or(
-            () ->
-                serverInDrill(basis.replies())
-                    .map(
-                        node ->
-                            stillInDrill("at the other site, " + node, SiteHints.BESIDE_DRILL)));
+        .or(() ->
+            serverInDrill(basis.replies())
+                .map(node -> stillInDrill("at the other site, " + node, SiteHints.BESIDE_DRILL)));
   }
 
   /** Only a primary of production replaces those data, but a server may be about to restart. */

@@ -49,13 +49,12 @@ public final class SecondOpinion {
     cluster
         .otherSite()
         .servers()
-        .forEach(
-            (name, address) -> {
-              if (!cluster.members().isEmpty()
-                  && cluster.members().stream().allMatch(each -> misses(each, name))) {
-                lost.add(address);
-              }
-            });
+        .forEach((name, address) -> {
+          if (!cluster.members().isEmpty()
+              && cluster.members().stream().allMatch(each -> misses(each, name))) {
+            lost.add(address);
+          }
+        });
     return lost;
   }
 
@@ -63,9 +62,8 @@ public final class SecondOpinion {
     AgentSiteView status = member.agent().site();
     return status != null
         && status.remote().stream()
-            .anyMatch(
-                each ->
-                    each.name().equals(remote)
-                        && each.condition() == AgentSiteView.Condition.UNREACHABLE);
+            .anyMatch(each ->
+                each.name().equals(remote)
+                    && each.condition() == AgentSiteView.Condition.UNREACHABLE);
   }
 }

@@ -184,12 +184,11 @@ public final class Receivers {
 
   public List<Problem> warnings(Observation seen) {
     List<Problem> warnings = new ArrayList<>();
-    impostors.forEach(
-        (name, impostor) -> {
-          if (seen.since(impostor.seenAt()) < WARNING_MS) {
-            warnings.add(describe(name, impostor.client()));
-          }
-        });
+    impostors.forEach((name, impostor) -> {
+      if (seen.since(impostor.seenAt()) < WARNING_MS) {
+        warnings.add(describe(name, impostor.client()));
+      }
+    });
     connections.values().stream()
         .filter(each -> seen.since(connectionsAt) < DISPUTE_MS)
         .filter(each -> each.inDoubt && seen.since(each.unconfirmedSince) >= DISPUTE_MS)
@@ -370,11 +369,10 @@ public final class Receivers {
     return earlier != null
         && !earlier.proven()
         && connections.values().stream()
-            .anyMatch(
-                each ->
-                    !each.equals(connection)
-                        && !each.wasConfirmed
-                        && each.firstSeen.name().equals(name));
+            .anyMatch(each ->
+                !each.equals(connection)
+                    && !each.wasConfirmed
+                    && each.firstSeen.name().equals(name));
   }
 
   private static boolean isDirect(Server.Client client, AgentReport member) {

@@ -57,9 +57,8 @@ public final class StandbyChoice {
     standbys.removeIf(name -> isBarredByZone(seen, name));
     // The key can be empty for a moment when fast failover begins or ends.
     Quorum awaited = Quorum.parseNames(primary.syncNames());
-    standbys.removeIf(
-        name ->
-            !recorded.contains(name) && !awaited.contains(name) && wouldHoldUpCommits(seen, name));
+    standbys.removeIf(name ->
+        !recorded.contains(name) && !awaited.contains(name) && wouldHoldUpCommits(seen, name));
     standbys.removeIf(progress::hasTimedOut);
     dropDisputed(seen, receivers, standbys);
     // Mode strict keeps a stalled standby if there is no other.
@@ -100,10 +99,8 @@ public final class StandbyChoice {
    */
   private static void dropDisputed(Observation seen, Receivers receivers, List<String> standbys) {
     boolean hasUndisputed = !standbys.stream().allMatch(name -> receivers.isDisputed(seen, name));
-    standbys.removeIf(
-        name ->
-            receivers.isDisputed(seen, name)
-                && (hasUndisputed || !receivers.isConnected(seen, name)));
+    standbys.removeIf(name ->
+        receivers.isDisputed(seen, name) && (hasUndisputed || !receivers.isConnected(seen, name)));
   }
 
   private static boolean isGivenUp(
@@ -185,13 +182,11 @@ public final class StandbyChoice {
   public static boolean satisfiesStrictMode(ClusterState cluster, Policy local) {
     Map<String, String> zones = zones(cluster, local);
     return cluster.members().stream()
-        .anyMatch(
-            member ->
-                member.streaming()
-                    && isPromotable(
-                        member,
-                        member.name().equals(local.node()) ? local.mayLead() : member.mayLead())
-                    && !isBarredByZone(zones, cluster.holder(), member.name()));
+        .anyMatch(member ->
+            member.streaming()
+                && isPromotable(
+                    member, member.name().equals(local.node()) ? local.mayLead() : member.mayLead())
+                && !isBarredByZone(zones, cluster.holder(), member.name()));
   }
 
   private static boolean isPromotable(AgentReport member, boolean mayLead) {

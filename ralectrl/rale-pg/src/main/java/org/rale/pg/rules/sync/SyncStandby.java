@@ -183,15 +183,14 @@ public final class SyncStandby {
         .filter(name -> StandbyChoice.wouldHoldUpCommits(seen, name))
         .sorted()
         .findFirst()
-        .ifPresent(
-            name ->
-                out.report(
-                    ProblemCode.STANDBY_DELAYS_COMMITS,
-                    name
-                        + " is not made synchronous, because with remote_apply each commit would"
-                        + " wait for its delayed or paused replay",
-                    "start another standby, let this one replay without a delay, or set"
-                        + " synchronous_commit to on"));
+        .ifPresent(name ->
+            out.report(
+                ProblemCode.STANDBY_DELAYS_COMMITS,
+                name
+                    + " is not made synchronous, because with remote_apply each commit would"
+                    + " wait for its delayed or paused replay",
+                "start another standby, let this one replay without a delay, or set"
+                    + " synchronous_commit to on"));
   }
 
   /** Notes what the present quorum shows, and chooses the next. */

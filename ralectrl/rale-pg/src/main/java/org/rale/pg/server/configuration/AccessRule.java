@@ -199,19 +199,12 @@ public record AccessRule(
 
   private Stream<AccessRule> cases(String transport, String database) {
     return users.stream()
-        .flatMap(
-            user ->
-                network
-                    .byFamily()
-                    .map(
-                        part ->
-                            new AccessRule(
-                                text,
-                                List.of(transport),
-                                List.of(database),
-                                List.of(user),
-                                part,
-                                method)));
+        .flatMap(user ->
+            network
+                .byFamily()
+                .map(part ->
+                    new AccessRule(
+                        text, List.of(transport), List.of(database), List.of(user), part, method)));
   }
 
   private static boolean includes(List<String> wider, List<String> names) {

@@ -151,9 +151,8 @@ public record Configuration(
    */
   public String report(SqlSession session) throws SQLException {
     StringBuilder more = new StringBuilder();
-    hidden.forEach(
-        (name, value) ->
-            more.append(" union all select '" + name + "', " + SqlSession.literal(value)));
+    hidden.forEach((name, value) ->
+        more.append(" union all select '" + name + "', " + SqlSession.literal(value)));
     return session
         .row(
             REPORT.formatted(

@@ -128,12 +128,11 @@ public final class ConfigurationCheck {
       return new ConfigurationCheck(scratch, ServerConfiguration.ofData(host.data().path()))
           .run(Goal.START)
           .filter(failure -> !trustsRules || failure.part() != Part.ACCESS_RULES)
-          .map(
-              failure ->
-                  failure.reason()
-                      + (failure.part() == Part.ACCESS_RULES
-                          ? "; --force skips this test of the access rules"
-                          : ""));
+          .map(failure ->
+              failure.reason()
+                  + (failure.part() == Part.ACCESS_RULES
+                      ? "; --force skips this test of the access rules"
+                      : ""));
     }
   }
 

@@ -47,16 +47,15 @@ final class Edits {
   /** Returns the edits. Includes come first, since a setting can be tried only if it is read. */
   List<String> names() {
     List<String> names = new ArrayList<>(lost.stream().map(Path::toString).toList());
-    edited.forEach(
-        (file, text) -> {
-          String before = earlier.getOrDefault(file, "");
-          if (part == Part.SETTINGS) {
-            onlyIn(text, before, file).forEach(line -> names.add(line.edit()));
-            onlyIn(before, text, file).forEach(line -> names.add(line.edit()));
-          } else if (!text.equals(before) && earlier.containsKey(file)) {
-            names.add(file.toString());
-          }
-        });
+    edited.forEach((file, text) -> {
+      String before = earlier.getOrDefault(file, "");
+      if (part == Part.SETTINGS) {
+        onlyIn(text, before, file).forEach(line -> names.add(line.edit()));
+        onlyIn(before, text, file).forEach(line -> names.add(line.edit()));
+      } else if (!text.equals(before) && earlier.containsKey(file)) {
+        names.add(file.toString());
+      }
+    });
     return names.stream()
         .distinct()
         .sorted(Comparator.comparing(name -> !name.startsWith(INCLUDE)))
@@ -94,12 +93,11 @@ final class Edits {
       // A line with a misspelled name has replaced a setting that nobody meant to remove.
       List<Line> replaced =
           removed.stream()
-              .filter(
-                  each ->
-                      each.edit().equals(dropped.edit())
-                          || (each.after().equals(dropped.after())
-                              && !stillSet.contains(each.edit())
-                              && mayBeMistypedFrom(dropped, each)))
+              .filter(each ->
+                  each.edit().equals(dropped.edit())
+                      || (each.after().equals(dropped.after())
+                          && !stillSet.contains(each.edit())
+                          && mayBeMistypedFrom(dropped, each)))
               .toList();
       replaced.forEach(each -> append(result, each));
       removed.removeAll(replaced);

@@ -48,9 +48,8 @@ public final class HiddenRules {
             .filter(other -> !other.rejects() && !rule.covers(other) && !other.isForOtherSite())
             .filter(other -> rule.mentionsReplication() || !other.isForReplication(replicationUser))
             .findFirst()
-            .map(
-                other ->
-                    "the rule %s is hidden from connections that also match the earlier rule %s"
-                        .formatted(rule, other));
+            .map(other ->
+                "the rule %s is hidden from connections that also match the earlier rule %s"
+                    .formatted(rule, other));
   }
 }

@@ -47,10 +47,9 @@ public final class InheritedLines {
     }
     String above = SharedBlock.above(file);
     return LINE.matcher(above)
-            .replaceAll(
-                line ->
-                    Matcher.quoteReplacement(
-                        (names.contains(line.group(1)) ? DISABLED : "") + line.group()))
+            .replaceAll(line ->
+                Matcher.quoteReplacement(
+                    (names.contains(line.group(1)) ? DISABLED : "") + line.group()))
         + file.substring(above.length());
   }
 }

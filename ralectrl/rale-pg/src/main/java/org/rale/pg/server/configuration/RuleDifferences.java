@@ -30,10 +30,8 @@ public final class RuleDifferences {
           .map(theirs::get)
           .filter(rule.getValue()::conflictsWith)
           .limit(1)
-          .forEach(
-              overtaken ->
-                  found.add(
-                      "the rule %s precedes %s only here".formatted(rule.getValue(), overtaken)));
+          .forEach(overtaken ->
+              found.add("the rule %s precedes %s only here".formatted(rule.getValue(), overtaken)));
       remaining.remove(place);
     }
     return found;

@@ -35,12 +35,11 @@ final class RuleIndex {
   List<AccessRule> near(AccessRule rule) {
     Network network = rule.network();
     BitSet found = new BitSet();
-    byMask.forEach(
-        (mask, all) ->
-            found.or(
-                mask.and(network.mask()).equals(mask)
-                    ? byRange.getOrDefault(List.of(mask, network.address().and(mask)), new BitSet())
-                    : all));
+    byMask.forEach((mask, all) ->
+        found.or(
+            mask.and(network.mask()).equals(mask)
+                ? byRange.getOrDefault(List.of(mask, network.address().and(mask)), new BitSet())
+                : all));
     restrict(found, byDatabase, rule.databases());
     restrict(found, byUser, rule.users());
     return found.stream().mapToObj(rules::get).toList();

@@ -71,10 +71,9 @@ public final class SecretCipher {
       throws IOException, OperationException {
     Runner.Output control = runner.run(30, host.program("pg_controldata"), "-D", data.toString());
     return of(Disk.read(data.resolve(KEPT_KEY)) + String.join("\n", control.lines()))
-        .orElseThrow(
-            () ->
-                new OperationException(
-                    "could not read the key for its secrets from pg_control: " + control.error()));
+        .orElseThrow(() ->
+            new OperationException(
+                "could not read the key for its secrets from pg_control: " + control.error()));
   }
 
   /** Returns the text for {@link #KEPT_KEY}. */

@@ -120,8 +120,7 @@ public final class Secrets {
     // PostgreSQL quotes a value, or ends the line with it.
     return Pattern.compile("(?m)(?<=\")[^\"\\n]{2,}(?=\")|(?<=: )[^\\s\"]+$")
         .matcher(rest)
-        .replaceAll(
-            part ->
-                secrets.stream().anyMatch(secret -> secret.contains(part.group())) ? "..." : "$0");
+        .replaceAll(part ->
+            secrets.stream().anyMatch(secret -> secret.contains(part.group())) ? "..." : "$0");
   }
 }

@@ -269,26 +269,25 @@ public final class SharedFiles {
     List<LocalValue> found = new ArrayList<>();
     shared
         .settings()
-        .forEach(
-            (name, wanted) -> {
-              String value = effect.forAllRoles().get(name);
-              Source source = Source.ALTER_ROLE_ALL;
-              if (value == null) {
-                value = commandLine.get(name);
-                source = Source.AGENT;
-              }
-              if (value == null) {
-                // The agent withdraws a value of its own as soon as it has seen the user's.
-                value = altered.isManaged(name) ? wanted : files.unescaped(name);
-                source = altered.get(name) == null ? Source.FILES : Source.ALTER_SYSTEM;
-              }
-              boolean same =
-                  ArchiveCommand.shared(value).equals(ArchiveCommand.shared(wanted))
-                      || (value.equals("on") && ServerConfiguration.isOn(wanted));
-              if (!same || source == Source.ALTER_ROLE_ALL) {
-                found.add(new LocalValue(name, Secrets.isSecret(name, value) ? "" : value, source));
-              }
-            });
+        .forEach((name, wanted) -> {
+          String value = effect.forAllRoles().get(name);
+          Source source = Source.ALTER_ROLE_ALL;
+          if (value == null) {
+            value = commandLine.get(name);
+            source = Source.AGENT;
+          }
+          if (value == null) {
+            // The agent withdraws a value of its own as soon as it has seen the user's.
+            value = altered.isManaged(name) ? wanted : files.unescaped(name);
+            source = altered.get(name) == null ? Source.FILES : Source.ALTER_SYSTEM;
+          }
+          boolean same =
+              ArchiveCommand.shared(value).equals(ArchiveCommand.shared(wanted))
+                  || (value.equals("on") && ServerConfiguration.isOn(wanted));
+          if (!same || source == Source.ALTER_ROLE_ALL) {
+            found.add(new LocalValue(name, Secrets.isSecret(name, value) ? "" : value, source));
+          }
+        });
     return found;
   }
 

@@ -42,16 +42,15 @@ record Snapshot(String system, Map<Path, File> files, List<Path> unreadable) {
     accessFiles(data, configuration).forEach(file -> parts.put(file, Part.ACCESS_RULES));
     Map<Path, File> files = new TreeMap<>();
     List<Path> unreadable = new ArrayList<>();
-    parts.forEach(
-        (path, part) -> {
-          try {
-            if (Files.isRegularFile(path)) {
-              files.put(path, new File(part, read(data, path)));
-            }
-          } catch (IOException e) {
-            unreadable.add(path);
-          }
-        });
+    parts.forEach((path, part) -> {
+      try {
+        if (Files.isRegularFile(path)) {
+          files.put(path, new File(part, read(data, path)));
+        }
+      } catch (IOException e) {
+        unreadable.add(path);
+      }
+    });
     return new Snapshot(DataDirectory.system(data.path()), files, unreadable);
   }
 
@@ -81,25 +80,23 @@ record Snapshot(String system, Map<Path, File> files, List<Path> unreadable) {
   /** Returns the texts of one part's files. */
   Map<Path, String> texts(Part part) {
     Map<Path, String> selected = new TreeMap<>();
-    files.forEach(
-        (path, file) -> {
-          if (file.part() == part) {
-            selected.put(path, file.text());
-          }
-        });
+    files.forEach((path, file) -> {
+      if (file.part() == part) {
+        selected.put(path, file.text());
+      }
+    });
     return selected;
   }
 
   void store(Path file) throws IOException {
     JsonLine json = JsonLine.object().field("version", VERSION).field("system", system);
     json.name("files").open('[');
-    files.forEach(
-        (path, each) ->
-            json.open('{')
-                .field("path", path.toString())
-                .field("part", each.part().name())
-                .field("text", each.text())
-                .close('}'));
+    files.forEach((path, each) ->
+        json.open('{')
+            .field("path", path.toString())
+            .field("part", each.part().name())
+            .field("text", each.text())
+            .close('}'));
     Disk.replace(file, json.close(']').end().getBytes(StandardCharsets.UTF_8));
   }
 

@@ -132,11 +132,10 @@ record StartFiles(Map<Path, FileStamp> stamps) {
     return Stream.of(libraries.split(","))
         .map(String::strip)
         .filter(name -> !name.isEmpty())
-        .flatMap(
-            name ->
-                name.contains("/")
-                    ? Stream.of(name)
-                    : Stream.of(searched.split(":")).map(directory -> directory + "/" + name));
+        .flatMap(name ->
+            name.contains("/")
+                ? Stream.of(name)
+                : Stream.of(searched.split(":")).map(directory -> directory + "/" + name));
   }
 
   private static Path directory(Host host, String option, String usual) {

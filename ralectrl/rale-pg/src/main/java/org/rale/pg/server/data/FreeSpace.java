@@ -92,16 +92,15 @@ public final class FreeSpace {
   public void require(long bytes, Map<String, Path> tablespaces)
       throws IOException, OperationException {
     List<Tablespace> estimated = new ArrayList<>();
-    tablespaces.forEach(
-        (oid, location) -> {
-          File present = data.file("pg_tblspc").resolve(oid).toFile();
-          estimated.add(
-              new Tablespace(
-                  location,
-                  present.exists()
-                      ? OptionalLong.of(DataDirectory.sizeOf(present))
-                      : OptionalLong.empty()));
-        });
+    tablespaces.forEach((oid, location) -> {
+      File present = data.file("pg_tblspc").resolve(oid).toFile();
+      estimated.add(
+          new Tablespace(
+              location,
+              present.exists()
+                  ? OptionalLong.of(DataDirectory.sizeOf(present))
+                  : OptionalLong.empty()));
+    });
     Optional<String> shortage = shortage(bytes, estimated);
     if (shortage.isPresent()) {
       throw new OperationException(shortage.get());

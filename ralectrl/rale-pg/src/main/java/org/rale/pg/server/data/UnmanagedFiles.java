@@ -150,11 +150,10 @@ public final class UnmanagedFiles {
 
   private List<Path> entries() throws IOException {
     return Disk.list(data).stream()
-        .filter(
-            entry ->
-                !OF_DATABASE.matcher(Disk.name(entry)).matches()
-                    && !isSafeLostAndFound(entry)
-                    && !ConfigurationFiles.includes(entry))
+        .filter(entry ->
+            !OF_DATABASE.matcher(Disk.name(entry)).matches()
+                && !isSafeLostAndFound(entry)
+                && !ConfigurationFiles.includes(entry))
         .toList();
   }
 

@@ -51,14 +51,12 @@ public record HookResults(Host host) {
     return added.stream()
         .filter(address -> !present.isEmpty() && !present.contains(address))
         .findFirst()
-        .map(
-            address ->
-                Problem.of(
-                    ProblemCode.VIRTUAL_ADDRESS_MISSING,
-                    "the address %s, which appeared while on_promote ran, is gone"
-                        .formatted(address),
-                    "add it again as that hook does or, if no client needs it, run rm "
-                        + addressFile()));
+        .map(address ->
+            Problem.of(
+                ProblemCode.VIRTUAL_ADDRESS_MISSING,
+                "the address %s, which appeared while on_promote ran, is gone".formatted(address),
+                "add it again as that hook does or, if no client needs it, run rm "
+                    + addressFile()));
   }
 
   void record(String hook, int status) {

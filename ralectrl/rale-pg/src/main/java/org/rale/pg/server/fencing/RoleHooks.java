@@ -98,13 +98,12 @@ public final class RoleHooks {
       var unused =
           process
               .onExit()
-              .thenRun(
-                  () -> {
-                    ended.accept(process.exitValue());
-                    if (process.exitValue() != 0) {
-                      host.log().warn(name + " exited with status " + process.exitValue());
-                    }
-                  });
+              .thenRun(() -> {
+                ended.accept(process.exitValue());
+                if (process.exitValue() != 0) {
+                  host.log().warn(name + " exited with status " + process.exitValue());
+                }
+              });
     } catch (IOException e) {
       host.log().warn(name + " could not be started: " + e.getMessage());
       ended.accept(NOT_STARTED);

@@ -109,9 +109,8 @@ public final class PgBouncers {
     Map<Address, Pause> plans = new HashMap<>();
     try {
       plan(BUSY)
-          .forEach(
-              (survey, databases) ->
-                  plans.put(survey.pooler(), new Pause(databases, survey.sharesPort())));
+          .forEach((survey, databases) ->
+              plans.put(survey.pooler(), new Pause(databases, survey.sharesPort())));
     } catch (OperationException e) {
       return new AgentInput.PoolersAnswered(e.text(), /* mayBePaused= */ false);
     }
@@ -318,10 +317,9 @@ public final class PgBouncers {
   /** Returns whether SHOW DATABASES has this value of "paused" for any database of the pause. */
   private static boolean shows(Reply databases, Pause pause, String value) {
     return databases.rows().stream()
-        .anyMatch(
-            row ->
-                pause.databases().contains(row.getOrDefault("name", ""))
-                    && value.equals(row.get("paused")));
+        .anyMatch(row ->
+            pause.databases().contains(row.getOrDefault("name", ""))
+                && value.equals(row.get("paused")));
   }
 
   private PoolerSurvey survey(Address pooler) throws OperationException {

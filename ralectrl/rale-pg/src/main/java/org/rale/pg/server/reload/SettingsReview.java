@@ -74,11 +74,10 @@ record SettingsReview(Host host, ClusterState cluster) {
     }
     return tryStore(next)
         .filter(failure -> tryStore(present).isEmpty())
-        .map(
-            failure ->
-                "the agent would lose raled, without which no failover is possible, and a primary"
-                    + " may stop: "
-                    + failure);
+        .map(failure ->
+            "the agent would lose raled, without which no failover is possible, and a primary"
+                + " may stop: "
+                + failure);
   }
 
   private static Optional<String> tryStore(Settings settings) {

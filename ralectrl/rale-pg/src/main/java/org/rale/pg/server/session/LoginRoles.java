@@ -141,16 +141,15 @@ public final class LoginRoles {
     Instant now = Instant.now();
     return find(host, name)
         .filter(role -> role.expiresBefore(now.plus(within)))
-        .map(
-            role ->
-                problem(
-                    "the password of the role %s %s at %s"
-                        .formatted(
-                            name,
-                            role.expiresBefore(now) ? "expired" : "expires",
-                            BadPages.TIME.format(Objects.requireNonNull(role.validUntil()))),
-                    name,
-                    "VALID UNTIL 'infinity'"))
+        .map(role ->
+            problem(
+                "the password of the role %s %s at %s"
+                    .formatted(
+                        name,
+                        role.expiresBefore(now) ? "expired" : "expires",
+                        BadPages.TIME.format(Objects.requireNonNull(role.validUntil()))),
+                name,
+                "VALID UNTIL 'infinity'"))
         .map(found -> found.withHint(found.hint() + ", or with a later time"));
   }
 

@@ -62,11 +62,10 @@ public final class Logins {
   public static Map<String, Problem> toPeers(Host host, ClusterState cluster) {
     Map<String, Problem> failures = new TreeMap<>();
     peers(host, cluster)
-        .forEach(
-            (name, address) ->
-                tryPeer(host, address)
-                    .flatMap(first -> tryPeer(host, address))
-                    .ifPresent(error -> failures.put(name, peerFailure(name, error))));
+        .forEach((name, address) ->
+            tryPeer(host, address)
+                .flatMap(first -> tryPeer(host, address))
+                .ifPresent(error -> failures.put(name, peerFailure(name, error))));
     return failures;
   }
 

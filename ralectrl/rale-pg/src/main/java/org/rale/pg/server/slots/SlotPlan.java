@@ -229,9 +229,8 @@ final class SlotPlan {
 
   private static boolean isEnough(List<Step> steps) {
     return steps.stream()
-            .filter(
-                step ->
-                    step instanceof Create || step instanceof CreateUnused || step instanceof Drop)
+            .filter(step ->
+                step instanceof Create || step instanceof CreateUnused || step instanceof Drop)
             .count()
         >= MAX_SYNCED_STEPS;
   }

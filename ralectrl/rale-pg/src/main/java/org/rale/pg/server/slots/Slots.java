@@ -457,17 +457,16 @@ public final class Slots {
       Function<String, @Nullable PeerReport> reports) {
     long now = Uptime.now();
     List<SlotPlan.Peer> peers = new ArrayList<>();
-    nodes.forEach(
-        (slot, node) -> {
-          PeerReport member = reports.apply(node);
-          if (SlotPlan.isPresent(member)
-              || slots.stream().anyMatch(each -> each.active() && each.name().equals(slot))) {
-            absentSince.remove(slot);
-          } else {
-            absentSince.putIfAbsent(slot, now);
-          }
-          peers.add(new SlotPlan.Peer(slot, member, now - absentSince.getOrDefault(slot, now)));
-        });
+    nodes.forEach((slot, node) -> {
+      PeerReport member = reports.apply(node);
+      if (SlotPlan.isPresent(member)
+          || slots.stream().anyMatch(each -> each.active() && each.name().equals(slot))) {
+        absentSince.remove(slot);
+      } else {
+        absentSince.putIfAbsent(slot, now);
+      }
+      peers.add(new SlotPlan.Peer(slot, member, now - absentSince.getOrDefault(slot, now)));
+    });
     return peers;
   }
 

@@ -121,15 +121,14 @@ final class RepairTurnTest {
   private static String repair(SiteFixture f) {
     Repair repair = f.repair();
     Upstream source = Upstream.atOtherSite(answerOf("x", PRIMARY + " wal=2:100,3:400,5:900", true));
-    return f.decide(
-        seen -> {
-          if (!repair.step(seen, source)) {
-            repair.inspect(seen, source, RejoinDecision.Suspicion.STALLED);
-            Wal theirs = wal("2:100,3:400,5:900");
-            f.jobs().ended(seen, new Job.Result.Inspected(theirs, 0, 0, false, false, false));
-            var unused = repair.step(seen, source);
-          }
-        });
+    return f.decide(seen -> {
+      if (!repair.step(seen, source)) {
+        repair.inspect(seen, source, RejoinDecision.Suspicion.STALLED);
+        Wal theirs = wal("2:100,3:400,5:900");
+        f.jobs().ended(seen, new Job.Result.Inspected(theirs, 0, 0, false, false, false));
+        var unused = repair.step(seen, source);
+      }
+    });
   }
 
   @Test

@@ -197,15 +197,14 @@ final class GrantorsTest {
 
   private Server.Primary primary(String syncNames) {
     List<Server.Sender> senders = new ArrayList<>();
-    standbys.forEach(
-        (name, words) -> {
-          long flushed = words.contains("stalled") ? 50 : 100;
-          if (!words.contains("disconnected")) {
-            senders.add(
-                new Server.Sender(
-                    name, new Server.Client(1, name, 4000), true, flushed, flushed, true));
-          }
-        });
+    standbys.forEach((name, words) -> {
+      long flushed = words.contains("stalled") ? 50 : 100;
+      if (!words.contains("disconnected")) {
+        senders.add(
+            new Server.Sender(
+                name, new Server.Client(1, name, 4000), true, flushed, flushed, true));
+      }
+    });
     Set<Address> unreachable = Set.copyOf(named("unreachable").map(GrantorsTest::address).toList());
     Server.Vitals vitals = new Server.Vitals(0, 0, 0, 0, 0, null, 0);
     return new Server.Primary(

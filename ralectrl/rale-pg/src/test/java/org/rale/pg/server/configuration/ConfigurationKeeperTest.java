@@ -134,11 +134,10 @@ class ConfigurationKeeperTest {
     keeper.watchFiles();
     keeper.watchFiles();
     FutureTask<List<Problem>> review =
-        new FutureTask<>(
-            () -> {
-              keeper.review();
-              return keeper.warnings();
-            });
+        new FutureTask<>(() -> {
+          keeper.review();
+          return keeper.warnings();
+        });
     new Thread(review).start();
     Until.holds("the trial hangs", () -> Files.exists(home.resolve("initdb.hangs")));
 

@@ -159,11 +159,10 @@ final class CrashJobIT {
                     .run(Order.Task.PREPARE_RESTORE, repository.argument(), target, "reserved=2")
                     .message()),
         this::requireCanceled);
-    interruptCutover(
-        () -> {
-          assertThat(rows()).containsExactly("shared");
-          requireKept();
-        });
+    interruptCutover(() -> {
+      assertThat(rows()).containsExactly("shared");
+      requireKept();
+    });
   }
 
   @Test
@@ -176,11 +175,10 @@ final class CrashJobIT {
     server.complete(Order.Task.PREPARE_UPGRADE, "to=" + Installation.CURRENT.programs());
     server.stop();
 
-    interruptCutover(
-        () -> {
-          assertThat(server.host().programs()).isEqualTo(Installation.CURRENT.programs());
-          assertThat(rows()).isEqualTo(OLD);
-        });
+    interruptCutover(() -> {
+      assertThat(server.host().programs()).isEqualTo(Installation.CURRENT.programs());
+      assertThat(rows()).isEqualTo(OLD);
+    });
   }
 
   @ParameterizedTest(name = "fromBackup={0}")

@@ -104,10 +104,9 @@ final class ClientProgressJobIT {
         "it warns of the limit",
         () ->
             primary.poll().notes().warnings().stream()
-                .anyMatch(
-                    each ->
-                        each.code() == ProblemCode.SLOT_RETAINS_WAL
-                            && each.message().contains("max_slot_wal_keep_size")));
+                .anyMatch(each ->
+                    each.code() == ProblemCode.SLOT_RETAINS_WAL
+                        && each.message().contains("max_slot_wal_keep_size")));
     assertThat(primary.value("select safe_wal_size > 0" + SLOT)).isEqualTo("t");
 
     primary.sql(fiveMegabytes);

@@ -62,15 +62,14 @@ record Client(String name, Supplier<List<History.Commit>> source) {
         REPLY
             .matcher(loop.output())
             .results()
-            .map(
-                reply -> {
-                  long time = epoch + Long.parseLong(reply.group(1)) * 1000;
-                  return new History.Commit(
-                      Long.parseLong(reply.group(2)),
-                      new History.Instance(connection, reply.group(3)),
-                      time,
-                      time);
-                })
+            .map(reply -> {
+              long time = epoch + Long.parseLong(reply.group(1)) * 1000;
+              return new History.Commit(
+                  Long.parseLong(reply.group(2)),
+                  new History.Instance(connection, reply.group(3)),
+                  time,
+                  time);
+            })
             .toList();
   }
 }

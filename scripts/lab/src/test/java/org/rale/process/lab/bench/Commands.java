@@ -50,17 +50,16 @@ final class Commands {
   }
 
   void print() {
-    ours.forEach(
-        (feature, time) -> {
-          Duration peer = theirs.get(feature);
-          System.out.printf(
-              ROW,
-              feature,
-              size,
-              figure(time.toNanos() / 1e6),
-              peer == null ? "" : figure(peer.toNanos() / 1e6),
-              peer == null ? "" : figure((double) peer.toNanos() / time.toNanos()));
-        });
+    ours.forEach((feature, time) -> {
+      Duration peer = theirs.get(feature);
+      System.out.printf(
+          ROW,
+          feature,
+          size,
+          figure(time.toNanos() / 1e6),
+          peer == null ? "" : figure(peer.toNanos() / 1e6),
+          peer == null ? "" : figure((double) peer.toNanos() / time.toNanos()));
+    });
   }
 
   private static String figure(double value) {

@@ -105,11 +105,10 @@ enum Dimension {
       case FILES ->
           cluster
               .servers()
-              .forEach(
-                  server ->
-                      server.shell(
-                          "cd %s/base/1; seq 1000001 %d | xargs touch"
-                              .formatted(Server.DATA, 1_000_000 + size)));
+              .forEach(server ->
+                  server.shell(
+                      "cd %s/base/1; seq 1000001 %d | xargs touch"
+                          .formatted(Server.DATA, 1_000_000 + size)));
       case TIMELINES -> cluster.servers().forEach(forgery::histories);
       case UNARCHIVED -> {
         cluster
@@ -141,10 +140,9 @@ enum Dimension {
       case RULES -> {
         String[] rules =
             IntStream.range(0, size)
-                .mapToObj(
-                    n ->
-                        "host shop%1$d user%1$d 172.16.%2$d.%3$d/32 scram-sha-256"
-                            .formatted(n, n / 256, n % 256))
+                .mapToObj(n ->
+                    "host shop%1$d user%1$d 172.16.%2$d.%3$d/32 scram-sha-256"
+                        .formatted(n, n / 256, n % 256))
                 .toArray(String[]::new);
         cluster.servers().forEach(server -> server.append(Server.DATA + "/pg_hba.conf", rules));
         primary.ralePg("reload", "--all").require();

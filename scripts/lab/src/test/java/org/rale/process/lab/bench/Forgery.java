@@ -88,10 +88,9 @@ record Forgery(Server primary, int timeline) {
     write(
         Machine.HOME + "/checked.json",
         lines.stream()
-            .map(
-                line ->
-                    line.replaceFirst("^\\[(.*)]$", "},\"$1\":{")
-                        .replaceFirst("^([\\w-]+)=(.*)", "\"$1\":$2,"))
+            .map(line ->
+                line.replaceFirst("^\\[(.*)]$", "},\"$1\":{")
+                    .replaceFirst("^([\\w-]+)=(.*)", "\"$1\":$2,"))
             .collect(Collectors.joining("", "", "}}"))
             .replace(",}", "}")
             .replaceFirst("^},", "{"));

@@ -50,14 +50,13 @@ final class Trial {
     @Override
     public String toString() {
       List<String> parts = new ArrayList<>();
-      clients.forEach(
-          (name, client) ->
-              parts.add(
-                  name
-                      + " "
-                      + client.outage.toMillis()
-                      + " ms"
-                      + (client.lostRows == 0 ? "" : " (" + client.lostRows + " ROWS LOST)")));
+      clients.forEach((name, client) ->
+          parts.add(
+              name
+                  + " "
+                  + client.outage.toMillis()
+                  + " ms"
+                  + (client.lostRows == 0 ? "" : " (" + client.lostRows + " ROWS LOST)")));
       parts.add("unprotected for " + unprotected.toMillis() + " ms");
       if (staleReads > 0) {
         parts.add(staleReads + " STALE READS");
@@ -107,12 +106,11 @@ final class Trial {
       cluster.servers().forEach(server -> server.startSql("checkpoint"));
       cluster
           .servers()
-          .forEach(
-              server ->
-                  server.awaitSql(
-                      "select count(*) > 0 from pg_stat_activity where wait_event ="
-                          + " 'CheckpointDone'",
-                      "t"));
+          .forEach(server ->
+              server.awaitSql(
+                  "select count(*) > 0 from pg_stat_activity where wait_event ="
+                      + " 'CheckpointDone'",
+                  "t"));
     }
     return primary.isPrimary() && cluster.isProtected(primary);
   }

@@ -103,17 +103,11 @@ class ApplicationsIT {
     ways.put("vip", service(primary, client, "vip", "--via", VIRTUAL_IP + ":5432"));
 
     Map<String, Job> jobs = new LinkedHashMap<>();
-    ways.forEach(
-        (name, way) ->
-            jobs.put(
-                name,
-                client.start(
-                    "bash",
-                    "-c",
-                    PSQL_LOOP,
-                    name,
-                    way,
-                    name.equals("vip") ? SLOW_INSERT : INSERT)));
+    ways.forEach((name, way) ->
+        jobs.put(
+            name,
+            client.start(
+                "bash", "-c", PSQL_LOOP, name, way, name.equals("vip") ? SLOW_INSERT : INSERT)));
     Job proxied =
         startPools(
             client,
@@ -366,11 +360,10 @@ class ApplicationsIT {
 
   private static void awaitCommits(Map<String, Job> jobs) {
     long since = System.currentTimeMillis();
-    jobs.forEach(
-        (name, job) ->
-            Until.holds(
-                name + " commits",
-                () -> commitTimes(name, job).stream().anyMatch(time -> time > since)));
+    jobs.forEach((name, job) ->
+        Until.holds(
+            name + " commits",
+            () -> commitTimes(name, job).stream().anyMatch(time -> time > since)));
   }
 
   private static List<Long> commitTimes(String name, Job job) {

@@ -103,11 +103,10 @@ class CloneLayoutIT {
 
   private static void assertOwnFiles(Server server) {
     assertThat(Stream.concat(OWN_FILES.stream(), Stream.of("postgresql.auto.conf")))
-        .allSatisfy(
-            file ->
-                assertThat(server.read(DATA + "/" + file))
-                    .containsOnlyOnce("belongs to ")
-                    .contains("belongs to " + server));
+        .allSatisfy(file ->
+            assertThat(server.read(DATA + "/" + file))
+                .containsOnlyOnce("belongs to ")
+                .contains("belongs to " + server));
   }
 
   private static void awaitClone(PgCluster cluster, Server standby) {

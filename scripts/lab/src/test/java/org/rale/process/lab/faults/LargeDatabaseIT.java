@@ -76,30 +76,28 @@ class LargeDatabaseIT {
   private static void measureBackup(Server primary) {
     String socket = primary.sql("show unix_socket_directories");
     double byHand =
-        seconds(
-            () ->
-                primary.shell(
-                    TUNED
-                        + " backup --type=full --start-fast --compress-type=zst --compress-level=1"
-                        + " --repo1-retention-full=2 --pg1-socket-path="
-                        + socket
-                        + " --pg1-path="
-                        + Server.DATA));
+        seconds(() ->
+            primary.shell(
+                TUNED
+                    + " backup --type=full --start-fast --compress-type=zst --compress-level=1"
+                    + " --repo1-retention-full=2 --pg1-socket-path="
+                    + socket
+                    + " --pg1-path="
+                    + Server.DATA));
     double ours = seconds(() -> primary.ralePg("backup", "take", "--full", "--yes").require());
     print("a full backup, to pgBackRest by hand (s)", ours, byHand);
   }
 
   private static void measureCopy(Server server) {
     double byHand =
-        seconds(
-            () ->
-                server.shell(
-                    """
-                    %1$s restore --archive-mode=off --pg1-path=%2$s/data
-                    pg_ctl start -D %2$s/data -l %2$s/log -o '-k %2$s -c listen_addresses= -c hot_standby=off'
-                    until pg_isready -q -h %2$s; do sleep 0.05; done
-                    """
-                        .formatted(TUNED, COPY)));
+        seconds(() ->
+            server.shell(
+                """
+                %1$s restore --archive-mode=off --pg1-path=%2$s/data
+                pg_ctl start -D %2$s/data -l %2$s/log -o '-k %2$s -c listen_addresses= -c hot_standby=off'
+                until pg_isready -q -h %2$s; do sleep 0.05; done
+                """
+                    .formatted(TUNED, COPY)));
     checkAndRemoveCopy(server);
     double ours =
         seconds(() -> server.ralePg("restore", "--to", "latest", "--into", COPY).require());

@@ -50,10 +50,8 @@ class NoHarmIT {
     primary.sql("create table kept (i int) tablespace space");
     try (Session analyst = primary.connect("postgres")) {
       analyst.sql("create temporary table big (v text) tablespace space");
-      assertThatThrownBy(
-              () ->
-                  analyst.sql(
-                      "insert into big select repeat('x', 1900) from generate_series(1, 2e4)"))
+      assertThatThrownBy(() ->
+              analyst.sql("insert into big select repeat('x', 1900) from generate_series(1, 2e4)"))
           .hasMessageContaining("No space left");
       primary.awaitProblem(ProblemCode.TABLESPACE_FULL);
       cluster.awaitWritesAfter(OBSERVATION);

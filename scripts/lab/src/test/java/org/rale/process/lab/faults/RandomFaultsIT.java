@@ -133,19 +133,17 @@ class RandomFaultsIT {
     cluster.healAll();
     cluster.awaitProtection();
     quiet.heal();
-    logs.forEach(
-        (server, log) -> {
-          boolean halfRewound =
-              fault == StandardFault.RESTART_IN_REWIND
-                  && log.count("need to copy") > log.count("rewound to the primary");
-          boolean keptCommits =
-              !cluster.spec().isSynchronous() && log.count("its data are kept") > 0;
-          // Only a clone can then remove what a crash has left ahead of the WAL.
-          boolean unrewindable = log.count("no rewind required") > 0;
-          assertThat(halfRewound || keptCommits || unrewindable ? 0 : log.count("cloned from"))
-              .as("needless clones of " + server)
-              .isZero();
-        });
+    logs.forEach((server, log) -> {
+      boolean halfRewound =
+          fault == StandardFault.RESTART_IN_REWIND
+              && log.count("need to copy") > log.count("rewound to the primary");
+      boolean keptCommits = !cluster.spec().isSynchronous() && log.count("its data are kept") > 0;
+      // Only a clone can then remove what a crash has left ahead of the WAL.
+      boolean unrewindable = log.count("no rewind required") > 0;
+      assertThat(halfRewound || keptCommits || unrewindable ? 0 : log.count("cloned from"))
+          .as("needless clones of " + server)
+          .isZero();
+    });
     return cluster.awaitWrites();
   }
 }

@@ -208,11 +208,10 @@ class ReadinessIT {
   private static void awaitWarning(Server server, ProblemCode code) {
     server.awaitProblem(code);
     assertThat(server.ralePg("check", "--output", "json").json().get("diagnosis"))
-        .map(
-            problem ->
-                Stream.of("code", "severity", "subject")
-                    .map(name -> problem.get(name).asText())
-                    .toList())
+        .map(problem ->
+            Stream.of("code", "severity", "subject")
+                .map(name -> problem.get(name).asText())
+                .toList())
         .contains(List.of(code.word(), "warning", server.name()));
   }
 

@@ -187,11 +187,10 @@ class RegressionSuiteIT {
       }
       Dump later = of(server, stage);
       assertSameFiles(server, file, later.file);
-      sequences.forEach(
-          (name, reached) ->
-              assertThat(later.sequences.get(name))
-                  .as("the %s sequence %s on %s", stage, name, server)
-                  .isGreaterThanOrEqualTo(reached));
+      sequences.forEach((name, reached) ->
+          assertThat(later.sequences.get(name))
+              .as("the %s sequence %s on %s", stage, name, server)
+              .isGreaterThanOrEqualTo(reached));
     }
   }
 }

@@ -38,9 +38,8 @@ abstract sealed class ReplicationClient permits RemoteStandby, Subscriber, WalRe
     cluster.primary().shell(RUNBOOK.commands(section, "the source's primary, as postgres"));
     cluster
         .servers()
-        .forEach(
-            each ->
-                each.shell(RUNBOOK.commands(section, "each server of the source, as postgres")));
+        .forEach(each ->
+            each.shell(RUNBOOK.commands(section, "each server of the source, as postgres")));
   }
 
   /** Creates the slot and the client's data, and starts it. */
@@ -104,10 +103,9 @@ abstract sealed class ReplicationClient permits RemoteStandby, Subscriber, WalRe
   /** Returns whether check says that a failover could harm this client. */
   final boolean isNamed() {
     return cluster.store().diagnosis().problems().stream()
-        .anyMatch(
-            each ->
-                each.code() == ProblemCode.SLOT_LOST_AT_FAILOVER
-                    && each.message().contains(" slot " + name + " "));
+        .anyMatch(each ->
+            each.code() == ProblemCode.SLOT_LOST_AT_FAILOVER
+                && each.message().contains(" slot " + name + " "));
   }
 
   /** Waits until all standbys have a copy of its slot that would serve it. */

@@ -41,10 +41,8 @@ class VirtualAddressIT {
         "only " + primary + " has the address",
         () ->
             cluster.servers().stream()
-                .allMatch(
-                    server ->
-                        server.shell("ip -o address").contains(ADDRESS + "/")
-                            == (server == primary)));
+                .allMatch(server ->
+                    server.shell("ip -o address").contains(ADDRESS + "/") == (server == primary)));
     Until.holds(
         "it leads to PostgreSQL",
         () -> cluster.witness().run("pg_isready", "-h", ADDRESS).succeeded());
