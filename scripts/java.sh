@@ -4,7 +4,7 @@
 # shellcheck disable=SC2034 # the results are for the launchers
 
 # find_java DIR: prefers DIR/runtime, or DIR/system-java, which is a package's link to the distribution's Java. Then
-# come JAVA_HOME and the PATH. Sets java, java_home, java_version (such as 17) and java_build (such as 17.0.15+6).
+# come JAVA_HOME and the PATH. Sets java, java_home, java_version (such as 25) and java_build (such as 25.0.3+9).
 # The last two are empty without a "release" file.
 find_java() {
   if [ -x "$1/runtime/bin/java" ]; then
@@ -15,7 +15,7 @@ find_java() {
     java=$JAVA_HOME/bin/java
     [ -x "$java" ] || fail "JAVA_HOME is $JAVA_HOME, but $java can't be run"
   else
-    java=$(command -v java) || fail 'no java found: install Java 17 or later, or set JAVA_HOME'
+    java=$(command -v java) || fail 'no java found: install Java 25 or later, or set JAVA_HOME'
   fi
   java_home=$java
   [ ! -h "$java" ] || java_home=$(readlink -f "$java" 2>/dev/null) || java_home=$java
@@ -30,7 +30,7 @@ find_java() {
       JAVA_RUNTIME_VERSION) java_build=${value%\"} ;;
     esac
   done <"$java_home/release"
-  [ "${java_version:-17}" -ge 17 ] || fail "$java is Java $java_version: Java 17 or later is needed; set JAVA_HOME"
+  [ "${java_version:-25}" -ge 25 ] || fail "$java is Java $java_version: Java 25 or later is needed; set JAVA_HOME"
 }
 
 # find_archive PROGRAM JAR: sets sharing to the option for the class archive that scripts/archive made.
@@ -67,7 +67,7 @@ sizes_heap() {
 choose_resting() {
   resting=
   case ${java_version-} in
-    17 | 21) resting='-XX:+UnlockDiagnosticVMOptions -XX:AsyncDeflationInterval=10000 -XX:GuaranteedSafepointInterval=10000' ;;
+    25) resting='-XX:+UnlockDiagnosticVMOptions -XX:AsyncDeflationInterval=10000 -XX:ServiceThreadCleanupInterval=10000' ;;
   esac
 }
 

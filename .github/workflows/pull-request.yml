@@ -14,11 +14,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        include:
-          - { java: 17, command: mvn -B -ntp verify }
-          - { java: 25, command: mvn -B -ntp verify }
-          - { java: 17, command: mvn -B -ntp verify -Pslow-tests }
-          - { java: 17, command: scripts/check }
+        command: [mvn -B -ntp verify, mvn -B -ntp verify -Pslow-tests, scripts/check]
     steps:
       - uses: actions/checkout@v4
         with:
@@ -26,6 +22,12 @@ jobs:
       - uses: actions/setup-java@v4
         with:
           distribution: temurin
-          java-version: ${{ matrix.java }}
+          java-version: 25
           cache: maven
+      - name: Install Maven 3.10
+        working-directory: ${{ runner.temp }}
+        run: |
+          mvn -q -B -ntp dependency:copy -Dartifact=org.apache.maven:apache-maven:3.10.3:tar.gz:bin -DoutputDirectory=.
+          tar -x -f apache-maven-3.10.3-bin.tar.gz
+          echo "$PWD/apache-maven-3.10.3/bin" >>"$GITHUB_PATH"
       - run: ${{ matrix.command }}

@@ -27,7 +27,7 @@ lab_need() {
   }
   [[ -f $lab_root/raled/target/raled.jar && -f $lab_root/ralectrl/target/ralectrl.jar ]] || {
     command -v mvn >/dev/null || {
-      printf '%s: mvn is missing: apt-get install default-jdk-headless maven\n' "$lab_name" >&2
+      printf '%s: mvn is missing: install Maven 3.10 or later, and JDK 25\n' "$lab_name" >&2
       return 1
     }
     printf '%s: building RALE: mvn -q package -Dquick\n' "$lab_name"

@@ -26,22 +26,31 @@ apt_sources() {
 # shellcheck disable=SC1091
 codename() (. /etc/os-release && echo "$VERSION_CODENAME")
 
-# debian DIR: a minimal system of this machine's release. The machines have no network, so what they install is in
-# a repository on their disk. PostgreSQL's libraries are installed already: they take most of apt's time.
+# debian DIR: a system of this machine's release.
 debian() {
+  minimal_debian "$1" "$(codename)" 'postgresql openssl pgbackrest rpm patroni python3-etcd python3-idna etcd-server haproxy
+    pgbouncer prometheus python3-apt openssh-server sudo' true
+}
+
+# debian_13 DIR: the first release that has Java 25. Java comes in all versions that apt knows, to be upgraded.
+debian_13() {
+  minimal_debian "$1" trixie 'postgresql openssl openjdk-25-jre-headless' \
+    'apt-cache madison openjdk-25-jre-headless | cut -d "|" -f 1,2 | tr -d " " | tr "|" = | xargs apt-get -q download'
+}
+
+# minimal_debian DIR CODENAME PACKAGES COMMAND: the machines have no network, so the packages that they install are in a
+# repository on their disk, to which the command may add. PostgreSQL's libraries are installed already: they take most of
+# apt's time.
+minimal_debian() {
   local root=$1 deb libraries
-  apt_sources "$root" || return
-  # Java comes in all versions that apt knows, to be upgraded.
+  apt_sources "$root" && sed -i "s/ $(codename)/ $2/" "$root.list" || return
   # shellcheck disable=SC2016 # mmdebstrap runs the hooks
   mmdebstrap --quiet --variant=essential --aptopt="$root.conf" --dpkgopt=force-unsafe-io \
     --include='apt,systemd-sysv,procps,tzdata,netbase,ucf,locales,perl,libjson-perl,libreadline8,libpq5' \
     --customize-hook='mkdir -p "$1/srv/debs/partial" && APT_CONFIG=$MMDEBSTRAP_APT_CONFIG apt-get install -q -y \
-      --download-only -o "Dir::Cache::archives=$1/srv/debs" postgresql openssl pgbackrest rpm \
-      patroni python3-etcd python3-idna etcd-server haproxy pgbouncer prometheus python3-apt openssh-server sudo \
-      default-jre-headless' \
-    --customize-hook='cd "$1/srv/debs" && export APT_CONFIG=$MMDEBSTRAP_APT_CONFIG && java=$(ls openjdk-*) &&
-      apt-cache madison "${java%%_*}" | cut -d "|" -f 1,2 | tr -d " " | tr "|" = | xargs apt-get -q download' \
-    "$(codename)" "$root" "$root.list" || return
+      --download-only -o "Dir::Cache::archives=$1/srv/debs" '"${3//$'\n'/}" \
+    --customize-hook='cd "$1/srv/debs" && export APT_CONFIG=$MMDEBSTRAP_APT_CONFIG && '"$4" \
+    "$2" "$root" "$root.list" || return
 
   cd "$root/srv/debs" || return
   for deb in *.deb; do
@@ -64,10 +73,13 @@ built_release() {
   name=release-$(git rev-parse --verify "$1^{commit}") && cached "$name" scripts/lab/build-commit "$1" && echo "$cache/$name"
 }
 
-# older_package DIR: the .deb of commit $from.
+# older_package DIR: the .deb of commit $from. Like its users, it has the Java that it was written for, if that is installed.
 older_package() {
-  local checkout
-  checkout=$(built_release "$from") && "$checkout/scripts/package" --output "$1" deb
+  local checkout jdk
+  checkout=$(built_release "$from") || return
+  jdk=/usr/lib/jvm/java-$(sed -n 's|.*<maven.compiler.release>\([0-9]*\)<.*|\1|p' "$checkout/pom.xml")-openjdk-$(dpkg --print-architecture)
+  [[ -x $jdk/bin/jlink ]] || jdk=${JAVA_HOME-}
+  JAVA_HOME=$jdk "$checkout/scripts/package" --output "$1" deb
 }
 
 # current_packages DIR: all packages of this checkout that this machine can build.

@@ -60,11 +60,11 @@ install_rpm() {
 }
 
 # Fails where a library needs a module that the packages' Java lacks. What libraries can do without is
-# listed here: graphics (jna, jackson-databind, pgjdbc), flight recordings (netty), Kerberos (pgjdbc).
+# listed here: graphics (jackson-databind, pgjdbc), flight recordings (netty), Kerberos (pgjdbc).
 # java.sql brings java.transaction.xa.
 modules() {
   local found module
-  found=$("${JAVA_HOME:+$JAVA_HOME/bin/}jdeps" --ignore-missing-deps --multi-release 17 -q -s \
+  found=$("${JAVA_HOME:+$JAVA_HOME/bin/}jdeps" --ignore-missing-deps --multi-release 25 -q -s \
     -cp 'raled/target/lib/*:ralectrl/target/lib/*' raled/target/raled.jar ralectrl/target/ralectrl.jar \
     raled/target/lib/*.jar ralectrl/target/lib/{rale-,HdrHistogram,postgresql,snakeyaml}*.jar \
     | awk '$NF ~ /^(java|jdk)\./ { print $NF }' | sort -u)

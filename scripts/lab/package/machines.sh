@@ -6,6 +6,8 @@ machines=(pg1 pg2 witness)
 # A second site has a network of its own. The trial routes between the two, and its client is on both.
 second_site=(dr1 dr2 dr-witness)
 declare -A address=([pg1]=10.0.0.1 [pg2]=10.0.0.2 [witness]=10.0.0.3 [dr1]=10.0.1.1 [dr2]=10.0.1.2 [dr-witness]=10.0.1.3)
+# What new disks start with, in $cache.
+system=debian
 # The process id of each running machine's systemd.
 declare -A init=()
 
@@ -68,7 +70,7 @@ new_disk() {
   local root=$work/machines/$1 disk machine
   disk=$(mktemp -d "$work/disks/XXXXXX")
   mkdir -p "$root" "$disk/upper" "$disk/work"
-  mount -t overlay overlay -o "lowerdir=$cache/debian,upperdir=$disk/upper,workdir=$disk/work" "$root"
+  mount -t overlay overlay -o "lowerdir=$cache/$system,upperdir=$disk/upper,workdir=$disk/work" "$root"
   cp "$work/package/${package##*/}" "$root/root/"
   echo "$1" >"$root/etc/hostname"
   {

@@ -5,11 +5,11 @@
 services=(pg1:raled pg2:raled witness:raled pg1:rale-pg pg2:rale-pg)
 
 system_java() {
-  local java versions machine
+  local java=openjdk-25-jre-headless versions machine
+  system=debian-13
   form_cluster
   follow "$page" 'Start PostgreSQL'
   connect_client
-  java=$(at pg1 apt-cache pkgnames openjdk- | grep jre-headless) || fail "the machines can't install Java: empty $cache"
   mapfile -t versions < <(at pg1 apt-cache madison "$java" | awk '{ print $3 }')
   for machine in "${machines[@]}"; do cp "$work"/package/system-java/*.deb "$work/machines/$machine/root/system-java.deb"; done
 

@@ -13,32 +13,26 @@ import javax.crypto.Cipher;
 public final class InstalledFiles {
   private static final String LAUNCH_MECHANISM = "jdk.lang.Process.launchMechanism";
 
-  /** From this release on, Java warns that VFORK is deprecated. */
-  private static final int VFORK_DEPRECATED = 25;
-
   private InstalledFiles() {}
 
   /**
    * Makes Java start child processes without its lib/jspawnhelper, which refuses to work for
-   * another release. Call this first in {@code main}: Java 25 reads the setting at the first {@link
+   * another release. Call this first in {@code main}: Java reads the setting at the first {@link
    * System#getenv()}.
    */
   public static void avoidSpawnHelper() {
-    // FORK has to copy the page tables of the heap, and VFORK does not.
+    // VFORK would not copy the page tables of the heap, but it is deprecated, and Java warns of it.
     if (System.getProperty(LAUNCH_MECHANISM) == null) {
-      boolean vfork =
-          "Linux".equals(System.getProperty("os.name"))
-              && Runtime.version().feature() < VFORK_DEPRECATED;
-      System.setProperty(LAUNCH_MECHANISM, vfork ? "VFORK" : "FORK");
+      System.setProperty(LAUNCH_MECHANISM, "FORK");
     }
   }
 
   /** Opens the files that any program may need later. For programs that run for long. */
   public static void pin() {
     // The search for a resource that does not exist opens every jar of the class path.
-    var unusedResource = ClassLoader.getSystemResource("org/rale/no-such-resource");
+    var _ = ClassLoader.getSystemResource("org/rale/no-such-resource");
     // Reads conf/security/java.security, without which no host name can be looked up.
-    var unusedProperty = Security.getProperty("networkaddress.cache.ttl");
+    var _ = Security.getProperty("networkaddress.cache.ttl");
   }
 
   /**
@@ -54,7 +48,7 @@ public final class InstalledFiles {
   /** Reads the policy files of Java's cryptography, for a reload that turns on TLS or a secret. */
   public static void pinCryptography() {
     try {
-      var unusedLength = Cipher.getMaxAllowedKeyLength("AES");
+      var _ = Cipher.getMaxAllowedKeyLength("AES");
     } catch (NoSuchAlgorithmException e) {
       throw new IllegalStateException("every JDK provides AES", e);
     }

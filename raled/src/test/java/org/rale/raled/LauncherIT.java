@@ -398,7 +398,7 @@ class LauncherIT {
       Files.createSymbolicLink(tools.resolve(tool), Path.of("/bin", tool));
     }
     noJava.environment().put("PATH", tools.toString());
-    assertThat(run(noJava).err()).startsWith(program + ": no java found: install Java 17 or later");
+    assertThat(run(noJava).err()).startsWith(program + ": no java found: install Java 25 or later");
   }
 
   /** A java that prints its arguments, one a line. */
@@ -423,7 +423,7 @@ class LauncherIT {
     copy("java.sh", lib);
     Files.writeString(lib.resolve(program + ".jar"), "");
     ProcessBuilder command = command(launcher, "x y", "*", "-x=1");
-    command.environment().put("JAVA_HOME", fakeJava("17.0.1").toString());
+    command.environment().put("JAVA_HOME", fakeJava("25.0.1").toString());
     command.environment().put("JAVA_OPTS", "-Da=1 -Db=2");
     command.environment().put("RALE_JAVA_OPTS", "-Dc=3");
     Path out = Files.createTempFile(dir, "out", "");
@@ -445,13 +445,13 @@ class LauncherIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"1.8.0_392", "11.0.2", "16"})
-  void javaOlderThan17IsRefusedWithHintToSetJavaHome(String version) throws Exception {
+  @ValueSource(strings = {"1.8.0_392", "17.0.15", "24"})
+  void javaOlderThan25IsRefusedWithHintToSetJavaHome(String version) throws Exception {
     Path home = fakeJava(version);
     ProcessBuilder command = command(installed, "--version");
     command.environment().put("JAVA_HOME", home.toString());
     Ended ended = run(command);
     assertThat(ended.exitCode()).isEqualTo(1);
-    assertThat(ended.err()).contains("Java 17 or later is needed; set JAVA_HOME");
+    assertThat(ended.err()).contains("Java 25 or later is needed; set JAVA_HOME");
   }
 }
