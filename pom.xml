@@ -93,10 +93,13 @@
     <surefire-plugin.version>3.7.0</surefire-plugin.version>
 
     <!-- The checks of Error Prone that are off, and why.
-         DoNotCallSuggester: the annotation it asks for is Error Prone's own, and not on our class path.
+         AnnotateFormatMethod, DoNotCallSuggester: they ask for Error Prone's own annotations, which are not on our class path.
+         IfChainToSwitch: Java links each switch over types at its first use; see ARCHITECTURE.md.
+         InlineFormatString: a long query or file reads better as a named constant.
          MissingSummary: a record's Javadoc often needs only @param tags.
+         MixedMutabilityReturnType: it objects to returning List.of() early, and asks for Guava's collections.
          StringSplitter: it asks for Guava's Splitter or a redundant limit. -->
-    <errorprone.args>-Xep:DoNotCallSuggester:OFF -Xep:MissingSummary:OFF -Xep:StringSplitter:OFF</errorprone.args>
+    <errorprone.args>-Xep:AnnotateFormatMethod:OFF -Xep:DoNotCallSuggester:OFF -Xep:IfChainToSwitch:OFF -Xep:InlineFormatString:OFF -Xep:MissingSummary:OFF -Xep:MixedMutabilityReturnType:OFF -Xep:StringSplitter:OFF</errorprone.args>
 
     <!-- Any warning stops the build; see the profile newer-javac. -->
     <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>
@@ -409,7 +412,7 @@
             <reuseForks>true</reuseForks>
             <!-- StartAttachListener: otherwise Jazzer attaches by sending QUIT, which stops a JVM that
                  has run raled's main program. -->
-            <argLine>@{coverage.args} -Xmx1g ${test.jit.args} ${test.heap.args} -XX:+StartAttachListener</argLine>
+            <argLine>@{coverage.args} --enable-native-access=ALL-UNNAMED -Xmx1g ${test.jit.args} ${test.heap.args} -XX:+StartAttachListener</argLine>
             <systemPropertyVariables>
               <!-- The fuzz tests only replay saved inputs here, so they need no instrumentation. -->
               <jazzer.hooks>false</jazzer.hooks>
@@ -433,7 +436,7 @@
             <reuseForks>true</reuseForks>
             <!-- The programs raise the limit on certificate chains before their first use of TLS.
                  In this JVM another test may have used TLS already. -->
-            <argLine>@{coverage.args} -Xmx1g ${test.jit.args} -XX:+UseSerialGC -Djdk.tls.maxCertificateChainLength=32</argLine>
+            <argLine>@{coverage.args} --enable-native-access=ALL-UNNAMED -Xmx1g ${test.jit.args} -XX:+UseSerialGC -Djdk.tls.maxCertificateChainLength=32</argLine>
             <properties>
               <configurationParameters>
                 junit.jupiter.execution.parallel.enabled = true

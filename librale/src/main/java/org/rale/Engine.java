@@ -312,7 +312,7 @@ final class Engine {
   Response await(CompletableFuture<Response> reply) throws InterruptedException {
     // Another thread's turn may give the reply, and leave no input that would wake this thread.
     Thread caller = Thread.currentThread();
-    var unused =
+    var _ =
         reply.thenRun(() -> {
           if (!Thread.currentThread().equals(caller)) {
             inbox.recheck();

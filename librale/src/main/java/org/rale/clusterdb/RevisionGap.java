@@ -85,7 +85,7 @@ public final class RevisionGap {
       if (storage.exists(Layout.FILE)) {
         try (ClusterDbFile file =
             ClusterDbFile.open(storage.open(Layout.FILE, false), storage.describe(Layout.FILE))) {
-          var unused = file.records(this::note);
+          var _ = file.records(this::note);
         }
       }
     } catch (IOException | ClusterDbException e) {

@@ -131,6 +131,7 @@ final class RowHeap {
     return number & (PAGE_ROWS - 1);
   }
 
+  @SuppressWarnings("ReferenceEquality") // NO_PAGE is a marker.
   private static Row present(@Nullable Row[][] pages, int number) {
     @Nullable Row[] places = pages[page(number)];
     Row row = places == NO_PAGE ? null : places[place(number)];
@@ -154,6 +155,7 @@ final class RowHeap {
   }
 
   /** Returns the page for modification, and copies it first if a frozen image shares it. */
+  @SuppressWarnings("ReferenceEquality") // NO_PAGE is a marker.
   private @Nullable Row[] writable(int page) {
     if (pages[page] == NO_PAGE) {
       pages[page] = new Row[PAGE_ROWS];

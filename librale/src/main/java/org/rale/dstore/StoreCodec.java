@@ -271,39 +271,35 @@ public final class StoreCodec {
 
   private static StoreCommand readSecond(int kind, Origin origin, ByteReader reader)
       throws MalformedException {
-    switch (kind) {
+    return switch (kind) {
       case PUT -> {
         Bytes key = readKey(reader);
         long lease = reader.position();
-        return new StoreCommand.Put(origin, key, readValue(reader), lease);
+        yield new StoreCommand.Put(origin, key, readValue(reader), lease);
       }
       case COMPARE_AND_SET -> {
         Bytes key = readKey(reader);
         long expected = reader.position();
         long lease = reader.position();
-        return new StoreCommand.CompareAndSet(origin, key, expected, readValue(reader), lease);
+        yield new StoreCommand.CompareAndSet(origin, key, expected, readValue(reader), lease);
       }
-      case TXN -> {
-        return TxnCodec.read(origin, reader);
-      }
+      case TXN -> TxnCodec.read(origin, reader);
       case GRANT -> {
         long ttlMs = reader.position();
         if (ttlMs < StoreLimits.MIN_LEASE_TTL_MS || ttlMs > StoreLimits.MAX_LEASE_TTL_MS) {
           throw new MalformedException("a lease of " + ttlMs + " ms");
         }
-        return new StoreCommand.LeaseGrant(origin, ttlMs);
+        yield new StoreCommand.LeaseGrant(origin, ttlMs);
       }
-      case REVOKE -> {
-        return new StoreCommand.LeaseRevoke(origin, reader.position());
-      }
+      case REVOKE -> new StoreCommand.LeaseRevoke(origin, reader.position());
       case EXPIRE -> {
         if (origin.isPresent()) {
           throw new MalformedException("a client that lets a lease expire");
         }
-        return new StoreCommand.LeaseExpire(reader.position());
+        yield new StoreCommand.LeaseExpire(reader.position());
       }
       default -> throw new MalformedException("a command of unknown kind " + kind);
-    }
+    };
   }
 
   /** Returns the exact size of all but key and value, which saves the commonest command a copy. */

@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Java 17 has no switch over types, so its compiler can't tell that a kind is left out. */
+/** The compiler can't tell that a chain of {@code instanceof} leaves out a kind. */
 class DispatchTest {
   @ParameterizedTest(name = "{0}")
   @CsvSource({

@@ -11,7 +11,7 @@ import org.rale.client.output.ShutdownAction;
 
 /** The main class of ralectrl. */
 public final class Main {
-  /** Set by scripts/ralectrl if standard error is a terminal, because Java 17 can't tell. */
+  /** Set by scripts/ralectrl if standard error is a terminal, because Java can't tell. */
   private static final String TERMINAL_PROPERTY = "rale.terminal";
 
   private Main() {}
@@ -29,8 +29,6 @@ public final class Main {
     Ralectrl program =
         new Ralectrl(
             System.getenv(),
-            // Buffered, because on Java 17 readNBytes of a FileInputStream asks for the position in
-            // the file, which fails for a pipe.
             new BufferedInputStream(new FileInputStream(FileDescriptor.in)),
             new FileOutputStream(FileDescriptor.out),
             new FileOutputStream(FileDescriptor.err),

@@ -315,7 +315,7 @@ public record Main(
             .ifPresent(warning -> warn(warning, logs));
       }
       if (rejoin != null && options.exitWhenDone) {
-        var unused = rejoin.done().thenRun(() -> node.requestStop(true));
+        var _ = rejoin.done().thenRun(() -> node.requestStop(true));
       }
       int code =
           new Daemon(file, foreign, environment, config, node, rejoin, logs).run(pidFile, out, err);
@@ -365,7 +365,7 @@ public record Main(
       return Optional.of(start.warning(file, words));
     } else {
       rejoin.allowOtherCluster();
-      var unused = rejoin.done().thenRun(() -> record(start, data));
+      var _ = rejoin.done().thenRun(() -> record(start, data));
     }
     return Optional.empty();
   }

@@ -125,7 +125,7 @@ final class ClusterCheck {
   private static ServerReply status(ServerAddress server, CommandContext context, Duration timeout)
       throws Failure {
     try (SingleServerClient client = new SingleServerClient(server, context.access(), timeout)) {
-      var unused = client.ask(new Request.Keys(Bytes.EMPTY, 1));
+      var _ = client.ask(new Request.Keys(Bytes.EMPTY, 1));
       ServerReply reply = client.ask(new Request.Status());
       Response.StatusReport status = reply.as(Response.StatusReport.class);
       String state = status.text("state");

@@ -85,7 +85,7 @@ final class ProcessSession {
     first = process;
     guardian.watch(process.pid());
     awaitOwnGroup(process);
-    var unused = process.onExit().thenRun(ended);
+    var _ = process.onExit().thenRun(ended);
   }
 
   /**

@@ -228,6 +228,7 @@ public record Authorizer(Access access) {
   }
 
   /** Keeps watching if only the users have changed. */
+  @SuppressWarnings("ReferenceEquality") // A response with nothing to hide comes back as it is.
   private static void watch(
       RequestHandler node, Request.Watch watch, long end, Consumer<Response> reply) {
     long leftMs = TimeUnit.NANOSECONDS.toMillis(end - System.nanoTime());

@@ -52,7 +52,7 @@ record KeyFiles(Path directory, CertificateTool tool) {
   ClientCertificates clientCertificates() throws IOException, BadValueException, RefusalException {
     // Its message says how to put a missing key back.
     if (Files.notExists(file("ca.key"))) {
-      var unused = Authority.read(file("ca.key"));
+      var _ = Authority.read(file("ca.key"));
     }
     OwnAuthorities own = OwnAuthorities.read(directory);
     Set<String> unaffected = new TreeSet<>();
@@ -170,7 +170,7 @@ record KeyFiles(Path directory, CertificateTool tool) {
     writeMarked(own.file(), authorities(keys), own.certificates());
     for (Map.Entry<Path, List<X509Certificate>> each : trustedChains(own.file()).entrySet()) {
       if (isUsedHere(each.getKey()) && own.haveIssued(each.getValue())) {
-        var unused = tool.reissue(each.getKey(), each.getValue().get(0));
+        var _ = tool.reissue(each.getKey(), each.getValue().get(0));
       }
     }
     List<String> secrets = secretsWithout(keys);

@@ -187,7 +187,7 @@ public final class Renewal implements AutoCloseable {
         && certificate.getBasicConstraints() < 0
         && authority.haveIssued(List.of(certificate))) {
       // Its messages say more than the script's.
-      var unused = Authority.read(key);
+      var _ = Authority.read(key);
       try {
         log.info(
             "renewed {}",

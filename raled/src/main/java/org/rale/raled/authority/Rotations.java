@@ -190,7 +190,7 @@ public final class Rotations implements KeyHandler, AutoCloseable {
     try {
       if (cluster.survey().reports().values().stream()
           .allMatch(report -> report.text(FIELD).equals("exposed"))) {
-        var unused = rotate(/* force= */ false);
+        var _ = rotate(/* force= */ false);
       }
     } catch (RefusalException e) {
       log.warn("a former member's keys are still valid, because {}", e.failure().text());
@@ -231,7 +231,7 @@ public final class Rotations implements KeyHandler, AutoCloseable {
         }
         return new AccessResponse.Done(participant.apply(step, files()));
       }
-      var unused = files();
+      var _ = files();
       // The users that a cut-off node knows may be old.
       Failed forbidden = Permissions.refusal(caller, new Need.Admin(), cluster.read().users());
       if (forbidden != null) {
@@ -279,7 +279,7 @@ public final class Rotations implements KeyHandler, AutoCloseable {
       }
       for (Phase phase : List.of(Phase.TRUST, Phase.USE, Phase.RETIRE)) {
         for (NodeInfo member : members) {
-          var unused = ask(client, member, new RotationStep(phase, keys));
+          var _ = ask(client, member, new RotationStep(phase, keys));
         }
         requireUnchanged(members);
       }
@@ -343,7 +343,7 @@ public final class Rotations implements KeyHandler, AutoCloseable {
   }
 
   private void requireUnchanged(List<NodeInfo> before) throws RefusalException {
-    var unused = cluster.read();
+    var _ = cluster.read();
     if (!identities(cluster.ownReport().members()).equals(identities(before))) {
       throw new RefusalException(
           ErrorCode.MEMBERSHIP_REFUSED,

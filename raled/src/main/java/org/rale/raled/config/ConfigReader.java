@@ -227,7 +227,7 @@ public final class ConfigReader {
       return !key.is(Trait.IGNORED) || !conf.expands(variable);
     }
     try {
-      var unused = key.kind().parse(value);
+      var _ = key.kind().parse(value);
       return true;
     } catch (BadValueException e) {
       problems.add(

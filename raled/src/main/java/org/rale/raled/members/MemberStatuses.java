@@ -130,7 +130,7 @@ public final class MemberStatuses implements AutoCloseable {
     polls.values().removeIf(CompletableFuture::isDone);
     return polls.computeIfAbsent(
         member,
-        unused ->
+        _ ->
             client
                 .connect(MemberAddress.of(member), REPLY_TIMEOUT_MS)
                 .thenCompose(MemberStatuses::report)

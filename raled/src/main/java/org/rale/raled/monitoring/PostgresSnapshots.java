@@ -278,7 +278,7 @@ final class PostgresSnapshots {
     private void number(Gauge gauge, Labels labels, long value) {
       if (value >= 0) {
         points
-            .computeIfAbsent(gauge, unused -> new ArrayList<>())
+            .computeIfAbsent(gauge, _ -> new ArrayList<>())
             .add(GaugeDataPointSnapshot.builder().value((double) value).labels(labels).build());
       }
     }

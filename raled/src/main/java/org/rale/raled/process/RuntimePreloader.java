@@ -22,11 +22,11 @@ public final class RuntimePreloader {
 
   private static void load() {
     // The native libraries that the first request for metrics needs.
-    var unusedBean = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
+    var _ = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
     InstalledFiles.pinCryptography();
     // With Netty's epoll, Java's own sockets are first needed when an agent asks for a probe.
     try (SocketChannel channel = SocketChannel.open()) {
-      var unusedOptions = channel.supportedOptions();
+      var _ = channel.supportedOptions();
     } catch (IOException e) {
       // The libraries are then loaded at their first use.
     }

@@ -70,6 +70,7 @@ final class InboundTls extends SslHandler {
 
   /** Netty passes an empty buffer when a step is done. */
   @Override
+  @SuppressWarnings("ReferenceEquality") // Any empty buffer would be equal.
   public void channelRead(ChannelHandlerContext ctx, Object message) throws Exception {
     if (message == Unpooled.EMPTY_BUFFER) {
       steps.waiting = false;

@@ -67,7 +67,7 @@ class RollingUpgradeIT {
     Until.holds(
         "the new release leads",
         () -> {
-          var unused = first.ask("TRANSFER " + first.id);
+          var _ = first.ask("TRANSFER " + first.id);
           return cluster.leader() == first;
         });
     Daemon old = cluster.follower();

@@ -33,7 +33,7 @@ public final class Passwords {
    *
    * @param user the user name, for the prompt
    */
-  @SuppressWarnings("SystemConsoleNull") // Java 22 and later always have a usable console.
+  @SuppressWarnings("SystemConsoleNull") // It is null if input or output is redirected.
   public static String ask(String user, InputStream input) throws Failure, IOException {
     if (!Boolean.getBoolean(TERMINAL_INPUT)) {
       String source = "standard input";

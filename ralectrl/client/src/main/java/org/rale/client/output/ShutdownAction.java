@@ -33,7 +33,7 @@ public final class ShutdownAction {
     if (used) {
       System.exit(code);
     }
-    // From Java 21 on, System.exit searches all jars for a logger, which takes 25 ms.
+    // System.exit searches all jars for a logger, which takes 25 ms.
     Runtime.getRuntime().halt(code);
   }
 

@@ -88,7 +88,7 @@ public final class ConfigurationText {
         rules.get(section).append(raw).append('\n');
       } else if (setting != null && setting.wellFormed()) {
         settings
-            .computeIfAbsent(section, unused -> new TreeMap<>())
+            .computeIfAbsent(section, _ -> new TreeMap<>())
             .put(setting.name(), setting.value());
       } else if (!line.isEmpty() && !line.startsWith("#")) {
         throw Failure.usage(
@@ -162,7 +162,7 @@ public final class ConfigurationText {
       Map<String, String> inFiles, List<String> rulesInFile, SharedConfiguration base) {
     Map<String, String> settings = new TreeMap<>(inFiles);
     for (String name : base.overrides().settings().keySet()) {
-      settings.compute(name, (unused, value) -> base.settings().get(name));
+      settings.compute(name, (_, value) -> base.settings().get(name));
     }
     List<String> rules = new ArrayList<>(rulesInFile);
     rules.removeIf(rule -> base.overrides().rules().contains(rule) && !base.rules().contains(rule));

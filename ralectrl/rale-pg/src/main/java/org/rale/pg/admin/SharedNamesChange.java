@@ -57,7 +57,7 @@ public final class SharedNamesChange {
                     + " its STATUS. A certificate that you have supplied is yours to replace.");
           }
           admin.progress("waiting for the new certificate of " + member.name());
-          var unused = admin.next();
+          var _ = admin.next();
         }
       }
       verified.add(member.name());

@@ -81,7 +81,7 @@ public record SitePairingChange(ClusterAdmin admin, Consumer<String> warn) {
     Deadline deadline = Deadline.in(PATIENCE);
     Map<String, Map<String, String>> settings = admin.serverSettings(state);
     while (settings.size() < state.members().size() && !deadline.isOver()) {
-      var unused = admin.next();
+      var _ = admin.next();
       settings = admin.serverSettings(state);
     }
     return settings;
@@ -202,7 +202,7 @@ public record SitePairingChange(ClusterAdmin admin, Consumer<String> warn) {
     if (state.site().isPaired()) {
       admin.write(SitePairing.end(state));
     }
-    var unused =
+    var _ =
         await(
             state.site().pairing(),
             password,

@@ -227,7 +227,7 @@ public final class SiteRoleChange implements AutoCloseable {
       // These logins need not wait, but only answers that follow the other site's count.
       SiteSurvey.Round logins = here.begin(rounds == 1 ? own : List.of(), false);
       SiteSwitch basis = new SiteSwitch(cluster, remote.await());
-      var unused = logins.await();
+      var _ = logins.await();
       List<SiteReply> local = here.begin(own, false).await();
       return new Reading(basis, local, basis.promote(local));
     }

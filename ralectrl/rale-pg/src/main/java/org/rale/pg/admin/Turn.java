@@ -74,7 +74,7 @@ public final class Turn implements AutoCloseable {
       close();
       return false;
     }
-    var unused =
+    var _ =
         candidate.timer.scheduleWithFixedDelay(
             candidate::renew, RENEWAL_MS, RENEWAL_MS, TimeUnit.MILLISECONDS);
     return true;

@@ -71,7 +71,7 @@ final class RestoredLogins {
       ProcessBuilder psql =
           run.tools().process(server.psql("--username=" + role, "--command=select 1"));
       psql.environment().put("PGPASSWORD", password);
-      var unused = run.tools().run(psql);
+      var _ = run.tools().run(psql);
       server.stop();
     }
     if (hasRejectedPassword(run.host())) {

@@ -185,7 +185,7 @@ public final class SideCopy implements AutoCloseable {
 
   /** Reports the backup and the history, and checks the room. It writes nothing. */
   public void check(Purpose purpose) throws IOException, OperationException {
-    var unused = plan(purpose);
+    var _ = plan(purpose);
   }
 
   private RestorePlan plan(Purpose purpose) throws IOException, OperationException {

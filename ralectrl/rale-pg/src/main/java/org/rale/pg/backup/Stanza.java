@@ -61,7 +61,7 @@ public final class Stanza implements ArchivedWal.Reader {
       throw new OperationException(faults.get(0));
     }
     faults.forEach(warn);
-    databases.sort(Comparator.comparing(each -> Text.number(each.version())));
+    databases.sort(Comparator.comparingLong(each -> Text.number(each.version())));
   }
 
   /** Each repository has its own numbers for the databases. Those of the first are used. */

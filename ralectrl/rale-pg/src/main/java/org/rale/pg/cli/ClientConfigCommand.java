@@ -77,7 +77,7 @@ final class ClientConfigCommand extends ClusterCommand {
   public void check(ParsedCommand arguments) throws Failure {
     String client = client(arguments);
     if (client.equals("pgbouncer")) {
-      var unused = poolMode(arguments);
+      var _ = poolMode(arguments);
     } else if (client.equals("haproxy")
         && !arguments.options().getOrDefault(LISTEN.name(), "").matches(".+:.*")) {
       throw Failure.usage(

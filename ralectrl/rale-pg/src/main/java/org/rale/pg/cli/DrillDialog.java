@@ -19,7 +19,7 @@ final class DrillDialog implements SiteRoleChange.Consent {
     if (agreed) {
       return false;
     }
-    var unused =
+    var _ =
         proposal.basis().cluster().site().state().isDrill()
             ? dialog.agree("End the drill?", DrillPlans.end(proposal))
             : dialog.agree("Begin the drill?", DrillPlans.beginning(proposal));

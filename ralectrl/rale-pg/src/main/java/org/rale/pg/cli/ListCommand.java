@@ -12,7 +12,7 @@ import org.rale.request.ErrorCode;
 
 /** Shows the cluster to people. */
 final class ListCommand extends ClusterCommand {
-  /** The launcher sets it, because Java 17 cannot tell whether a single stream is a terminal. */
+  /** The launcher sets it, because Java cannot tell whether a single stream is a terminal. */
   private static final String TERMINAL_OUTPUT = "rale.terminal.output";
 
   @Override

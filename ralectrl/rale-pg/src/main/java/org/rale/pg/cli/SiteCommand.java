@@ -141,7 +141,7 @@ final class SiteCommand extends ChangeCommand {
       requireRemovable(state);
       String password = SitePasswordSetup.find(server, state);
       if (paired) {
-        var unused = dialog.agree("End the pairing?", SiteDialog.removal(state));
+        var _ = dialog.agree("End the pairing?", SiteDialog.removal(state));
         ClusterState now = admin.state();
         requireRemovable(now);
         if (!now.site().equals(state.site())) {

@@ -77,7 +77,7 @@ final class SiteDialog implements SiteRoleChange.Consent {
         bothWrite
             ? !acceptsBothWrite()
             : risk == Risk.PRIMARY_GIVEN_UP && !dialog.arguments.force();
-    var unused = dialog.show(plan(proposal));
+    var _ = dialog.show(plan(proposal));
     if (lacksConsent && !interactive) {
       throw SiteRoleChange.refused(SiteAdvice.withoutConsent(proposal.basis(), risk));
     }

@@ -88,7 +88,7 @@ public record Settings(
     }
     for (Setting.Tls files : List.of(Setting.SSL_FILES, Setting.REPLICATION_FILES)) {
       for (Setting<Path> setting : files.all()) {
-        var unused = file.readable(setting);
+        var _ = file.readable(setting);
       }
     }
     return settings;

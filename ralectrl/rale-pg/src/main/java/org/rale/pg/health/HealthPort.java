@@ -116,8 +116,8 @@ public final class HealthPort implements AutoCloseable {
    * from another can do so between two checks, even on an overloaded machine.
    */
   public void prepare(Settings settings) {
-    var unusedAddresses = addresses(settings.listenAddresses(), 0, new ArrayList<>());
-    var unusedReply = checks(settings).answer("GET /replica?lag=1MB HTTP/1.0").encode();
+    var _ = addresses(settings.listenAddresses(), 0, new ArrayList<>());
+    var _ = checks(settings).answer("GET /replica?lag=1MB HTTP/1.0").encode();
     try (ServerSocketChannel unbound = ServerSocketChannel.open()) {
       unbound.setOption(StandardSocketOptions.SO_REUSEADDR, true);
       listen(List.of(), settings).close();

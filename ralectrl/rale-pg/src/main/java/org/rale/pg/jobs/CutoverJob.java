@@ -103,7 +103,7 @@ final class CutoverJob {
 
   private void revertOverwriting(Staging.Plan plan) throws IOException, OperationException {
     if (new InPlaceRestore(context).recoverFormer()) {
-      var unused = complete(plan, context.cluster().position().timeline(), Optional.empty());
+      var _ = complete(plan, context.cluster().position().timeline(), Optional.empty());
       install(plan);
     } else {
       staging.discardDatabase();

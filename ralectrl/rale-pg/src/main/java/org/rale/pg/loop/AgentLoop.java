@@ -117,7 +117,7 @@ public final class AgentLoop {
             ? null
             : RoleStatus.asReported(reported, 0, settings.policy(), inheritance);
     if (inheritedStatus != null) {
-      var unusedActions = newAgent().step(new AgentInput.Tick(), Uptime.now(), 0);
+      var _ = newAgent().step(new AgentInput.Tick(), Uptime.now(), 0);
       health.prepare(settings);
       health.publish(inheritedStatus, reported, List.of());
     }
@@ -273,7 +273,7 @@ public final class AgentLoop {
         return true;
       }
       caretaker = server.startCaretaker();
-      var unused = caretaker.thenRun(() -> inbox.addOnce(new AgentInput.Tick()));
+      var _ = caretaker.thenRun(() -> inbox.addOnce(new AgentInput.Tick()));
     }
     if (caretaker == null || !caretaker.isDone()) {
       return false;

@@ -89,7 +89,7 @@ public final class CaretakerLoop {
     health.prepare(settings);
     Inheritance present = server.inheritance();
     if (present != null) {
-      var unused = caretaker(present).step(new AgentInput.Tick(), Uptime.now(), 0);
+      var _ = caretaker(present).step(new AgentInput.Tick(), Uptime.now(), 0);
       publish(present);
     }
   }

@@ -99,7 +99,7 @@ final class ConfigurationWatcher {
       if (sites.isDue()) {
         compareSites(now);
       }
-      var unused = reconfigured.tryAcquire(INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+      var _ = reconfigured.tryAcquire(INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
       return;
     }
     Connection open = connect(now);
@@ -135,7 +135,7 @@ final class ConfigurationWatcher {
     try {
       ClusterStore cluster = new ClusterStore(connect(now).channel(), now.cluster());
       sites.observe(cluster);
-      var unused = sites.fetch();
+      var _ = sites.fetch();
       sites.publish(cluster, SiteSharing.Progress.NONE, null);
     } catch (Failure e) {
       // The agent reports an unreachable store by itself.

@@ -183,7 +183,7 @@ public final class Clone {
   }
 
   private void discardCopy() throws IOException, OperationException {
-    var unused = replacement.begin(job.keep());
+    var _ = replacement.begin(job.keep());
     locations = new Locations(host);
   }
 

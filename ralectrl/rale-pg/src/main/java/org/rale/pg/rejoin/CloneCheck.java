@@ -220,7 +220,7 @@ public final class CloneCheck {
           .forEach(link -> wanted.put("pg_wal", link.target()));
       Locations locations = new Locations(host);
       for (Map.Entry<String, Path> each : wanted.entrySet()) {
-        var unused = locations.choose(each.getKey(), each.getValue());
+        var _ = locations.choose(each.getKey(), each.getValue());
       }
     }
   }

@@ -52,8 +52,7 @@ final class CopiedDatabases implements Consumer<WalRecord> {
       miscopied.add(database);
     } else {
       created.add(database);
-      original.ifPresent(
-          key -> copies.computeIfAbsent(key, unused -> new HashSet<>()).add(database));
+      original.ifPresent(key -> copies.computeIfAbsent(key, _ -> new HashSet<>()).add(database));
     }
   }
 

@@ -264,7 +264,7 @@ record AccessSetup(
     Path file = draft.path("passfile");
     String given = supplied == null ? null : readPassfile(supplied);
     if (given != null) {
-      var unused = userIn(given);
+      var _ = userIn(given);
     }
     if (!Files.exists(file)) {
       put(

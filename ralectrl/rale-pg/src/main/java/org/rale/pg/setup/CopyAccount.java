@@ -33,7 +33,7 @@ public final class CopyAccount {
   /** Returns the directory of each major version that is installed. There is at least one. */
   public NavigableMap<Integer, Path> programs() throws Failure {
     List<Installation> all = Installation.all(account);
-    var unused = Installation.choose(all, Installation.NEWEST);
+    var _ = Installation.choose(all, Installation.NEWEST);
     NavigableMap<Integer, Path> programs = new TreeMap<>();
     all.forEach(each -> programs.putIfAbsent(each.version(), each.bin()));
     return programs;

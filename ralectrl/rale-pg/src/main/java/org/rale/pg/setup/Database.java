@@ -252,7 +252,7 @@ record Database(
       if (Account.isRoot()) {
         // Otherwise systemd would restart the unit, or show it as failed.
         for (String unit : debian == null ? units : List.of(debian.unit())) {
-          var unused = Account.SYSTEMD.run("stop", unit);
+          var _ = Account.SYSTEMD.run("stop", unit);
         }
       }
       if (isRunning()) {

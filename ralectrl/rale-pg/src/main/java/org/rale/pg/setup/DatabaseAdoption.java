@@ -205,7 +205,7 @@ record DatabaseAdoption(Database database) {
     }
     if (database.isRunning()) {
       // Clients can't write during the shutdown, so it should have little left to do.
-      var unused = database.query("postgres", "checkpoint");
+      var _ = database.query("postgres", "checkpoint");
     }
     database.retire(listener);
   }

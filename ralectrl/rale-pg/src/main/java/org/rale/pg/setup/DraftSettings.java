@@ -128,7 +128,7 @@ final class DraftSettings {
         set(key, given);
       }
     }
-    var unused = settings();
+    var _ = settings();
   }
 
   private void moveTo(NodeInfo raled) {
@@ -233,7 +233,7 @@ final class DraftSettings {
     }
     Map<String, String> all = new LinkedHashMap<>(values);
     all.putAll(others);
-    var unused = check(SettingsFile.of(file, all));
+    var _ = check(SettingsFile.of(file, all));
     others.forEach(this::set);
   }
 
@@ -275,7 +275,7 @@ final class DraftSettings {
         listener.changed("changed listen_addresses to " + get(ListenAddresses.NAME));
       }
     } else if (fresh) {
-      var unused = settings();
+      var _ = settings();
       StringBuilder text = new StringBuilder(HEADER);
       values.forEach((key, value) -> text.append(key + " = " + value + "\n"));
       Account owner = Account.owning(Disk.parent(file));

@@ -206,7 +206,7 @@ record FollowedSite(SiteToken token, OtherSite live) {
       requireUsable(draft.path("ssl_cert_file"));
     }
     if (databases.version() == Installation.NEWEST) {
-      var unused = Installation.choose(installations, token.version());
+      var _ = Installation.choose(installations, token.version());
     }
   }
 

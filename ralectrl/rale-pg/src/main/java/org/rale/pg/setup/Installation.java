@@ -64,7 +64,7 @@ record Installation(Path bin, int version) {
 
   /** Returns the entries of a directory that have a prefix; none if it can't be read. */
   static List<Path> entries(String directory, String prefix) {
-    File[] files = new File(directory).listFiles((unused, name) -> name.startsWith(prefix));
+    File[] files = new File(directory).listFiles((_, name) -> name.startsWith(prefix));
     return files == null ? List.of() : Stream.of(files).map(File::toPath).sorted().toList();
   }
 
@@ -156,7 +156,7 @@ record Installation(Path bin, int version) {
       }
       found = List.of(named);
     }
-    var unused = choose(found, NEWEST);
+    var _ = choose(found, NEWEST);
     return found;
   }
 }

@@ -155,7 +155,7 @@ final class PatroniTakeover {
           "Let Patroni repair it first.");
     }
     if (!takenOver) {
-      var unused = RewindRules.of(database, settings.user("replication"));
+      var _ = RewindRules.of(database, settings.user("replication"));
     }
     return database;
   }
@@ -217,7 +217,7 @@ final class PatroniTakeover {
     pause(draft);
     // Roles may have changed until the pause.
     ClusterState state = store.read();
-    var unused = check(draft, state);
+    var _ = check(draft, state);
     if (wasLeader() || (!isStandby() && !state.has(Key.SYSTEM))) {
       postgres.write(marker(), "", /* secret= */ true);
     } else {

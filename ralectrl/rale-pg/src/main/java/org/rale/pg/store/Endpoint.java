@@ -182,7 +182,7 @@ final class Endpoint implements ConnectionSecurity, Closeable {
       if (!connected && address instanceof ServerAddress.Tcp tcp) {
         resolve(tcp.host());
         // Loading TLS takes long on a busy machine, and must not count against the server.
-        var unused = tls();
+        var _ = tls();
       }
       client.connect(Deadline.in(reach), Deadline.in(handshake));
       connected = true;

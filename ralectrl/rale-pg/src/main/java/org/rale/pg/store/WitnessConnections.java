@@ -121,7 +121,7 @@ public final class WitnessConnections implements Closeable {
           Question question = questions.poll(idleMs, TimeUnit.MILLISECONDS);
           if (question == null) {
             // The first probe loads the code on both sides.
-            var unused = send(ready ? new Request.Ping() : probe);
+            var _ = send(ready ? new Request.Ping() : probe);
           } else if (!question.deadline().isOver()) {
             question.answers().add(send(probe));
           }

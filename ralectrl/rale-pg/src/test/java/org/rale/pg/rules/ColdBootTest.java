@@ -31,7 +31,7 @@ final class ColdBootTest {
   private static final String WARM = "site-warm=version=1 servers=pg2/i";
 
   private static String elect(SiteFixture f) {
-    var unused = f.publish();
+    var _ = f.publish();
     return f.decide(seen -> {
       if (f.sites().mayElect(seen)) {
         f.parts().out.info(ELECTS);
@@ -111,7 +111,7 @@ final class ColdBootTest {
             },
             f -> {
               silence(f);
-              var unused = f.publish();
+              var _ = f.publish();
               return f.decide(f.parts().contest::reclaim);
             })
         .but("writes primary=null", "the site is superseded", f -> f.other("role=writing number=5"))

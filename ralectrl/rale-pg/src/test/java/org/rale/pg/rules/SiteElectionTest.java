@@ -36,7 +36,7 @@ final class SiteElectionTest {
 
   private static String step(SiteFixture f, long waitedMs) {
     SiteElection election = new SiteElection(f.parts());
-    var unused = f.publish();
+    var _ = f.publish();
     election.observe(f.seen());
     f.now += waitedMs;
     election.observe(f.seen());

@@ -114,7 +114,7 @@ final class SiteFilesTest {
             "false",
             f -> {
               f.server = standby(X, true);
-              var unused = f.publish();
+              var _ = f.publish();
             },
             f -> f.publish() != null)
         .evenIf("a stream has advanced", f -> f.wal = wal("2:100,3:600"))
@@ -125,7 +125,7 @@ final class SiteFilesTest {
             "replay has advanced without a stream",
             f -> {
               f.server = standby(X, false);
-              var unused = f.publish();
+              var _ = f.publish();
               f.wal = wal("2:100,3:600");
             })
         .tests();

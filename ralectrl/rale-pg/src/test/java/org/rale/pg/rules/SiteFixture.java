@@ -244,7 +244,7 @@ public final class SiteFixture {
 
   /** Lets the agent write its mark and its report, and returns what it has written. */
   Action.@Nullable PublishSite publish(AgentReport.State state, @Nullable String error) {
-    var unused = parts().out.takeActions();
+    var _ = parts().out.takeActions();
     sites().ask(seen());
     sites().publish(seen(), state);
     for (Action action : parts().out.takeActions()) {
@@ -265,7 +265,7 @@ public final class SiteFixture {
   /** Returns all that a decision does and reports, as text. */
   public String decide(Consumer<Observation> decision) {
     Outbox out = parts().out;
-    var unused = drain(out);
+    var _ = drain(out);
     var poll = parts().polls.begin(List.of());
     parts().polls.end(false, false);
     out.beginDecision();

@@ -202,7 +202,7 @@ final class SiteMarkTest {
             f -> {
               f.sites().observe(f.seen());
               f.answer("x", "");
-              var unused = f.sites().status(f.seen(), Position.ZERO);
+              var _ = f.sites().status(f.seen(), Position.ZERO);
               f.now += 3000;
             })
         .but(

@@ -98,7 +98,7 @@ final class SiteRolesTest {
   void primaryOfADrillRunsNoHook(String site, boolean announced) {
     SiteFixture f = new SiteFixture();
     f.site(site);
-    var unused = f.sites().drill.starting(f.seen());
+    var _ = f.sites().drill.starting(f.seen());
     Leader leader = lead(f);
     assertThat(f.decide(leader::step).contains("Promoted[")).isEqualTo(announced);
     assertThat(leader.isServing(f.seen())).isTrue();
@@ -118,7 +118,7 @@ final class SiteRolesTest {
     SiteFixture f = new SiteFixture();
     f.site(WRITING);
     Leader leader = lead(f);
-    var unused = f.decide(leader::step);
+    var _ = f.decide(leader::step);
     f.site(FOLLOWING + " number=6");
     FollowingSite role = new FollowingSite(f.parts(), f.seen(), leader);
     assertThat(f.decide(role::step)).contains("Checkpoint[");
@@ -183,7 +183,7 @@ final class SiteRolesTest {
   void serverThatIsTakingAnotherDatabaseDoesNotPlanThatAgain() {
     SiteFixture f = new SiteFixture();
     f.answer("x", PRIMARY + " system=8");
-    var unused = f.publish();
+    var _ = f.publish();
     f.run(SiteFixture.cloneBy(Job.Clone.Method.BESIDE));
     assertThat(f.decide(new FollowingSite(f.parts(), f.seen(), null)::step))
         .doesNotContain("a clone is needed");

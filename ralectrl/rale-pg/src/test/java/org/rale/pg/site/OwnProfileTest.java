@@ -43,7 +43,7 @@ final class OwnProfileTest {
 
   @BeforeEach
   void createServer(@TempDir Path home) throws Exception {
-    var unused = PlainFiles.host(home);
+    var _ = PlainFiles.host(home);
     Path conf = home.resolve("conf");
     Files.writeString(conf, Files.readString(conf) + "shared_configuration = on\n");
     host = new Host(Settings.read(conf), NOPLogger.NOP_LOGGER);

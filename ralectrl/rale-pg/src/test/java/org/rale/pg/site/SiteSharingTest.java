@@ -128,13 +128,13 @@ final class SiteSharingTest {
     put("primary", "a i 1");
     answer(FOLLOWER, there, differs ? NONE.with(Map.of("jit", "off"), List.of()) : NONE, "");
     sharing.observe(keys);
-    var unused = sharing.receive(keys, new ConfigurationStore(raled::answer, "main"));
+    var _ = sharing.receive(keys, new ConfigurationStore(raled::answer, "main"));
     assertThat(SiteUnion.exists(keys.read())).isEqualTo(joins);
   }
 
   private SiteProfile publish() throws Exception {
     sharing.observe(keys);
-    var unused = sharing.fetch();
+    var _ = sharing.fetch();
     sharing.publish(keys, new SiteSharing.Progress(NONE, true, ""), null);
     return SiteProfile.parse(Files.readString(host.data().file(SiteProfile.FILE))).orElseThrow();
   }

@@ -49,7 +49,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
    * Patroni keeps the list for five minutes, so a guessed URL could leave it with only this node.
    */
   private void answer(StreamObserver<MemberListResponse> call) {
-    var unused =
+    var _ =
         urls.firstReports()
             .get()
             .thenRun(Context.current().wrap(() -> EtcdNode.answer(members(), call)));

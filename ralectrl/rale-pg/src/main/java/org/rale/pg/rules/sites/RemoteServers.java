@@ -68,7 +68,7 @@ public final class RemoteServers {
         .entrySet()
         .removeIf(each -> !each.getValue().open && !addresses.contains(each.getKey()));
     for (Address address : addresses) {
-      Question question = questions.computeIfAbsent(address, unused -> new Question());
+      Question question = questions.computeIfAbsent(address, _ -> new Question());
       if (seen.now() >= dueAt(question)) {
         question.open = true;
         question.askedAt = seen.now();

@@ -118,7 +118,7 @@ public final class StandbyProgress {
     if (seen.server() instanceof Server.Primary primary && primary.sender(name) == null) {
       return;
     }
-    Standby standby = standbys.computeIfAbsent(name, unused -> new Standby());
+    Standby standby = standbys.computeIfAbsent(name, _ -> new Standby());
     if (!standby.timedOut && standby.flushed <= stuckAt) {
       out.warn("commits have waited too long for " + name);
       standby.timedOut = true;

@@ -28,7 +28,7 @@ final class RuleIndex {
   }
 
   private <K> void note(Map<K, BitSet> index, K key) {
-    index.computeIfAbsent(key, unused -> new BitSet()).set(rules.size());
+    index.computeIfAbsent(key, _ -> new BitSet()).set(rules.size());
   }
 
   /** Returns, in their order, at least all complete rules that may overlap with this one. */

@@ -1,6 +1,6 @@
 package org.rale.pg.server.configuration;
 
-import static java.util.Comparator.comparing;
+import static java.util.Comparator.comparingLong;
 
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -64,7 +64,8 @@ final class ScratchTemplate {
     List<Path> entries = Disk.list(directory);
     if (prefix.equals("base/")) {
       // A trial opens only the database postgres, which has a higher OID than the templates.
-      entries = List.of(Collections.max(entries, comparing(each -> Text.number(Disk.name(each)))));
+      entries =
+          List.of(Collections.max(entries, comparingLong(each -> Text.number(Disk.name(each)))));
     }
     for (Path path : entries) {
       String name = prefix + Disk.name(path);

@@ -61,7 +61,7 @@ public final class Secrets {
   /** Returns the texts that {@link #replace} would replace. */
   public static Set<String> in(SharedConfiguration shared) {
     Set<String> found = new HashSet<>();
-    var unused =
+    var _ =
         replace(
             shared,
             secret -> {

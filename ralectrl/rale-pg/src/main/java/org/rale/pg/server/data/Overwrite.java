@@ -47,14 +47,14 @@ public record Overwrite(Host host) {
       // Other files stay, so the copy may need a directory beside this one.
       if (!Disk.list(link.target()).stream()
           .allMatch(entry -> link.owns(entry, host.data().version()))) {
-        var unused = others.choose(Disk.name(link.path()), link.target());
+        var _ = others.choose(Disk.name(link.path()), link.target());
       }
     }
     Map<String, Path> own = locations();
     for (Map.Entry<String, Path> each : tablespaces.entrySet()) {
       Path location = own.getOrDefault(each.getKey(), each.getValue());
       if (!own.containsValue(location)) {
-        var unused = others.choose(each.getKey(), location);
+        var _ = others.choose(each.getKey(), location);
       }
     }
   }

@@ -127,7 +127,7 @@ public final class Staging {
    */
   public void requireRoomForCopy(long bytes, Map<String, Path> tablespaces)
       throws IOException, OperationException {
-    var unused = walLocation();
+    var _ = walLocation();
     FreeSpace.besideServer(host.data(), "free up space, or add --in-place")
         .require(bytes, locate(tablespaces));
   }

@@ -383,7 +383,7 @@ public final class Guard {
     ProcessHandle.of(guard)
         .ifPresentOrElse(
             process -> {
-              var unused = process.onExit().thenRun(onExit);
+              var _ = process.onExit().thenRun(onExit);
             },
             onExit);
   }

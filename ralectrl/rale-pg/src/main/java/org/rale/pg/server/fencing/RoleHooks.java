@@ -95,7 +95,7 @@ public final class RoleHooks {
     try {
       Process process = builder.start();
       running.add(process);
-      var unused =
+      var _ =
           process
               .onExit()
               .thenRun(() -> {

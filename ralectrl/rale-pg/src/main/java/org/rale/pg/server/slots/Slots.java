@@ -402,7 +402,7 @@ public final class Slots {
     long now = Uptime.now();
     Set<String> names = new TreeSet<>(rows.stream().map(SlotRow::name).toList());
     firstSeen.keySet().retainAll(names);
-    names.removeIf(name -> now - firstSeen.computeIfAbsent(name, unused -> now) >= REPORT_MS);
+    names.removeIf(name -> now - firstSeen.computeIfAbsent(name, _ -> now) >= REPORT_MS);
     return names;
   }
 

@@ -126,7 +126,7 @@ final class RepairTurnTest {
         repair.inspect(seen, source, RejoinDecision.Suspicion.STALLED);
         Wal theirs = wal("2:100,3:400,5:900");
         f.jobs().ended(seen, new Job.Result.Inspected(theirs, 0, 0, false, false, false));
-        var unused = repair.step(seen, source);
+        var _ = repair.step(seen, source);
       }
     });
   }
@@ -173,7 +173,7 @@ final class RepairTurnTest {
   void serverThatHasLostThePrimaryGivesUpItsTurn() {
     SiteFixture f = new SiteFixture();
     assertThat(repair(f)).contains("to=rewinding");
-    var unused = f.decideAsFollowingSite();
+    var _ = f.decideAsFollowingSite();
     assertThat(f.repair().activity()).isEmpty();
   }
 

@@ -164,7 +164,7 @@ final class RemoteServersTest {
         .evenIf(
             "it is quiet while the link is down",
             f -> {
-              var unused = loss(f);
+              var _ = loss(f);
               f.now += 7000;
               f.sites().observe(f.seen());
             })
