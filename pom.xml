@@ -94,7 +94,7 @@
 
     <!-- The checks of Error Prone that are off, and why.
          AnnotateFormatMethod, DoNotCallSuggester: they ask for Error Prone's own annotations, which are not on our class path.
-         IfChainToSwitch: Java links each switch over types at its first use; see ARCHITECTURE.md.
+         IfChainToSwitch: Java links each switch over types at its first use; see docs/dev/ARCHITECTURE.md.
          InlineFormatString: a long query or file reads better as a named constant.
          MissingSummary: a record's Javadoc often needs only @param tags.
          MixedMutabilityReturnType: it objects to returning List.of() early, and asks for Guava's collections.
@@ -105,6 +105,7 @@
     <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>
     <!-- -DskipTests leaves out all tests, -DskipITs those with real daemons. -->
     <skipTests>false</skipTests>
+    <skipITs>${skipTests}</skipITs>
     <!-- JUnit's tag expressions for the tests that run. See the first five profiles. -->
     <test.unit.tags>!slow &amp; !release</test.unit.tags>
     <test.it.tags>smoke</test.it.tags>
@@ -429,8 +430,6 @@
             <includes>
               <include>**/*IT.java</include>
             </includes>
-            <!-- Otherwise Failsafe honors only skipITs. -->
-            <skipTests>${skipTests}</skipTests>
             <groups>${test.it.groups}</groups>
             <forkCount>1</forkCount>
             <reuseForks>true</reuseForks>

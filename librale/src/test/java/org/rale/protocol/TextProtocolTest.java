@@ -232,11 +232,12 @@ class TextProtocolTest {
 
   @ParameterizedTest
   @CsvSource(
+      quoteCharacter = '`',
       delimiter = '|',
       ignoreLeadingAndTrailingWhitespace = false,
       value = {
-        "''|Empty command; HELP lists the commands",
-        "' \t'|Empty command; HELP lists the commands",
+        "``|Empty command; HELP lists the commands",
+        "` \t`|Empty command; HELP lists the commands",
         "GET|GET requires a key; usage: GET key [LOCAL] [AT revision]",
         "GET k LOCALE|GET does not take 'LOCALE'; usage: GET key [LOCAL] [AT revision]",
         "PUT|PUT requires a key and a value; usage: PUT key value",

@@ -168,7 +168,7 @@ final class SiteDialogTest {
   @Test
   void forcedPromotionSaysWhatIsKnownOfTheLoss() throws Exception {
     SiteSwitch basis = new SiteSwitch(following("server/pg3=conn=db3:5432"), silence(true));
-    var _ =
+    var unused =
         forced("--yes", false, "")
             .obtain(
                 new Proposal(

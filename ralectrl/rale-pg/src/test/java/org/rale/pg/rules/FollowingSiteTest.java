@@ -35,7 +35,7 @@ final class FollowingSiteTest {
 
   /** Like {@link #step}, once the mark is on the disk. */
   private static String stepMarked(SiteFixture f) {
-    var _ = f.publish();
+    var unused = f.publish();
     return step(f);
   }
 
@@ -46,7 +46,7 @@ final class FollowingSiteTest {
         .unless(
             "the mark lacks the state",
             f -> {
-              var _ = f.publish();
+              var unused = f.publish();
               f.other("role=writing number=5");
               f.answer("x", PRIMARY + " number=5");
               unused = f.publish(AgentReport.State.REPLICA, null);
