@@ -40,7 +40,7 @@
 
     <!-- libraries -->
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
-    <jackson.version>2.23.1</jackson.version>
+    <jackson.version>3.3.1</jackson.version>
     <jspecify.version>1.0.1</jspecify.version>
     <snakeyaml.version>3.2</snakeyaml.version>
     <logback.version>1.6.10</logback.version>
@@ -188,7 +188,7 @@
         <type>pom</type>
       </dependency>
       <dependency>
-        <groupId>com.fasterxml.jackson</groupId>
+        <groupId>tools.jackson</groupId>
         <artifactId>jackson-bom</artifactId>
         <version>${jackson.version}</version>
         <type>pom</type>

@@ -73,7 +73,7 @@
       </exclusions>
     </dependency>
     <dependency>
-      <groupId>com.fasterxml.jackson.core</groupId>
+      <groupId>tools.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
       <scope>test</scope>
     </dependency>
@@ -110,7 +110,7 @@
             <id>copy-lib</id>
             <configuration>
               <includeScope>test</includeScope>
-              <includeGroupIds>com.fasterxml.jackson.core,com.zaxxer,org.junit,org.opentest4j,org.assertj,net.bytebuddy</includeGroupIds>
+              <includeGroupIds>tools.jackson.core,com.fasterxml.jackson.core,com.zaxxer,org.junit,org.opentest4j,org.assertj,net.bytebuddy</includeGroupIds>
               <outputDirectory>${project.build.directory}/test-lib</outputDirectory>
             </configuration>
           </execution>

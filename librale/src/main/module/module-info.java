@@ -4,8 +4,8 @@
  */
 @SuppressWarnings("requires-automatic") // JNA, which an embedded node does not need.
 open module librale {
-  requires com.fasterxml.jackson.core;
   requires org.slf4j;
+  requires tools.jackson.core;
   requires static com.sun.jna;
   requires static org.jspecify;
 

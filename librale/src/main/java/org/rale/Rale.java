@@ -134,7 +134,7 @@ public final class Rale implements AutoCloseable {
     try {
       return new CommandParser(config.maxValueBytes());
     } catch (NoSuchMethodError | NoClassDefFoundError e) {
-      throw new IllegalStateException("librale needs jackson-core 2.16 or later: " + e, e);
+      throw new IllegalStateException("librale needs jackson-core 3.0 or later: " + e, e);
     }
   }
 

@@ -1,8 +1,5 @@
 package org.rale.protocol;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -14,6 +11,8 @@ import org.rale.dstore.StoreLimits;
 import org.rale.request.ErrorCode;
 import org.rale.request.Response.Failed;
 import org.rale.typo.Nearest;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 
 /**
  * The members of a JSON request. The first error is deferred until the whole object has been read,
@@ -48,7 +47,7 @@ final class JsonFields {
   }
 
   /** Reads the value of a member. The parser must be at its name. */
-  void read(JsonParser parser) throws IOException {
+  void read(JsonParser parser) {
     String name = parser.currentName();
     JsonToken token = parser.nextToken();
     JsonMember member = JsonMember.find(name);
@@ -78,10 +77,9 @@ final class JsonFields {
             .orElse("store/PROTOCOL.md lists the members"));
   }
 
-  private @Nullable Object value(JsonMember member, JsonToken token, JsonParser parser)
-      throws IOException {
+  private @Nullable Object value(JsonMember member, JsonToken token, JsonParser parser) {
     return switch (member.type()) {
-      case TEXT -> token == JsonToken.VALUE_STRING ? parser.getText() : null;
+      case TEXT -> token == JsonToken.VALUE_STRING ? parser.getString() : null;
       case FLAG -> token.isBoolean() ? (Object) parser.getBooleanValue() : null;
       case NUMBER -> {
         boolean fits =
@@ -94,7 +92,7 @@ final class JsonFields {
     };
   }
 
-  private List<JsonFields> list(JsonMember member, JsonParser parser) throws IOException {
+  private List<JsonFields> list(JsonMember member, JsonParser parser) {
     List<JsonFields> elements = new ArrayList<>();
     while (parser.nextToken() != JsonToken.END_ARRAY) {
       if (elements.size() == StoreLimits.MAX_TXN_PARTS) {
@@ -109,7 +107,7 @@ final class JsonFields {
             "expected " + member.words());
       } else {
         JsonFields element = new JsonFields(line, /* nested= */ true);
-        while (parser.nextToken() == JsonToken.FIELD_NAME) {
+        while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
           element.read(parser);
         }
         elements.add(element);
@@ -119,7 +117,7 @@ final class JsonFields {
   }
 
   /** Returns the id exactly as it was written, so that 1.0 comes back as 1.0. */
-  private String id(JsonParser parser) throws IOException {
+  private String id(JsonParser parser) {
     int from = (int) parser.currentTokenLocation().getByteOffset();
     parser.skipChildren();
     parser.finishToken();

@@ -2,13 +2,6 @@ package org.rale.protocol;
 
 import static org.rale.protocol.RefusedException.badRequest;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonLocation;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.exc.StreamConstraintsException;
-import java.io.IOException;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
@@ -26,6 +19,13 @@ import org.rale.protocol.ParsedLine.Parsed;
 import org.rale.protocol.ParsedLine.Rejected;
 import org.rale.request.Limits;
 import org.rale.request.Request;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.TokenStreamLocation;
+import tools.jackson.core.exc.StreamConstraintsException;
+import tools.jackson.core.json.JsonFactory;
 
 /**
  * Parses JSON requests. A member is refused if it is unknown, repeated, of the wrong type, or not
@@ -82,23 +82,21 @@ final class JsonRequests {
           "the line is not valid UTF-8 JSON at position " + (bad + 1),
           "send binary data as key_base64 or value_base64");
     }
-    try (JsonParser parser = Json.requestParser(factory, line)) {
+    try (JsonParser parser = factory.createParser(ObjectReadContext.empty(), line)) {
       JsonToken token = parser.nextToken();
-      while ((token = parser.nextToken()) == JsonToken.FIELD_NAME) {
+      while ((token = parser.nextToken()) == JsonToken.PROPERTY_NAME) {
         fields.read(parser);
       }
       if (token != JsonToken.END_OBJECT || parser.nextToken() != null) {
         fields.fault("unexpected text after the JSON object", "send one object per line");
       }
-    } catch (JsonProcessingException e) {
+    } catch (JacksonException e) {
       if (e instanceof StreamConstraintsException) {
         fields.throwFault();
       }
-      JsonLocation location = e.getLocation();
+      TokenStreamLocation location = e.getLocation();
       String where = location == null ? "" : " at column " + location.getColumnNr();
       throw badRequest("malformed JSON" + where + ": " + fault(e), "send one JSON object per line");
-    } catch (IOException e) {
-      throw new IllegalStateException("reading from memory failed", e);
     }
   }
 
@@ -106,10 +104,11 @@ final class JsonRequests {
    * Returns the parser's message without the position at which the value began, which is meant for
    * programmers.
    */
-  private static String fault(JsonProcessingException e) {
+  private static String fault(JacksonException e) {
     String message = e.getOriginalMessage();
-    int origin = message.indexOf(" (start marker at ");
-    return origin < 0 ? message : message.substring(0, origin);
+    int origin = message.indexOf(" [Source: ");
+    int bracket = origin < 0 ? -1 : message.lastIndexOf(" (", origin);
+    return bracket < 0 ? message : message.substring(0, bracket);
   }
 
   private static Verb verb(JsonFields fields) throws RefusedException {

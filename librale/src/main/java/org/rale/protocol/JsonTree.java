@@ -1,15 +1,15 @@
 package org.rale.protocol;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.JsonToken;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.rale.bytes.MalformedException;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.json.JsonFactory;
 
 /**
  * Parses JSON into a tree. Objects become maps that keep the order of their members, and arrays
@@ -36,7 +36,8 @@ final class JsonTree {
 
   private Object parse(byte[] array, int from, int to, boolean onlyObject)
       throws MalformedException {
-    try (JsonParser parser = factory.createParser(array, from, to - from)) {
+    try (JsonParser parser =
+        factory.createParser(ObjectReadContext.empty(), array, from, to - from)) {
       JsonToken first = parser.nextToken();
       if (first == null || (onlyObject && first != JsonToken.START_OBJECT)) {
         throw new MalformedException("a reply that is not a JSON object");
@@ -46,16 +47,14 @@ final class JsonTree {
         throw new MalformedException("text after the JSON object");
       }
       return value;
-    } catch (JsonProcessingException e) {
+    } catch (JacksonException e) {
       throw new MalformedException("malformed JSON: " + e.getOriginalMessage());
-    } catch (IOException e) {
-      throw new MalformedException("malformed JSON: " + e.getMessage());
     }
   }
 
-  private static Map<String, Object> members(JsonParser parser) throws IOException {
+  private static Map<String, Object> members(JsonParser parser) {
     Map<String, Object> members = new LinkedHashMap<>();
-    while (parser.nextToken() == JsonToken.FIELD_NAME) {
+    while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
       String name = parser.currentName();
       parser.nextToken();
       members.put(name, value(parser));
@@ -63,7 +62,7 @@ final class JsonTree {
     return members;
   }
 
-  private static List<Object> elements(JsonParser parser) throws IOException {
+  private static List<Object> elements(JsonParser parser) {
     List<Object> elements = new ArrayList<>();
     while (parser.nextToken() != JsonToken.END_ARRAY) {
       elements.add(value(parser));
@@ -71,13 +70,13 @@ final class JsonTree {
     return elements;
   }
 
-  private static Object value(JsonParser parser) throws IOException {
+  private static Object value(JsonParser parser) {
     return switch (parser.currentToken()) {
       case START_OBJECT -> members(parser);
       case START_ARRAY -> elements(parser);
-      case VALUE_STRING -> parser.getText();
+      case VALUE_STRING -> parser.getString();
       case VALUE_TRUE, VALUE_FALSE -> parser.getBooleanValue();
-      case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> new Numeral(parser.getText());
+      case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> new Numeral(parser.getString());
       default -> new Null();
     };
   }

@@ -3,7 +3,6 @@ package org.rale.protocol;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -14,6 +13,7 @@ import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response;
 import org.rale.request.Response.Failed;
+import tools.jackson.databind.ObjectMapper;
 
 class CommandFuzzTest {
   private static final List<String> SEEDS =
@@ -80,7 +80,7 @@ class CommandFuzzTest {
     assertThat(reply).isNotEmpty();
     assertThat(Utf8.firstNotOneLine(reply, 0, reply.length)).isNegative();
     if (form instanceof Form.Json) {
-      assertThat(mapper.readTree(reply).get("status").asText()).isIn("ok", "error");
+      assertThat(mapper.readTree(reply).get("status").asString()).isIn("ok", "error");
     } else {
       assertThat(new String(reply, UTF_8)).matches("(OK|ERROR|STATUS|\\{\"keys\"|\\{\"nodes\").*");
     }

@@ -52,4 +52,11 @@ class JsonLimitsTest {
   void S_17_overlongFieldNameIsRejected() {
     assertThat(reply("{'" + "x".repeat(2_000) + "':1}")).contains("BAD_REQUEST", "Name length");
   }
+
+  @Test
+  void wrongCloseMarkerIsReportedWithItsColumnAlone() {
+    assertThat(reply("{'id':[}}"))
+        .contains("at column 8: Unexpected close marker")
+        .doesNotContain("Source");
+  }
 }

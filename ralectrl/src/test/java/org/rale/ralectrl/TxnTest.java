@@ -133,7 +133,7 @@ class TxnTest {
         "{\"than\":[]}|unknown member \"than\"",
         "{\"command\":\"PUT\"}|the command is \"PUT\", not TXN",
         "{\"client_id\":\"a\"}|unknown member \"client_id\"",
-        "{\"then\":[],\"then\":[]}|Duplicate field 'then'",
+        "{\"then\":[],\"then\":[]}|Duplicate Object property \"then\"",
         "{\"then\":[{]}|line 1, column 11: Unexpected close marker ']': expected '}'",
         "`{\"then\":[{\"command\":\"PUT\",\"key\":\"k\",\"value\":\"a\nb\"}]}`|Illegal unquoted"
       })

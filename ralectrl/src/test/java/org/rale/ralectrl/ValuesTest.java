@@ -2,8 +2,6 @@ package org.rale.ralectrl;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
@@ -11,6 +9,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** PUT and GET preserve the bytes of a value. */
 class ValuesTest {
@@ -92,8 +92,8 @@ class ValuesTest {
       List<String> requests = server.requests();
       JsonNode request = new ObjectMapper().readTree(requests.get(requests.size() - 1));
       return request.has("value_base64")
-          ? Base64.getDecoder().decode(request.get("value_base64").textValue())
-          : request.get("value").textValue().getBytes(StandardCharsets.UTF_8);
+          ? Base64.getDecoder().decode(request.get("value_base64").stringValue())
+          : request.get("value").stringValue().getBytes(StandardCharsets.UTF_8);
     }
   }
 

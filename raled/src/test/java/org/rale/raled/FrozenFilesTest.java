@@ -3,9 +3,6 @@ package org.rale.raled;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -31,6 +28,9 @@ import org.rale.raled.config.ConfigReader;
 import org.rale.raled.config.NodeConfig;
 import org.rale.raled.peer.TestNode;
 import org.rale.raled.startup.FreshStart;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Starts nodes on the {@link Frozen} files, and expects the replies that their release gave. */
 @Tag("slow")
@@ -204,7 +204,7 @@ class FrozenFilesTest {
     NodeConfig node = configure("n3/raled.conf");
 
     launch(node);
-    assertThat(done(node, "{'command':'STATUS'}").path("state").asText()).isEqualTo("superseded");
+    assertThat(done(node, "{'command':'STATUS'}").path("state").asString()).isEqualTo("superseded");
   }
 
   /** Changes only the paths, the ports and the timeouts, and makes the users' rights count. */
@@ -302,7 +302,7 @@ class FrozenFilesTest {
   }
 
   private static boolean isOk(JsonNode reply) {
-    return reply.path("status").asText().equals("ok");
+    return reply.path("status").asString().equals("ok");
   }
 
   private static JsonNode done(NodeConfig node, String request) {

@@ -81,9 +81,8 @@ final class ArchitectureTest {
           .or(resideInAnyPackage("java.util.regex..", "java.security..", "java.math.."))
           .or(belongToAnyOf(InetAddress.class, UnknownHostException.class));
 
-  /** Jackson's exceptions are IOExceptions, hence java.io. */
   private static final DescribedPredicate<JavaClass> PURE_AND_JSON =
-      PURE.or(resideInAnyPackage("com.fasterxml.jackson..", "java.io.."));
+      PURE.or(resideInAnyPackage("tools.jackson.."));
 
   /** For the schedule of backups. See {@link #clusterStateReadsNoClock}. */
   private static final DescribedPredicate<JavaClass> TIME_VALUES =

@@ -1,12 +1,5 @@
 package org.rale.ralectrl.commands;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonLocation;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.StreamReadFeature;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -25,6 +18,17 @@ import org.rale.request.ErrorCode;
 import org.rale.request.Limits;
 import org.rale.request.Request;
 import org.rale.request.Response;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.StreamReadFeature;
+import tools.jackson.core.TokenStreamLocation;
+import tools.jackson.core.exc.JacksonIOException;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.core.json.JsonWriteFeature;
 
 /**
  * Reads the JSON document of a TXN. It is the request of the protocol, but may have several lines.
@@ -98,29 +102,35 @@ final class TxnDocument {
   /** Returns the document on one line, with the command added. */
   private static byte[] oneLine(byte[] document) throws Failure, IOException {
     JsonFactory factory =
-        JsonFactory.builder().enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION).build();
+        JsonFactory.builder()
+            .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
+            // Only as escapes do the halves of an invalid pair reach the check unchanged.
+            .disable(JsonWriteFeature.COMBINE_UNICODE_SURROGATES_IN_UTF8)
+            .build();
     ByteArrayOutputStream line = new ByteArrayOutputStream(document.length + 32);
-    try (JsonParser in = factory.createParser(document);
-        JsonGenerator out = factory.createGenerator(line)) {
+    try (JsonParser in = factory.createParser(ObjectReadContext.empty(), document);
+        JsonGenerator out = factory.createGenerator(ObjectWriteContext.empty(), line)) {
       if (in.nextToken() != JsonToken.START_OBJECT) {
         throw malformed("it is not a JSON object");
       }
       out.writeStartObject();
-      out.writeStringField(COMMAND, "TXN");
-      while (in.nextToken() == JsonToken.FIELD_NAME) {
+      out.writeStringProperty(COMMAND, "TXN");
+      while (in.nextToken() == JsonToken.PROPERTY_NAME) {
         member(in, out);
       }
       out.writeEndObject();
       if (in.nextToken() != null) {
         throw malformed("unexpected text after the JSON object");
       }
-    } catch (JsonProcessingException e) {
+    } catch (JacksonIOException e) {
+      throw e.getCause();
+    } catch (JacksonException e) {
       throw malformed(where(e.getLocation()) + withoutSource(e.getOriginalMessage()));
     }
     return line.toByteArray();
   }
 
-  private static String where(@Nullable JsonLocation location) {
+  private static String where(@Nullable TokenStreamLocation location) {
     return location == null
         ? ""
         : "line %d, column %d: ".formatted(location.getLineNr(), location.getColumnNr());
@@ -133,17 +143,17 @@ final class TxnDocument {
     return bracket < 0 ? message : message.substring(0, bracket);
   }
 
-  private static void member(JsonParser in, JsonGenerator out) throws Failure, IOException {
+  private static void member(JsonParser in, JsonGenerator out) throws Failure {
     String name = in.currentName();
     if (!MEMBERS.contains(name)) {
       throw malformed("unknown member \"%s\"".formatted(name));
     }
     in.nextToken();
     if (!name.equals(COMMAND)) {
-      out.writeFieldName(name);
+      out.writeName(name);
       out.copyCurrentStructure(in);
-    } else if (!"TXN".equalsIgnoreCase(in.getText())) {
-      throw malformed("the command is \"%s\", not TXN".formatted(in.getText()));
+    } else if (!"TXN".equalsIgnoreCase(in.getString())) {
+      throw malformed("the command is \"%s\", not TXN".formatted(in.getString()));
     }
   }
 

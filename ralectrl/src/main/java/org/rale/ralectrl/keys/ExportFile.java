@@ -1,12 +1,5 @@
 package org.rale.ralectrl.keys;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParseException;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.StreamReadFeature;
-import com.fasterxml.jackson.core.io.JsonEOFException;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
@@ -23,11 +16,31 @@ import org.rale.client.output.ExitCode;
 import org.rale.client.output.Failure;
 import org.rale.request.ErrorCode;
 import org.rale.request.Limits;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.StreamReadFeature;
+import tools.jackson.core.exc.JacksonIOException;
+import tools.jackson.core.exc.StreamReadException;
+import tools.jackson.core.exc.UnexpectedEndOfInputException;
+import tools.jackson.core.json.JsonFactory;
 
 /** What {@code KEYS --values -o json} has printed. It can be read repeatedly, an item at a time. */
 public final class ExportFile implements Closeable {
+  private static final int MAX_DEPTH = 1000;
+
+  /** A string is read whole before its length is checked, so this bounds the memory. */
+  private static final int MAX_STRING_CHARS = 20_000_000;
+
   private final JsonFactory json =
       JsonFactory.builder()
+          .streamReadConstraints(
+              StreamReadConstraints.builder()
+                  .maxNestingDepth(MAX_DEPTH)
+                  .maxStringLength(MAX_STRING_CHARS)
+                  .build())
           .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
           .disable(StreamReadFeature.AUTO_CLOSE_SOURCE)
           .build();
@@ -93,10 +106,12 @@ public final class ExportFile implements Closeable {
 
   /** Shows each item to the visitor, and fails where the file is invalid. */
   void read(Visitor visitor) throws Failure {
-    try (JsonParser parser = json.createParser(Channels.newInputStream(content.position(0)))) {
+    try (JsonParser parser =
+        json.createParser(
+            ObjectReadContext.empty(), Channels.newInputStream(content.position(0)))) {
       require(parser, parser.nextToken() == JsonToken.START_OBJECT, "it is not a JSON object");
       boolean hasItems = false;
-      while (parser.nextToken() == JsonToken.FIELD_NAME) {
+      while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
         String member = parser.currentName();
         JsonToken token = parser.nextToken();
         require(parser, !member.equals("keys"), "it has keys without values");
@@ -111,35 +126,38 @@ public final class ExportFile implements Closeable {
       }
       require(parser, hasItems, "it has no list \"items\"");
       require(parser, parser.nextToken() == null, "text follows the JSON object");
-    } catch (JsonEOFException e) {
+    } catch (UnexpectedEndOfInputException e) {
       throw invalid("it is incomplete");
-    } catch (JsonProcessingException e) {
+    } catch (JacksonIOException e) {
+      throw unreadable(name, e.getCause());
+    } catch (JacksonException e) {
       String place =
           e.getLocation() == null ? "" : " (at byte " + e.getLocation().getByteOffset() + ")";
-      throw invalid(e.getOriginalMessage() + place);
+      // The parser does not know where in a stream of bytes the enclosing value began.
+      throw invalid(e.getOriginalMessage().replaceFirst(" \\(for \\w+ starting at .*", "") + place);
     } catch (IOException e) {
       throw unreadable(name, e);
     }
   }
 
-  private static Entry entry(JsonParser parser) throws IOException {
+  private static Entry entry(JsonParser parser) {
     require(parser, parser.currentToken() == JsonToken.START_OBJECT, "an item is not an object");
     Bytes key = null;
     Bytes value = null;
     boolean leased = false;
-    while (parser.nextToken() == JsonToken.FIELD_NAME) {
+    while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
       String member = parser.currentName();
       parser.nextToken();
       switch (member) {
         case "key", "key_base64" -> key = bytes(parser, member, key);
         case "value", "value_base64" -> value = bytes(parser, member, value);
-        case "lease" -> leased = !List.of("0", "null").contains(parser.getText());
+        case "lease" -> leased = !List.of("0", "null").contains(parser.getString());
         default -> {}
       }
       parser.skipChildren();
     }
     if (key == null || value == null) {
-      throw new JsonParseException(parser, "an item lacks its key or its value");
+      throw new StreamReadException(parser, "an item lacks its key or its value");
     }
     require(parser, !key.isEmpty() && !key.equals(UsersKey.KEY), "a key is empty or a zero byte");
     require(parser, key.length() <= Limits.MAX_KEY_BYTES, "a key is too long");
@@ -147,11 +165,10 @@ public final class ExportFile implements Closeable {
     return new Entry(key, value, leased);
   }
 
-  private static Bytes bytes(JsonParser parser, String member, @Nullable Bytes earlier)
-      throws IOException {
+  private static Bytes bytes(JsonParser parser, String member, @Nullable Bytes earlier) {
     require(parser, earlier == null, "an item has its key or its value twice");
     require(parser, parser.currentToken() == JsonToken.VALUE_STRING, "a key or value is no string");
-    String text = parser.getText();
+    String text = parser.getString();
     Bytes bytes;
     try {
       bytes =
@@ -162,15 +179,14 @@ public final class ExportFile implements Closeable {
       bytes = null;
     }
     if (bytes == null) {
-      throw new JsonParseException(parser, "\"" + member + "\" is not validly encoded");
+      throw new StreamReadException(parser, "\"" + member + "\" is not validly encoded");
     }
     return bytes;
   }
 
-  private static void require(JsonParser parser, boolean holds, String fault)
-      throws JsonParseException {
+  private static void require(JsonParser parser, boolean holds, String fault) {
     if (!holds) {
-      throw new JsonParseException(parser, fault);
+      throw new StreamReadException(parser, fault);
     }
   }
 

@@ -3,8 +3,6 @@ package org.rale.ralectrl.bench;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -13,6 +11,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.rale.client.connection.ServerAddress;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** What is counted, and how it is shown. */
 class TallyTest {
@@ -144,10 +144,10 @@ class TallyTest {
     tally.failed("a \"kind\"", "sample", 2);
     tally.countNew();
     JsonNode json = new ObjectMapper().readTree(report(tally).json());
-    assertThat(json.get("operation").textValue()).isEqualTo("mix");
+    assertThat(json.get("operation").stringValue()).isEqualTo("mix");
     assertThat(json.get("reads_percent").intValue()).isEqualTo(75);
     assertThat(json.get("servers").toString()).isEqualTo("[\"a:1\",\"b:2\"]");
-    assertThat(json.get("server").textValue()).isEqualTo("b:2");
+    assertThat(json.get("server").stringValue()).isEqualTo("b:2");
     assertThat(json.get("warm_up_seconds").doubleValue()).isEqualTo(1.5);
     assertThat(json.get("seconds").doubleValue()).isEqualTo(2.5);
     assertThat(json.get("operations").longValue()).isEqualTo(10_000);

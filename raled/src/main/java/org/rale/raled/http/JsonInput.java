@@ -1,15 +1,5 @@
 package org.rale.raled.http;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonLocation;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.StreamReadConstraints;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectReader;
-import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.io.PushbackReader;
 import java.io.Reader;
@@ -18,6 +8,21 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.rale.bytes.MalformedException;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.StreamReadFeature;
+import tools.jackson.core.TokenStreamLocation;
+import tools.jackson.core.exc.JacksonIOException;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.core.util.JsonRecyclerPools;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectReader;
+import tools.jackson.databind.cfg.JsonNodeFeature;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Reads JSON of bounded size from clients and from the store.
@@ -32,15 +37,22 @@ public final class JsonInput {
   /** Room for 50,000 objects with one member each, in all values of a text together. */
   private static final int MAX_TOKENS = 200_000;
 
+  private static final int MAX_STRING_CHARS = 20_000_000;
+
   private static final JsonFactory PARSERS =
       JsonFactory.builder()
           .streamReadConstraints(
               StreamReadConstraints.builder()
                   .maxNestingDepth(MAX_DEPTH)
                   .maxTokenCount(MAX_TOKENS)
+                  .maxStringLength(MAX_STRING_CHARS)
                   .build())
           // The table of names would keep clients' input in memory.
-          .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
+          .disable(JsonFactory.Feature.CANONICALIZE_PROPERTY_NAMES)
+          // It refuses the largest exponents of a BigDecimal.
+          .disable(StreamReadFeature.USE_FAST_BIG_NUMBER_PARSER)
+          // The default pool never gives its buffers up, even when memory is short.
+          .recyclerPool(JsonRecyclerPools.threadLocalPool())
           .build();
 
   /** A class of its own, so that a node whose clients need no tree never loads its 400 classes. */
@@ -49,6 +61,10 @@ public final class JsonInput {
         JsonMapper.builder()
             // A double would round a 64-bit id.
             .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
+            // So that 1.0 counts as an integer.
+            .enable(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES)
+            // Another value may follow.
+            .disable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
             .build()
             .readerFor(JsonNode.class);
   }
@@ -57,7 +73,7 @@ public final class JsonInput {
 
   /** Reads the value that begins with the parser's current token. */
   public interface ValueReader<T> {
-    T read(JsonParser parser) throws IOException, MalformedException;
+    T read(JsonParser parser) throws MalformedException;
   }
 
   /**
@@ -74,21 +90,22 @@ public final class JsonInput {
   public static <T> List<T> values(Reader text, int max, ValueReader<T> reader)
       throws MalformedException {
     List<T> values = new ArrayList<>();
-    try (JsonParser parser = PARSERS.createParser(withoutByteOrderMark(text))) {
+    try (JsonParser parser =
+        PARSERS.createParser(ObjectReadContext.empty(), withoutByteOrderMark(text))) {
       while (values.size() < max && parser.nextToken() != null) {
         values.add(reader.read(parser));
       }
       return values;
-    } catch (JsonProcessingException e) {
+    } catch (IOException | JacksonIOException | NumberFormatException e) {
+      throw new MalformedException("malformed JSON");
+    } catch (JacksonException e) {
       // Jackson appends details about itself in parentheses or after a colon.
       String problem = e.getOriginalMessage().split(" \\(|: ", 2)[0];
-      JsonLocation at = e.getLocation();
+      TokenStreamLocation at = e.getLocation();
       throw new MalformedException(
           at == null
               ? problem
               : problem + " at line " + at.getLineNr() + " column " + at.getColumnNr());
-    } catch (IOException | NumberFormatException e) {
-      throw new MalformedException("malformed JSON");
     }
   }
 

@@ -1,6 +1,5 @@
 package org.rale.raled.monitoring;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.http.FullHttpRequest;
 import io.netty.handler.codec.http.HttpMethod;
@@ -22,6 +21,7 @@ import org.rale.request.NodeInfo;
 import org.rale.request.Request;
 import org.rale.request.Response;
 import org.rale.request.Response.Failed;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Serves {@code /api/v1}, the REST interface of the C project RALE, with the replies of the JSON

@@ -1,7 +1,5 @@
 package org.rale.raled.postgres;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
@@ -24,6 +22,8 @@ import org.rale.bytes.MalformedException;
 import org.rale.raled.http.JsonInput;
 import org.rale.raled.postgres.PostgresCluster.Agent;
 import org.rale.raled.postgres.PostgresCluster.Server;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Reads Patroni's keys below {@code /NAMESPACE/SCOPE/}. */
 final class Patroni {
@@ -225,10 +225,10 @@ final class Patroni {
     List<PrimaryChange> history = new ArrayList<>();
     String from = "";
     for (JsonNode line : values.isEmpty() ? values : values.get(0)) {
-      long ended = AgentNumbers.parse(line.path(0).asText());
-      String to = line.path(4).asText("");
+      long ended = AgentNumbers.parse(line.path(0).asString(""));
+      String to = line.path(4).asString("");
       if (ended > 0) {
-        long epochMs = epochMs(line.path(3).asText());
+        long epochMs = epochMs(line.path(3).asString(""));
         history.add(
             new PrimaryChange(
                 epochMs,
@@ -270,7 +270,7 @@ final class Patroni {
         .limit(MAX_FIELDS)
         .forEach(field -> {
           JsonNode value = field.getValue();
-          fields.put(field.getKey(), value.isObject() ? value.toString() : value.asText(""));
+          fields.put(field.getKey(), value.isObject() ? value.toString() : value.asString(""));
         });
     return fields;
   }

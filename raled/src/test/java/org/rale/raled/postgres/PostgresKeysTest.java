@@ -281,4 +281,13 @@ class PostgresKeysTest {
     put("pg/main/node/pg3", "x".repeat(65 << 10));
     assertThat(table.cluster().missing()).isEmpty();
   }
+
+  @Test
+  void patroniHistoryToleratesValuesOfAnyType() throws Exception {
+    patroni("/service/lab/");
+    put("/service/lab/history", "[[[],9],[{}],null,[1,9,0,{},[]],[2.0,9,0,null,null]]");
+    assertThat(table.cluster().history())
+        .extracting(PrimaryChange::timeline, PrimaryChange::epochMs, PrimaryChange::to)
+        .containsExactly(tuple(2L, -1L, ""), tuple(3L, -1L, ""));
+  }
 }

@@ -2,8 +2,6 @@ package org.rale.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -24,6 +22,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.rale.clusterdb.ClusterDbFile;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.json.JsonFactory;
 
 /** ralectrl BACKUP, raled --restore and raled --force-new-cluster. */
 @Timeout(value = 400, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -34,14 +35,14 @@ class BackupIT {
   @TempDir Path home;
 
   /** Returns the fields of a line of JSON as text. */
-  private static Map<String, String> fields(String line) throws IOException {
+  private static Map<String, String> fields(String line) {
     Map<String, String> fields = new TreeMap<>();
-    try (var parser = new JsonFactory().createParser(line)) {
+    try (var parser = new JsonFactory().createParser(ObjectReadContext.empty(), line)) {
       parser.nextToken();
-      while (parser.nextToken() == JsonToken.FIELD_NAME) {
+      while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
         String name = parser.currentName();
         parser.nextToken();
-        fields.put(name, parser.getText());
+        fields.put(name, parser.getString());
       }
     }
     return fields;

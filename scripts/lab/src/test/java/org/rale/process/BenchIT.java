@@ -3,8 +3,6 @@ package org.rale.process;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,6 +16,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** BENCH against real nodes. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -119,8 +119,8 @@ class BenchIT {
     Until.holds("it writes through the leader", () -> applied(leader) > applied + 100);
     interrupt(process);
     JsonNode json = ended(process);
-    assertThat(json.get("server").textValue()).isEqualTo(address(leader));
-    assertThat(json.get("errors_by_kind").get(0).get("kind").textValue())
+    assertThat(json.get("server").stringValue()).isEqualTo(address(leader));
+    assertThat(json.get("errors_by_kind").get(0).get("kind").stringValue())
         .isEqualTo("connection lost");
     assertThat(json.get("errors_by_kind").get(0).get("count").longValue()).isBetween(1L, 4L);
     cluster.whole();

@@ -1,9 +1,5 @@
 package org.rale.process;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.File;
 import java.io.IOException;
 import java.net.URI;
@@ -23,6 +19,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.node.JsonNodeFactory;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Headless Chromium, controlled through the DevTools protocol. */
 final class Browser implements AutoCloseable {
@@ -80,7 +80,7 @@ final class Browser implements AutoCloseable {
             .method("PUT", HttpRequest.BodyPublishers.noBody())
             .build();
     JsonNode tab = JSON.readTree(client.send(request, BodyHandlers.ofString()).body());
-    return new Tab(client, URI.create(tab.get("webSocketDebuggerUrl").asText()));
+    return new Tab(client, URI.create(tab.get("webSocketDebuggerUrl").asString()));
   }
 
   @Override
@@ -146,12 +146,12 @@ final class Browser implements AutoCloseable {
     }
 
     boolean is(String condition) throws Exception {
-      return value(condition).asBoolean();
+      return value(condition).asBoolean(false);
     }
 
     /** The text that a reader sees. */
     String text() throws Exception {
-      return value("document.body.innerText").asText();
+      return value("document.body.innerText").asString();
     }
 
     private final class Replies implements WebSocket.Listener {
@@ -169,14 +169,10 @@ final class Browser implements AutoCloseable {
       }
 
       private void take(String message) {
-        try {
-          JsonNode reply = JSON.readTree(message);
-          CompletableFuture<JsonNode> call = calls.remove(reply.path("id").asInt());
-          if (call != null) {
-            call.complete(reply);
-          }
-        } catch (IOException e) {
-          throw new java.io.UncheckedIOException(e);
+        JsonNode reply = JSON.readTree(message);
+        CompletableFuture<JsonNode> call = calls.remove(reply.path("id").asInt());
+        if (call != null) {
+          call.complete(reply);
         }
       }
     }

@@ -2,8 +2,6 @@ package org.rale.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -16,6 +14,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** Each line of the text protocol and its JSON form, with the exact reply, asked at a follower. */
 @Timeout(value = 400, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -125,7 +125,7 @@ class CommandsIT {
     assertThat(ask("DELETE gone")).isEqualTo("OK: deleted 0");
     assertThat(ask("GET gone")).isEqualTo("ERROR: key not found: gone");
     JsonNode reply = json("{\"command\":\"DELETE\",\"key\":\"gone\"}");
-    assertThat(reply.get("status").textValue()).isEqualTo("ok");
+    assertThat(reply.get("status").stringValue()).isEqualTo("ok");
     assertThat(reply.get("deleted").intValue()).isZero();
   }
 
@@ -161,7 +161,7 @@ class CommandsIT {
       reply
           .get("events")
           .forEach(event ->
-              seen.add(event.get("event").textValue() + " " + event.get("key").textValue()));
+              seen.add(event.get("event").stringValue() + " " + event.get("key").stringValue()));
       from = reply.get("revision").longValue();
     }
     assertThat(seen).containsExactly("PUT watch/b", "DELETE watch/a");
@@ -182,10 +182,10 @@ class CommandsIT {
                  + " last_applied=\\d+, .*pid=%d")
                 .formatted(follower.id, leader, follower.pid()));
     JsonNode json = JSON.readTree(follower.ask("{\"command\":\"STATUS\"}"));
-    assertThat(json.get("status").textValue()).isEqualTo("ok");
+    assertThat(json.get("status").stringValue()).isEqualTo("ok");
     assertThat(json.get("node_id").intValue()).isEqualTo(follower.id);
-    assertThat(json.get("role").textValue()).isEqualTo("follower");
-    assertThat(json.get("state").textValue()).isEqualTo("ok");
+    assertThat(json.get("role").stringValue()).isEqualTo("follower");
+    assertThat(json.get("state").stringValue()).isEqualTo("ok");
   }
 
   @Test
@@ -255,7 +255,7 @@ class CommandsIT {
         json(
             "{\"command\":\"ADD\",\"node_id\":4,\"name\":\"n4\",\"ip\":\"127.0.0.1\",\"rale_port\":%d,\"dstore_port\":%d,\"timeout_ms\":2000}"
                 .formatted(Ports.free(), Ports.free()));
-    assertThat(unreachable.get("code").textValue()).isEqualTo("NODE_UNREACHABLE");
+    assertThat(unreachable.get("code").stringValue()).isEqualTo("NODE_UNREACHABLE");
     assertThat(cluster.leader().says("cluster_size", "3")).isTrue();
   }
 
@@ -272,7 +272,7 @@ class CommandsIT {
   @Test
   void stopIsRefusedOverTcp() throws Exception {
     assertThat(ask("STOP")).startsWith("ERROR: STOP is accepted only over the control socket");
-    assertThat(json("{\"command\":\"STOP\"}").get("code").textValue()).isEqualTo("FORBIDDEN");
+    assertThat(json("{\"command\":\"STOP\"}").get("code").stringValue()).isEqualTo("FORBIDDEN");
     assertThat(ask("PING")).isEqualTo("OK: PONG");
   }
 
@@ -282,17 +282,18 @@ class CommandsIT {
     assertThat(ask("KEEP_ALIVE")).isEqualTo("OK");
     assertThat(ask("{\"command\":\"KEEP_ALIVE\"}")).isEqualTo("{\"status\":\"ok\"}");
     assertThat(ask("GTE k")).isEqualTo("ERROR: Unknown command 'GTE'; did you mean GET?");
-    assertThat(json("{\"command\":\"GTE\"}").get("code").textValue()).isEqualTo("UNKNOWN_COMMAND");
+    assertThat(json("{\"command\":\"GTE\"}").get("code").stringValue())
+        .isEqualTo("UNKNOWN_COMMAND");
     assertThat(ask("PUT k")).startsWith("ERROR: ");
-    assertThat(json("{\"command\":\"PUT\"").get("code").textValue()).isEqualTo("BAD_REQUEST");
+    assertThat(json("{\"command\":\"PUT\"").get("code").stringValue()).isEqualTo("BAD_REQUEST");
     String longKey = "k".repeat(1025);
-    assertThat(json("{\"command\":\"GET\",\"key\":\"" + longKey + "\"}").get("code").textValue())
+    assertThat(json("{\"command\":\"GET\",\"key\":\"" + longKey + "\"}").get("code").stringValue())
         .isEqualTo("KEY_TOO_LONG");
     String longValue = "v".repeat((3 << 19) + 1);
     assertThat(
             json("{\"command\":\"PUT\",\"key\":\"k\",\"value\":\"" + longValue + "\"}")
                 .get("code")
-                .textValue())
+                .stringValue())
         .isEqualTo("VALUE_TOO_LARGE");
     assertThat(ask("PING")).isEqualTo("OK: PONG");
   }

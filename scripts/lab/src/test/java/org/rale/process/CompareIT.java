@@ -2,8 +2,6 @@ package org.rale.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,6 +15,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** scripts/bench/compare without the other systems, which would have to be downloaded. */
 @Timeout(value = 400, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -50,7 +50,7 @@ class CompareIT {
     assertThat(ended.exitCode()).as(ended.err()).isZero();
 
     JsonNode report = new ObjectMapper().readTree(ended.out());
-    assertThat(report.at("/names/rale_tls").textValue()).isEqualTo("RALE with TLS");
+    assertThat(report.at("/names/rale_tls").stringValue()).isEqualTo("RALE with TLS");
     assertThat(report.at("/idle/rale/resident_mb").doubleValue()).isPositive();
     assertThat(report.at("/idle/rale/wake_ups_per_second").doubleValue()).isPositive();
     assertThat(report.get("cases")).hasSize(1);
@@ -71,7 +71,7 @@ class CompareIT {
     assertThat(ended.exitCode()).as(ended.err()).isZero();
 
     JsonNode cases = new ObjectMapper().readTree(ended.out()).get("cases");
-    assertThat(cases.findValuesAsText("case")).contains("commands-put", "commands-add");
+    assertThat(cases.findValuesAsString("case")).contains("commands-put", "commands-add");
     for (JsonNode each : cases) {
       double own = each.at("/rale/ms").doubleValue();
       assertThat(own).isPositive();

@@ -1,7 +1,5 @@
 package org.rale.process;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -9,6 +7,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /**
  * The outcome of each write, as its client saw it. Each key has one writer, whose values rise; a
@@ -94,11 +94,11 @@ public final class Ledger {
   }
 
   private void compare(String key, Acknowledged expected, JsonNode reply) {
-    if (!reply.path("status").asText().equals("ok")) {
+    if (!reply.path("status").asString().equals("ok")) {
       fault(key + "=" + expected.value() + " can't be read: " + reply);
       return;
     }
-    long value = Long.parseLong(reply.path("value").asText());
+    long value = Long.parseLong(reply.path("value").asString());
     long revision = reply.path("revision").asLong();
     boolean same = value == expected.value() && revision == expected.revision();
     boolean later = value > expected.value() && revision > expected.revision();

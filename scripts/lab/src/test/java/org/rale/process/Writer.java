@@ -1,12 +1,13 @@
 package org.rale.process;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 import org.rale.process.bench.Acks;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /**
  * A client that writes continuously, one write at a time, and moves to the next node after a
@@ -75,7 +76,7 @@ public final class Writer {
           stays = write(client) || nodes.size() == 1;
           pause();
         }
-      } catch (IOException e) {
+      } catch (IOException | JacksonException e) {
         // The node is suspended, stopping or down.
         pause();
       } catch (RuntimeException e) {
@@ -101,11 +102,11 @@ public final class Writer {
               client.ask(
                   "{\"command\":\"PUT\",\"key\":\"%s\",\"value\":\"%d\",\"timeout_ms\":%d}"
                       .formatted(key, value, timeoutMs)));
-    } catch (IOException e) {
+    } catch (IOException | JacksonException e) {
       giveUpKeys();
       throw e;
     }
-    if (reply.path("status").asText().equals("ok")) {
+    if (reply.path("status").asString().equals("ok")) {
       long answered = System.nanoTime();
       timings.forEach(acks -> acks.add(sent, answered));
       long revision = reply.path("revision").asLong();
@@ -113,7 +114,7 @@ public final class Writer {
       lastRevision = revision;
       return true;
     }
-    switch (reply.path("code").asText()) {
+    switch (reply.path("code").asString()) {
       case "UNKNOWN_OUTCOME" -> giveUpKeys();
       case "NO_LEADER", "NOT_MEMBER", "TIMEOUT", "SHUTTING_DOWN", "OVERLOADED" ->
           ledger.refused(key, value);

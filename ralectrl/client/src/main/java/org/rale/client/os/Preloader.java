@@ -1,7 +1,5 @@
 package org.rale.client.os;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
 import java.io.IOException;
 import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
@@ -9,6 +7,9 @@ import java.nio.charset.StandardCharsets;
 import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.util.List;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.json.JsonFactory;
 
 /**
  * Initializes the classes that nearly every command needs, on other threads, while the command line
@@ -32,9 +33,11 @@ public enum Preloader implements Runnable {
   },
   JSON {
     @Override
-    void load() throws IOException {
+    void load() {
       try (JsonParser parser =
-          new JsonFactory().createParser("{\"a\":1}".getBytes(StandardCharsets.UTF_8))) {
+          new JsonFactory()
+              .createParser(
+                  ObjectReadContext.empty(), "{\"a\":1}".getBytes(StandardCharsets.UTF_8))) {
         parser.nextToken();
         parser.skipChildren();
       }

@@ -1,12 +1,11 @@
 package org.rale.raled.etcd.json;
 
-import com.fasterxml.jackson.core.JsonParser;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import java.io.IOException;
 import java.io.Writer;
 import java.util.Arrays;
 import java.util.Base64;
+import tools.jackson.core.JsonParser;
 
 /**
  * Decodes Base64 in short blocks, because the garbage collector cannot move long arrays. Both
@@ -30,9 +29,9 @@ final class Base64Sink extends Writer {
    *
    * @throws IllegalArgumentException if it is not Base64
    */
-  static ByteString decode(JsonParser json) throws IOException {
-    Base64Sink sink = new Base64Sink(json.getTextLength());
-    json.getText(sink);
+  static ByteString decode(JsonParser json) {
+    Base64Sink sink = new Base64Sink(json.getStringLength());
+    json.getString(sink);
     sink.decodeBlock();
     return sink.decoded;
   }

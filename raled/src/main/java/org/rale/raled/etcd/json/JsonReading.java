@@ -1,7 +1,5 @@
 package org.rale.raled.etcd.json;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumDescriptor;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
@@ -9,7 +7,6 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.OneofDescriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
-import java.io.IOException;
 import java.io.Reader;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -17,6 +14,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.MalformedException;
 import org.rale.raled.http.JsonInput;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 
 /**
  * Reads requests by protobuf's JSON mapping, as etcd does: unknown fields are ignored, but unknown
@@ -61,13 +60,13 @@ final class JsonReading {
   }
 
   private static Message message(JsonParser json, Message.Builder builder)
-      throws IOException, MalformedException {
+      throws MalformedException {
     Descriptor type = builder.getDescriptorForType();
     if (!json.isExpectedStartObjectToken()) {
       throw invalid(json, type.getName());
     }
     String[] spellings = new String[type.getFields().size()];
-    for (String name = json.nextFieldName(); name != null; name = json.nextFieldName()) {
+    for (String name = json.nextName(); name != null; name = json.nextName()) {
       FieldDescriptor field = field(type, name);
       if (json.nextToken() == JsonToken.VALUE_NULL || field == null) {
         json.skipChildren();
@@ -94,7 +93,7 @@ final class JsonReading {
   }
 
   private static void set(JsonParser json, FieldDescriptor field, Message.Builder builder)
-      throws IOException, MalformedException {
+      throws MalformedException {
     OneofDescriptor oneof = field.getContainingOneof();
     if (oneof != null && builder.hasOneof(oneof)) {
       throw new MalformedException(
@@ -115,7 +114,7 @@ final class JsonReading {
   }
 
   private static Object value(JsonParser json, FieldDescriptor field, Message.Builder parent)
-      throws IOException, MalformedException {
+      throws MalformedException {
     if (field.getType() == FieldDescriptor.Type.MESSAGE) {
       return message(json, parent.newBuilderForField(field));
     }
@@ -137,11 +136,11 @@ final class JsonReading {
     }
   }
 
-  private static String text(JsonParser json) throws IOException {
-    if (json.getTextLength() > MAX_TEXT_CHARS) {
+  private static String text(JsonParser json) {
+    if (json.getStringLength() > MAX_TEXT_CHARS) {
       throw new IllegalArgumentException();
     }
-    return json.getText();
+    return json.getString();
   }
 
   private static boolean flag(String text) {
@@ -173,11 +172,11 @@ final class JsonReading {
         : type.findValueByNumberCreatingIfUnknown(number(text).intValueExact());
   }
 
-  private static MalformedException invalid(JsonParser json, String name) throws IOException {
+  private static MalformedException invalid(JsonParser json, String name) {
     boolean isShort =
-        json.currentToken().isScalarValue() && json.getTextLength() <= MAX_SHORT_CHARS;
+        json.currentToken().isScalarValue() && json.getStringLength() <= MAX_SHORT_CHARS;
     String quote = json.hasToken(JsonToken.VALUE_STRING) ? "\"" : "";
     return new MalformedException(
-        "invalid value " + (isShort ? quote + json.getText() + quote + " " : "") + "for " + name);
+        "invalid value " + (isShort ? quote + json.getString() + quote + " " : "") + "for " + name);
   }
 }

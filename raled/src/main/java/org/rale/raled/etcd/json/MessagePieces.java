@@ -1,60 +1,55 @@
 package org.rale.raled.etcd.json;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import java.io.ByteArrayOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
 import java.util.Base64;
 import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.rale.protocol.Pieces;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.core.json.JsonWriteFeature;
+import tools.jackson.core.util.JsonRecyclerPools;
 
 /**
  * Writes a protobuf message in etcd's JSON, piece by piece. As in etcd, 64-bit numbers are strings
  * and zero values are left out: Patroni takes {@code "succeeded":false} for success.
  */
 final class MessagePieces implements Pieces {
-  private static final JsonFactory JSON = new JsonFactory();
-
-  private interface Step {
-    void run() throws IOException;
-  }
-
-  private interface Writer<T> {
-    void write(T item) throws IOException;
-  }
+  private static final JsonFactory JSON =
+      JsonFactory.builder()
+          // The default pool would keep the buffers of all replies that were ever written at once.
+          .recyclerPool(JsonRecyclerPools.threadLocalPool())
+          .disable(JsonWriteFeature.COMBINE_UNICODE_SURROGATES_IN_UTF8)
+          .build();
 
   private final ByteArrayOutputStream out = new ByteArrayOutputStream(256);
   private final JsonGenerator json;
   private final boolean measuring;
 
   /** The rest of the work, the innermost part on top. */
-  private final Deque<Step> steps = new ArrayDeque<>();
+  private final Deque<Runnable> steps = new ArrayDeque<>();
 
   private long skippedBytes;
 
   private MessagePieces(Message message, boolean inStream, boolean measuring) {
     this.measuring = measuring;
-    try {
-      json = JSON.createGenerator(out);
-      // This also ends the object around a stream's message.
-      steps.push(json::close);
-      if (inStream) {
-        json.writeStartObject();
-        json.writeFieldName("result");
-      }
-      object(message);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+    json = JSON.createGenerator(ObjectWriteContext.empty(), out);
+    // This also ends the object around a stream's message.
+    steps.push(json::close);
+    if (inStream) {
+      json.writeStartObject();
+      json.writeName("result");
     }
+    object(message);
   }
 
   /** A message in JSON, and its length in bytes. */
@@ -79,19 +74,15 @@ final class MessagePieces implements Pieces {
 
   @Override
   public byte @Nullable [] next() {
-    try {
-      while (!steps.isEmpty() && out.size() < DATA_BYTES) {
-        steps.pop().run();
-      }
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+    while (!steps.isEmpty() && out.size() < DATA_BYTES) {
+      steps.pop().run();
     }
     byte[] piece = out.toByteArray();
     out.reset();
     return piece.length == 0 ? null : piece;
   }
 
-  private void object(Message message) throws IOException {
+  private void object(Message message) {
     json.writeStartObject();
     steps.push(json::writeEndObject);
     each(
@@ -99,15 +90,15 @@ final class MessagePieces implements Pieces {
         field -> member(field.getKey(), field.getValue()));
   }
 
-  private <T> void each(Iterator<T> items, Writer<T> writer) throws IOException {
+  private <T> void each(Iterator<T> items, Consumer<T> writer) {
     if (items.hasNext()) {
       steps.push(() -> each(items, writer));
-      writer.write(items.next());
+      writer.accept(items.next());
     }
   }
 
-  private void member(FieldDescriptor field, Object value) throws IOException {
-    json.writeFieldName(field.getName());
+  private void member(FieldDescriptor field, Object value) {
+    json.writeName(field.getName());
     if (value instanceof List<?> elements) {
       json.writeStartArray();
       steps.push(json::writeEndArray);
@@ -117,7 +108,7 @@ final class MessagePieces implements Pieces {
     }
   }
 
-  private void value(FieldDescriptor field, Object value) throws IOException {
+  private void value(FieldDescriptor field, Object value) {
     switch (field.getType()) {
       case MESSAGE -> object((Message) value);
       case BYTES -> {
@@ -135,7 +126,7 @@ final class MessagePieces implements Pieces {
   }
 
   /** A piece is a multiple of three bytes, so only the last one is padded. */
-  private void base64(ByteString bytes) throws IOException {
+  private void base64(ByteString bytes) {
     int length = measuring ? bytes.size() : Math.min(bytes.size(), DATA_BYTES);
     if (measuring) {
       skippedBytes += (length + 2L) / 3 * 4;

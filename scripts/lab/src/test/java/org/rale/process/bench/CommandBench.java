@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.rale.process.Checkout;
+import tools.jackson.core.JacksonException;
 
 /**
  * scripts/bench/compare --case commands: how long a shell script waits for each {@link Feature},
@@ -47,7 +48,7 @@ final class CommandBench {
     try {
       CommandTable table = new CommandBench().run(workspace, features);
       System.out.println(System.getProperty("output").equals("json") ? table.json() : table.text());
-    } catch (IOException | AssertionError e) {
+    } catch (JacksonException | IOException | AssertionError e) {
       if (!workspace.isClosing()) {
         throw e;
       }

@@ -11,6 +11,7 @@ import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.rale.process.Until;
+import tools.jackson.core.JacksonException;
 
 /** How a shell script uses each {@link Feature} of one contender. */
 abstract class Commands {
@@ -140,13 +141,13 @@ abstract class Commands {
   /** Waits until a node that is starting serves the read. {@link Until} polls too seldom. */
   static void awaitRead(Callable<Boolean> read) throws Exception {
     long start = System.nanoTime();
-    IOException last = null;
+    Exception last = null;
     while (msSince(start) < 2 * Until.PATIENCE.toMillis()) {
       try {
         if (read.call()) {
           return;
         }
-      } catch (IOException e) {
+      } catch (IOException | JacksonException e) {
         last = e;
       }
       Thread.sleep(POLL_MS);

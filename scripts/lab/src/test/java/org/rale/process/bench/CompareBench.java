@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import tools.jackson.core.JacksonException;
 
 /**
  * scripts/bench/compare: RALE, its peers and other checkouts in one run. All clusters keep running
@@ -91,7 +92,7 @@ final class CompareBench {
       CompareTable table = bench.run(selected, wanted.contains(IDLE) || wanted.contains("all"));
       boolean json = System.getProperty("output").equals("json");
       System.out.println(json ? table.json() : table.text());
-    } catch (IOException e) {
+    } catch (JacksonException | IOException e) {
       if (!bench.workspace.isClosing()) {
         throw e;
       }

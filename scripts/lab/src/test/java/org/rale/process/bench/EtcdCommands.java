@@ -1,7 +1,5 @@
 package org.rale.process.bench;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -19,6 +17,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.rale.process.Until;
 import org.rale.process.bench.EtcdCluster.Member;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** etcdctl, etcdutl and etcd. Inputs are prepared through etcd's HTTP gateway. */
 final class EtcdCommands extends Commands {
@@ -153,7 +153,7 @@ final class EtcdCommands extends Commands {
   }
 
   private static String id(Member node) throws IOException {
-    String decimal = post(node, "maintenance/status", "{}").at("/header/member_id").asText();
+    String decimal = post(node, "maintenance/status", "{}").at("/header/member_id").asString();
     return Long.toHexString(Long.parseUnsignedLong(decimal));
   }
 

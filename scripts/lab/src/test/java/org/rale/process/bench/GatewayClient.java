@@ -2,11 +2,11 @@ package org.rale.process.bench;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.util.Base64;
 import java.util.Locale;
 import java.util.StringJoiner;
+import tools.jackson.databind.JsonNode;
 
 /** etcd's API as JSON over HTTP/1.1, on a connection that is kept open, as Patroni uses it. */
 final class GatewayClient implements StoreClient {

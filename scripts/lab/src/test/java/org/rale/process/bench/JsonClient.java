@@ -1,9 +1,9 @@
 package org.rale.process.bench;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.util.StringJoiner;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** RALE's JSON protocol, whether over a socket or in the library. */
 abstract class JsonClient implements StoreClient {
@@ -36,7 +36,7 @@ abstract class JsonClient implements StoreClient {
 
   @Override
   public int get(String key) throws Exception {
-    return call("GET", ",'key':'" + key + "'").get("value").textValue().length();
+    return call("GET", ",'key':'" + key + "'").get("value").stringValue().length();
   }
 
   @Override

@@ -1,6 +1,5 @@
 package org.rale.process.bench;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -20,6 +19,7 @@ import org.rale.process.load.JetcdDriver;
 import org.rale.process.load.Operation;
 import org.rale.process.load.Protocol;
 import org.rale.process.load.TextDriver;
+import tools.jackson.databind.ObjectMapper;
 
 /**
  * The program behind {@link LoadProcess}. It reads a {@link Workload} from each line of its input,

@@ -1,11 +1,11 @@
 package org.rale.process.bench;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import tools.jackson.databind.ObjectMapper;
 
 /**
  * Runs workloads in a {@link LoadClient}, which has its own JVM so that clients don't share garbage

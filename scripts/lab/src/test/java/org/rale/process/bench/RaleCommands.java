@@ -1,7 +1,5 @@
 package org.rale.process.bench;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.Writer;
 import java.nio.file.Files;
@@ -11,6 +9,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.rale.process.Cluster;
 import org.rale.process.Daemon;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** ralectrl and raled. */
 final class RaleCommands extends Commands {
@@ -97,7 +97,7 @@ final class RaleCommands extends Commands {
 
   private JsonNode ask(String request) throws IOException {
     JsonNode reply = JSON.readTree(leader.ask(request));
-    if (!reply.path("status").asText().equals("ok")) {
+    if (!reply.path("status").asString().equals("ok")) {
       throw new IOException(contender.label() + " has refused a request: " + reply);
     }
     return reply;

@@ -1,7 +1,5 @@
 package org.rale.process.chaos;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,6 +21,8 @@ import org.rale.process.Cluster;
 import org.rale.process.Daemon;
 import org.rale.process.Host;
 import org.rale.process.Until;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /**
  * A run of scripts/chaos: named scenarios and then random faults under a recorded load, followed by
@@ -198,10 +198,10 @@ final class Chaos {
           Daemon node = cluster.nodes.get(random.nextInt(cluster.nodes.size()));
           JsonNode reply =
               JSON.readTree(node.ask("{\"command\":\"GET\",\"key\":\"%s\"}".formatted(key), LOOK));
-          boolean there = reply.path("status").asText().equals("ok");
+          boolean there = reply.path("status").asString().equals("ok");
           if (there) {
-            op.value = reply.path("value").asText();
-          } else if (!reply.path("code").asText().equals("KEY_NOT_FOUND")) {
+            op.value = reply.path("value").asString();
+          } else if (!reply.path("code").asString().equals("KEY_NOT_FOUND")) {
             return false;
           }
           recorder.looked(op, there, reply.path("revision").asLong());

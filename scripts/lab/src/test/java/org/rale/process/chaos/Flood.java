@@ -1,7 +1,5 @@
 package org.rale.process.chaos;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,6 +18,8 @@ import org.rale.process.load.BlockingClient;
 import org.rale.process.load.LeaseHolder;
 import org.rale.process.load.Operation;
 import org.rale.process.load.Protocol;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /**
  * Floods all nodes in all protocols with long values, long reads, many connections and stalled
@@ -171,7 +171,7 @@ final class Flood {
       }
       int unanswered = 0;
       for (JsonNode key : reply.get("keys")) {
-        client.send("DELETE " + key.asText());
+        client.send("DELETE " + key.asString());
         if (++unanswered > DELETES_AT_ONCE) {
           client.reply();
           unanswered--;

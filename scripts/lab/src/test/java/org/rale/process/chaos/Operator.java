@@ -1,7 +1,5 @@
 package org.rale.process.chaos;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -9,6 +7,9 @@ import java.util.List;
 import java.util.Set;
 import org.rale.process.Daemon;
 import org.rale.process.Until;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** Changes the cluster under load: removes and adds members, and transfers leadership. */
 final class Operator {
@@ -47,13 +48,13 @@ final class Operator {
     try {
       Duration timeout = Duration.ofMillis(2 * TIMEOUT_MS);
       reply = JSON.readTree(by.ask(request.formatted(id, TIMEOUT_MS), timeout));
-    } catch (IOException e) {
+    } catch (IOException | JacksonException e) {
       return "no answer";
     }
-    if (reply.path("status").asText().equals("ok")) {
+    if (reply.path("status").asString().equals("ok")) {
       return "ok";
     }
-    String code = reply.path("code").asText();
+    String code = reply.path("code").asString();
     if (!EXPECTED.contains(code)) {
       throw new AssertionError(request.formatted(id, TIMEOUT_MS) + " is answered with " + reply);
     }

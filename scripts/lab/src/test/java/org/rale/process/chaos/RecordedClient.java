@@ -1,8 +1,5 @@
 package org.rale.process.chaos;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.time.Duration;
@@ -15,6 +12,10 @@ import java.util.concurrent.TimeUnit;
 import org.rale.history.Op;
 import org.rale.process.Client;
 import org.rale.process.Daemon;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * A client that reads and changes keys at any node, one request at a time, and records each
@@ -174,11 +175,11 @@ final class RecordedClient implements Runnable {
     }
     try {
       reply = JSON.readTree(connection.ask(request.toString()));
-    } catch (IOException e) {
+    } catch (IOException | JacksonException e) {
       leave();
       return Outcome.UNKNOWN;
     }
-    if (reply.path("status").asText().equals("ok")) {
+    if (reply.path("status").asString().equals("ok")) {
       done(op, reply);
       return Outcome.TOLD;
     }
@@ -188,7 +189,7 @@ final class RecordedClient implements Runnable {
   private void done(Op op, JsonNode reply) {
     long revision = reply.path("revision").asLong();
     if (op.kind == Op.Kind.GET) {
-      op.value = reply.path("value").asText();
+      op.value = reply.path("value").asString();
     }
     boolean yes = op.kind != Op.Kind.DELETE || reply.path("deleted").asInt() == 1;
     recorder.told(op, yes, revision);
@@ -196,7 +197,7 @@ final class RecordedClient implements Runnable {
   }
 
   private Outcome failed(Op op, JsonNode reply, boolean uncertain) {
-    String code = reply.path("code").asText();
+    String code = reply.path("code").asString();
     if (code.equals("KEY_NOT_FOUND") && op.kind == Op.Kind.GET) {
       recorder.told(op, false, 0);
       known.remove(op.key);

@@ -1,9 +1,7 @@
 package org.rale.process.lab;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.rale.process.lab.Unchecked.unchecked;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.Socket;
@@ -14,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import org.rale.process.Until;
+import tools.jackson.databind.JsonNode;
 
 /**
  * The same machines, load and faults with Patroni as the agent and etcd as the store, for
@@ -114,7 +113,7 @@ public final class PatroniCluster extends PgCluster {
   @Override
   public List<Server> standbys() {
     Server primary = primary();
-    String synchronous = sync(machine(3)).path("sync_standby").asText();
+    String synchronous = sync(machine(3)).path("sync_standby").asString();
     return servers().stream()
         .filter(server -> server != primary)
         .sorted(Comparator.comparing(server -> !server.name().equals(synchronous)))
@@ -140,9 +139,9 @@ public final class PatroniCluster extends PgCluster {
   @Override
   public boolean isProtected(Machine observer) {
     JsonNode sync = sync(observer);
-    return sync.path("leader").asText().equals(get(observer, "leader"))
-        && sync.path("sync_standby").isTextual()
-        && server(sync.path("sync_standby").asText()).isStreaming();
+    return sync.path("leader").asString().equals(get(observer, "leader"))
+        && sync.path("sync_standby").isString()
+        && server(sync.path("sync_standby").asString()).isStreaming();
   }
 
   @Override
@@ -159,8 +158,8 @@ public final class PatroniCluster extends PgCluster {
         target + " leads etcd",
         () -> {
           JsonNode status = ask(target, "maintenance/status", Map.of());
-          String id = status.path("header").required("member_id").asText();
-          if (status.path("leader").asText().equals(id)) {
+          String id = status.path("header").required("member_id").asString();
+          if (status.path("leader").asString().equals(id)) {
             return true;
           }
           // All but the leader refuse.
@@ -172,13 +171,13 @@ public final class PatroniCluster extends PgCluster {
   }
 
   private static JsonNode sync(Machine observer) {
-    return unchecked(() -> Store.JSON.readTree(get(observer, "sync")));
+    return Store.JSON.readTree(get(observer, "sync"));
   }
 
   private static String get(Machine observer, String key) {
     JsonNode reply =
         ask(observer, "kv/range", Map.of("key", ("/service/main/" + key).getBytes(UTF_8)));
-    return new String(Base64.getDecoder().decode(reply.at("/kvs/0/value").asText()), UTF_8);
+    return new String(Base64.getDecoder().decode(reply.at("/kvs/0/value").asString()), UTF_8);
   }
 
   /** Java's HTTP clients would connect from threads outside the machine's network. */

@@ -1,8 +1,6 @@
 package org.rale.process.lab;
 
-import static org.rale.process.lab.Unchecked.unchecked;
-
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 
 /** How a command ended. The output includes standard error, and has no surrounding white space. */
 public record Result(String command, int exitCode, String output) {
@@ -24,12 +22,12 @@ public record Result(String command, int exitCode, String output) {
   }
 
   public JsonNode json() {
-    return unchecked(() -> Store.JSON.readTree(output));
+    return Store.JSON.readTree(output);
   }
 
   /** For a command that shows its plan or progress first. */
   public JsonNode lastLineAsJson() {
     String text = require();
-    return unchecked(() -> Store.JSON.readTree(text.substring(text.lastIndexOf('\n') + 1)));
+    return Store.JSON.readTree(text.substring(text.lastIndexOf('\n') + 1));
   }
 }

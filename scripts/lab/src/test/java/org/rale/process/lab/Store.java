@@ -1,8 +1,5 @@
 package org.rale.process.lab;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -13,6 +10,9 @@ import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.StoredValue;
 import org.rale.agentkeys.diagnosis.Diagnosis;
 import org.rale.process.Until;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** The cluster's keys below pg/main/, through any raled that answers. Throws if none does. */
 public final class Store {
@@ -49,7 +49,7 @@ public final class Store {
   public void deleteAll() {
     List<Map<String, String>> deletions = new ArrayList<>();
     for (JsonNode key : ask(Map.of("command", "KEYS", "prefix", PREFIX)).path("keys")) {
-      deletions.add(Map.of("command", "DELETE", "key", key.asText()));
+      deletions.add(Map.of("command", "DELETE", "key", key.asString()));
     }
     ask(Map.of("command", "TXN", "then", deletions));
   }
@@ -86,10 +86,11 @@ public final class Store {
     Map<String, StoredValue> entries = new HashMap<>();
     for (JsonNode result : ask(Map.of("command", "TXN", "then", reads)).path("results")) {
       if (result.path("found").asBoolean()) {
-        String key = result.path("key").asText().substring(PREFIX.length());
+        String key = result.path("key").asString().substring(PREFIX.length());
         entries.put(
             key,
-            StoredValue.read(key, result.path("revision").asLong(), result.path("value").asText()));
+            StoredValue.read(
+                key, result.path("revision").asLong(), result.path("value").asString()));
       }
     }
     return entries;
@@ -103,12 +104,12 @@ public final class Store {
       try {
         JsonNode reply =
             JSON.readTree(machines.get(index).askRaled(JSON.writeValueAsString(request)));
-        if (reply.path("status").asText().equals("ok")) {
+        if (reply.path("status").asString().equals("ok")) {
           preferred = index;
           return reply;
         }
         failures.add(reply.toString());
-      } catch (IOException | IllegalStateException e) {
+      } catch (JacksonException | IllegalStateException e) {
         failures.add(e.getMessage());
       }
     }

@@ -2,7 +2,6 @@ package org.rale.process.lab.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.EnumSet;
@@ -19,6 +18,7 @@ import org.rale.process.lab.PgCluster;
 import org.rale.process.lab.Server;
 import org.rale.process.lab.Versions;
 import org.rale.process.lab.WithCluster;
+import tools.jackson.databind.JsonNode;
 
 /** The commands backup and restore, with pgBackRest and a shared directory. */
 @WithCluster(limitSeconds = 1500)

@@ -2,7 +2,6 @@ package org.rale.process.lab.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.util.EnumSet;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.process.Until;
@@ -15,6 +14,7 @@ import org.rale.process.lab.PgCluster;
 import org.rale.process.lab.Server;
 import org.rale.process.lab.Versions;
 import org.rale.process.lab.WithCluster;
+import tools.jackson.databind.JsonNode;
 
 /** The command upgrade, to the programs that {@code --newer} names. */
 @Versions(upgrades = true)
@@ -115,10 +115,10 @@ class MajorUpgradeIT {
             .lastLineAsJson();
     assertThat(
             primary.shellAsRoot(
-                copy.get("connect").asText().replace("DATABASE", "postgres")
+                copy.get("connect").asString().replace("DATABASE", "postgres")
                     + " -XAtc 'table wanted'"))
         .isEqualTo("7");
-    assertThat(primary.shellAsRoot(copy.get("remove").asText())).contains("server stopped");
+    assertThat(primary.shellAsRoot(copy.get("remove").asString())).contains("server stopped");
 
     assertThat(primary.ralePg(target.restore()).require()).contains("The last commit");
     cluster.load().requireRestored(primary, target.before(), target.after());

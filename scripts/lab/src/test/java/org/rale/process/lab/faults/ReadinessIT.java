@@ -210,7 +210,7 @@ class ReadinessIT {
     assertThat(server.ralePg("check", "--output", "json").json().get("diagnosis"))
         .map(problem ->
             Stream.of("code", "severity", "subject")
-                .map(name -> problem.get(name).asText())
+                .map(name -> problem.get(name).asString())
                 .toList())
         .contains(List.of(code.word(), "warning", server.name()));
   }

@@ -2,7 +2,6 @@ package org.rale.process.lab.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Predicate;
@@ -15,6 +14,7 @@ import org.rale.process.lab.PgCluster;
 import org.rale.process.lab.Processes;
 import org.rale.process.lab.Result;
 import org.rale.process.lab.Server;
+import tools.jackson.databind.JsonNode;
 
 /** An administrator's routine work: status, edits, reloads and restarts. */
 class RoutineIT {
@@ -68,7 +68,7 @@ class RoutineIT {
     assertThat(paused.get("lag_seconds").asLong()).isPositive();
     assertThat(paused.get("replay_paused")).hasToString("true");
     assertThat(paused.get("pending_restart")).hasToString("[\"max_files_per_process\"]");
-    assertThat(status.at("/differs/work_mem/" + standby).asText()).isEqualTo("7168kB");
+    assertThat(status.at("/differs/work_mem/" + standby).asString()).isEqualTo("7168kB");
 
     // After a RESET, PostgreSQL would still report the restart as pending.
     standby.sql(
@@ -152,7 +152,7 @@ class RoutineIT {
 
   private static JsonNode node(JsonNode status, Server server) {
     return status.get("nodes").findParents("node").stream()
-        .filter(node -> node.get("node").asText().equals(server.name()))
+        .filter(node -> node.get("node").asString().equals(server.name()))
         .findAny()
         .orElseThrow();
   }

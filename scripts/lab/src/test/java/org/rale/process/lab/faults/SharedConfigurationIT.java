@@ -176,7 +176,7 @@ class SharedConfigurationIT {
   private static String error(Server server, String arguments, int exitCode) {
     Result result = config(server, arguments + " --yes --output json 2>/dev/null");
     result.requireExit(exitCode);
-    return result.json().get("error").asText();
+    return result.json().get("error").asString();
   }
 
   private static void assertEverywhere(PgCluster cluster, String name, String value) {
