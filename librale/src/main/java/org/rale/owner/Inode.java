@@ -1,20 +1,19 @@
 package org.rale.owner;
 
-import com.sun.jna.Native;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
-import java.nio.charset.StandardCharsets;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /** The identity and length of a file, for which statx(2) need not read the file's times. */
 public record Inode(long device, long number, long size) {
-  /** An embedding program need not have JNA, and a node does not load native code on its behalf. */
-  private static final String JNA_LOADED = "jna.loaded";
-
   /** Follows no link. Returns null if statx fails or is not available. */
   public static @Nullable Inode of(Path path) {
-    return Boolean.getBoolean(JNA_LOADED) ? Linux.inodeOf(path) : null;
+    // An embedding program that has not enabled native access would get a warning from Java.
+    return Inode.class.getModule().isNativeAccessEnabled() ? Linux.inodeOf(path) : null;
   }
 
   /** The numbers and the layout of {@code struct statx} are the same on all processors. */
@@ -27,32 +26,35 @@ public record Inode(long device, long number, long size) {
     private static final int INO_OFFSET = 32;
     private static final int SIZE_OFFSET = 40;
     private static final int DEV_OFFSET = 136;
-    private static final boolean AVAILABLE = register();
+    private static final @Nullable CFunction STATX = find();
 
-    private static native int statx(int directory, byte[] path, int flags, int mask, byte[] found);
-
-    private static boolean register() {
+    private static @Nullable CFunction find() {
       try {
-        Native.register(Linux.class, "c");
-        return true;
+        return CFunction.find("statx").orElse(null);
       } catch (LinkageError e) {
-        return false;
+        // A node can be embedded on a system whose C library it can't call.
+        return null;
       }
     }
 
     static @Nullable Inode inodeOf(Path path) {
-      byte[] name = (path.toAbsolutePath() + "\0").getBytes(StandardCharsets.UTF_8);
-      byte[] struct = new byte[STRUCT_BYTES];
-      if (!AVAILABLE
-          || statx(AT_FDCWD, name, AT_SYMLINK_NOFOLLOW, STATX_INO_AND_SIZE, struct) != 0) {
+      if (STATX == null) {
         return null;
       }
-      ByteBuffer found = ByteBuffer.wrap(struct).order(ByteOrder.nativeOrder());
-      if ((found.getInt(MASK_OFFSET) & STATX_INO_AND_SIZE) != STATX_INO_AND_SIZE) {
-        return null;
+      try (Arena arena = Arena.ofConfined()) {
+        long name = arena.allocateFrom(path.toAbsolutePath().toString()).address();
+        MemorySegment found = arena.allocate(STRUCT_BYTES, Long.BYTES);
+        CFunction.Result result =
+            STATX.call(AT_FDCWD, name, AT_SYMLINK_NOFOLLOW, STATX_INO_AND_SIZE, found.address());
+        if (result.value() != 0
+            || (found.get(JAVA_INT, MASK_OFFSET) & STATX_INO_AND_SIZE) != STATX_INO_AND_SIZE) {
+          return null;
+        }
+        return new Inode(
+            found.get(JAVA_LONG, DEV_OFFSET),
+            found.get(JAVA_LONG, INO_OFFSET),
+            found.get(JAVA_LONG, SIZE_OFFSET));
       }
-      return new Inode(
-          found.getLong(DEV_OFFSET), found.getLong(INO_OFFSET), found.getLong(SIZE_OFFSET));
     }
   }
 }

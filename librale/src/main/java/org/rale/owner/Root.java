@@ -1,13 +1,11 @@
 package org.rale.owner;
 
+import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
-import com.sun.jna.LastErrorException;
-import com.sun.jna.Library;
-import com.sun.jna.Native;
-import com.sun.jna.NativeLong;
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.foreign.Arena;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
@@ -16,22 +14,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.SecureDirectoryStream;
 import java.nio.file.StandardOpenOption;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
 /** How root uses a path that has an {@link Owner}. For other users, nothing is special. */
 public final class Root {
   private Root() {}
-
-  /** The C library applies these calls to every thread of the process. */
-  private interface CLibrary extends Library {
-    int setgroups(NativeLong count, int[] groups) throws LastErrorException;
-
-    int setgid(int group) throws LastErrorException;
-
-    int setuid(int user) throws LastErrorException;
-  }
 
   public static boolean isCurrentUser() {
     return "root".equals(System.getProperty("user.name"));
@@ -109,21 +97,13 @@ public final class Root {
     int[] groups = owner.groups().stream().mapToInt(Integer::parseUnsignedInt).toArray();
     // This search opens all jars, which the user may be unable to read.
     var unused = ClassLoader.getSystemResource("org/rale/no-such-resource");
-    // A library in the owner's directory would let the owner run code as root.
-    NativeDirectory.find(
-            List.of(
-                Path.of("/tmp"),
-                Path.of("/dev/shm"),
-                Path.of(System.getProperty("user.home")),
-                Path.of(System.getProperty("java.home"))))
-        .ifPresent(directory -> System.setProperty("jna.tmpdir", directory.toString()));
-    try {
-      CLibrary c = Native.load("c", CLibrary.class);
-      c.setgroups(new NativeLong(groups.length), groups);
-      c.setgid(groups[0]);
-      c.setuid(owner.uid());
-    } catch (RuntimeException | LinkageError e) {
-      // Catching LastErrorException by name would make JNA necessary for loading this class.
+    // The C library applies these calls to every thread of the process.
+    try (Arena arena = Arena.ofConfined()) {
+      CFunction.named("setgroups")
+          .callChecked(groups.length, arena.allocateFrom(JAVA_INT, groups).address());
+      CFunction.named("setgid").callChecked(groups[0]);
+      CFunction.named("setuid").callChecked(owner.uid());
+    } catch (IOException | LinkageError e) {
       throw new IOException(
           "could not become user %s, who owns %s (%s): run this command as that user"
               .formatted(owner.name(), owner.entry(), e.getMessage()),

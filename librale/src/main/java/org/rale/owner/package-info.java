@@ -2,8 +2,9 @@
  * Keeps root's privileges away from paths that another user can change, and could redirect with a
  * link. {@link org.rale.owner.Owner} finds that user; {@link org.rale.owner.Root} reads such a path
  * safely, and becomes the user before writing. {@link org.rale.owner.FileErrors} says why a file
- * could not be used, and {@link org.rale.owner.Inode} which file a path names. This package is not
- * part of the library's API.
+ * could not be used, and {@link org.rale.owner.Inode} which file a path names. {@link
+ * org.rale.owner.CFunction} calls the C library, for all programs. This package is not part of the
+ * library's API.
  *
  * <p>Each command acts as the owner of a particular path:
  *

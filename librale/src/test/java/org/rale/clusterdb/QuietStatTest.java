@@ -3,7 +3,6 @@ package org.rale.clusterdb;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.sun.jna.Native;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -34,8 +33,6 @@ class QuietStatTest {
 
   @BeforeEach
   void examineFile() throws IOException {
-    // This loads JNA, as raled does.
-    assertThat(Native.POINTER_SIZE).isPositive();
     file = Files.writeString(Files.createDirectory(home.resolve("data")).resolve("db"), "first");
     inode = stat.of(file).fileKey();
   }

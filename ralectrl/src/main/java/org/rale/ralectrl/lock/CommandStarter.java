@@ -25,7 +25,7 @@ import org.rale.text.Assignments;
  * program was given.
  *
  * <p>ProcessBuilder closes descriptors, and takes only text. {@link PosixSpawn} has neither limit,
- * but loading it doubles the time of a short LOCK, so it is used only where necessary.
+ * but linking it slows a short LOCK down, so it is used only where necessary.
  *
  * <p>A "raw" string has one character for each byte.
  */

@@ -1,21 +1,21 @@
 package org.rale.ralectrl.lock;
 
-import com.sun.jna.Function;
-import com.sun.jna.Memory;
-import com.sun.jna.Native;
-import com.sun.jna.NativeLibrary;
-import com.sun.jna.StringArray;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.nio.file.Path;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.rale.client.output.ExitCode;
-import org.rale.owner.NativeDirectory;
+import org.rale.owner.CFunction;
 
 /** Starts a process through the C library, which can pass on descriptors and any bytes. */
 final class PosixSpawn {
@@ -29,33 +29,14 @@ final class PosixSpawn {
   private static final int EINTR = 4;
   private static final int FIRST_AFTER_STREAMS = 3;
 
-  private final NativeLibrary library;
-
-  private PosixSpawn(NativeLibrary library) {
-    this.library = library;
-  }
+  private PosixSpawn() {}
 
   static PosixSpawn load() throws IOException {
-    Path directory =
-        NativeDirectory.find(
-                List.of(
-                    Path.of(System.getProperty("java.io.tmpdir")),
-                    Path.of("/dev/shm"),
-                    Path.of(System.getProperty("user.home"))))
-            .orElseThrow(() ->
-                new IOException(
-                    "no directory can hold a native library; name one with"
-                        + " RALE_JAVA_OPTS=-Djava.io.tmpdir=DIRECTORY"));
-    System.getProperties().putIfAbsent("jna.tmpdir", directory.toString());
-    // Otherwise JNA runs ldconfig, although the C library is already loaded.
-    System.getProperties().putIfAbsent("jna.platform.library.path", "");
-    try {
-      NativeLibrary library = NativeLibrary.getProcess();
-      var unused = library.getFunction(CLOSE_FROM);
-      return new PosixSpawn(library);
-    } catch (LinkageError e) {
-      throw new IOException("could not use the C library, which must be glibc 2.34 or later: " + e);
+    if (CFunction.find(CLOSE_FROM).isEmpty()) {
+      throw new IOException(
+          "could not use the C library, which must be glibc 2.34 or later: it lacks " + CLOSE_FROM);
     }
+    return new PosixSpawn();
   }
 
   /**
@@ -72,10 +53,7 @@ final class PosixSpawn {
     if (!piped) {
       return child(spawn(words, environment, descriptors, 0), OutputStream.nullOutputStream());
     }
-    int[] ends = new int[2];
-    if (library.getFunction("pipe").invokeInt(new Object[] {ends}) != 0) {
-      throw failure("pipe", Native.getLastError());
-    }
+    int[] ends = pipe();
     try {
       // Java has no stream for a bare descriptor.
       OutputStream input = new FileOutputStream("/proc/self/fd/" + ends[1]);
@@ -87,8 +65,16 @@ final class PosixSpawn {
       }
     } finally {
       for (int end : ends) {
-        library.getFunction("close").invokeInt(new Object[] {end});
+        var unused = CFunction.named("close").call(end);
       }
+    }
+  }
+
+  private static int[] pipe() throws IOException {
+    try (Arena arena = Arena.ofConfined()) {
+      MemorySegment ends = arena.allocate(JAVA_INT, 2);
+      CFunction.named("pipe").callChecked(ends.address());
+      return ends.toArray(JAVA_INT);
     }
   }
 
@@ -97,13 +83,14 @@ final class PosixSpawn {
    *
    * @param input the descriptor that becomes the standard input
    */
-  private int spawn(
+  private static int spawn(
       List<String> words, Map<String, String> environment, List<Integer> descriptors, int input)
       throws IOException {
-    int[] pid = new int[1];
-    try (Memory actions = new Memory(STRUCTURE_BYTES);
-        Memory attributes = new Memory(STRUCTURE_BYTES);
-        Memory signals = new Memory(STRUCTURE_BYTES)) {
+    try (Arena arena = Arena.ofConfined()) {
+      long actions = arena.allocate(STRUCTURE_BYTES, Long.BYTES).address();
+      long attributes = arena.allocate(STRUCTURE_BYTES, Long.BYTES).address();
+      MemorySegment signals = arena.allocate(STRUCTURE_BYTES, Long.BYTES);
+      MemorySegment pid = arena.allocate(JAVA_INT);
       call("posix_spawn_file_actions_init", actions);
       if (input != 0) {
         call("posix_spawn_file_actions_adddup2", actions, input, 0);
@@ -116,44 +103,55 @@ final class PosixSpawn {
       }
       call(CLOSE_FROM, actions, end);
       // glibc would leave its own signals, 32 and 33, ignored. sigaddset refuses them.
-      signals.clear();
-      signals.setLong(0, 3L << 31);
+      signals.set(JAVA_LONG, 0, 3L << 31);
       call("posix_spawnattr_init", attributes);
-      call("posix_spawnattr_setsigdefault", attributes, signals);
+      call("posix_spawnattr_setsigdefault", attributes, signals.address());
       call("posix_spawnattr_setflags", attributes, POSIX_SPAWN_SETSIGDEF);
       List<String> entries =
           environment.entrySet().stream()
               .map(each -> each.getKey() + "=" + each.getValue())
               .toList();
-      call("posix_spawnp", pid, words.get(0), actions, attributes, array(words), array(entries));
+      call(
+          "posix_spawnp",
+          pid.address(),
+          string(arena, words.getFirst()),
+          actions,
+          attributes,
+          array(arena, words),
+          array(arena, entries));
       call("posix_spawn_file_actions_destroy", actions);
+      return pid.get(JAVA_INT, 0);
     }
-    return pid[0];
   }
 
-  private Process child(int pid, OutputStream input) {
+  private static Process child(int pid, OutputStream input) {
     Child child = new Child(pid, input);
-    Function waitpid = library.getFunction("waitpid");
-    Thread reaper = new Thread(() -> child.reap(waitpid), "ralectrl-reaper");
+    Thread reaper = new Thread(child::reap, "ralectrl-reaper");
     reaper.setDaemon(true);
     reaper.start();
     return child;
   }
 
-  private static StringArray array(List<String> strings) {
-    return new StringArray(strings.toArray(String[]::new), "ISO-8859-1");
+  private static long string(Arena arena, String raw) {
+    return arena.allocateFrom(raw, ISO_8859_1).address();
   }
 
-  private void call(String function, Object... arguments) throws IOException {
-    int error = library.getFunction(function).invokeInt(arguments);
-    if (error != 0) {
-      throw failure(function, error);
+  /** Returns the address of an array that ends with a null pointer. */
+  private static long array(Arena arena, List<String> strings) {
+    long[] pointers = new long[strings.size() + 1];
+    for (int i = 0; i < strings.size(); i++) {
+      pointers[i] = string(arena, strings.get(i));
     }
+    return arena.allocateFrom(JAVA_LONG, pointers).address();
   }
 
-  private IOException failure(String function, int error) {
-    String reason = library.getFunction("strerror").invokeString(new Object[] {error}, false);
-    return new IOException(function + ": " + reason);
+  /** These functions return the error number, and do not set errno. */
+  private static void call(String name, long... arguments) throws IOException {
+    CFunction function = CFunction.named(name);
+    int error = function.call(arguments).value();
+    if (error != 0) {
+      throw function.failure(error);
+    }
   }
 
   private static final class Child extends Process {
@@ -168,16 +166,21 @@ final class PosixSpawn {
       this.pid = pid;
     }
 
-    void reap(Function waitpid) {
-      int[] status = new int[1];
-      while (waitpid.invokeInt(new Object[] {pid, status, 0}) < 0) {
-        if (Native.getLastError() != EINTR) {
-          exitCode.complete(ExitCode.LOCK_FAILED);
-          return;
+    void reap() {
+      CFunction waitpid = CFunction.named("waitpid");
+      try (Arena arena = Arena.ofConfined()) {
+        MemorySegment found = arena.allocate(JAVA_INT);
+        CFunction.Result result;
+        while ((result = waitpid.call(pid, found.address(), 0)).value() < 0) {
+          if (result.errno() != EINTR) {
+            exitCode.complete(ExitCode.LOCK_FAILED);
+            return;
+          }
         }
+        int status = found.get(JAVA_INT, 0);
+        int signal = status & SIGNAL_MASK;
+        exitCode.complete(signal == 0 ? status >> Byte.SIZE : ExitCode.SIGNAL_BASE + signal);
       }
-      int signal = status[0] & SIGNAL_MASK;
-      exitCode.complete(signal == 0 ? status[0] >> Byte.SIZE : ExitCode.SIGNAL_BASE + signal);
     }
 
     @Override

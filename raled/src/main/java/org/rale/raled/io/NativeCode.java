@@ -6,18 +6,16 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import org.rale.owner.NativeDirectory;
 
 /**
- * The native libraries of Netty and JNA, which are unpacked to a file and loaded from there.
+ * Netty's native library, which is unpacked to a file and loaded from there.
  *
- * <p>Netty takes the directory for temporary files, and JNA one in the user's home. On a hardened
- * server both are often mounted with {@code noexec}, and no library can be loaded from them. So
- * both get the first directory that permits it.
+ * <p>Netty takes the directory for temporary files. On a hardened server that is often mounted with
+ * {@code noexec}, and no library can be loaded from it. So Netty gets the first directory that
+ * permits it.
  */
 public final class NativeCode {
   private static final String NETTY_DIRECTORY = "io.netty.native.workdir";
-  private static final String JNA_DIRECTORY = "jna.tmpdir";
   private static final String NO_NATIVE = "io.netty.transport.noNative";
 
   private static final Path MEMORY = Path.of("/dev/shm");
@@ -28,31 +26,25 @@ public final class NativeCode {
   private NativeCode() {}
 
   /**
-   * Chooses the directory. Must be called before any of the libraries is used. A directory that the
-   * operator has set is kept.
+   * Chooses the directory. Must be called before the library is used. A directory that the operator
+   * has set is kept.
    *
    * @param own a directory of this node, used if the directory for temporary files is unsuitable.
    *     If it is missing, its nearest existing parent is used. The last choice is memory, which has
    *     room when the disks are full
    */
   public static void chooseDirectory(Path own) {
+    if (System.getProperty(NETTY_DIRECTORY) != null) {
+      return;
+    }
     Path existing = own.toAbsolutePath().normalize();
     while (existing.getParent() != null && !Files.isDirectory(existing)) {
       existing = existing.getParent();
     }
     Path temporary = Path.of(System.getProperty("java.io.tmpdir", "/tmp"));
     NativeDirectory.find(List.of(temporary, existing, MEMORY))
-        .ifPresent(directory -> setIfAbsent(NETTY_DIRECTORY, directory));
-    String chosen = System.getProperty(NETTY_DIRECTORY);
-    if (chosen != null) {
-      setIfAbsent(JNA_DIRECTORY, Path.of(chosen));
-    }
-  }
-
-  private static void setIfAbsent(String property, Path directory) {
-    if (System.getProperty(property) == null) {
-      System.setProperty(property, directory.toAbsolutePath().toString());
-    }
+        .ifPresent(directory ->
+            System.setProperty(NETTY_DIRECTORY, directory.toAbsolutePath().toString()));
   }
 
   /**

@@ -1,15 +1,9 @@
 package org.rale.raled.limits;
 
-import com.sun.jna.Library;
-import com.sun.jna.Native;
+import org.rale.owner.CFunction;
 
 /** Tells how many file descriptors this process may have open at a time. */
 public final class OpenFiles {
-  /** The function of the C library that is called. */
-  private interface CLibrary extends Library {
-    int getdtablesize();
-  }
-
   private OpenFiles() {}
 
   /**
@@ -17,13 +11,7 @@ public final class OpenFiles {
    * MaxFDLimit}).
    */
   public static int limit() {
-    try {
-      int limit = Native.load("c", CLibrary.class).getdtablesize();
-      return limit > 0 ? limit : Integer.MAX_VALUE;
-    } catch (LinkageError e) {
-      // JNA's native library could not be loaded, so the limit is unknown and only max_connections
-      // counts.
-      return Integer.MAX_VALUE;
-    }
+    int limit = CFunction.named("getdtablesize").call().value();
+    return limit > 0 ? limit : Integer.MAX_VALUE;
   }
 }

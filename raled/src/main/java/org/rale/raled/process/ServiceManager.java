@@ -1,10 +1,9 @@
 package org.rale.raled.process;
 
-import com.sun.jna.LastErrorException;
-import com.sun.jna.Library;
-import com.sun.jna.Native;
-import com.sun.jna.NativeLong;
+import static java.lang.foreign.ValueLayout.JAVA_BYTE;
+
 import java.io.IOException;
+import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
@@ -14,6 +13,7 @@ import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
+import org.rale.owner.CFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,14 +35,6 @@ public final class ServiceManager {
 
   /** The interval for retrying a failed READY notification when the watchdog is off. */
   private static final long RETRY_NANOS = 1_000_000_000;
-
-  private interface CLibrary extends Library {
-    int socket(int domain, int type, int protocol) throws LastErrorException;
-
-    NativeLong sendto(
-        int socket, byte[] data, NativeLong size, int flags, byte[] address, int addressSize)
-        throws LastErrorException;
-  }
 
   private final byte @Nullable [] address;
   private final long watchdogNanos;
@@ -167,18 +159,24 @@ public final class ServiceManager {
       return true;
     }
     byte[] data = state.getBytes(StandardCharsets.UTF_8);
-    try {
-      CLibrary c = Native.load("c", CLibrary.class);
+    try (Arena arena = Arena.ofConfined()) {
       if (socket < 0) {
-        socket = c.socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+        socket = CFunction.named("socket").callChecked(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
       }
       // Only the READY notification is worth blocking for.
       int flags = MSG_NOSIGNAL | (state.startsWith("READY") ? 0 : MSG_DONTWAIT);
-      c.sendto(socket, data, new NativeLong(data.length), flags, address, address.length);
+      CFunction.named("sendto")
+          .callChecked(
+              socket,
+              arena.allocateFrom(JAVA_BYTE, data).address(),
+              data.length,
+              flags,
+              arena.allocateFrom(JAVA_BYTE, address).address(),
+              address.length);
       return true;
-    } catch (LastErrorException | LinkageError e) {
+    } catch (IOException e) {
       // A node that can't notify systemd still serves its clients.
-      log.warn("could not send {} to systemd: {}", state, e.toString());
+      log.warn("could not send {} to systemd: {}", state, e.getMessage());
       return false;
     }
   }

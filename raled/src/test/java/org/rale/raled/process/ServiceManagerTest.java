@@ -1,11 +1,11 @@
 package org.rale.raled.process;
 
+import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.sun.jna.LastErrorException;
-import com.sun.jna.Library;
-import com.sun.jna.Native;
-import com.sun.jna.NativeLong;
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
@@ -15,6 +15,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.rale.owner.CFunction;
 
 /** The notifications that arrive at a socket like systemd's. */
 class ServiceManagerTest {
@@ -22,45 +23,40 @@ class ServiceManagerTest {
 
   @TempDir Path dir;
 
-  interface CLibrary extends Library {
-    int socket(int domain, int type, int protocol) throws LastErrorException;
-
-    int bind(int socket, byte[] address, int addressSize) throws LastErrorException;
-
-    NativeLong recv(int socket, byte[] data, NativeLong size, int flags) throws LastErrorException;
-
-    int close(int descriptor);
-  }
-
   /** The other end: a Unix datagram socket. */
   private static final class Receiver implements AutoCloseable {
-    private static final CLibrary C = Native.load("c", CLibrary.class);
-    private final int socket = C.socket(1, 2, 0);
+    private final int socket = CFunction.named("socket").callChecked(1, 2, 0);
 
     /**
      * @param name the path, or a name that begins with a zero byte for an abstract address
      */
-    Receiver(String name) {
+    Receiver(String name) throws IOException {
       byte[] path = name.getBytes(StandardCharsets.UTF_8);
       ByteBuffer address = ByteBuffer.allocate(2 + path.length).order(ByteOrder.nativeOrder());
-      C.bind(socket, address.putShort((short) 1).put(path).array(), 2 + path.length);
+      address.putShort((short) 1).put(path);
+      try (Arena arena = Arena.ofConfined()) {
+        MemorySegment copy = arena.allocateFrom(JAVA_BYTE, address.array());
+        CFunction.named("bind").callChecked(socket, copy.address(), copy.byteSize());
+      }
     }
 
-    String next() {
-      byte[] data = new byte[100];
-      int size = C.recv(socket, data, new NativeLong(data.length), 0).intValue();
-      return new String(data, 0, size, StandardCharsets.UTF_8);
+    String next() throws IOException {
+      try (Arena arena = Arena.ofConfined()) {
+        MemorySegment data = arena.allocate(100);
+        int size = CFunction.named("recv").callChecked(socket, data.address(), data.byteSize(), 0);
+        return new String(data.asSlice(0, size).toArray(JAVA_BYTE), StandardCharsets.UTF_8);
+      }
     }
 
     @Override
-    public void close() {
-      C.close(socket);
+    public void close() throws IOException {
+      CFunction.named("close").callChecked(socket);
     }
   }
 
   @Test
   @Timeout(30)
-  void readyAndStoppingAreSentToTheNotifySocketPath() {
+  void readyAndStoppingAreSentToTheNotifySocketPath() throws IOException {
     String path = dir.resolve("notify").toString();
     try (Receiver receiver = new Receiver(path)) {
       ServiceManager manager = ServiceManager.of(Map.of("NOTIFY_SOCKET", path), PID);
@@ -73,7 +69,7 @@ class ServiceManagerTest {
 
   @Test
   @Timeout(30)
-  void notifySocketStartingWithAtSignIsUsedAsAbstractAddress() {
+  void notifySocketStartingWithAtSignIsUsedAsAbstractAddress() throws IOException {
     String name = "rale-test-" + ProcessHandle.current().pid();
     try (Receiver receiver = new Receiver("\0" + name)) {
       ServiceManager.of(Map.of("NOTIFY_SOCKET", "@" + name), PID).stopping();
@@ -83,7 +79,7 @@ class ServiceManagerTest {
 
   @Test
   @Timeout(30)
-  void watchdogIsNotifiedOnlyIfTheNodeMakesProgress() {
+  void watchdogIsNotifiedOnlyIfTheNodeMakesProgress() throws IOException {
     String path = dir.resolve("notify").toString();
     try (Receiver receiver = new Receiver(path)) {
       ServiceManager manager =
@@ -100,7 +96,7 @@ class ServiceManagerTest {
 
   @Test
   @Timeout(30)
-  void watchdogIsNotifiedPeriodically() {
+  void watchdogIsNotifiedPeriodically() throws IOException {
     String path = dir.resolve("notify").toString();
     try (Receiver receiver = new Receiver(path)) {
       Map<String, String> environment =
@@ -118,7 +114,7 @@ class ServiceManagerTest {
 
   @Test
   @Timeout(30)
-  void watchdogIsNotNotifiedIfWatchdogPidNamesAnotherProcess() {
+  void watchdogIsNotNotifiedIfWatchdogPidNamesAnotherProcess() throws IOException {
     String path = dir.resolve("notify").toString();
     try (Receiver receiver = new Receiver(path)) {
       Map<String, String> environment =
@@ -135,7 +131,7 @@ class ServiceManagerTest {
 
   @Test
   @Timeout(30)
-  void relativeNotifySocketIsIgnored() {
+  void relativeNotifySocketIsIgnored() throws IOException {
     String path = dir.resolve("notify").toString();
     try (Receiver receiver = new Receiver(path)) {
       String relative = Path.of("").toAbsolutePath().relativize(Path.of(path)).toString();

@@ -51,7 +51,6 @@ class NoExecIT {
       node.start();
       node.signal("USR2");
       Until.holds("epoll", () -> node.log().contains("0 client connections over epoll"));
-      assertThat(node.log()).doesNotContain("SIGQUIT prints");
     }
   }
 

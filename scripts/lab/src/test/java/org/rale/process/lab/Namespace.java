@@ -3,11 +3,11 @@ package org.rale.process.lab;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.rale.process.lab.Unchecked.unchecked;
 
-import com.sun.jna.NativeLibrary;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.lang.foreign.Arena;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.Callable;
@@ -15,6 +15,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.rale.owner.CFunction;
 
 /**
  * A set of namespaces whose first process is a shell that reads from this JVM. However the JVM
@@ -89,12 +90,7 @@ final class Namespace implements AutoCloseable {
   <T> T inNetwork(Callable<T> action) {
     FutureTask<T> task =
         new FutureTask<>(() -> {
-          int descriptor = libc("open", proc("ns/net").toString(), 0);
-          try {
-            libc("setns", descriptor, 0);
-          } finally {
-            libc("close", descriptor);
-          }
+          enter(proc("ns/net"));
           return action.call();
         });
     Thread thread = new Thread(task, "lab-network");
@@ -103,12 +99,24 @@ final class Namespace implements AutoCloseable {
     return unchecked(task::get);
   }
 
-  private static int libc(String function, Object... arguments) throws IOException {
-    int result = NativeLibrary.getInstance("c").getFunction(function).invokeInt(arguments);
-    if (result < 0) {
-      throw new IOException(function + " failed with error " + com.sun.jna.Native.getLastError());
+  /** Uses fopen, because open is variadic. */
+  private static void enter(Path namespace) throws IOException {
+    try (Arena arena = Arena.ofConfined()) {
+      CFunction fopen = CFunction.named("fopen");
+      CFunction.Result file =
+          fopen.call(
+              arena.allocateFrom(namespace.toString()).address(),
+              arena.allocateFrom("re").address());
+      if (file.register() == 0) {
+        throw fopen.failure(file.errno());
+      }
+      try {
+        CFunction.named("setns")
+            .callChecked(CFunction.named("fileno").callChecked(file.register()), 0);
+      } finally {
+        CFunction.named("fclose").callChecked(file.register());
+      }
     }
-    return result;
   }
 
   /** Returns what its processes have used, including those that have ended. */

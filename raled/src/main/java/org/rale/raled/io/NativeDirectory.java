@@ -1,4 +1,4 @@
-package org.rale.owner;
+package org.rale.raled.io;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -8,18 +8,18 @@ import java.util.List;
 import java.util.Optional;
 
 /** Finds a directory into which this user can unpack a native library, and load it from there. */
-public final class NativeDirectory {
-  /** About five times the size of the libraries. */
+final class NativeDirectory {
+  /** About ten times the size of Netty's library. */
   private static final long ROOM_BYTES = 1 << 20;
 
   private NativeDirectory() {}
 
   /** Returns the first of these directories from which a library can be loaded. */
-  public static Optional<Path> find(List<Path> directories) {
+  static Optional<Path> find(List<Path> directories) {
     return directories.stream().filter(NativeDirectory::permits).findFirst();
   }
 
-  public static boolean permits(Path directory) {
+  static boolean permits(Path directory) {
     try {
       Path probe =
           Files.createTempFile(

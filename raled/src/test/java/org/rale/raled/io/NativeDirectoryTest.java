@@ -1,4 +1,4 @@
-package org.rale.owner;
+package org.rale.raled.io;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
