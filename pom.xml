@@ -44,7 +44,6 @@
     <jspecify.version>1.0.1</jspecify.version>
     <snakeyaml.version>3.2</snakeyaml.version>
     <logback.version>1.6.10</logback.version>
-    <jna.version>5.19.1</jna.version>
     <netty.version>4.2.22.Final</netty.version>
     <pgjdbc.version>42.7.15</pgjdbc.version>
     <checker-qual.version>4.5.0</checker-qual.version>
@@ -258,11 +257,6 @@
         <groupId>ch.qos.logback</groupId>
         <artifactId>logback-classic</artifactId>
         <version>${logback.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>net.java.dev.jna</groupId>
-        <artifactId>jna</artifactId>
-        <version>${jna.version}</version>
       </dependency>
       <dependency>
         <groupId>info.picocli</groupId>

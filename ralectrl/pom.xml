@@ -52,11 +52,6 @@
       <groupId>org.hdrhistogram</groupId>
       <artifactId>HdrHistogram</artifactId>
     </dependency>
-    <!-- For LOCK, to pass descriptors on. -->
-    <dependency>
-      <groupId>net.java.dev.jna</groupId>
-      <artifactId>jna</artifactId>
-    </dependency>
     <!-- The annotations of pgjdbc, which only the compiler needs. -->
     <dependency>
       <groupId>org.checkerframework</groupId>

@@ -52,11 +52,6 @@
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
     </dependency>
-    <!-- To give up root's privileges. -->
-    <dependency>
-      <groupId>net.java.dev.jna</groupId>
-      <artifactId>jna</artifactId>
-    </dependency>
     <!-- Only to read Patroni's configuration. -->
     <dependency>
       <groupId>org.snakeyaml</groupId>

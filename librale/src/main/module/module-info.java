@@ -2,11 +2,9 @@
  * The embeddable node. Programs for earlier releases know the jar as an automatic module, so the
  * name is the jar's, and every package is exported and open.
  */
-@SuppressWarnings("requires-automatic") // JNA, which an embedded node does not need.
 open module librale {
   requires org.slf4j;
   requires tools.jackson.core;
-  requires static com.sun.jna;
   requires static org.jspecify;
 
   exports org.rale;

@@ -96,7 +96,7 @@ public final class Root {
   public static void become(Owner owner) throws IOException {
     int[] groups = owner.groups().stream().mapToInt(Integer::parseUnsignedInt).toArray();
     // This search opens all jars, which the user may be unable to read.
-    var unused = ClassLoader.getSystemResource("org/rale/no-such-resource");
+    var _ = ClassLoader.getSystemResource("org/rale/no-such-resource");
     // The C library applies these calls to every thread of the process.
     try (Arena arena = Arena.ofConfined()) {
       CFunction.named("setgroups")

@@ -184,11 +184,10 @@ final class CommandStarter {
     return strings.subList(0, strings.size() - 1);
   }
 
-  /** ProcessBuilder encodes with the default charset in Java 17, and later with the locale's. */
+  /** ProcessBuilder encodes with the locale's charset. */
   private static boolean isText(String raw) {
     byte[] bytes = raw.getBytes(ISO_8859_1);
-    return Arrays.equals(text(raw).getBytes(LOCALE_CHARSET), bytes)
-        && Arrays.equals(text(raw).getBytes(Charset.defaultCharset()), bytes);
+    return Arrays.equals(text(raw).getBytes(LOCALE_CHARSET), bytes);
   }
 
   private static String text(String raw) {

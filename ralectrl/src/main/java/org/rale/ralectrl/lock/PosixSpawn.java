@@ -65,7 +65,7 @@ final class PosixSpawn {
       }
     } finally {
       for (int end : ends) {
-        var unused = CFunction.named("close").call(end);
+        var _ = CFunction.named("close").call(end);
       }
     }
   }

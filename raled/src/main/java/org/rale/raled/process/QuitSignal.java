@@ -20,6 +20,6 @@ public final class QuitSignal {
   /** Restores the default action of SIGQUIT, which ends the process. */
   public static void restoreDefault() {
     // It fails only for a signal that does not exist or can't be handled.
-    var unused = CFunction.named("signal").call(SIGQUIT, SIG_DFL);
+    var _ = CFunction.named("signal").call(SIGQUIT, SIG_DFL);
   }
 }
