@@ -62,6 +62,12 @@ sizes_heap() {
   esac
 }
 
+# Options for a program that must start quickly.
+# CompileCommand: Jackson initializes BigDecimal, which computes large powers of five. Interpreted, that takes 30 ms.
+# useNativeAccessorOnly: otherwise reflection generates classes.
+starting='-XX:CompileCommand=quiet -XX:CompileCommand=CompileThresholdScaling,java.math.BigInteger::*,0.01
+  -Djdk.reflect.useNativeAccessorOnly=true'
+
 # Sets resting to options for a daemon: without them, two of Java's threads wake five times a second for nothing.
 # Later releases may drop such diagnostic options.
 choose_resting() {
