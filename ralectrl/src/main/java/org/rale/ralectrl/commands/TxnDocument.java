@@ -6,6 +6,7 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.rale.client.output.ExitCode;
@@ -123,7 +124,7 @@ final class TxnDocument {
         throw malformed("unexpected text after the JSON object");
       }
     } catch (JacksonIOException e) {
-      throw e.getCause();
+      throw Objects.requireNonNull(e.getCause());
     } catch (JacksonException e) {
       throw malformed(where(e.getLocation()) + withoutSource(e.getOriginalMessage()));
     }

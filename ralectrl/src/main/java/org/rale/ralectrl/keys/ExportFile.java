@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.rale.access.UsersKey;
 import org.rale.bytes.Bytes;
@@ -129,7 +130,7 @@ public final class ExportFile implements Closeable {
     } catch (UnexpectedEndOfInputException e) {
       throw invalid("it is incomplete");
     } catch (JacksonIOException e) {
-      throw unreadable(name, e.getCause());
+      throw unreadable(name, Objects.requireNonNull(e.getCause()));
     } catch (JacksonException e) {
       String place =
           e.getLocation() == null ? "" : " (at byte " + e.getLocation().getByteOffset() + ")";
