@@ -171,11 +171,12 @@ final class PosixSpawn {
       try (Arena arena = Arena.ofConfined()) {
         MemorySegment found = arena.allocate(JAVA_INT);
         CFunction.Result result;
-        while ((result = waitpid.call(pid, found.address(), 0)).value() < 0) {
-          if (result.errno() != EINTR) {
-            exitCode.complete(ExitCode.LOCK_FAILED);
-            return;
-          }
+        do {
+          result = waitpid.call(pid, found.address(), 0);
+        } while (result.value() < 0 && result.errno() == EINTR);
+        if (result.value() < 0) {
+          exitCode.complete(ExitCode.LOCK_FAILED);
+          return;
         }
         int status = found.get(JAVA_INT, 0);
         int signal = status & SIGNAL_MASK;
