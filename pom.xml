@@ -437,6 +437,7 @@
                 junit.jupiter.execution.parallel.mode.classes.default = concurrent
                 junit.jupiter.execution.parallel.config.dynamic.factor = ${test.processes.per.core}
                 junit.jupiter.execution.parallel.config.dynamic.max-pool-size-factor = 1
+                junit.jupiter.execution.parallel.config.executor-service = FORK_JOIN_POOL
                 junit.jupiter.testclass.order.default = org.junit.jupiter.api.ClassOrderer$OrderAnnotation
               </configurationParameters>
             </properties>
