@@ -27,7 +27,8 @@ jobs:
       - name: Install Maven 3.10
         working-directory: ${{ runner.temp }}
         run: |
-          mvn -q -B -ntp dependency:copy -Dartifact=org.apache.maven:apache-maven:3.10.3:tar.gz:bin -DoutputDirectory=.
+          mvn -q -B -ntp org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy \
+            -Dartifact=org.apache.maven:apache-maven:3.10.3:tar.gz:bin -DoutputDirectory=.
           tar -x -f apache-maven-3.10.3-bin.tar.gz
           echo "$PWD/apache-maven-3.10.3/bin" >>"$GITHUB_PATH"
       - run: ${{ matrix.command }}
