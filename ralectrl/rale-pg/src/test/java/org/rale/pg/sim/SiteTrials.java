@@ -110,6 +110,11 @@ final class SiteTrials {
               .allMatch(each -> TwoSites.reports(each, ProblemCode.MISSING_WAL))) {
         run(site, SiteCommand.Kind.PROMOTE_FORCED);
       }
+      if (impatient) {
+        site.machines.stream()
+            .filter(SiteTrials::isAwaitedInVain)
+            .forEach(each -> site.faults.strike(Fault.SERVICE_STOPPED, each, PATIENCE_MS));
+      }
     }
     World site = dice.pick(sites.both);
     World other = sites.other(site);
@@ -124,6 +129,19 @@ final class SiteTrials {
         && refusal.hint().contains("promote --force")) {
       run(other, SiteCommand.Kind.PROMOTE_FORCED);
     }
+  }
+
+  /**
+   * Returns whether a hint says to stop a server that can never be promoted, because its rewind's
+   * source was lost before it became consistent. A wait for any other server must end by itself.
+   */
+  private static boolean isAwaitedInVain(Machine machine) {
+    return machine.hasUsableData()
+        && machine.disk.consistentAt > machine.disk.log.end()
+        && machine.world.store.state().members().stream()
+            .map(member -> member.agent().problem())
+            .anyMatch(problem ->
+                problem != null && problem.hint().endsWith("stop the agent of " + machine.name));
   }
 
   private SiteCommand run(World site, SiteCommand.Kind kind) {
