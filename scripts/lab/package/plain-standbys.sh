@@ -105,6 +105,9 @@ take_the_way_back() {
   value[site-token]=$(site_token dr1)
   site_page 'Start following' 2
   place[pg1]=pg1 place[dr1]=dr1 place[dr2]=dr2
+  has_ledger pg1 pg2
+  install -d -m 1777 "$work/machines/returned-backups"
+  logged pg1 rale-pg backup enable --repository /mnt/returned-backups --yes
   both_sites_healthy
   site_page 'Switch sites'
   writes_at first
