@@ -60,6 +60,7 @@
     <!-- libraries for tests -->
     <archunit.version>1.5.1</archunit.version>
     <assertj.version>3.27.7</assertj.version>
+    <byte-buddy.version>1.18.18</byte-buddy.version>
     <!-- An etcd client. Its dependencies are raised to the server's versions. -->
     <jetcd.version>0.8.7</jetcd.version>
     <hikaricp.version>7.1.0</hikaricp.version>
@@ -116,6 +117,7 @@
     <test.forks>2</test.forks>
     <test.jit.args>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=400m</test.jit.args>
     <test.heap.args>-XX:+UseSerialGC -Xms1g -XX:+UseTransparentHugePages -Xlog:pagesize=off</test.heap.args>
+    <test.agent>${settings.localRepository}/net/bytebuddy/byte-buddy-agent/${byte-buddy.version}/byte-buddy-agent-${byte-buddy.version}.jar</test.agent>
     <!-- Tests with real daemons that run at a time, per core. More would starve each other. -->
     <test.processes.per.core>2</test.processes.per.core>
     <!-- Extra options that a module gives Error Prone, and that a profile gives the test JVM. -->
@@ -308,6 +310,18 @@
     </dependencies>
   </dependencyManagement>
 
+  <dependencies>
+    <!-- Every JVM of the unit tests starts with this agent, and Jazzer uses it. Otherwise Jazzer attaches
+         to its own JVM through /tmp/.java_pidPID. That fails if a killed JVM of another user has left a
+         socket there, and the QUIT that it sends stops a JVM that has run raled's main program. -->
+    <dependency>
+      <groupId>net.bytebuddy</groupId>
+      <artifactId>byte-buddy-agent</artifactId>
+      <version>${byte-buddy.version}</version>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
+
   <build>
     <directory>${project.basedir}/${build.directory.name}</directory>
     <pluginManagement>
@@ -405,9 +419,7 @@
             <groups>${test.unit.groups}</groups>
             <forkCount>${test.forks}</forkCount>
             <reuseForks>true</reuseForks>
-            <!-- StartAttachListener: otherwise Jazzer attaches by sending QUIT, which stops a JVM that
-                 has run raled's main program. -->
-            <argLine>@{coverage.args} --enable-native-access=ALL-UNNAMED -Xmx1g ${test.jit.args} ${test.heap.args} -XX:+StartAttachListener</argLine>
+            <argLine>@{coverage.args} --enable-native-access=ALL-UNNAMED -Xmx1g ${test.jit.args} ${test.heap.args} "-javaagent:${test.agent}" -XX:-EnableDynamicAgentLoading</argLine>
             <systemPropertyVariables>
               <!-- The fuzz tests only replay saved inputs here, so they need no instrumentation. -->
               <jazzer.hooks>false</jazzer.hooks>
