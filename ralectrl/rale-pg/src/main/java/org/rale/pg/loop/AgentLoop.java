@@ -240,6 +240,7 @@ public final class AgentLoop {
       if (input instanceof AgentInput.Exchanged exchanged) {
         server.rememberLease(exchanged.lease());
         shared.useLease(exchanged.lease());
+        shared.observe(exchanged.cluster());
         server.observe(exchanged.cluster());
         store.observe(exchanged.cluster());
       } else if (input instanceof AgentInput.Reloaded reloaded) {

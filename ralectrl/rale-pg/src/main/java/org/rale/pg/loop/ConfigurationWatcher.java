@@ -6,8 +6,10 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.ConfigurationReport;
 import org.rale.agentkeys.ConfigurationReport.Result;
+import org.rale.agentkeys.Key;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.SharedConfiguration;
@@ -53,11 +55,13 @@ final class ConfigurationWatcher {
   private volatile long lease;
   private volatile List<Problem> warnings = List.of();
 
+  /** Whether the store may have a report of this server. */
+  private volatile boolean reported;
+
   private @Nullable Connection connection;
   private Result current = Result.NONE;
   private Result proposal = Result.NONE;
   private int failures;
-  private String reported = "";
   private long reportedOn;
 
   private record Connection(StoreSettings settings, StoreChannel channel, StoreWatch watch) {}
@@ -82,6 +86,13 @@ final class ConfigurationWatcher {
     }
   }
 
+  /** A restored store may have a report that this server has since withdrawn. */
+  void observe(ClusterState cluster) {
+    if (cluster.has(Key.RESTORED)) {
+      reported = true;
+    }
+  }
+
   void configure(Settings reloaded) {
     settings = reloaded;
     reconfigured.release();
@@ -93,7 +104,7 @@ final class ConfigurationWatcher {
 
   private void round() throws InterruptedException {
     Settings now = settings;
-    if (!now.sharedConfiguration() && reported.isEmpty()) {
+    if (!now.sharedConfiguration() && !reported) {
       warnings = List.of();
       orders.stop();
       if (sites.isDue()) {
@@ -111,12 +122,13 @@ final class ConfigurationWatcher {
           now.sharedConfiguration()
               ? follow(cluster, new ConfigurationStore(open.channel(), now.cluster())).encode()
               : "";
-      if (!report.equals(reported) || held != reportedOn) {
+      if (held != reportedOn || !cluster.has(path, report)) {
+        reported = true;
         cluster.write(
             report.isEmpty() ? Update.NONE.delete(path) : Update.NONE.put(path, report, held));
-        reported = report;
         reportedOn = held;
       }
+      reported = !report.isEmpty();
       Deadline nextRound = Deadline.in(INTERVAL);
       while (now.sharedConfiguration()
           && orders.step(new ConfigurationStore(open.channel(), now.cluster()), cluster, lease)) {

@@ -43,7 +43,7 @@ final class OrderWatcher {
 
   private CompletableFuture<?> work = CompletableFuture.completedFuture(null);
   private @Nullable OrderRun run;
-  private List<Object> reported = List.of();
+  private long reportedOn;
   private volatile List<Problem> warnings = List.of();
 
   /** Whether the site has followed since the repository was last examined. */
@@ -135,9 +135,10 @@ final class OrderWatcher {
       return timer.isUninformed();
     }
     Order.Reply reply = run.reply();
-    if (!reported.equals(List.of(reply, lease))) {
-      keys.write(Update.NONE.put(Order.Reply.path(node), reply.encode(), lease));
-      reported = List.of(reply, lease);
+    String path = Order.Reply.path(node);
+    if (lease != reportedOn || !keys.has(path, reply.encode())) {
+      keys.write(Update.NONE.put(path, reply.encode(), lease));
+      reportedOn = lease;
     }
     return reply.state() == Order.Reply.State.RUNNING;
   }

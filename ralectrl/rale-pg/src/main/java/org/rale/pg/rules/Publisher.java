@@ -17,6 +17,7 @@ import org.rale.agentkeys.KnownServer;
 import org.rale.agentkeys.Position;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.StoredValue;
 import org.rale.agentkeys.Text;
 import org.rale.agentkeys.Update;
 import org.rale.pg.rules.cycle.JobSlot;
@@ -59,6 +60,9 @@ final class Publisher {
   /** The same at a following site. Nothing waits for its positions while they keep advancing. */
   private static final long FOLLOWING_POSITIONS_MS = 2000;
 
+  /** A report takes new settings along only this often, so that their refusal blocks no report. */
+  private static final long SETTINGS_MS = 5000;
+
   private final Outbox out;
   private final DiskHealth disk;
   private final PrimaryLock lock;
@@ -75,7 +79,12 @@ final class Publisher {
   private long lease;
   private long publishedAt = LONG_AGO;
   private long diskPublishedAt = LONG_AGO;
-  private String settings = "";
+  private long settingsSentAt = LONG_AGO;
+
+  private StoredValue restored = StoredValue.ABSENT;
+
+  /** The settings that the store has on the lease; null if that is unknown. */
+  private @Nullable String settings = "";
 
   /** The position of the primary that this standby has yet to replay, and since when. */
   private long behindLsn;
@@ -110,6 +119,12 @@ final class Publisher {
     AgentReport stored = cluster.member(seen.node());
     long current = lock.lease();
     Report.Archived archived = seen.report().notes().archived();
+    if (!restored.equals(cluster.get(Key.RESTORED))) {
+      // The backup may have this lease, and on it the settings of that time.
+      restored = cluster.get(Key.RESTORED);
+      settings = null;
+    }
+    boolean hasNewSettings = !seen.report().notes().settings().equals(settings);
     // A position within the shutdown record would look like WAL that was written after it.
     boolean reports =
         health.isServing(seen)
@@ -131,18 +146,30 @@ final class Publisher {
         update = withRecord(seen, update);
       }
       publishedAt = seen.now();
-      out.write(seen, update, later -> published(current));
+      if (hasNewSettings && lease == current && seen.since(settingsSentAt) >= SETTINGS_MS) {
+        // With a slow store, a report is always due.
+        writeWithSettings(seen, update);
+      } else {
+        out.write(seen, update, later -> published(current));
+      }
     } else if (lock.held() && archived.isNewTo(cluster)) {
       out.write(seen, archived.addTo(seen.asHolder(), cluster));
-    } else if (!settings.equals(seen.report().notes().settings())) {
-      String next = seen.report().notes().settings();
-      out.write(
-          seen,
-          Update.NONE.put(ClusterState.SETTINGS + seen.node(), next, current),
-          later -> settings = next);
+    } else if (hasNewSettings) {
+      writeWithSettings(seen, Update.NONE);
     } else {
       register(seen);
     }
+  }
+
+  private void writeWithSettings(Observation seen, Update update) {
+    String next = seen.report().notes().settings();
+    settingsSentAt = seen.now();
+    // The write may be applied without a confirmation.
+    settings = null;
+    out.write(
+        seen,
+        update.put(ClusterState.SETTINGS + seen.node(), next, lock.lease()),
+        later -> settings = next);
   }
 
   /** Corrects only the state of the disk in the last report. */

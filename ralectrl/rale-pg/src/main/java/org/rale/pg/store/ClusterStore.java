@@ -178,6 +178,15 @@ public final class ClusterStore {
         get(List.of(path)).entries().getOrDefault(path, StoredValue.ABSENT).value());
   }
 
+  /**
+   * Returns whether the key has this value; an absent key has the empty one. A writer cannot tell
+   * from its own memory, because a restore of the store brings back an earlier value, on the same
+   * lease.
+   */
+  public boolean has(String path, String value) throws Failure {
+    return getExact(List.of(path)).getOrDefault(path, StoredValue.ABSENT).value().equals(value);
+  }
+
   /** Returns the keys that exist, with values that are neither checked nor cleaned. */
   Map<String, StoredValue> getExact(List<String> paths) throws Failure {
     return get(paths, /* clean= */ false).entries();

@@ -85,6 +85,20 @@ final class OrderWatcherTest {
   }
 
   @Test
+  void replyIsRepeatedIfARestoredStoreHasAnEarlierOne() throws Exception {
+    order(ID, Order.Task.CHECK_STANZA, "a");
+    step();
+    Map<String, StoredValue> backup = Map.copyOf(entries);
+    worker.remove().run();
+    step();
+
+    entries.putAll(backup);
+    assertThat(keys.reply("a").state()).isEqualTo(Order.Reply.State.RUNNING);
+    step();
+    assertThat(keys.reply("a").message()).contains("does not understand the order");
+  }
+
+  @Test
   void nextOrderCancelsTheLastAndGetsItsOwnReply() throws Exception {
     order(ID, Order.Task.CHECK_STANZA, "a");
     step();

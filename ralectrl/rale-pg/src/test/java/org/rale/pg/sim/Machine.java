@@ -73,6 +73,9 @@ final class Machine {
   /** PostgreSQL's processes per processor, as the agent reports them. */
   int crowding;
 
+  /** PostgreSQL's settings, as the agent reports them. */
+  String settings = "";
+
   /** Whether its firewall bars the witness, which is the only machine to answer. */
   boolean barsWitness;
 

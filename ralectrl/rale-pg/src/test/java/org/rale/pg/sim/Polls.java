@@ -295,7 +295,7 @@ final class Polls {
     Report.Notes notes =
         new Report.Notes(
             List.of(),
-            "",
+            machine.settings,
             archived(server),
             warnings,
             "",

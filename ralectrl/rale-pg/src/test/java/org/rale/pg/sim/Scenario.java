@@ -204,6 +204,7 @@ final class Scenario {
         machine.postgres.recovery.disconnect();
       }
       case "sessions" -> machine.crowding = Integer.parseInt(words.get(0));
+      case "set" -> machine.settings = words.get(0);
       case "correct-files" -> {
         machine.relieve(Trouble.RELOADS_IGNORED);
         machine.postgres.autoConf.reload();

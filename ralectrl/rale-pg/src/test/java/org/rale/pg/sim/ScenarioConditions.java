@@ -119,6 +119,7 @@ final class ScenarioConditions {
       case "passes" ->
           () -> machine.agent != null && passes(machine.agent.roleStatus(), words.get(0));
       case "reports-all-wal" -> () -> state().member(machine.name).lsn() == machine.disk.log.end();
+      case "reports-setting" -> () -> world.store.settingsOf(machine).equals(words.get(0));
       case "knows-lag" -> () -> state().member(machine.name).lagSeconds() >= 0;
       case "has-archived" -> () -> machine.disk.unarchived() == 0;
       case "has-stand-in" -> () -> machine.postgres.syncCommit.standInRow().isPresent();

@@ -56,6 +56,12 @@ final class Store implements ClusterStore.Channel {
     return state;
   }
 
+  /** Returns the key with PostgreSQL's settings, which {@link #state} omits; empty if absent. */
+  String settingsOf(Machine machine) {
+    Item item = table.get(Bytes.utf8(PREFIX + ClusterState.SETTINGS + machine.name));
+    return item == null ? "" : item.value().toText();
+  }
+
   boolean isDown() {
     return world.now() < downUntil;
   }

@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.rale.process.lab.Machine.RALED_CONF;
 
 import java.time.Duration;
+import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.ConfigurationReport;
 import org.rale.process.Until;
 import org.rale.process.lab.ClusterTest;
 import org.rale.process.lab.Machine;
@@ -54,6 +57,32 @@ class StoreRestoreIT {
       assertThat(token(cluster)).isGreaterThan(token + 100_000);
     }
     cluster.switchOver();
+  }
+
+  /** The backup has the standby's lease, so the keys on that lease do not expire. */
+  @ClusterTest
+  void agentCorrectsWhatTheBackupSaysOfItsServer(PgCluster cluster) {
+    Server standby = cluster.standby();
+    String report = ConfigurationReport.path(standby.name());
+    String settings = ClusterState.SETTINGS + standby.name();
+    Callable<Boolean> current =
+        () ->
+            cluster.store().get(report).isEmpty()
+                && cluster.store().get(settings).contains("work_mem=7168kB");
+    Until.holds("the store has the report", () -> !cluster.store().get(report).isEmpty());
+    cluster.witness().ralectrl("BACKUP", BACKUP).require();
+    standby.configure("work_mem = 7MB");
+    standby.configureAgent("shared_configuration = off");
+    standby.ralePg("reload").require();
+    Until.holds("the store has both changes", current);
+
+    Processes postgres = cluster.primary().postgres();
+    cluster.expectDisruption("the store is restored");
+    cluster.machines().forEach(Machine::stopRaled);
+    restore(cluster, BACKUP);
+    postgres.awaitExit();
+    cluster.awaitHealthy();
+    Until.holds("the store has both changes again", current);
   }
 
   private static long token(PgCluster cluster) {
