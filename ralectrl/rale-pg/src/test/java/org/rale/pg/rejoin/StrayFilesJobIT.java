@@ -13,6 +13,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.rale.agentkeys.Key;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Runner;
@@ -180,6 +181,8 @@ final class StrayFilesJobIT {
     startAsStandby(server);
     server.promote(2);
     server.awaitBackground("it has skipped them", () -> !server.data().hasCrashMark());
+    // Otherwise the standby may take up its slot now, reconnect, and miss the shutdown checkpoint.
+    cluster.put(Key.SWITCHOVER.path(), "to=" + primary.name());
     primary.catchUp(server);
     server.stop();
     primary.promote(3);
