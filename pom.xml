@@ -6,7 +6,7 @@
 
   <groupId>org.rale</groupId>
   <artifactId>rale-parent</artifactId>
-  <version>0.9.0</version>
+  <version>0.10.0</version>
   <packaging>pom</packaging>
 
   <name>RALE</name>

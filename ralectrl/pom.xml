@@ -7,7 +7,7 @@
   <parent>
     <groupId>org.rale</groupId>
     <artifactId>rale-parent</artifactId>
-    <version>0.9.0</version>
+    <version>0.10.0</version>
   </parent>
 
   <artifactId>ralectrl</artifactId>

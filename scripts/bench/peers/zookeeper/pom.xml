@@ -8,7 +8,7 @@
        would change the versions of the libraries that ZooKeeper is released with. -->
   <groupId>org.rale</groupId>
   <artifactId>load-zookeeper</artifactId>
-  <version>0.9.0</version>
+  <version>0.10.0</version>
   <packaging>pom</packaging>
   <name>load-zookeeper</name>
   <description>Server and client of ZooKeeper in scripts/bench/compare.</description>
