@@ -213,8 +213,6 @@ public record AgentReport(
     if (!accessRules.isEmpty()) {
       text.append(" hba=").append(accessRules);
     }
-    // BESIDE-0.8: its commands refuse --in-place unless every agent has this field.
-    text.append(" overwrites=1");
     text.append(slots.encode()).append(traits.encode());
     if (!durabilityRisks.isEmpty()) {
       text.append(" risks=").append(MessageWord.encode(durabilityRisks));
@@ -253,13 +251,9 @@ public record AgentReport(
         traits);
   }
 
-  /**
-   * Returns whether its agent is of a release before 0.8. That also seems so while the details are
-   * missing, so one read is no proof.
-   */
+  /** Returns whether its agent is of a release before 0.9, which was the first to name itself. */
   public boolean hasUnsupportedAgent() {
-    // BESIDE-0.8: its agents report no release, and only their site tells them from earlier ones.
-    return traits.release().isEmpty() && agent.site() == null;
+    return traits.release().isEmpty();
   }
 
   /** Returns whether the agents may choose it as the primary by themselves. */

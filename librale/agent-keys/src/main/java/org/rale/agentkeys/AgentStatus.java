@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param unarchivedSeconds for how long the oldest completed WAL segment has waited for the
  *     archiver; {@link Text#UNKNOWN} unless this is a primary that archives
  * @param nearMisses null if they are not known
- * @param site null if it is not known; see {@link AgentReport#hasUnsupportedAgent}
+ * @param site null if it is not known
  */
 public record AgentStatus(
     String state,

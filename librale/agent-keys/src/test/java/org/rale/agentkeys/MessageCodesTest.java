@@ -142,18 +142,8 @@ class MessageCodesTest {
   }
 
   @Test
-  void onlyAnAgentWithNeitherAReleaseNorASiteIsUnsupported() {
-    String withSite =
-        "detail/node/pg2="
-            + DETAILS.strip().replace("\"later\"", "\"site\":{},\"later\"").replace("\n", "");
-
+  void onlyAnAgentWithoutAReleaseIsUnsupported() {
     assertThat(States.healthy().member("pg2").hasUnsupportedAgent()).isTrue();
-    assertThat(
-            States.healthy(States.says("pg2", Problem.of(ProblemCode.UNKNOWN, "x")))
-                .member("pg2")
-                .hasUnsupportedAgent())
-        .isTrue();
-    assertThat(States.healthy(withSite).member("pg2").hasUnsupportedAgent()).isFalse();
     assertThat(
             States.healthy(States.STANDBY + " release=0.9.0").member("pg2").hasUnsupportedAgent())
         .isFalse();

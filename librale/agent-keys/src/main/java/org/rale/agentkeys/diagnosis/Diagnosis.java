@@ -65,7 +65,6 @@ public record Diagnosis(
     SiteSummary site = SiteSummary.of(state);
     SiteProblems sites = new SiteProblems(state, site);
     sites.find().ifPresent(problems::add);
-    sites.olderAgents().ifPresent(problems::add);
     if (!site.own().follows() && !sites.staysOut() && !sites.isUnconfirmed()) {
       ofPrimary(state).ifPresent(problems::add);
     }

@@ -183,28 +183,6 @@ record SiteProblems(ClusterState state, SiteSummary site) {
         SiteHints.UNCONFIRMED);
   }
 
-  /**
-   * BESIDE-0.8: returns a warning while the site has agents of both releases. The older ones elect
-   * a primary after a cold boot, whatever the others do.
-   */
-  Optional<Problem> olderAgents() {
-    List<String> older =
-        state.members().stream()
-            .filter(member -> member.traits().release().isEmpty())
-            .map(AgentReport::name)
-            .toList();
-    if (!site.own().writes() || older.isEmpty() || older.size() == state.members().size()) {
-      return Optional.empty();
-    }
-    return Optional.of(
-        Problem.of(
-                ProblemCode.SITE_UNCONFIRMED,
-                "after a power failure, %s could become the primary without an answer of the other site"
-                    .formatted(String.join(" or ", older)),
-                "finish the upgrade of RALE at this site")
-            .withSeverity(Severity.WARNING));
-  }
-
   private Problem bothWrite() {
     String later = site.own().supersedes(site.other()) ? "this site" : "the other site";
     return Problem.of(

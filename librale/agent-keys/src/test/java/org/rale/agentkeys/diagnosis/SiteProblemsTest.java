@@ -232,15 +232,6 @@ class SiteProblemsTest {
   }
 
   @Test
-  void agentThatWouldNotWaitAfterABootIsNamed() {
-    ClusterState state =
-        writing(view(1, 0, STREAMING, STREAMING), States.STANDBY + " release=0.9.0");
-
-    assertThat(only(state, ProblemCode.SITE_UNCONFIRMED, Severity.WARNING).message())
-        .contains("pg1 could");
-  }
-
-  @Test
   void gapInTheArchiveCountsOnlyOnThePrimary() {
     Problem gap = Problem.of(ProblemCode.ARCHIVE_GAP, "no backup");
     AgentSiteView view = view(1, 0, STREAMING, STREAMING);

@@ -26,7 +26,6 @@ import org.rale.client.connection.Deadline;
 import org.rale.client.output.Failure;
 import org.rale.pg.rules.model.SiteReply;
 import org.rale.pg.rules.sites.SitePairing;
-import org.rale.pg.rules.sites.SiteSwitch;
 import org.rale.pg.site.LinkCertificate;
 
 /** Begins and ends a pairing at the site that writes, and changes its password. */
@@ -119,10 +118,6 @@ public record SitePairingChange(ClusterAdmin admin, Consumer<String> warn) {
    */
   static List<String> check(ClusterState state, Map<String, Map<String, String>> settings)
       throws Failure {
-    SiteSwitch.Refusal older = SitePairing.olderAgent(state);
-    if (older != null) {
-      throw SiteRoleChange.refused(older);
-    }
     if (!state.missing().isEmpty()) {
       String name = state.missing().get(0);
       throw Failure.failed(

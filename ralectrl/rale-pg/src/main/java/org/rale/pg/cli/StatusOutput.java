@@ -24,7 +24,6 @@ import org.rale.agentkeys.diagnosis.Diagnosis;
 import org.rale.agentkeys.diagnosis.SiteSummary;
 import org.rale.agentkeys.diagnosis.Successors;
 import org.rale.client.output.Columns;
-import org.rale.pg.server.configuration.Secrets;
 import org.rale.protocol.JsonLine;
 
 /**
@@ -339,23 +338,10 @@ record StatusOutput(
       for (Map.Entry<String, Map<String, String>> server : settings.entrySet()) {
         values.put(server.getKey(), server.getValue().getOrDefault(name, "default"));
       }
-      if (differ(name, new HashSet<>(values.values()))) {
+      if (new HashSet<>(values.values()).size() > 1) {
         differences.put(name, values);
       }
     }
     return differences;
-  }
-
-  /**
-   * BESIDE-0.8: it reports a short command or URL itself, which can't be compared with its hash.
-   */
-  private static boolean differ(String name, Set<String> values) {
-    List<String> readable = values.stream().filter(value -> !value.startsWith("#")).toList();
-    boolean secretAndHash =
-        values.size() == 2
-            && readable.size() == 1
-            && !values.contains("default")
-            && Secrets.isSecret(name, readable.get(0));
-    return values.size() > 1 && !secretAndHash;
   }
 }

@@ -12,14 +12,15 @@ import org.rale.pg.rules.health.Shutdown;
  * The role of an agent that has not read the store yet, or finds its name in use there (P-08). The
  * key may be this server's own from before a reboot, in which case it ends with its lease.
  *
- * <p>The agent also keeps this role if it starts beside an agent from before release 0.8, which
- * might not wait for its lease. That key too may be left from an agent that has ended.
+ * <p>The agent also keeps this role if it starts beside an agent from before release 0.9, which
+ * ranks the servers differently, and might not wait for its lease. That key too may be left from an
+ * agent that has ended.
  *
  * <p>The agent waits {@code 2 ttl + 5} seconds for such a key to end, and then exits.
  */
 final class Joining implements AgentRole {
   private static final String WAY_ON =
-      "upgrade every server to 0.8 first, or stop all agents, upgrade them, and start them again";
+      "upgrade every server to 0.9 first, or stop all agents, upgrade them, and start them again";
 
   private final Outbox out;
   private final JobSlot jobs;
@@ -76,11 +77,11 @@ final class Joining implements AgentRole {
     if (admissionDeadline == Long.MAX_VALUE) {
       admissionDeadline = seen.now() + limitMs(seen);
       out.warn(
-          "the agent of %s seems to be older than release 0.8: waiting up to %d s for it to end; %s"
+          "the agent of %s seems to be older than release 0.9: waiting up to %d s for it to end; %s"
               .formatted(names, limitMs(seen) / 1000, WAY_ON));
     } else if (hasTimedOut(seen)) {
       out.error(
-          "this agent does not start, because the agent of %s is older than release 0.8: %s"
+          "this agent does not start, because the agent of %s is older than release 0.9: %s"
               .formatted(names, WAY_ON));
     }
   }

@@ -19,7 +19,6 @@ import org.rale.pg.rules.cycle.Observation;
 import org.rale.pg.rules.cycle.Outbox;
 import org.rale.pg.rules.failover.LockContest;
 import org.rale.pg.rules.lock.CollationBar;
-import org.rale.pg.rules.lock.Criterion;
 import org.rale.pg.rules.lock.Eligibility;
 import org.rale.pg.rules.lock.LockUpdates;
 import org.rale.pg.rules.model.Data;
@@ -277,10 +276,7 @@ final class Restoring implements AgentRole {
         continue;
       }
       needed = later(needed, replayed(member));
-      // BESIDE-0.8: its agents would wait for a barred server, which must then say why it can't.
-      boolean counts =
-          Criterion.hasFormerRelease(cluster) ? member.mayLead() : member.mayTakeOver();
-      if (counts && (best == null || precedes(seen, member, best))) {
+      if (member.mayTakeOver() && (best == null || precedes(seen, member, best))) {
         best = member;
       }
     }

@@ -163,7 +163,7 @@ final class Roles {
   }
 
   /**
-   * Returns whether the store has once shown no other agent from before release 0.8. One that
+   * Returns whether the store has once shown no other agent from before release 0.9. One that
    * starts later does not make this agent stop its server.
    */
   private boolean isAdmitted(Observation seen) {

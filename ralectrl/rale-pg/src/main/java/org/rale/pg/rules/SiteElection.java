@@ -50,13 +50,6 @@ final class SiteElection {
   private static final Comparator<AgentReport> BY_WAL =
       Comparator.comparing(SiteElection::receivedBy).thenComparing(AgentReport::position);
 
-  /** BESIDE-0.8: its order; see {@link Criterion#hasFormerRelease}. */
-  private static final Criterion FORMER_ORDER =
-      Criterion.FIT
-          .then(Criterion.highest(Comparator.comparingLong(AgentReport::replayed)))
-          .then(Criterion.PRIORITY)
-          .then(Criterion.NAME);
-
   private final Outbox out;
   private final JobSlot jobs;
   private final StandbyRecovery recovery;
@@ -214,8 +207,7 @@ final class SiteElection {
       }
       return;
     }
-    Criterion ties = Criterion.hasFormerRelease(cluster) ? FORMER_ORDER : Criterion.AMONG_EQUALS;
-    AgentReport best = Criterion.highest(BY_WAL).then(ties).best(reported).get(0);
+    AgentReport best = Criterion.highest(BY_WAL).then(Criterion.AMONG_EQUALS).best(reported).get(0);
     Optional<AgentReport> awaited =
         candidates.stream().filter(member -> isAwaited(seen, member, best)).findFirst();
     if (awaited.isPresent() && awaited.get().name().equals(seen.node())) {

@@ -18,13 +18,11 @@ import org.rale.agentkeys.Update;
 import org.rale.client.connection.Deadline;
 import org.rale.client.output.Failure;
 import org.rale.pg.admin.SiteRefusal;
-import org.rale.pg.admin.SiteRoleChange;
 import org.rale.pg.admin.SiteSurvey;
 import org.rale.pg.admin.SiteToken;
 import org.rale.pg.rules.model.SiteReply;
 import org.rale.pg.rules.sites.SitePairing;
 import org.rale.pg.rules.sites.SiteReplies;
-import org.rale.pg.rules.sites.SiteSwitch;
 import org.rale.pg.site.LinkCertificate;
 import org.rale.pg.store.ClusterStore;
 import org.rale.pg.store.ConfigurationStore;
@@ -99,14 +97,11 @@ record FollowedSite(SiteToken token, OtherSite live) {
       throws Failure {
     Pairing own = state.site().pairing();
     boolean samePairing = own.id().equals(token.pairing().id());
-    SiteSwitch.Refusal older = SitePairing.olderAgent(state);
     if (samePairing && own.first() == token.pairing().first()) {
       throw Failure.failed(
           "this machine's raled belongs to the site that has made the token",
           "A second site needs a store of its own: run ralectrl INIT on its first machine, and"
               + " JOIN on the others. To add a server to this site, run rale-pg setup alone.");
-    } else if (older != null) {
-      throw SiteRoleChange.refused(older);
     } else if (state.isRestored()) {
       throw Failure.failed(
           "raled was restored, and the servers have yet to agree on the site's state",

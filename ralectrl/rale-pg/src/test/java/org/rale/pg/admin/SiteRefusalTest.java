@@ -60,7 +60,6 @@ final class SiteRefusalTest {
     "'', ssl=off, pg2 has no TLS",
     "'', ssl=on max_wal_senders=3, max_wal_senders = 3 leaves no room",
     "'', ssl=on max_replication_slots=3, max_replication_slots = 3 leaves no room",
-    "detail/node/pg2, ssl=on, older than release 0.8",
     "server/pg3=conn=db3:5432, ssl=on, pg3 is not running"
   })
   void unfitClusterIsNotPaired(String change, String settings, String reason) {

@@ -347,12 +347,4 @@ class StatusTest {
         .doesNotContain("agent of pg2");
     assertThat(status.json()).contains("\"agent_state\":\"promoting\"");
   }
-
-  @Test
-  void plainSecretOfRelease04IsNotReportedAsDifferingFromAHash() {
-    Map<String, String> older = Map.of("a.key", "hunter2", "b.key", "off", "c.name", "x");
-    Map<String, String> newer = Map.of("a.key", "#1", "b.key", "#2", "c.name", "#3", "d.key", "#4");
-    assertThat(StatusOutput.differences(Map.of("pg1", older, "pg2", newer)))
-        .containsOnlyKeys("b.key", "c.name", "d.key");
-  }
 }

@@ -68,8 +68,8 @@ final class DrillTest {
         SiteFixture.status("any", Problem.of(ProblemCode.SITE_DATABASE_REPLACED, "old"));
     return new Guarded(CHANGE, f -> f.put("node/pg1", FOLLOWERS), f -> command(f).begin())
         .but(
-            "Start its agent, with release 0.9",
-            "a server is away that has never followed with this release",
+            "Start its agent, and",
+            "a server is away that has never followed",
             f -> f.put(FOLLOWERS.replace("pg1,", "")))
         .but(
             "passing=true, message=pg2 is not known to be ready",
@@ -86,7 +86,6 @@ final class DrillTest {
               f.put("restored=1");
             })
         .but("this site writes", "it does", f -> f.site(WRITING))
-        .but("knows no drills", "an agent is older", f -> f.member("pg1", "release="))
         .but("both sites follow", "they do", f -> f.other("role=following number=3"))
         .evenIf(
             "the link is cut",

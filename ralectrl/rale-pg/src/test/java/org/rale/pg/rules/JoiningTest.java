@@ -46,6 +46,6 @@ final class JoiningTest {
     assertThat(logged())
         .singleElement()
         .asString()
-        .contains("does not start", "of pg1", "to 0.8 first", "or stop all agents");
+        .contains("does not start", "of pg1", "to 0.9 first", "or stop all agents");
   }
 }

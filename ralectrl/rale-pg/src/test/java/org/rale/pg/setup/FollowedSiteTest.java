@@ -118,7 +118,6 @@ final class FollowedSiteTest {
     assertRefused(following(site("writing", 4)), "does not follow");
     assertRefused(following(site("unpaired", 4)), "database of its own");
     assertRefused(following("site", "other-site"), "database of its own");
-    assertRefused(following("detail/node/pg2"), "older than release 0.8");
     assertRefused(following("restored=1"), "restored");
     assertThatThrownBy(() ->
             FollowedSite.check(

@@ -257,7 +257,7 @@ record Plan(
         priorities.isEmpty() ? 1 : priorities.charAt(index) - '0',
         0,
         toleranceMs,
-        toleranceMs == 0 ? "" : Build.CURRENT.version());
+        Build.CURRENT.version());
   }
 
   Policy policy(String node, Policy.Mode ownMode, boolean mayLead, boolean ownFast) {

@@ -333,18 +333,13 @@ public final class FastFailover {
         other.revoked() == challenge.revision() && !Criterion.REPLAY.prefers(self, other);
     boolean worthWaiting = ready || Criterion.PRIORITY.prefers(other, self);
     Criterion damage = worthWaiting ? Criterion.UNDAMAGED : Criterion.NONE;
-    return impairments(seen).then(damage).then(Criterion.PRIORITY).prefers(other, self);
-  }
-
-  private static Criterion impairments(Observation seen) {
-    // BESIDE-0.8: its agents do not rank by impairments.
-    return Criterion.hasFormerRelease(seen.cluster()) ? Criterion.NONE : Criterion.UNIMPAIRED;
+    return Criterion.UNIMPAIRED.then(damage).then(Criterion.PRIORITY).prefers(other, self);
   }
 
   private static boolean yieldsToQuicker(
       Observation seen, Server.Standby standby, Detached detached) {
     return seen.since(detached.since()) < ReplayLag.YIELD_MS
-        && ReplayLag.hasQuickerRival(seen, standby, impairments(seen));
+        && ReplayLag.hasQuickerRival(seen, standby, Criterion.UNIMPAIRED);
   }
 
   private boolean suspectsPrimary(Observation seen) {

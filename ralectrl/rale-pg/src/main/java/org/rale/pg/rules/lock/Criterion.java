@@ -6,7 +6,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;
 import org.rale.agentkeys.AgentReport;
-import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.DiskState;
 import org.rale.pg.rules.model.Policy;
 
@@ -93,14 +92,5 @@ public interface Criterion {
   /** Prefers the servers in other zones than the local one. */
   static Criterion otherZone(Policy local) {
     return preferring(server -> server.traits().isApartFrom(local.traits()));
-  }
-
-  /**
-   * BESIDE-0.8: returns whether an agent of that release runs. Its orders must then be kept
-   * wherever several agents choose, because two agents that rank differently can each wait for the
-   * other.
-   */
-  static boolean hasFormerRelease(ClusterState cluster) {
-    return cluster.members().stream().anyMatch(member -> member.traits().release().isEmpty());
   }
 }

@@ -11,7 +11,6 @@ import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.Site;
 import org.rale.agentkeys.SiteHints;
-import org.rale.pg.rules.lock.Criterion;
 import org.rale.pg.rules.model.SiteReply;
 import org.rale.pg.rules.sites.SiteSwitch.Change;
 import org.rale.pg.rules.sites.SiteSwitch.Refusal;
@@ -39,12 +38,6 @@ public record DrillSwitch(SiteSwitch basis) {
     } else if (site.state().writes()) {
       return new Refusal(
           false, "this site writes", "Run this command at the site that follows this one.");
-    } else if (Criterion.hasFormerRelease(cluster)) {
-      // BESIDE-0.8: such an agent takes a drill for following, and would disturb its elections.
-      return new Refusal(
-          false,
-          "an agent of this site has release 0.8, and knows no drills",
-          "Upgrade RALE on each server of this site first.");
     } else if (!basis.other().state().writes()) {
       return new Refusal(
           false, "both sites follow, so there is no production", "See rale-pg list.");
@@ -63,7 +56,7 @@ public record DrillSwitch(SiteSwitch basis) {
     return new Change(basis.write(site.beginningDrill(highestTimeline())), Risk.NONE);
   }
 
-  /** The server may have missed the demotion, or may come back with an agent of release 0.8. */
+  /** The server may have missed the demotion. */
   private Refusal unprepared(String node) {
     String message =
         node + " is not known to be ready for a drill, and could offer the drill's data to clients";
@@ -72,7 +65,7 @@ public record DrillSwitch(SiteSwitch basis) {
         : new Refusal(
             false,
             message,
-            ("Start its agent, with release 0.9 or later, and let it reach raled. If that server is"
+            ("Start its agent, and let it reach raled. If that server is"
                     + " gone, run rale-pg forget --node %s.")
                 .formatted(node));
   }

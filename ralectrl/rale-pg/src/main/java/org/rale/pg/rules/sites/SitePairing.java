@@ -1,8 +1,6 @@
 package org.rale.pg.rules.sites;
 
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
-import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Key;
 import org.rale.agentkeys.OtherSite;
@@ -68,18 +66,5 @@ public final class SitePairing {
         "only a promotion ends following (P-17)");
     Site site = cluster.site().become(SiteState.Role.UNPAIRED, cluster.otherSite().state());
     return new SiteMark(site, OtherSite.NONE).replacing(cluster).ifUnchanged(cluster, Key.RESTORED);
-  }
-
-  /** Returns a refusal if an agent runs that would ignore the site's state; otherwise null. */
-  public static SiteSwitch.@Nullable Refusal olderAgent(ClusterState cluster) {
-    for (AgentReport member : cluster.members()) {
-      if (member.hasUnsupportedAgent()) {
-        return new SiteSwitch.Refusal(
-            false,
-            "the agent of " + member.name() + " is older than release 0.8, and knows no sites",
-            "Upgrade RALE there first.");
-      }
-    }
-    return null;
   }
 }

@@ -378,7 +378,7 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
     } else if (Cutover.underWay(cluster) != null) {
       return new Refusal(false, "a restore or an upgrade is under way", "Wait until it has ended.");
     }
-    return SitePairing.olderAgent(cluster);
+    return null;
   }
 
   /**
