@@ -27,8 +27,14 @@ final class AgentScenarioTest {
     }
   }
 
+  /** The property rale.scenarios selects the names that contain a regular expression. */
+  static Stream<String> selected() throws IOException {
+    return names().stream()
+        .filter(Pattern.compile(System.getProperty("rale.scenarios", "")).asPredicate());
+  }
+
   @ParameterizedTest(name = "{0}")
-  @MethodSource("names")
+  @MethodSource("selected")
   void scenarioPasses(String name) {
     Scenario.run(name);
   }
