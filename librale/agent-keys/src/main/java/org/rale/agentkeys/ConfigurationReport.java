@@ -21,7 +21,6 @@ import org.rale.protocol.JsonObject;
  * @param localValues what takes precedence over those, for all sessions
  * @param localRules the number of access rules that are neither shared nor for replication
  * @param hiddenRules warnings of the last rules in its pg_hba.conf that earlier ones hide
- * @param format the latest format of the shared configuration that it reads
  * @param storeBehind whether its files have a later version than the store, as after a restore
  */
 public record ConfigurationReport(
@@ -32,7 +31,6 @@ public record ConfigurationReport(
     List<LocalValue> localValues,
     long localRules,
     List<String> hiddenRules,
-    long format,
     boolean storeBehind) {
   private static final int VERSION = 1;
   private static final int MAX_ERROR_CHARS = 1200;
@@ -114,7 +112,8 @@ public record ConfigurationReport(
         .strings("local_values", localValues.stream().map(LocalValue::encode).toList())
         .field("local_rules", localRules)
         .strings("hidden_rules", hiddenRules)
-        .field("format", format)
+        // BESIDE-0.9: without this, its commands refuse overrides for a site.
+        .field("format", SharedConfiguration.VERSION)
         .field("store_behind", storeBehind)
         .end();
   }
@@ -135,7 +134,6 @@ public record ConfigurationReport(
                   : List.of(),
               json.number("local_rules"),
               json.has("hidden_rules") ? json.texts("hidden_rules") : List.of(),
-              json.has("format") ? json.number("format") : 1,
               json.has("store_behind") && json.flag("store_behind"));
     } catch (MalformedException e) {
       return null;

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param settings those of rale-pg.conf that concern the whole cluster, by name, each in one
  *     spelling. A setting that runs a program has the value {@link #COMMAND}, or is empty
  * @param slotStates null while the slots are not known
- * @param unlogged null while the slots are not known, and for an agent of release 0.8
+ * @param unlogged null while the slots are not known
  */
 public record Inventory(
     long version,

@@ -1,6 +1,7 @@
 package org.rale.agentkeys;
 
 import org.jspecify.annotations.Nullable;
+import org.rale.protocol.MessageWord;
 
 /**
  * An unanswered request to one agent, in {@link Key#REQUEST}.
@@ -43,7 +44,7 @@ public record ServerRequest(Verb verb, String node, long lease) {
 
   /** Returns the update that replaces this request by its answer. */
   public Update answer(ClusterState state, Answer answer) {
-    return put(state, answerPrefix() + LegacyMessages.encode(answer))
+    return put(state, answerPrefix() + MessageWord.encode(answer.message()))
         .put(Details.path(Key.REQUEST.path()), Details.encode(answer), lease);
   }
 
@@ -56,12 +57,13 @@ public record ServerRequest(Verb verb, String node, long lease) {
   /** Returns the answer of this request's agent, if the state has one. */
   public @Nullable Answer answerIn(ClusterState state) {
     String value = state.get(Key.REQUEST).value();
-    if (!value.startsWith(answerPrefix())) {
+    String details = state.details(Key.REQUEST.path());
+    if (!value.startsWith(answerPrefix()) || details.isEmpty()) {
       return null;
     }
-    return Details.answer(
-        state.details(Key.REQUEST.path()),
-        LegacyMessages.answer(value.substring(answerPrefix().length())));
+    // An outcome that can't be read must not pass for success.
+    String message = MessageWord.decode(value.substring(answerPrefix().length()));
+    return Details.answer(details, new Answer(Answer.Outcome.FAILED, message));
   }
 
   private String answerPrefix() {

@@ -51,7 +51,7 @@ public record SharedConfiguration(
 
   public static final Pattern ENCRYPTED = Pattern.compile(ENCRYPTED_PREFIX + "((?:[0-9a-f]{2})++)");
 
-  /** The latest format. It is used only if there are overrides; release 0.8 does not read it. */
+  /** The latest format. It is used only if there are overrides. */
   public static final int VERSION = 3;
 
   /** The format of a version in which a text is encrypted. */

@@ -21,12 +21,6 @@ public final class SiteUnion {
     return exists(state) && !state.site().state().writes();
   }
 
-  /** Returns whether all running servers can give or take the common configuration. */
-  public static boolean isPossible(ClusterState state) {
-    // BESIDE-0.8: its agents report no release, and would ignore what the other site sends.
-    return state.members().stream().noneMatch(each -> each.traits().release().isEmpty());
-  }
-
   public static Update addTo(Update update, Pairing pairing) {
     return update.put(Key.UNITED, "version=1 pairing=" + pairing.id());
   }

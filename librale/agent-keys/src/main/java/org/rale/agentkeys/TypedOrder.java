@@ -238,14 +238,12 @@ public sealed interface TypedOrder {
   }
 
   private static PlanExpiry planExpiry(Order order) throws MalformedException {
-    // BESIDE-0.8: its commands name a restore or an upgrade in the argument cutover.
-    String name = order.arguments().containsKey("cutover") ? "cutover" : "expiry-after";
     for (PlanExpiry.After after : PlanExpiry.After.values()) {
-      if (Text.word(after).equals(order.argument(name))) {
+      if (Text.word(after).equals(order.argument("expiry-after"))) {
         return new PlanExpiry(policy(order), after);
       }
     }
-    throw invalid(name);
+    throw invalid("expiry-after");
   }
 
   private static CheckRestore restore(Order order) throws MalformedException {

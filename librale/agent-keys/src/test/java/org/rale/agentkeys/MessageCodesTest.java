@@ -49,23 +49,25 @@ class MessageCodesTest {
 
   @ParameterizedTest
   @EnumSource(Answer.Outcome.class)
-  void oldAndNewAgentsClassifyAnswersRegardlessOfWording(Answer.Outcome outcome) {
+  void answersKeepTheirOutcomesRegardlessOfWording(Answer.Outcome outcome) {
     ServerRequest request = new ServerRequest(ServerRequest.Verb.RELOAD, "pg1", 3);
     for (String wording : WORDINGS) {
       Answer answer = new Answer(outcome, wording);
       ClusterState state = States.after(request.answer(States.healthy(), answer));
-      String old = withoutDetails(state.get(Key.REQUEST).value());
 
       assertThat(request.answerIn(state)).isEqualTo(answer);
-      switch (outcome) {
-        case REFUSED, FAILED -> assertThat(old).contains("nothing was done");
-        case INVALID_CONFIGURATION ->
-            assertThat(old).contains("PostgreSQL rejected ").doesNotContain("nothing was done");
-        default ->
-            assertThat(old)
-                .doesNotContain("nothing was done", "PostgreSQL rejected ", "but not rale-pg's");
-      }
     }
+  }
+
+  @Test
+  void answerWithoutAKnownOutcomeIsNoSuccess() {
+    ServerRequest request = new ServerRequest(ServerRequest.Verb.RELOAD, "pg1", 3);
+    String plain = "request=done pg1 all~is~well";
+    String later = "detail/request={\"version\":1,\"outcome\":\"later\",\"message\":\"x\"}";
+
+    assertThat(request.answerIn(States.of(plain))).isNull();
+    assertThat(request.answerIn(States.of(plain, later)))
+        .isEqualTo(new Answer(Answer.Outcome.FAILED, "x"));
   }
 
   @ParameterizedTest

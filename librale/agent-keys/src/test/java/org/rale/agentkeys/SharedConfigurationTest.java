@@ -141,7 +141,7 @@ class SharedConfigurationTest {
     assertThat(ConfigurationReport.parse(stored))
         .isEqualTo(
             new ConfigurationReport(
-                none, none, List.of(), List.of(), List.of(), 2, List.of(), 1, false));
+                none, none, List.of(), List.of(), List.of(), 2, List.of(), false));
   }
 
   @Test
@@ -165,7 +165,9 @@ class SharedConfigurationTest {
             new LocalValue("work_mem", "6MB", Source.ALTER_ROLE_ALL),
             new LocalValue("archive_command", "upload -p hunter2", Source.ALTER_SYSTEM));
     ConfigurationReport report =
-        new ConfigurationReport(none, none, List.of(), List.of(), values, 0, List.of(), 2, true);
+        new ConfigurationReport(none, none, List.of(), List.of(), values, 0, List.of(), true);
+    // BESIDE-0.9: its commands look for this.
+    assertThat(report.encode()).contains("\"format\":3");
     assertThat(report.encode()).contains("6MB").doesNotContain("hunter2");
     assertThat(ConfigurationReport.parse(report.encode())).isEqualTo(report);
   }

@@ -21,7 +21,7 @@ final class TypedOrderTest {
   private static final String RESTORE =
       "leader=pg1 timeline=3 keep-settings=true micros=1767225600000001";
 
-  /** The arguments are those that release 0.8 reads too. */
+  /** The arguments are those that release 0.9 reads too. */
   @Test
   void eachOrderKeepsItsStoredForm() throws MalformedException {
     var restore =
@@ -64,14 +64,6 @@ final class TypedOrderTest {
     assertStored(upgrade, "CHECK_UPGRADE leader=pg1 to=18");
     assertStored(new TypedOrder.PrepareUpgrade(upgrade), "PREPARE_UPGRADE leader=pg1 to=18");
     assertStored(new TypedOrder.FinishUpgrade(Optional.empty()), "FINISH_UPGRADE policy=");
-  }
-
-  // BESIDE-0.8: its commands send both arguments.
-  @Test
-  void cutoverTakesPrecedenceOverExpiryAfter() throws MalformedException {
-    assertThat(
-            TypedOrder.decode(order("CHECK_REPOSITORY expiry-after=full_backup cutover=upgrade")))
-        .isEqualTo(new TypedOrder.PlanExpiry(POLICY, TypedOrder.PlanExpiry.After.UPGRADE));
   }
 
   @Test

@@ -33,7 +33,6 @@ import org.rale.agentkeys.Order;
 import org.rale.agentkeys.Position;
 import org.rale.agentkeys.RestoreGoal;
 import org.rale.agentkeys.ServerRequest;
-import org.rale.agentkeys.SharedConfiguration;
 import org.rale.agentkeys.Text;
 import org.rale.agentkeys.Update;
 import org.rale.pg.admin.AgentRequests;
@@ -244,9 +243,9 @@ class AgentCommandsIT {
   void reloadAsksEveryServerAndFailsIfOneRejectsAFile() throws Exception {
     RalePg command = start("", "reload", "--all");
     await("request", "reload pg2");
-    put("request", "done pg2 PostgreSQL~rejected~pg_hba.conf:9");
+    answer(Answer.Outcome.INVALID_CONFIGURATION, "PostgreSQL rejected pg_hba.conf:9");
     await("request", "reload pg1");
-    put("request", "done pg1 all~fine");
+    answer(Answer.Outcome.DONE, "all fine");
 
     Cli.Ended ended = command.end();
     assertThat(ended.exitCode()).isEqualTo(1);
@@ -259,10 +258,10 @@ class AgentCommandsIT {
     put("node/pg1", "state=primary tl=2 lsn=9000 hba=123456");
     RalePg command = start("", "reload", "--all");
     await("request", "reload pg2");
-    put("request", "done pg2 PostgreSQL~rejected~pg_hba.conf:9");
+    answer(Answer.Outcome.INVALID_CONFIGURATION, "PostgreSQL rejected pg_hba.conf:9");
     for (String name : List.of("pg1", "pg2")) {
       await("request", "reload " + name);
-      put("request", "done " + name + " all~fine");
+      answer(Answer.Outcome.DONE, "all fine");
     }
 
     assertThat(command.end()).isEqualTo(new Cli.Ended(0, "pg2: all fine\npg1: all fine\n", ""));
@@ -274,7 +273,7 @@ class AgentCommandsIT {
     RalePg command = start("", "reload", "--all");
     for (String name : List.of("pg2", "pg1")) {
       await("request", "reload " + name);
-      put("request", "done " + name + " all~fine");
+      answer(Answer.Outcome.DONE, "all fine");
     }
 
     assertThat(command.end())
@@ -312,10 +311,7 @@ class AgentCommandsIT {
       Answer.Outcome outcome, String message, int exitCode) throws Exception {
     RalePg command = start("", "reload", "--node", "pg2");
     await("request", "reload pg2");
-    try (ClusterAdmin admin = admin()) {
-      ClusterState state = admin.state();
-      write(state.request().answer(state, new Answer(outcome, message)));
-    }
+    answer(outcome, message);
 
     assertThat(command.end())
         .extracting("exitCode", "out")
@@ -329,7 +325,7 @@ class AgentCommandsIT {
     RalePg command = start("", "restart", "--all");
     for (String name : List.of("pg2", "pg1", "pg4")) {
       await("request", "restart " + name);
-      put("request", "done " + name + " PostgreSQL~was~restarted,~and~streams");
+      answer(Answer.Outcome.DONE, "PostgreSQL was restarted, and streams");
     }
 
     assertThat(command.end().exitCode()).isZero();
@@ -366,7 +362,7 @@ class AgentCommandsIT {
 
     delete("request");
     await("request", "reload pg2");
-    put("request", "done pg2 all~fine");
+    answer(Answer.Outcome.DONE, "all fine");
     assertThat(reload.end()).extracting("exitCode", "out").containsExactly(0, "pg2: all fine\n");
   }
 
@@ -449,16 +445,7 @@ class AgentCommandsIT {
       var none = ConfigurationReport.Result.NONE;
       put(
           ConfigurationReport.path(server),
-          new ConfigurationReport(
-                  none,
-                  none,
-                  List.of(),
-                  List.of(),
-                  List.of(),
-                  0,
-                  List.of(),
-                  SharedConfiguration.VERSION,
-                  false)
+          new ConfigurationReport(none, none, List.of(), List.of(), List.of(), 0, List.of(), false)
               .encode());
     }
     String restore = "restore --to latest --repository " + home;
@@ -594,6 +581,13 @@ class AgentCommandsIT {
   private String get(String key) throws IOException {
     String reply = client.ask("GET pg/" + cluster + "/" + key);
     return reply.startsWith("ERROR: key not found") ? "" : reply.substring("OK: ".length());
+  }
+
+  private void answer(Answer.Outcome outcome, String message) throws Exception {
+    try (ClusterAdmin admin = admin()) {
+      ClusterState state = admin.state();
+      write(state.request().answer(state, new Answer(outcome, message)));
+    }
   }
 
   private void write(Update update) throws Exception {

@@ -48,9 +48,6 @@ public final class ConfigurationChange {
   private final @Nullable SecretCipher cipher;
   private final Set<String> servers = new TreeSet<>();
 
-  /** BESIDE-0.8: the oldest of the latest formats that the servers read. */
-  private long format;
-
   /**
    * @param force whether to leave out the servers that don't obey the shared configuration
    * @param cipher null unless this machine has the database
@@ -77,10 +74,6 @@ public final class ConfigurationChange {
         break;
       }
       state = admin.next();
-    }
-    format = SharedConfiguration.VERSION;
-    for (ConfigurationReport report : admin.configurationReports(state).values()) {
-      format = Math.min(format, report.format());
     }
     for (AgentReport member : state.members()) {
       if (!others.contains(member.name()) && !WITHOUT_FILES.contains(member.state())) {
@@ -117,12 +110,6 @@ public final class ConfigurationChange {
     // The user may have spent a long time in the editor.
     findServers();
     SharedConfiguration next = protect(base.version(), wanted);
-    // BESIDE-0.8: its agents would reject the version.
-    if (next.format() == SharedConfiguration.VERSION && format < next.format()) {
-      throw Failure.failed(
-          "an older rale-pg at this site knows no overrides for a site",
-          "Upgrade RALE on all its servers first.");
-    }
     try (RequestLease lease = new RequestLease(admin)) {
       if (!store.propose(base, next, lease.id())) {
         throw Failure.failed(

@@ -40,8 +40,8 @@ public record OtherSiteProfile(ClusterAdmin admin, String password) {
           .orElseThrow(() ->
               Failure.failed(
                   answer.node() + " at the other site offers no shared configuration",
-                  "All servers there need release 0.9 or later, and shared_configuration = on."
-                      + " If they have both, see rale-pg check there, and try again."));
+                  "All servers there need shared_configuration = on."
+                      + " If they have it, see rale-pg check there, and try again."));
     }
   }
 

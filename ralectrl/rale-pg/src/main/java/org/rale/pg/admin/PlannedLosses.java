@@ -21,8 +21,7 @@ import org.rale.client.output.Failure;
  * What the primary has that a planned change of the primary would destroy.
  *
  * @param inventory its report; {@link Inventory#NONE} if there is no primary
- * @param tables the lines that tell of unlogged tables with rows; empty if there are none, or if
- *     the agent is not {@link #isCurrent current}
+ * @param tables the lines that tell of unlogged tables with rows; empty if there are none
  */
 public record PlannedLosses(Inventory inventory, List<String> tables) {
   /** Longer than a survey, and as long as a primary waits for a copy of a slot. */
@@ -31,8 +30,8 @@ public record PlannedLosses(Inventory inventory, List<String> tables) {
   /** Has the primary's agent look, because a routine report could lack what was just created. */
   public static PlannedLosses survey(ClusterAdmin admin) throws Failure, InterruptedException {
     ClusterState state = admin.state();
-    if (!isCurrent(inventoryOf(state))) {
-      return new PlannedLosses(inventoryOf(state), List.of());
+    if (state.leader() == null) {
+      return new PlannedLosses(Inventory.NONE, List.of());
     }
     try (RequestLease lease = new RequestLease(admin)) {
       long asked = Long.MAX_VALUE;
@@ -64,15 +63,6 @@ public record PlannedLosses(Inventory inventory, List<String> tables) {
   private static Inventory inventoryOf(ClusterState state) {
     AgentReport primary = state.leader();
     return primary == null ? Inventory.NONE : primary.agent().inventory();
-  }
-
-  /** BESIDE-0.8: returns whether there is a primary whose agent can name the tables. */
-  public boolean isCurrent() {
-    return isCurrent(inventory);
-  }
-
-  private static boolean isCurrent(Inventory inventory) {
-    return inventory.unlogged() != null || inventory.isPending();
   }
 
   private static List<String> describe(UnloggedTables found) {

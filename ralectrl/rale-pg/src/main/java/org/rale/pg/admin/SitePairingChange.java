@@ -20,7 +20,6 @@ import org.rale.agentkeys.Key;
 import org.rale.agentkeys.KnownServer;
 import org.rale.agentkeys.OtherSite;
 import org.rale.agentkeys.Pairing;
-import org.rale.agentkeys.SiteUnion;
 import org.rale.agentkeys.Text;
 import org.rale.client.connection.Deadline;
 import org.rale.client.output.Failure;
@@ -189,7 +188,7 @@ public record SitePairingChange(ClusterAdmin admin, Consumer<String> warn) {
         state.otherSite().state(),
         "strict".equals(primary.settings().get("synchronous_mode")),
         primary.settings(),
-        SiteUnion.isPossible(state) && "on".equals(primary.settings().get("shared_configuration")));
+        "on".equals(primary.settings().get("shared_configuration")));
   }
 
   /** Ends the pairing unless it has ended, and waits until every running server rejects it. */

@@ -162,8 +162,6 @@ public final class BackupOrders {
 
   public void planExpiry(TypedOrder.PlanExpiry order) throws IOException, OperationException {
     run.found("plan", String.join("\n", backupRun(order.policy()).plan(order.after())));
-    // BESIDE-0.8: without this, its commands warn that the way back may expire.
-    run.found("keeps-way-back", true);
   }
 
   /** Recovery knows that it has reached a time only when it finds a later commit. */

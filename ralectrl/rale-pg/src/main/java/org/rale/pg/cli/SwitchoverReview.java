@@ -92,12 +92,6 @@ record SwitchoverReview(ClusterAdmin admin, boolean force, Consumer<String> warn
     Predicate<String> mayBeTarget =
         server -> standby.isEmpty() ? !server.equals(state.holder()) : server.equals(standby);
     warnOfRisks(state, mayBeTarget);
-    // BESIDE-0.8: its agents make no survey.
-    if (!losses.isCurrent()) {
-      warn.accept(
-          "any unlogged tables will be emptied; the agent of %s needs release 0.9 to name them"
-              .formatted(state.holder()));
-    }
     List<String> concerns = concerns(losses, state, standby);
     if (!concerns.isEmpty()) {
       consent.obtain(QUESTION, concerns);

@@ -196,11 +196,6 @@ record TwoSiteConfig(
     ClusterState state = admin.state();
     if (!state.site().isPaired()) {
       throw Failure.failed("this cluster has no other site", "To make one, run rale-pg site add.");
-    } else if (!SiteUnion.isPossible(state)) {
-      // BESIDE-0.8: its agents would ignore what the other site sends.
-      throw Failure.failed(
-          "an older rale-pg at this site can't share its configuration with another site",
-          "Upgrade RALE on all its servers first.");
     }
     return new OtherSiteProfile(admin, SitePasswordSetup.find(server, state)).require(state);
   }

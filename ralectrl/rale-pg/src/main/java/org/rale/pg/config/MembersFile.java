@@ -29,8 +29,7 @@ public record MembersFile(Path path) {
 
   /** Returns the content of the file for these members. */
   public static String text(List<NodeInfo> members) {
-    // Release 0.3 ignores addresses in brackets.
-    return String.join("\n", addresses(members)).replace("[", "").replace("]", "") + "\n";
+    return String.join("\n", addresses(members)) + "\n";
   }
 
   /** Returns what {@link #read} returns for these members. */

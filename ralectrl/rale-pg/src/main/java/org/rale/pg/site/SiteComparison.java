@@ -116,9 +116,7 @@ record SiteComparison(SiteProfile here, SiteProfile there) {
   private String remedy(boolean follows) {
     String unite = UNITE + (follows ? " here" : " there");
     if (here.union() == Union.IMPOSSIBLE || there.union() == Union.IMPOSSIBLE) {
-      return "give all servers of both sites release 0.9 or later and shared_configuration = on,"
-          + " and then "
-          + unite;
+      return "give all servers of both sites shared_configuration = on," + " and then " + unite;
     } else if (here.union() == Union.UNITED && there.union() == Union.UNITED) {
       return "share the right values and rules with rale-pg config at the writing site, and remove"
           + " others from the servers' own files and ALTER SYSTEM; to keep a value, run"

@@ -31,8 +31,8 @@ import org.rale.protocol.JsonObject;
 
 /**
  * What an agent tells the other site about its server's configuration. Like the {@link
- * org.rale.pg.rules.model.ServerReport}, it lies in a file that PostgreSQL serves. An agent of
- * release 0.8 writes none, so a missing file says nothing.
+ * org.rale.pg.rules.model.ServerReport}, it lies in a file that PostgreSQL serves. A missing file
+ * says nothing.
  *
  * @param token the fencing token with which a primary has written it; otherwise 0
  * @param common that part of the site's version, with its secrets encrypted. A primary has it only
@@ -60,7 +60,7 @@ public record SiteProfile(
 
   /** Whether a site has a {@link org.rale.agentkeys.SiteUnion}. */
   public enum Union {
-    /** An agent is too old, or this one has shared_configuration = off. */
+    /** Its agent has shared_configuration = off. */
     IMPOSSIBLE,
     POSSIBLE,
     UNITED

@@ -286,7 +286,7 @@ public final class SiteSharing {
 
   private SiteProfile profile(
       @Nullable SharedConfiguration version, boolean backups, String failure, InForce inForce) {
-    boolean obeys = host.settings().sharedConfiguration() && SiteUnion.isPossible(cluster);
+    boolean obeys = host.settings().sharedConfiguration();
     return new SiteProfile(
         cluster.site().pairing().id(),
         host.settings().node(),

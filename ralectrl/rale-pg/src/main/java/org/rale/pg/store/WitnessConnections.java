@@ -131,7 +131,7 @@ public final class WitnessConnections implements Closeable {
       }
     }
 
-    /** {@link EndpointCheck} reports the endpoints that fail. An old raled rejects the request. */
+    /** {@link EndpointCheck} reports the endpoints that fail. */
     private Probed send(Request request) {
       idleMs = PING_MS;
       try {

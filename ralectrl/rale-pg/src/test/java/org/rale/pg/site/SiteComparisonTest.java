@@ -171,7 +171,8 @@ final class SiteComparisonTest {
     assertThat(findings(small, large)).contains("work_mem", "rale-pg config unite here");
     assertThat(new SiteComparison(large, small).atWritingSite().orElseThrow().text())
         .contains("work_mem", "rale-pg config unite there");
-    assertThat(findings(small, profile(IMPOSSIBLE, large.inForce()))).contains("release 0.9");
+    assertThat(findings(small, profile(IMPOSSIBLE, large.inForce())))
+        .contains("shared_configuration = on");
     assertThat(findings(small, small)).isEmpty();
     assertThat(new SiteComparison(small, small).atWritingSite()).isEmpty();
   }

@@ -145,8 +145,6 @@ final class SiteSharingTest {
     assertThat(publish().union()).isEqualTo(Union.POSSIBLE);
     put(Key.UNITED.path(), "version=1 pairing=id");
     assertThat(publish().union()).isEqualTo(Union.UNITED);
-    put("node/b", "state=replica");
-    assertThat(publish().union()).isEqualTo(Union.IMPOSSIBLE);
   }
 
   @Test

@@ -148,7 +148,7 @@ final class UnusualSettingsJobIT {
     assertThat(server.sql(settings)).isEqualTo(before);
   }
 
-  /** Agents of release 0.7 compare this text with their own. */
+  /** Agents of the previous release compare this text with their own. */
   @Test
   void reportHasTheServersValuesOfWhatTheSessionOverrides(TestCluster cluster) throws Exception {
     TestServer server =

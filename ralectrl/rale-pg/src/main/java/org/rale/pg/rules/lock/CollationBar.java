@@ -120,17 +120,9 @@ public final class CollationBar {
   }
 
   private static Sorting ofPrimary(ClusterState cluster) {
-    if (cluster.site().hasNoLeader()) {
-      return Sorting.UNKNOWN;
-    }
-    AgentReport leader = cluster.leader();
-    if (leader == null || !leader.traits().release().isEmpty()) {
-      return recorded(cluster.server(cluster.lastHolder()));
-    }
-    // BESIDE-0.8: its agents keep no record.
-    return leader.hasChangedCollation() || leader.agent().inventory().accepts(FINDING.word())
-        ? Sorting.TOLERATED
-        : Sorting.SOUND;
+    return cluster.site().hasNoLeader()
+        ? Sorting.UNKNOWN
+        : recorded(cluster.server(cluster.lastHolder()));
   }
 
   private static Sorting recorded(@Nullable KnownServer server) {

@@ -96,10 +96,7 @@ final class RepairTurn {
   private static boolean goesFirst(Observation seen, AgentReport other) {
     boolean byName = other.name().compareTo(seen.node()) < 0;
     boolean lacksData = other.timeline() <= 0;
-    // BESIDE-0.8: its agents report no release, and never withdraw a plan.
-    return hasCopy(seen)
-        ? byName || lacksData || other.traits().release().isEmpty()
-        : byName && lacksData;
+    return hasCopy(seen) ? byName || lacksData : byName && lacksData;
   }
 
   private static boolean overwrites(Job job) {

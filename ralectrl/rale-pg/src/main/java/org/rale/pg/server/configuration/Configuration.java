@@ -81,8 +81,8 @@ public record Configuration(
       Map.of("us", 1e-3, "s", 1e3, "min", 60e3, "h", 3600e3, "d", 86_400e3);
 
   /**
-   * All agents must produce the same text, because status compares them. It allows for the secrets
-   * that release 0.8 does not hash, and for the {@link ArchiveCommand} of release 0.5.
+   * All agents must produce the same text, because status compares them, also during an upgrade.
+   * Both forms of the {@link ArchiveCommand} count as equal.
    */
   private static final String REPORT =
       """

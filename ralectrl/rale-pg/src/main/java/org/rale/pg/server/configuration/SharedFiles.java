@@ -251,7 +251,6 @@ public final class SharedFiles {
         localValues,
         localRules,
         hiddenRules,
-        SharedConfiguration.VERSION,
         current.revision() != 0 && hasLaterVersionThan(version));
   }
 

@@ -51,7 +51,6 @@ final class RepairTurnTest {
         .but(WAITS, "pg3 is cloned", f -> f.member("pg3", "state=clone"))
         .but(WAITS, "pg1 has a plan", f -> report(f, "pg1", "state=replica", "rewinding"))
         .but(WAITS, "pg3 has no data", f -> report(f, "pg3", "state=empty tl=0", "cloning"))
-        .but(WAITS, "pg3 is older", f -> report(f, "pg3", "state=replica release=", "cloning"))
         .but(WAITS, "pg1 is starting", f -> f.member("pg1", "state=starting"))
         .but(UNANNOUNCED, "pg3 has a plan", f -> report(f, "pg3", "state=replica", "rewinding"))
         .but(

@@ -520,6 +520,7 @@ public @Tag("slow") class GuardScriptTest {
     builder.environment().remove("RALE_PG_WATCHDOG");
     builder.environment().putAll(environment);
     builder.environment().put("RALE_PG_NODE", "pg-1");
+    builder.environment().put("RALE_PG_HOOK_SHELL", "sh");
     guard = builder.redirectOutput(root.resolve("out").toFile()).start();
   }
 
