@@ -92,8 +92,7 @@ final class SettingKinds {
     return String.join(",", hosts);
   }
 
-  /** Splits the setting rale, without checking the items. */
-  static List<String> endpointItems(String text) {
+  private static List<String> endpointItems(String text) {
     List<String> items = new ArrayList<>();
     for (String word : text.replace('\t', ' ').split(" ", -1)) {
       // A comma in the path of a socket is no separator, unless another endpoint follows.

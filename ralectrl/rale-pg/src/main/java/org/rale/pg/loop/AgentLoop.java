@@ -24,7 +24,6 @@ import org.rale.client.os.Preloader;
 import org.rale.client.output.ExitCode;
 import org.rale.client.output.Failure;
 import org.rale.pg.config.Settings;
-import org.rale.pg.config.StartupSettings;
 import org.rale.pg.health.HealthPort;
 import org.rale.pg.host.Uptime;
 import org.rale.pg.rules.Agent;
@@ -63,7 +62,6 @@ public final class AgentLoop {
   private final RosterFile roster;
   private final ConfigurationWatcher shared;
   private volatile Settings settings;
-  private volatile List<Problem> skippedEndpoints;
 
   /** What the caretaker has answered to health checks; null if there was none. */
   private final @Nullable RoleStatus inheritedStatus;
@@ -91,9 +89,8 @@ public final class AgentLoop {
     }
   }
 
-  private AgentLoop(StartupSettings startup, Inbox inbox, AgentLog output) throws Failure {
-    this.settings = startup.settings();
-    this.skippedEndpoints = startup.skipped();
+  private AgentLoop(Settings settings, Inbox inbox, AgentLog output) throws Failure {
+    this.settings = settings;
     this.inbox = inbox;
     this.output = output;
     log = output.logger();
@@ -152,21 +149,17 @@ public final class AgentLoop {
     InstalledFiles.pinCryptography();
     // Loads the native libraries for sockets now, even if no raled is there to connect to.
     Preloader.SOCKETS.run();
-    StartupSettings startup = StartupSettings.read(config, LocalServer::canInherit);
+    Settings settings = Settings.read(config);
     try (AgentLog log =
         new AgentLog(
-            out,
-            AgentLog.Destination.ofDescriptor(1),
-            startup.settings().node(),
-            startup.settings().logLevel())) {
-      return run(startup, inbox, log);
+            out, AgentLog.Destination.ofDescriptor(1), settings.node(), settings.logLevel())) {
+      return run(settings, inbox, log);
     }
   }
 
-  private static int run(StartupSettings startup, Inbox inbox, AgentLog output)
+  private static int run(Settings settings, Inbox inbox, AgentLog output)
       throws InterruptedException {
     Logger log = output.logger();
-    Settings settings = startup.settings();
     Policy policy = settings.policy();
     log.info(
         "the agent has started for cluster "
@@ -175,11 +168,10 @@ public final class AgentLoop {
             + policy.ttlMs() / 1000
             + " s, synchronous_mode "
             + policy.mode().name().toLowerCase(Locale.ROOT));
-    startup.skipped().forEach(problem -> log.warn(problem.text()));
-    startup.settings().ofCluster().warnings().forEach(log::warn);
+    settings.ofCluster().warnings().forEach(log::warn);
     AgentLoop loop;
     try {
-      loop = new AgentLoop(startup, inbox, output);
+      loop = new AgentLoop(settings, inbox, output);
     } catch (Failure e) {
       log.error(e.sentence());
       return e.exitCode();
@@ -304,7 +296,6 @@ public final class AgentLoop {
     Report.Notes notes = report.notes();
     List<Problem> warnings = new ArrayList<>(notes.warnings());
     warnings.addAll(server.diskWarnings());
-    warnings.addAll(skippedEndpoints);
     warnings.addAll(store.warnings());
     warnings.addAll(shared.warnings());
     return new Report(
@@ -420,7 +411,6 @@ public final class AgentLoop {
     }
     settings = read;
     output.setLevel(read.logLevel());
-    skippedEndpoints = List.of();
     read.ofCluster().warnings().forEach(log::warn);
     store.configure(read);
     shared.configure(read);
@@ -438,7 +428,7 @@ public final class AgentLoop {
   /** Returns whether the next agent will be able to take over the running PostgreSQL. */
   private boolean canRestart() {
     try {
-      Settings next = StartupSettings.read(settings.file(), LocalServer::canInherit).settings();
+      Settings next = Settings.read(settings.file());
       if (next.fixed().equals(settings.fixed())) {
         return true;
       }

@@ -13,7 +13,6 @@ import org.rale.client.output.ExitCode;
 import org.rale.client.output.Failure;
 import org.rale.pg.cli.Terminal;
 import org.rale.pg.config.Settings;
-import org.rale.pg.config.StartupSettings;
 import org.rale.pg.health.HealthPort;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Uptime;
@@ -24,7 +23,6 @@ import org.rale.pg.rules.model.AgentInput;
 import org.rale.pg.rules.model.Inheritance;
 import org.rale.pg.server.fencing.CaretakerProcess;
 import org.rale.pg.server.fencing.ServerInCare;
-import org.rale.pg.supervisor.LocalServer;
 import org.slf4j.Logger;
 
 /**
@@ -60,7 +58,7 @@ public final class CaretakerLoop {
   public static int run(Path config, Terminal terminal) throws Failure, InterruptedException {
     Thread.setDefaultUncaughtExceptionHandler(AgentLoop::crash);
     InstalledFiles.pin();
-    Settings settings = StartupSettings.read(config, LocalServer::canInherit).settings();
+    Settings settings = Settings.read(config);
     try (AgentLog output =
         new AgentLog(
             terminal.err(),

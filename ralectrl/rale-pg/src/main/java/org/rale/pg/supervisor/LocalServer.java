@@ -186,11 +186,6 @@ public final class LocalServer implements AutoCloseable {
     throw Failure.of(ExitCode.FAILED, ErrorCode.INTERNAL, problem.text(), List.of(), null);
   }
 
-  /** Returns whether {@link #open} would take over a running PostgreSQL. */
-  public static boolean canInherit(Settings settings) {
-    return Guard.runsWith(settings);
-  }
-
   private static boolean isInMemory(Path directory) {
     try {
       return Files.getFileStore(directory).type().equals("tmpfs");

@@ -20,7 +20,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.rale.Build;
 import org.rale.agentkeys.Address;
-import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.Traits;
 import org.rale.client.output.Failure;
 import org.rale.pg.rules.model.Policy;
@@ -403,31 +402,6 @@ class SettingsTest {
 
     assertThat(settings.fixed()).contains(" 5432 " + text + " /var/run/postgresql ");
     assertThat(settings.listenAddresses()).isEqualTo("10.0.0.1,fd00::1");
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {"b:74o1", "b:70000", "b:7400:7401", "fd00::1", "unix:socket"})
-  void malformedEndpointIsSkippedAtStartupOnlyIfPostgresIsAlreadyRunning(String item)
-      throws Exception {
-    Path file = file("rale = unix:/a,b/s " + item + " c:1");
-
-    StartupSettings startup = StartupSettings.read(file, settings -> true);
-
-    assertThat(startup.settings().store().endpoints()).containsExactly("unix:/a,b/s", "c:1");
-    assertThat(startup.skipped())
-        .singleElement()
-        .satisfies(problem -> {
-          assertThat(problem.code()).isEqualTo(ProblemCode.STORE_ENDPOINT_UNUSABLE);
-          assertThat(problem.text()).contains(item, file.toString(), "rale-pg reload");
-        });
-    assertThatThrownBy(() -> StartupSettings.read(file, settings -> false))
-        .hasMessageContaining(item);
-  }
-
-  @Test
-  void startupFailsWithoutValidRaleAddressEvenIfPostgresIsRunning() {
-    assertThatThrownBy(() -> StartupSettings.read(file("rale = b:74o1"), settings -> true))
-        .hasMessageContaining("b:74o1");
   }
 
   @Test

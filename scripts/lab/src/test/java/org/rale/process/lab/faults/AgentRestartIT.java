@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.rale.agentkeys.ProblemCode;
 import org.rale.process.Until;
 import org.rale.process.lab.Baseline;
 import org.rale.process.lab.ClusterTest;
@@ -25,9 +24,6 @@ class AgentRestartIT {
   void postgresKeepsRunningWhileAgentsRestart(PgCluster cluster) {
     Server primary = cluster.primary();
     List<String> started = cluster.servers().stream().map(Server::startTime).toList();
-    // Release 0.3 ran with such an address, so it must not keep an agent from taking over.
-    String settings = primary.read(Server.AGENT_CONF);
-    primary.write(Server.AGENT_CONF, settings.replace("\nrale = ", "\nrale = 10.0.0.1:74o1 "));
     for (Server server : cluster.servers()) {
       restartAgent(server, "USR1");
       Until.holds(
@@ -38,11 +34,6 @@ class AgentRestartIT {
     // By then every deadline of the earlier agents has passed.
     cluster.awaitWritesAfter(PgCluster.TTL.plusSeconds(1));
     assertThat(cluster.servers()).map(Server::startTime).isEqualTo(started);
-
-    assertThat(primary.awaitProblem(ProblemCode.STORE_ENDPOINT_UNUSABLE).text()).contains("74o1");
-    primary.write(Server.AGENT_CONF, settings);
-    primary.agent().signal("HUP");
-    cluster.store().awaitNoProblem(ProblemCode.STORE_ENDPOINT_UNUSABLE);
   }
 
   @ClusterTest
