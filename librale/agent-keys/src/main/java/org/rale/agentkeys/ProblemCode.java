@@ -83,6 +83,8 @@ public enum ProblemCode {
   MISSING_WAL,
   /** The server accepted writes without its agent. */
   PROMOTED_MANUALLY,
+  /** The server stays stopped, because pg_resetwal has run on its data. */
+  WAL_RESET,
   /** The server has failed as the primary. */
   RELEASING_LOCK,
   /** The target does not stream, or may not lead. */

@@ -9,6 +9,7 @@ import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Key;
 import org.rale.agentkeys.KnownServer;
 import org.rale.agentkeys.Position;
+import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.Text;
 import org.rale.agentkeys.Update;
 import org.rale.agentkeys.diagnosis.Successors;
@@ -16,7 +17,7 @@ import org.rale.client.output.Failure;
 import org.rale.pg.rules.lock.LockUpdates;
 
 /**
- * The promotion of a standby that may lack commits.
+ * The promotion of a standby that may lack commits, or of a server whose WAL was reset.
  *
  * @param state the state on which the administrator's decision is based
  */
@@ -56,10 +57,7 @@ public record ForcedFailover(ClusterState state, AgentReport target) {
     }
     PlannedSwitchover.requireNoMaintenance(state);
     AgentReport target = state.member(name);
-    if (target == null
-        || target.state() != AgentReport.State.REPLICA
-        || target.timeline() <= 0
-        || Math.min(target.lsn(), target.replayed()) <= 0) {
+    if (target == null || !(wasReset(target) || isRunningStandby(target))) {
       throw Failure.failed(name + " is not a running standby", "See rale-pg list.");
     }
     if (!target.mayLead()) {
@@ -69,11 +67,33 @@ public record ForcedFailover(ClusterState state, AgentReport target) {
     return target;
   }
 
+  private static boolean isRunningStandby(AgentReport member) {
+    return member.state() == AgentReport.State.REPLICA
+        && member.timeline() > 0
+        && Math.min(member.lsn(), member.replayed()) > 0;
+  }
+
+  private static boolean wasReset(AgentReport member) {
+    return member.hasProblem(ProblemCode.WAL_RESET);
+  }
+
   /** Returns, in sentences, what the cluster loses if the target is promoted. */
   public List<String> consequences() {
     List<String> lines = new ArrayList<>();
-    Position has = target.position();
-    lines.add(target.name() + " has WAL up to " + has + ".");
+    boolean reset = wasReset(target);
+    Position has = reset ? Position.ZERO : target.position();
+    if (reset) {
+      lines.add(
+          "The WAL of "
+              + target.name()
+              + " was reset. It may lack any commit since its last checkpoint, and its tables and"
+              + " indexes may be inconsistent. Its unlogged tables are emptied.");
+      if (state.servers().size() > 1) {
+        lines.add("The other servers are cloned from it, and keep their former data.");
+      }
+    } else {
+      lines.add(target.name() + " has WAL up to " + has + ".");
+    }
     if (state.isRestored()) {
       lines.add("raled was restored, so it does not know what the last primary acknowledged.");
       if (state.site().state().follows()) {
@@ -81,15 +101,19 @@ public record ForcedFailover(ClusterState state, AgentReport target) {
             "This site follows the other site, so this only ends the wait for the missing"
                 + " servers.");
       }
-    } else {
+    } else if (!reset) {
       addReports(lines, state, has);
     }
     if (target.barred()) {
       lines.add(Successors.sortingRisk(target));
     }
     for (AgentReport other : state.members()) {
-      if (other.position().isAfter(has)) {
-        lines.add(other.name() + " has more WAL, up to " + other.position() + ".");
+      if (!wasReset(other) && other.position().isAfter(has)) {
+        lines.add(
+            other.name()
+                + (reset ? " has WAL that was not reset, up to " : " has more WAL, up to ")
+                + other.position()
+                + ".");
       }
     }
     for (String missing : state.missing()) {
@@ -145,8 +169,13 @@ public record ForcedFailover(ClusterState state, AgentReport target) {
   }
 
   /** Removes every record that keeps the target from being promoted, and lets it go first. */
-  private Update update() {
+  public Update update() {
     long abandoned = Math.max(state.get(Key.TIMELINE).number(), state.position().timeline());
+    if (wasReset(target)) {
+      return LockUpdates.forceReset(state, target.name(), HANDOVER_MS)
+          .put(Key.POSITION, Position.ZERO.encode())
+          .put(Key.ABANDONED, abandoned);
+    }
     // A standby that was promoted by hand has replayed WAL beyond the position that it reports.
     long reached = Math.min(target.lsn(), target.replayed());
     return LockUpdates.force(state, target.name(), HANDOVER_MS)

@@ -102,6 +102,10 @@ public final class DataDirectory {
     return autoConf;
   }
 
+  public ResetTrace resetTrace() {
+    return new ResetTrace(this);
+  }
+
   public boolean hasDatabase() {
     return Files.isRegularFile(file("PG_VERSION"));
   }
@@ -192,6 +196,9 @@ public final class DataDirectory {
     if (has(Sibling.INCOMPLETE)) {
       return Data.Role.HALF_REWOUND;
     }
+    if (resetTrace().isRecorded()) {
+      return Data.Role.RESET;
+    }
     if (has(Sibling.UNMANAGED)) {
       return Data.Role.UNMANAGED;
     }
@@ -274,6 +281,9 @@ public final class DataDirectory {
     Disk.sync(Disk.parent(path));
     Disk.unmark(beside(Sibling.UNMANAGED));
     Disk.unmark(beside(Sibling.COPIED));
+    if (resetTrace().isRecorded()) {
+      resetTrace().forget();
+    }
   }
 
   /** Records that the directory has nothing that the primary lacks. */
@@ -296,6 +306,8 @@ public final class DataDirectory {
     if (wasWritten(current)) {
       Disk.replace(beside(Sibling.COPIED), identify(current));
     }
+    // A copy of a running primary may have only a part of these files.
+    resetTrace().forget();
     markStandby();
     markComplete();
   }

@@ -328,6 +328,9 @@ public final class CloneCheck {
       return true;
     }
     ControlFile control = data.control();
+    if (data.resetTrace().isFound(control)) {
+      return true;
+    }
     Wal own = new WalDirectory(data.file("pg_wal")).scan(control);
     Source.Facts primary = source.inspect();
     return cluster.isAbandoned(own.forkFrom(primary.wal()).timeline())

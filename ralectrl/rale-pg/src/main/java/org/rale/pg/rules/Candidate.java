@@ -65,6 +65,8 @@ final class Candidate implements AgentRole {
     StoredValue handover = seen.cluster().get(Key.HANDOVER);
     if (lock.leftBehind(seen)) {
       contest.reclaim(seen);
+    } else if (!seen.isOtherSystem() && recovery.holdsAfterReset(seen)) {
+      return;
     } else if (seen.paused()) {
       out.report(
           ProblemCode.BLOCKED_BY_MAINTENANCE,
@@ -128,6 +130,7 @@ final class Candidate implements AgentRole {
   private boolean isTurnOfAnother(Observation seen) {
     return seen.since(contest.vacantSince()) < ADVICE_DELAY_MS
         && seen.cluster().members().stream()
+            .filter(member -> !member.hasProblem(ProblemCode.WAL_RESET))
             .map(AgentReport::name)
             .anyMatch(name ->
                 !name.equals(seen.node())

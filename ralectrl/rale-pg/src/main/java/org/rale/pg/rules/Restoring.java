@@ -224,6 +224,10 @@ final class Restoring implements AgentRole {
           ProblemCode.NO_CLONE_SOURCE,
           OUTDATED + "and this server has no usable data",
           "start a server that has the data");
+    } else if (seen.data().role() == Data.Role.RESET && isChosen(seen)) {
+      force(seen);
+    } else if (recovery.holdsAfterReset(seen)) {
+      return;
     } else if (server instanceof Server.Stopped) {
       recovery.start(seen, null);
     } else if (server instanceof Server.Standby standby) {

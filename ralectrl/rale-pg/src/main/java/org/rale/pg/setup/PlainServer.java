@@ -117,6 +117,7 @@ final class PlainServer {
     for (Sibling file : AGENT_FILES) {
       Disk.unmark(host.data().beside(file));
     }
+    host.data().resetTrace().forget();
     // The mark goes last, because it keeps an agent that is started after all from promoting.
     Disk.delete(host.data().beside(Sibling.SITE));
   }

@@ -8,12 +8,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.Position;
 import org.rale.pg.archive.Archive;
+import org.rale.pg.config.Sibling;
 import org.rale.pg.host.ControlFile;
 import org.rale.pg.host.DataDirectory;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
+import org.rale.pg.host.Interval;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Processes;
+import org.rale.pg.host.ResetTrace;
 import org.rale.pg.host.WalDirectory;
 import org.rale.pg.rules.model.Data;
 import org.rale.pg.rules.model.Report;
@@ -29,6 +32,9 @@ import org.rale.pg.server.fencing.Guard;
 /** Determines the state of the server and its data directory. Only the poll thread uses it. */
 final class Observer {
   private static final long ROOM_FOR_RECOVERY = 64 << 20;
+
+  /** How soon the files of the {@code ResetTrace} return if someone removes them. */
+  private static final long ARMING_MS = 2000;
 
   private final Host host;
   private final DataDirectory directory;
@@ -48,6 +54,11 @@ final class Observer {
 
   /** The database system that was searched for unlogged relations. */
   private String searched = "";
+
+  /** The state of the data that was last searched for a reset. */
+  private @Nullable ControlFile searchedForReset;
+
+  private final Interval arming = new Interval(ARMING_MS);
 
   /** The parts of a {@link Report} that a poll yields. */
   record Observation(Server server, Data data) {}
@@ -126,6 +137,7 @@ final class Observer {
     if (monitor == null && guard.pid() != 0) {
       monitor = new Monitor(host, guard, wal, archive);
       hasAnswered = false;
+      arming.reset();
       recoveryFailed = false;
     }
   }
@@ -138,6 +150,7 @@ final class Observer {
   /** Forgets what was known of the data, after a job has changed them. */
   void forget() {
     control = null;
+    searchedForReset = null;
     diagnosis = null;
     recoveryFailed = false;
     archives = null;
@@ -187,9 +200,33 @@ final class Observer {
     diagnosis = null;
     hasAnswered = true;
     searched = known.system();
+    if (arming.due()) {
+      armResetTrace();
+    }
     boolean primary = sample.server() instanceof Server.Primary;
     long timeline = primary ? end.timeline() : wal.timelineWhileRunning(known);
     return runningData(known, wal.endingAt(timeline, end.lsn()), primary);
+  }
+
+  private void armResetTrace() {
+    try {
+      directory.resetTrace().arm(directory.control());
+    } catch (IOException | OperationException e) {
+      // A full disk must not disturb a running server. A later poll tries again.
+    }
+  }
+
+  private boolean wasReset(ControlFile known) throws IOException {
+    if (directory.has(Sibling.INCOMPLETE)) {
+      return false;
+    }
+    ResetTrace trace = directory.resetTrace();
+    if (!known.equals(searchedForReset) && !trace.isRecorded() && trace.isFound(known)) {
+      trace.record();
+      host.log().warn("pg_resetwal has reset the WAL in " + directory.path());
+    }
+    searchedForReset = known;
+    return trace.isRecorded();
   }
 
   private Observation stopped(boolean paused) throws IOException, OperationException {
@@ -221,6 +258,11 @@ final class Observer {
           new Data(DataDirectory.system(directory.path()), Wal.NONE, 0, Data.Role.HALF_REWOUND));
     }
     control = known;
+    if (wasReset(known)) {
+      return new Observation(
+          new Server.Stopped(Server.Ending.IN_RECOVERY, false, false, 0),
+          Data.afterReset(known.system()));
+    }
     boolean written = directory.wasWritten(known);
     boolean clean = written && known.state() == ControlFile.State.SHUT_DOWN;
     Data data =

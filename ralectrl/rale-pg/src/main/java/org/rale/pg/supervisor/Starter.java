@@ -244,6 +244,9 @@ final class Starter {
               .formatted(data.path(), configured),
           "remove that line");
     }
+    if (data.control().minimalWal() && data.resetTrace().isRecorded()) {
+      ResetStart.correctWalLevel(host);
+    }
     ControlFile control = data.control();
     if (control.minimalWal()) {
       throw new OperationException(

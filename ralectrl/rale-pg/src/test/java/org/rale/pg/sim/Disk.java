@@ -38,6 +38,9 @@ final class Disk {
   /** Whether recovery fails on these data. */
   boolean damaged;
 
+  /** Whether an operator has forced a failover to these data since their WAL was reset. */
+  boolean resetAccepted;
+
   /** Whether a job in place has begun on them. */
   boolean overwritten;
 
@@ -94,7 +97,7 @@ final class Disk {
   }
 
   boolean isUsable() {
-    return !damaged && pending == null && role != Data.Role.HALF_REWOUND;
+    return !damaged && pending == null && role != Data.Role.HALF_REWOUND && role != Data.Role.RESET;
   }
 
   /** Returns how many complete segments of the server's own WAL are not in the archive. */

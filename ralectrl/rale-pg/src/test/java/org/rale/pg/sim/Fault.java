@@ -119,10 +119,12 @@ enum Fault {
   CUTOVER_CANCELED,
   /** A client keeps its connection, so that PAUSE does not end. */
   POOLER_BUSY(Trouble.POOLER_BUSY),
-  POOLER_CUT(Trouble.POOLER_CUT);
+  POOLER_CUT(Trouble.POOLER_CUT),
+  /** See {@link Resets}. */
+  WAL_RESET;
 
   /** The faults that only certain seeds have. */
-  static final Set<Fault> RARE = EnumSet.range(COMMANDS_FAIL, POOLER_CUT);
+  static final Set<Fault> RARE = EnumSet.range(COMMANDS_FAIL, WAL_RESET);
 
   static final long LONGEST_PAUSE_MS = 3000;
 

@@ -229,6 +229,7 @@ final class Faults {
       }
       case SNAPSHOT_RESTORED -> restoreSnapshot(machine, forMs);
       case DISK_WIPED, DATA_DAMAGED -> destroyData(machine, fault == Fault.DISK_WIPED, forMs);
+      case WAL_RESET -> resetWal(machine, forMs);
       case IMPOSTOR -> addImpostor(machine.name, until);
       case FOREIGN_HISTORY -> addForeignHistory();
       case SWITCHOVER -> {
@@ -368,9 +369,7 @@ final class Faults {
 
   /** Leaves at least one usable copy of the database. */
   private void destroyData(Machine machine, boolean wipe, long downMs) {
-    if (machine.disk == null
-        || world.restores.isStoreEmpty()
-        || world.machines.stream().noneMatch(other -> other != machine && other.isSafeCopy())) {
+    if (machine.disk == null || world.restores.isStoreEmpty() || isLastCopy(machine)) {
       return;
     }
     Disk disk = machine.disk;
@@ -379,6 +378,28 @@ final class Faults {
     if (!wipe) {
       disk.damaged = true;
       machine.disk = disk;
+    }
+  }
+
+  private boolean isLastCopy(Machine machine) {
+    return world.machines.stream().noneMatch(other -> other != machine && other.isSafeCopy());
+  }
+
+  /** A random run leaves a sound copy, and its operator sometimes prefers the reset server. */
+  private void resetWal(Machine machine, long downMs) {
+    boolean random = !world.plan.faults().isEmpty();
+    if (!machine.hasUsableData() || (random && isLastCopy(machine))) {
+      return;
+    }
+    Resets.strike(machine, downMs);
+    if (random && dice.chance(0.3)) {
+      world.schedule.after(
+          downMs + dice.between(500, 2 * world.plan.ttlMs()),
+          () -> {
+            if (active) {
+              Resets.force(machine);
+            }
+          });
     }
   }
 

@@ -36,6 +36,9 @@ final class KeptData {
     if (disk == null) {
       return;
     }
+    if (disk.role == Data.Role.RESET && !job.keep()) {
+      throw new SimFailure(machine + " discards its data, although their WAL was reset");
+    }
     // The rewind that was interrupted has already been judged.
     if (!job.keep() && disk.role != Data.Role.HALF_REWOUND) {
       requireKept(machine, primary.log, job.fork());

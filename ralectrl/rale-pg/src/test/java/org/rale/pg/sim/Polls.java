@@ -231,6 +231,7 @@ final class Polls {
       return "PostgreSQL is already running";
     }
     agent.contracts.starts(resume);
+    Resets.starts(machine);
     machine.disk.markIfCrashed();
     if (resume) {
       machine.disk.role = Data.Role.PRIMARY;
@@ -262,6 +263,9 @@ final class Polls {
     Data data = Data.NONE;
     if (disk != null && disk.pending != null) {
       server = new Server.Undecided(disk.pending.id());
+    } else if (disk != null && disk.role == Data.Role.RESET && postgres == null) {
+      server = new Server.Stopped(Server.Ending.IN_RECOVERY, false, false, 0);
+      data = Data.afterReset(disk.system);
     } else if (disk != null) {
       server =
           postgres != null

@@ -246,6 +246,12 @@ final class Scenario {
           world.store.write(
               Update.NONE.put(ClusterState.NODE + machine.name, "id=other conn=elsewhere:5432", 0));
       case "switchover" -> world.operator.switchover(machine.name);
+      case "failover-to-reset" -> {
+        if (!Resets.force(machine)) {
+          throw new SimFailure("the command is refused");
+        }
+      }
+      case "reset-wal" -> Resets.reset(machine);
       case "failover" -> world.operator.forceIfStuck(machine);
       case "restart", "reload" -> world.operator.request(verb, machine);
       default -> throw new IllegalArgumentException("unknown command " + verb);

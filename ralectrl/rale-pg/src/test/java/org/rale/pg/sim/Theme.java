@@ -69,7 +69,16 @@ enum Theme {
       Fault.STORE_FLAKY,
       Fault.POOLER_BUSY,
       Fault.POOLER_CUT),
-  SUSPENSIONS(Policy.Mode.ON, false, Fault.SUSPENDED, Fault.SUSPENDED, Fault.STORE_RESTORED);
+  SUSPENSIONS(Policy.Mode.ON, false, Fault.SUSPENDED, Fault.SUSPENDED, Fault.STORE_RESTORED),
+  RESETS(
+      Policy.Mode.ON,
+      true,
+      Fault.WAL_RESET,
+      Fault.POWER_LOST,
+      Fault.AGENT_KILLED,
+      Fault.NETWORK_CUT,
+      Fault.MODE_CHANGED,
+      Fault.STORE_FLAKY);
 
   final Policy.Mode mode;
   final boolean archive;

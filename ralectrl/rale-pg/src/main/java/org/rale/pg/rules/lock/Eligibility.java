@@ -91,6 +91,10 @@ public final class Eligibility {
 
   /** Returns why the server may not be promoted with the WAL that it has; empty if it may. */
   public Optional<Problem> obstacle(Observation seen) {
+    return ResetBar.obstacle(seen).or(() -> walObstacle(seen));
+  }
+
+  private Optional<Problem> walObstacle(Observation seen) {
     ClusterState cluster = seen.cluster();
     if (!cluster.syncAllows(seen.node())) {
       // Commits did not wait for this server, so it may lack some even if it shows no lag.

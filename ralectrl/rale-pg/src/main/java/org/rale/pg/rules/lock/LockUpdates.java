@@ -137,6 +137,15 @@ public final class LockUpdates {
     return state.has(Key.SYNC) ? update.put(Key.SYNC, Quorum.NONE.encode(server, 0)) : update;
   }
 
+  /**
+   * Like {@link #force}, for a server whose WAL was reset. It has no position, and without one only
+   * {@link Key#SYNC} keeps the other servers from taking the lock, even in mode off (P-25).
+   */
+  public static Update forceReset(ClusterState state, String server, long reservedMs) {
+    Update update = force(state, server, reservedMs);
+    return state.has(Key.SYNC) ? update : update.put(Key.SYNC, Quorum.NONE.encode(server, 0));
+  }
+
   /** Gives a cluster without a primary another database, which no promise covers. */
   public static Update replaceDatabase(ClusterState state, String system) {
     Update update = Update.NONE.ifUnchanged(state, Key.CUTOVER);

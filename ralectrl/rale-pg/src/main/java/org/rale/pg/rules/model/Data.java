@@ -20,6 +20,11 @@ public record Data(String system, Wal wal, long highestTimeline, Role role, bool
     this(system, wal, highestTimeline, role, false);
   }
 
+  /** Describes stopped data whose WAL was reset. They have no position that could be compared. */
+  public static Data afterReset(String system) {
+    return new Data(system, Wal.NONE, 0, Role.RESET);
+  }
+
   /** What the data have been since they were last cloned, rewound or found to stream. */
   public enum Role {
     STANDBY,
@@ -28,6 +33,8 @@ public record Data(String system, Wal wal, long highestTimeline, Role role, bool
     /** They accepted writes without an agent: promoted by hand, or made by initdb or pg_upgrade. */
     UNMANAGED,
     /** pg_rewind was interrupted, or the data are being overwritten. Only a clone helps. */
-    HALF_REWOUND
+    HALF_REWOUND,
+    /** pg_resetwal has run on them, and no agent has promoted them since (P-25). */
+    RESET
   }
 }

@@ -46,6 +46,7 @@ public record RejoinDecision(Verdict verdict, Reason reason, Position fork) {
     NO_DATABASE,
     OTHER_DATABASE,
     UNUSABLE_DATA,
+    WAL_RESET,
     DIFFERENT_WAL,
     DIFFERENT_HISTORY,
     DIVERGED,
@@ -77,6 +78,11 @@ public record RejoinDecision(Verdict verdict, Reason reason, Position fork) {
     if (seen.isOtherSystem()) {
       // A wrong data_directory must not cost another cluster its database.
       return requested ? Optional.of(forOtherDatabase()) : Optional.empty();
+    }
+    if (seen.data().role() == Data.Role.RESET) {
+      // No WAL is left that would show which commits only these data have.
+      return Optional.of(
+          new RejoinDecision(Verdict.CLONE_AND_KEEP_DATA, Reason.WAL_RESET, Position.ZERO));
     }
     // An interrupted rewind leaves a mix of both servers' files, which no recovery can repair.
     return seen.data().role() == Data.Role.HALF_REWOUND
@@ -145,6 +151,7 @@ public record RejoinDecision(Verdict verdict, Reason reason, Position fork) {
     boolean opaque =
         reason == Reason.DIFFERENT_WAL
             || reason == Reason.DIFFERENT_HISTORY
+            || reason == Reason.WAL_RESET
             || reason == Reason.OTHER_DATABASE;
     return switch (verdict) {
       case FOLLOW -> throw new IllegalStateException("following needs no job");
@@ -169,6 +176,9 @@ public record RejoinDecision(Verdict verdict, Reason reason, Position fork) {
       case NO_DATABASE -> "this server has no database yet, so it is cloned";
       case OTHER_DATABASE -> "the cluster has another database than this server";
       case UNUSABLE_DATA -> "the server has no usable data";
+      case WAL_RESET ->
+          "the WAL of this server was reset by pg_resetwal"
+              + (method == Job.Clone.Method.DISCARDING ? "" : ", so its data are kept");
       case DIFFERENT_WAL ->
           "this server and the primary have different WAL on timeline "
               + fork.timeline()

@@ -2,9 +2,11 @@ package org.rale.pg.rules.repair;
 
 import static org.rale.pg.rules.cycle.Observation.LONG_AGO;
 
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.Address;
 import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.pg.rules.cycle.AgentInvariant;
 import org.rale.pg.rules.cycle.JobSlot;
@@ -13,6 +15,7 @@ import org.rale.pg.rules.cycle.Outbox;
 import org.rale.pg.rules.health.ServerHealth;
 import org.rale.pg.rules.health.Shutdown;
 import org.rale.pg.rules.lock.Eligibility;
+import org.rale.pg.rules.lock.ResetBar;
 import org.rale.pg.rules.model.Action;
 import org.rale.pg.rules.model.Command;
 import org.rale.pg.rules.model.Data;
@@ -49,6 +52,9 @@ public final class StandbyRecovery {
 
   /** Whether this run of PostgreSQL is known never to have had a primary_conninfo. */
   private boolean neverFollowed;
+
+  /** Whether this run began with reset WAL, which a segment from the archive could replace. */
+  private boolean beganReset;
 
   /** Whether restore_command may run; null if an earlier agent has decided that. */
   private @Nullable Boolean archiveUsed;
@@ -96,11 +102,24 @@ public final class StandbyRecovery {
     return alone ? "" : Command.NOBODY;
   }
 
+  /** Keeps a server stopped if the {@link ResetBar} applies, and returns whether it does. */
+  public boolean holdsAfterReset(Observation seen) {
+    Optional<Problem> bar = ResetBar.obstacle(seen);
+    bar.ifPresent(out::report);
+    if (bar.isPresent() && seen.running() && !seen.paused()) {
+      shutdown.begin(seen, "stopping PostgreSQL, because its WAL was reset");
+    }
+    return bar.isPresent();
+  }
+
   /** Starts the stopped server as a standby, unless that was tried a moment ago. */
   public boolean start(Observation seen, @Nullable Address source) {
     // A start clears the deadline, which the guard of a running primary needs.
     AgentInvariant.check(
         seen.server() instanceof Server.Stopped, "only a stopped server is started");
+    if (holdsAfterReset(seen)) {
+      return false;
+    }
     out.pollSoon();
     if (!health.startProblem().isEmpty()) {
       out.report(ProblemCode.START_FAILED, health.startProblem());
@@ -112,6 +131,7 @@ public final class StandbyRecovery {
       out.info("starting PostgreSQL as a standby" + (source == null ? "" : " of " + source));
     }
     out.emit(new Action.Deadline(Action.Deadline.NONE));
+    beganReset = seen.data().role() == Data.Role.RESET;
     syncNames = firstSyncNames(seen);
     syncSetting.starting(syncNames);
     health.start(
@@ -152,7 +172,7 @@ public final class StandbyRecovery {
 
   /** The archive of a following site may have the very timelines that the site has given up. */
   private boolean mayUseArchive() {
-    return sites.site().keepsBackups();
+    return sites.site().keepsBackups() && !beganReset;
   }
 
   public void useArchive(boolean wanted) {

@@ -26,7 +26,7 @@ public final class UnmanagedFiles {
               + "|serial|snapshots|stat|stat_tmp|subtrans|tblspc|twophase|wal|xact)"
               + "|(backup_label|tablespace_map)(\\.old)?|backup_manifest|current_logfiles(\\.tmp)?"
               + "|postmaster\\.(pid|opts)|(standby|recovery)\\.signal|promote|logrotate"
-              + "|rale-pg\\.(replaced|swapping|nonce|crashed|precaution|site(\\.new)?)"
+              + "|rale-pg\\.(replaced|swapping|nonce|crashed|precaution|(site|wal)(\\.new)?)"
               + "|pg_tde|orioledb_(data|undo)");
 
   /** What WAL-G keeps beside the WAL, and can do without. */
