@@ -201,6 +201,36 @@ class PgSetupIT {
     }
   }
 
+  @Test
+  @Tag("release")
+  void agentDoesNotAskForAModeAfterSetupHasHadConsentToTheDefault() throws Exception {
+    Files.setPosixFilePermissions(home, PosixFilePermissions.fromString("rwxrwxrwx"));
+    String create =
+        "%s/initdb --no-sync -D a/data && echo synchronous_standby_names = old"
+            + " >>a/data/postgresql.conf";
+    assertThat(asOwner(create.formatted(BIN)).waitFor()).isZero();
+    try (Daemon raled = new Daemon(home, 1)) {
+      raled.set("cluster_members", raled.founder()).start();
+      Until.holds("a leader", () -> raled.says("role", "leader"));
+      Files.writeString(
+          home.resolve("a.conf"),
+          """
+          node = a
+          port = %2$d
+          data_directory = %1$s/a/data
+          socket_directory = %1$s/a
+          bin_directory = %3$s
+          rale = 127.0.0.1:%4$d
+          """
+              .formatted(home, ports.get("a"), BIN, raled.dstorePort));
+      assertThat(setUp(raled, "a", "--yes").end().err()).contains("not adopted");
+
+      succeeded(setUp(raled, "a", "--yes", "--allow-weaker-durability"));
+
+      assertThat(sql("a", "show synchronous_standby_names")).isNotEqualTo("old");
+    }
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void adoptionKeepsListenAddressesAndAnnouncesWhatLeavesItsDefault(boolean running)

@@ -77,6 +77,11 @@ public final class SettingsFile {
     return settings;
   }
 
+  /** Returns whether a file sets synchronous_mode, be it to the default. */
+  public static boolean hasMode(Path file) throws Failure {
+    return read(file).places.containsKey(Setting.SYNCHRONOUS_MODE.name());
+  }
+
   private static String content(Path file) throws Failure {
     List<ConfigProblem> problems = new ArrayList<>();
     return EditorText.readLeniently(file, SettingsFile::isIntactOutsideComments, problems)

@@ -11,14 +11,17 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.SettingLine;
 import org.rale.agentkeys.Text;
 import org.rale.client.output.Failure;
 import org.rale.pg.config.DurabilityExceptions;
 import org.rale.pg.config.Settings;
+import org.rale.pg.config.SettingsFile;
 import org.rale.pg.managers.ServerConfiguration;
 import org.rale.pg.rules.model.Command;
 import org.rale.pg.rules.model.Policy;
 import org.rale.pg.server.slots.SlotSettings;
+import org.rale.pg.supervisor.ModeQuestion;
 import org.rale.pg.supervisor.Subscriptions;
 
 /**
@@ -122,8 +125,7 @@ record AdoptionReview(
   /** An agent writes all of these at each start, so a backup has them too; release removes some. */
   private static boolean isOfAgent(ServerConfiguration altered, Path data) {
     Set<String> names = altered.settings().keySet();
-    return names.containsAll(
-            List.of("wal_log_hints", "full_page_writes", "primary_conninfo", CommitGuarantee.NAMES))
+    return names.containsAll(ModeQuestion.AGENTS_SETTINGS)
         && (Files.exists(Service.lockFile(data))
             || names.stream().anyMatch(name -> name.startsWith("rale.")));
   }
@@ -135,6 +137,24 @@ record AdoptionReview(
               database + " was not adopted, because its commits would be less safe",
               "Correct the configuration files, or accept this with " + CONSENT + ".")
           .with(losses);
+    }
+  }
+
+  /**
+   * Keeps the agent from asking for a mode if the file has none, since the review has accepted
+   * that.
+   */
+  void settleMode(DraftSettings draft) throws Failure {
+    if (!SettingsFile.hasMode(draft.file)) {
+      Path file = database.data().resolve("postgresql.auto.conf");
+      String text =
+          SettingLine.remove(database.postgres().readIfPresent(file), ModeQuestion.SETTLED);
+      database
+          .postgres()
+          .write(
+              file,
+              text.stripTrailing() + "\n" + ModeQuestion.SETTLED + " = 'on'\n",
+              /* secret= */ true);
     }
   }
 

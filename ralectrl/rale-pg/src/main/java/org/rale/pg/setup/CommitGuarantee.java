@@ -6,8 +6,8 @@ import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.rale.agentkeys.Text;
-import org.rale.pg.rules.model.Command;
 import org.rale.pg.rules.model.Policy;
+import org.rale.pg.supervisor.ModeQuestion;
 
 /**
  * What the commits of a database wait for before its adoption.
@@ -17,18 +17,11 @@ import org.rale.pg.rules.model.Policy;
  * @param source the setting that says so
  */
 record CommitGuarantee(Policy.Mode mode, long standbys, String source) {
-  static final String NAMES = "synchronous_standby_names";
+  static final String NAMES = ModeQuestion.NAMES;
 
   /** The data does not show whether that agent was in mode strict. */
   static final CommitGuarantee OF_AGENT =
       new CommitGuarantee(Policy.Mode.ON, 1, "an earlier agent's " + NAMES);
-
-  private static final Pattern AGENTS_SPELLING =
-      Pattern.compile(
-          Command.NOBODY
-              + "|"
-              + Pattern.quote(Command.ALONE)
-              + "|\"[\\w-]+\"|ANY \\d+ \\(\"[\\w-]+\"(,\"[\\w-]+\")+\\)");
 
   private static final Pattern COUNT = Pattern.compile("(?i)\\s*(?:any|first)?\\s*(\\d+)\\s*\\(");
 
@@ -61,7 +54,7 @@ record CommitGuarantee(Policy.Mode mode, long standbys, String source) {
 
   /** For data that an agent has run, and whose names the administrator may have changed since. */
   static CommitGuarantee ofNamesAfterAgent(String names) {
-    return AGENTS_SPELLING.matcher(names).matches() ? OF_AGENT : ofNames(names);
+    return ModeQuestion.AGENTS_SPELLING.matcher(names).matches() ? OF_AGENT : ofNames(names);
   }
 
   /**

@@ -96,6 +96,9 @@ final class SetupExecutor {
     for (Database each : plan.databases().inTheWay()) {
       each.retire(listener);
     }
+    if (plan.review() != null) {
+      plan.review().settleMode(draft);
+    }
     service.start(context.scripts().resolve("rale-pg"));
     for (DebianCluster each : withdrawn) {
       DatabaseAdoption.keepInstalled(each, listener);

@@ -157,7 +157,12 @@ public final class LocalServer implements AutoCloseable {
       boolean converting = !new Staging(host).undecided().isEmpty();
       // The previous agent has checked, and a running primary's deadline leaves little time.
       if (!converting && !Guard.isGuard(settings, Disk.readNumber(host.state("guard")))) {
-        new OtherStarters(host).requireNone(cluster);
+        try {
+          new OtherStarters(host).requireNone(cluster);
+        } finally {
+          // This takes precedence, because it can be answered before a running server is stopped.
+          ModeQuestion.requireAnswer(host);
+        }
       }
       Path parent = Disk.parent(settings.dataDirectory());
       if (!Disk.provide(parent)) {

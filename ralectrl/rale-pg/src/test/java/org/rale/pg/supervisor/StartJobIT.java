@@ -162,6 +162,30 @@ final class StartJobIT {
   }
 
   @Test
+  void agentAsksForAModeOnlyUntilItHasManagedTheDatabase(TestCluster cluster) throws Exception {
+    TestServer server = cluster.add(Installation.CURRENT);
+    Disk.copyInto(Installation.CURRENT.template(server.host()), server.disk());
+    ModeQuestion.requireAnswer(server.host());
+    Files.writeString(server.data().file("own.conf"), "synchronous_standby_names = 's1'\n");
+    server.configure("include = 'own.conf'");
+
+    assertThatThrownBy(() ->
+            LocalServer.open(
+                server.host().settings(),
+                TestServer.SCRIPTS,
+                NOPLogger.NOP_LOGGER,
+                input -> {},
+                cluster::state))
+        .hasMessageContaining("synchronous_standby_names = 's1'");
+
+    server.resume();
+    server.sql("alter system reset all");
+    server.kill();
+    assertThat(server.host().configured(ModeQuestion.NAMES)).isEqualTo("s1");
+    ModeQuestion.requireAnswer(server.host());
+  }
+
+  @Test
   void dataWithARecoveryTargetIsNeitherStartedNorReplacedUntilTheSignalIsGone(TestCluster cluster)
       throws Exception {
     TestServer server = cluster.primary(Layout.PLAIN);

@@ -12,6 +12,12 @@ import org.rale.pg.managers.ServerConfiguration;
 public final class LastStart {
   private LastStart() {}
 
+  /** Returns the identifier of the database that an agent last started; empty if it is unknown. */
+  public static String system(DataDirectory data) {
+    Snapshot started = Snapshot.load(data.beside(Sibling.CONF_STARTED));
+    return started == null ? "" : started.system();
+  }
+
   /** Returns whether the server may have other settings than when it last started successfully. */
   public static boolean hadOtherSettings(DataDirectory data) {
     Snapshot started = Snapshot.load(data.beside(Sibling.CONF_STARTED));
