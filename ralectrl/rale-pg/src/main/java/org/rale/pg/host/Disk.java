@@ -4,6 +4,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -17,11 +18,13 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import org.rale.agentkeys.Text;
 import org.rale.settings.AtomicFile;
 
@@ -115,6 +118,14 @@ public final class Disk {
       deleteEntry(next);
       throw naming(file, e);
     }
+  }
+
+  /** Opens a new file, for content that is too large for memory. The caller must sync it. */
+  public static OutputStream create(Path file, Set<PosixFilePermission> permissions)
+      throws IOException {
+    DiskStep.announce(DiskStep.Kind.WRITE, file);
+    return Files.newOutputStream(
+        Files.createFile(file, PosixFilePermissions.asFileAttribute(permissions)));
   }
 
   /** Creates an empty file durably, unless it exists. */

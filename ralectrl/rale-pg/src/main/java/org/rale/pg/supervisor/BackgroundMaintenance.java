@@ -44,7 +44,7 @@ final class BackgroundMaintenance {
   private static final String REPLAY_CHECK = "check the recovery from a crash";
 
   private final Host host;
-  private final ServerLog log;
+  private final LogKeeper log;
   private final Replacement replacement;
   private final ConfigurationKeeper configuration;
   private final ReadinessCheck rehearsal;
@@ -52,6 +52,7 @@ final class BackgroundMaintenance {
   private final Executor background;
   private final Set<String> running = ConcurrentHashMap.newKeySet();
   private final Interval filesInterval = new Interval(10_000);
+  private final Interval logInterval = new Interval(500);
 
   /** After a rotation, PostgreSQL admits a former member until the next look. */
   private final Interval certificateInterval = new Interval(200);
@@ -105,7 +106,7 @@ final class BackgroundMaintenance {
       ConfigurationKeeper configuration,
       Executor background) {
     this.host = host;
-    this.log = log;
+    this.log = new LogKeeper(host, log);
     this.replacement = replacement;
     this.configuration = configuration;
     this.rehearsal = new ReadinessCheck(host);
@@ -149,14 +150,14 @@ final class BackgroundMaintenance {
           "look for other managers",
           () -> managerWarnings = new OtherStarters(host).managerWarnings());
     }
+    if (logInterval.due()) {
+      start("rotate PostgreSQL's log", log::run);
+    }
     if (filesInterval.due()) {
       start(
           "check Debian's clusters",
           () -> debianWarnings = new OtherStarters(host).withdrawFromDebian());
       start("unlock postgresql.auto.conf", host.data().autoConf()::removeStaleLock);
-      if (log.isFull()) {
-        start("rotate PostgreSQL's log", log::rotate);
-      }
       if (confirmed && complete && replacement.isRemovable()) {
         start("remove the replaced data", replacement::removeReplaced);
       }

@@ -2,21 +2,22 @@ package org.rale.pg.supervisor;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 
-/** The file that receives PostgreSQL's standard error. */
+/** The file that receives PostgreSQL's standard error. A {@link LogKeeper} limits its size. */
 final class ServerLog {
   private static final String NAME = "postgresql.log";
-  private static final long MAX_BYTES = 10 << 20;
-  private static final int TAIL_BYTES = 64 << 10;
+  static final int TAIL_BYTES = 64 << 10;
 
   /** Errors that end a session or the WAL receiver, and not the server. */
   private static final Pattern ROUTINE =
@@ -28,7 +29,16 @@ final class ServerLog {
 
   private final Host host;
   private final Path file;
-  private volatile long start;
+
+  /** It needs no lock, so that a rotation never delays the poll thread. */
+  private final AtomicReference<Start> start = new AtomicReference<>(new Start(0, ""));
+
+  /**
+   * Where the messages of the present run begin.
+   *
+   * @param removed the last of them that are no longer in the file
+   */
+  private record Start(long offset, String removed) {}
 
   /** The state directory may be lost at a reboot, so it gets only a link if it is elsewhere. */
   ServerLog(Host host) throws IOException {
@@ -58,28 +68,28 @@ final class ServerLog {
 
   /** Makes {@link #diagnose} ignore what has been logged so far. */
   void markStart() {
-    start = file.toFile().length();
+    start.set(new Start(file.toFile().length(), ""));
   }
 
-  boolean isFull() {
-    return file.toFile().length() > MAX_BYTES;
-  }
-
-  /** Copies the file aside and empties it, which is safe because PostgreSQL appends. */
-  void rotate() throws IOException {
-    Path old = Disk.withSuffix(file, ".old");
-    try {
-      Files.copy(file, old, StandardCopyOption.REPLACE_EXISTING);
-    } catch (IOException e) {
-      Files.deleteIfExists(old);
-    }
-    Disk.overwrite(file, "");
-    start = 0;
+  /**
+   * Lets {@link #diagnose} follow a rotation.
+   *
+   * @param bytes how many were removed from the beginning of the file
+   * @param last the end of these; empty if the file has kept enough
+   */
+  void noteRemoved(long bytes, ByteBuffer last) {
+    start.updateAndGet(before -> {
+      int length = Math.clamp(bytes - before.offset(), 0, Math.min(TAIL_BYTES, last.limit()));
+      return new Start(
+          Math.max(0, before.offset() - bytes),
+          new String(last.array(), last.limit() - length, length, StandardCharsets.UTF_8));
+    });
   }
 
   /** Explains why the postmaster has exited with an error. No decision may depend on it. */
   String diagnose() {
-    String tail = tail(file, start);
+    Start run = Objects.requireNonNull(start.get());
+    String tail = run.removed() + tail(file, run.offset());
     if (tail.contains("redirecting log output")) {
       tail += collected();
     }
