@@ -74,7 +74,7 @@ unite_configuration() {
 drill_while_production_reboots() {
   local machine
   site_page 'A drill' 1
-  sql "$(servers=(dr1 dr2) && primary)" 'begin read write; create table drill (); commit'
+  write_in_drill
   say 'production loses power during the drill, and boots'
   for machine in "${machines[@]}"; do power_off "$machine"; done
   boot "${machines[@]}"

@@ -224,7 +224,7 @@ drill() {
   started=$(start_time "$(primary)")
   refused 'still writes' at dr1 rale-pg site promote --force --yes
   site_page 'A drill' 1
-  sql "$(servers=(dr1 dr2) && primary)" 'begin read write; create table drill (); commit'
+  write_in_drill
   within 60 reports pg1 'holds a drill'
   within 60 reports dr1 'holds a drill'
   refused 'holds a drill' at pg1 rale-pg site demote --yes
@@ -233,6 +233,15 @@ drill() {
   inserts_go_on
   end_drill
   [[ $(start_time "$(primary)") == "$started" ]] || fail "the drill has restarted the first site's primary"
+}
+
+write_in_drill() {
+  local machine
+  for machine in dr1 dr2; do
+    ! answers "$machine" 'select true' t || fail "$machine keeps its usual port in a drill"
+  done
+  at dr1 runuser -u postgres -- env -C / psql -Xq -p 15432 -c 'create table drill ()' ||
+    at dr2 runuser -u postgres -- env -C / psql -Xq -p 15432 -c 'create table drill ()'
 }
 
 end_drill() {

@@ -256,6 +256,13 @@ public record AgentReport(
     return traits.release().isEmpty();
   }
 
+  /** Returns the address that it has outside a drill; null if that is not known. */
+  public @Nullable Address usualAddress() {
+    return address == null
+        ? null
+        : new Address(address.host(), address.port() - traits.drillShift());
+  }
+
   /** Returns whether the agents may choose it as the primary by themselves. */
   public boolean mayTakeOver() {
     return mayLead && !barred;

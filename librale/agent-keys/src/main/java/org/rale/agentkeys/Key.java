@@ -87,9 +87,16 @@ public enum Key {
 
   /**
    * The servers that cannot stream from a drill without knowing of it: {@code version=1
-   * since=PAIRING/NUMBER servers=NODE,...}. It counts only while the site has that number.
+   * since=PAIRING/NUMBER servers=NODE,... moving=NODE,...}. The second list has those whose agents
+   * can move to a drill's port. It counts only while the site has that number.
    */
   SITE_FOLLOWERS("site-followers"),
+
+  /**
+   * While a command tries the ports of a drill, what is added to each server's port: {@code
+   * version=1 drill-shift=N}. It is on that command's lease.
+   */
+  DRILL_TRIAL("drill-trial"),
 
   /** The {@link SiteSplit}, from a forced promotion until one site follows the other again. */
   SITE_SPLIT("site-split"),

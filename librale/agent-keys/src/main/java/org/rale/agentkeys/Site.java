@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  *     A demotion that only undoes a promotion, before a primary was chosen, does not count
  * @param drillsFrom the first timeline that a drill may have begun since the site last chose a real
  *     primary; 0 if it has held none since
+ * @param drillShift what the last drill has added to each server's port; 0 if there was none, and
+ *     if release 0.9 began it
  */
 public record Site(
     SiteState state,
@@ -25,7 +27,8 @@ public record Site(
     long restoredOn,
     long demotedOn,
     boolean followed,
-    long drillsFrom) {
+    long drillsFrom,
+    int drillShift) {
 
   public static final Site NONE = new Site(SiteState.NONE, 0, Pairing.NONE, null, 0, 0, false);
 
@@ -38,7 +41,7 @@ public record Site(
       long restoredOn,
       long demotedOn,
       boolean followed) {
-    this(state, serial, pairing, required, restoredOn, demotedOn, followed, 0);
+    this(state, serial, pairing, required, restoredOn, demotedOn, followed, 0, 0);
   }
 
   /** Reverses {@link #encode}; returns {@link #NONE} for an empty text. */
@@ -61,7 +64,14 @@ public record Site(
         number(fields, "restored-on"),
         number(fields, "demoted-on"),
         "1".equals(fields.get("followed")),
-        number(fields, "drills-from"));
+        number(fields, "drills-from"),
+        parseDrillShift(fields));
+  }
+
+  /** Returns the field drill-shift, which may be negative; 0 if it is missing or malformed. */
+  public static int parseDrillShift(Map<String, String> fields) {
+    String text = fields.getOrDefault("drill-shift", "");
+    return text.matches("-?[0-9]{1,5}") ? Integer.parseInt(text) : 0;
   }
 
   private static long number(Map<String, String> fields, String field) {
@@ -85,6 +95,7 @@ public record Site(
         + (" demoted-on=" + demotedOn)
         + (" followed=" + (followed ? 1 : 0))
         + (drillsFrom == 0 ? "" : " drills-from=" + drillsFrom)
+        + (drillShift == 0 ? "" : " drill-shift=" + drillShift)
         + (required == null
             ? ""
             : " required-tl=" + required.timeline() + " required-lsn=" + required.lsn());
@@ -141,41 +152,69 @@ public record Site(
         restoredOn,
         demotedOn,
         followed,
-        drillsFrom);
+        drillsFrom,
+        drillShift);
   }
 
   public Site requiring(@Nullable Position wal) {
-    return new Site(state, serial + 1, pairing, wal, restoredOn, demotedOn, followed, drillsFrom);
+    return new Site(
+        state, serial + 1, pairing, wal, restoredOn, demotedOn, followed, drillsFrom, drillShift);
   }
 
   /** Returns the site once it has chosen its first primary, whose history then counts. */
   public Site opened() {
     long drills = state.isDrill() ? drillsFrom : 0;
-    return new Site(state, serial + 1, pairing, null, restoredOn, demotedOn, followed, drills);
+    return new Site(
+        state, serial + 1, pairing, null, restoredOn, demotedOn, followed, drills, drillShift);
   }
 
   /** Returns the site at the start of a drill, when it has given out timelines up to this one. */
-  public Site beginningDrill(long timeline) {
+  public Site beginningDrill(long timeline, int portShift) {
     SiteState next = new SiteState(SiteState.Role.DRILL, state.number());
     long first = drillsFrom == 0 ? timelineAfter(timeline) : drillsFrom;
     return new Site(
-        next, serial + 1, pairing, Position.ZERO, restoredOn, demotedOn, followed, first);
+        next,
+        serial + 1,
+        pairing,
+        Position.ZERO,
+        restoredOn,
+        demotedOn,
+        followed,
+        first,
+        portShift);
   }
 
   /** Returns the site after a drill, in which it has given out timelines up to this one. */
   public Site endingDrill(long timeline) {
     long highest = Math.max(demotedOn, timeline);
     return new Site(
-        state.shown(), serial + 1, pairing, null, restoredOn, highest, followed, drillsFrom);
+        state.shown(),
+        serial + 1,
+        pairing,
+        null,
+        restoredOn,
+        highest,
+        followed,
+        drillsFrom,
+        drillShift);
   }
 
   public Site withPairing(Pairing next) {
-    return new Site(state, serial + 1, next, required, restoredOn, demotedOn, followed, drillsFrom);
+    return new Site(
+        state, serial + 1, next, required, restoredOn, demotedOn, followed, drillsFrom, drillShift);
   }
 
   public Site withRestoredOn(long timeline) {
     return new Site(
-        state, serial + 1, pairing, required, timeline, demotedOn, followed, drillsFrom);
+        state,
+        serial + 1,
+        pairing,
+        required,
+        timeline,
+        demotedOn,
+        followed,
+        drillsFrom,
+        drillShift);
   }
 
   /** Returns the site after a demotion, at which it had given out timelines up to this one. */
@@ -189,16 +228,18 @@ public record Site(
         restoredOn,
         Math.max(demotedOn, timeline),
         false,
-        drillsFrom);
+        drillsFrom,
+        drillShift);
   }
 
   public Site havingFollowed() {
-    return new Site(state, serial + 1, pairing, required, restoredOn, demotedOn, true, drillsFrom);
+    return new Site(
+        state, serial + 1, pairing, required, restoredOn, demotedOn, true, drillsFrom, drillShift);
   }
 
   /** Forgets all timelines, because those of another database begin at 1 again. */
   public Site withOtherDatabase() {
     Pairing next = new Pairing(pairing.id(), pairing.first(), 0, pairing.salt());
-    return new Site(state, serial + 1, next, required, 0, 0, followed, 0);
+    return new Site(state, serial + 1, next, required, 0, 0, followed, 0, drillShift);
   }
 }

@@ -10,14 +10,25 @@ import java.util.Map;
  * @param httpPort its agent's port for health checks; 0 if there is none
  * @param pauseToleranceMs its agent's pause_tolerance; 0 if it is not known
  * @param release its agent's, such as 0.9.0; empty before that release
+ * @param drillShift what a drill has added to its port, and so to the address that it reports
  */
 public record Traits(
-    String zone, long priority, long httpPort, long pauseToleranceMs, String release) {
+    String zone,
+    long priority,
+    long httpPort,
+    long pauseToleranceMs,
+    String release,
+    int drillShift) {
   public static final Traits DEFAULT = new Traits("", 1, 0);
 
   /** Creates traits without a tolerance and a release. */
   public Traits(String zone, long priority, long httpPort) {
     this(zone, priority, httpPort, 0, "");
+  }
+
+  /** Creates the traits of a server outside a drill. */
+  public Traits(String zone, long priority, long httpPort, long pauseToleranceMs, String release) {
+    this(zone, priority, httpPort, pauseToleranceMs, release, 0);
   }
 
   static Traits parse(Map<String, String> fields) {
@@ -28,7 +39,8 @@ public record Traits(
         Math.max(DEFAULT.priority, Text.number(fields.getOrDefault("priority", ""))),
         Math.max(0, Text.number(fields.getOrDefault("http", ""))),
         Math.max(0, Text.number(fields.getOrDefault("tolerance", ""))),
-        release.length() < 64 && Text.consistsOf(release, ".-") ? release : "");
+        release.length() < 64 && Text.consistsOf(release, ".-") ? release : "",
+        Site.parseDrillShift(fields));
   }
 
   /** Returns the fields for a {@link AgentReport}, each after a blank. */
@@ -37,7 +49,12 @@ public record Traits(
         + (priority == DEFAULT.priority ? "" : " priority=" + priority)
         + (httpPort == 0 ? "" : " http=" + httpPort)
         + (pauseToleranceMs == 0 ? "" : " tolerance=" + pauseToleranceMs)
-        + (release.isEmpty() ? "" : " release=" + release);
+        + (release.isEmpty() ? "" : " release=" + release)
+        + (drillShift == 0 ? "" : " drill-shift=" + drillShift);
+  }
+
+  public Traits withDrillShift(int shift) {
+    return new Traits(zone, priority, httpPort, pauseToleranceMs, release, shift);
   }
 
   /** Returns whether both servers have a zone, and not the same one. */

@@ -159,7 +159,7 @@ public record SiteSummary(SiteState own, SiteState other, List<Server> servers, 
     return in(Condition.FAILING, Condition.REJECTING);
   }
 
-  List<Server> in(Condition... conditions) {
+  public List<Server> in(Condition... conditions) {
     return servers.stream()
         .filter(server -> List.of(conditions).contains(server.answer().condition()))
         .toList();

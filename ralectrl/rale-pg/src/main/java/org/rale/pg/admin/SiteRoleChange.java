@@ -18,6 +18,7 @@ import org.rale.agentkeys.diagnosis.SiteSummary;
 import org.rale.client.connection.Deadline;
 import org.rale.client.output.Failure;
 import org.rale.pg.rules.model.SiteReply;
+import org.rale.pg.rules.sites.DrillSwitch;
 import org.rale.pg.rules.sites.SecondOpinion;
 import org.rale.pg.rules.sites.SiteSwitch;
 
@@ -91,6 +92,11 @@ public final class SiteRoleChange implements AutoCloseable {
 
     /** Returns whether the administrator has accepted that both sites write. */
     boolean acceptsBothWrite();
+
+    /** Returns the verdict on the start of a drill, on the administrator's terms. */
+    default SiteSwitch.Verdict beginDrill(DrillSwitch drills) {
+      return drills.begin(DrillSwitch.DEFAULT_PORT_SHIFT, /* force= */ false);
+    }
   }
 
   /**
@@ -126,7 +132,7 @@ public final class SiteRoleChange implements AutoCloseable {
     Deadline errorsPass = Deadline.in(OBSTACLE);
     long leastBacklog = Long.MAX_VALUE;
     while (true) {
-      Reading reading = read(consent.acceptsBothWrite());
+      Reading reading = read(consent);
       ClusterState cluster = reading.basis().cluster();
       if (reading.verdict() instanceof SiteSwitch.Change change) {
         if (mayBeRestarting(reading, change)
@@ -211,7 +217,7 @@ public final class SiteRoleChange implements AutoCloseable {
             .anyMatch(each -> !lost.contains(each.address()));
   }
 
-  private Reading read(boolean bothWrite) throws Failure, InterruptedException {
+  private Reading read(Consent consent) throws Failure, InterruptedException {
     ClusterState cluster = admin.state();
     if (!cluster.site().pairing().equals(pairing)) {
       throw Failure.failed(
@@ -241,7 +247,7 @@ public final class SiteRoleChange implements AutoCloseable {
     } else if (kind == Kind.CONFIRM) {
       return new Reading(basis, local, basis.confirm());
     } else if (kind == Kind.BEGIN_DRILL) {
-      return new Reading(basis, local, basis.drills().begin());
+      return new Reading(basis, local, consent.beginDrill(basis.drills()));
     } else if (kind == Kind.END_DRILL) {
       return new Reading(basis, List.of(), basis.drills().end());
     }
@@ -249,9 +255,9 @@ public final class SiteRoleChange implements AutoCloseable {
     boolean doubtful =
         basis.heard().missing().stream().anyMatch(each -> !lost.contains(each.address()));
     if (yardstick.wasSlow() && doubtful && rounds < SiteSurvey.MAX_SLOW_ROUNDS) {
-      return read(bothWrite);
+      return read(consent);
     }
-    SiteSwitch.Verdict verdict = basis.promoteByForce(bothWrite);
+    SiteSwitch.Verdict verdict = basis.promoteByForce(consent.acceptsBothWrite());
     return new Reading(basis, local, withAgentsView(verdict, basis, admin::next, agentsNotice));
   }
 

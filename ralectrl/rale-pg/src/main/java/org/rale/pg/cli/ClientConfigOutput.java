@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.Address;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Text;
+import org.rale.agentkeys.diagnosis.SiteSummary;
 import org.rale.client.output.Failure;
 import org.rale.client.syntax.Option;
 import org.rale.client.syntax.ValueParser;
@@ -67,6 +68,7 @@ record ClientConfigOutput(ParsedCommand arguments, Terminal terminal, ClientSett
           "no server of another site is known",
           "Set one up as operate/SECOND_SITE.md says, and try again.");
     }
+    own.requireNoDrillPort(SiteSummary.of(state));
     return own.withOtherSite(local, state.otherSite());
   }
 

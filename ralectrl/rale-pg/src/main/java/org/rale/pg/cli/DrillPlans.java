@@ -2,6 +2,10 @@ package org.rale.pg.cli;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.ClusterState;
 import org.rale.pg.admin.Exposure;
 import org.rale.pg.admin.SiteRoleChange.Proposal;
@@ -15,10 +19,25 @@ final class DrillPlans {
 
   private DrillPlans() {}
 
-  static List<String> beginning(Proposal proposal) {
+  /**
+   * @param preloaded the value of shared_preload_libraries
+   */
+  static List<String> beginning(Proposal proposal, int portShift, String preloaded) {
     List<String> steps = new ArrayList<>();
+    String ports = ports(proposal.basis().cluster(), portShift);
+    boolean answered =
+        proposal.basis().heard().answers().stream().anyMatch(SiteReply.Answer::hasAgent);
     steps.add(
-        "Restart the servers of this site, and promote the one with the most WAL for a drill."
+        "Restart the servers of this site on port %s, where production's clients do not look for them. Check that they reach each other there%s"
+            .formatted(
+                ports,
+                answered
+                    ? ", and that production's servers reach them."
+                    : ". PRODUCTION DOES NOT ANSWER: unless it can reach that port once the line is"
+                        + " back, it elects no primary after a boot until you run rale-pg site"
+                        + " confirm there."));
+    steps.add(
+        "Promote the server with the most WAL for a drill."
             + " Production goes on, but HAS NO SECOND SITE until the drill has ended and this site"
             + " follows again.");
     for (String missing : proposal.basis().cluster().missing()) {
@@ -35,41 +54,39 @@ final class DrillPlans {
                 .orElse("")
             + ".");
     steps.add(
-        "Sessions are read-only by default. To write, a test names this site's servers, and"
-            + " connects with options='-c default_transaction_read_only=off'. Never set that with"
-            + " ALTER ROLE or ALTER DATABASE.");
+        "A test connects to this site's servers on port %s. They fail the health checks that route clients, /replica included. A tool that takes addresses from a store still finds them."
+            .formatted(ports));
+    List<String> libraries = libraries(preloaded);
     steps.add(
-        "The servers fail the health checks that route clients, /replica included, and clients"
-            + " with target_session_attrs=read-write pass them by. OTHER CLIENTS THAT LIST THESE"
-            + " SERVERS STILL FIND THE DRILL, such as those with target_session_attrs=primary,"
-            + " standby or any. So do tools that read this site's store.");
-    proposal
-        .exposure()
-        .writers()
-        .ifPresentOrElse(
-            writers -> {
-              if (!writers.isEmpty()) {
-                steps.add(
-                    ("default_transaction_read_only is off for %s. THESE CLIENTS FIND THE DRILL"
-                         + " EVEN WITH read-write, AND LOSE WHAT THEY WRITE THERE: keep them away.")
-                        .formatted(join(writers)));
-              }
-            },
-            () ->
-                steps.add(
-                    "No server has said whether a role or a database turns"
-                        + " default_transaction_read_only off. Its clients would write to the"
-                        + " drill."));
-    steps.add(
-        "WHAT RUNS IN THE DATABASE CAN STILL REACH THE OUTSIDE: jobs of pg_cron and other"
-            + " extensions, foreign tables, dblink, and commands on subscriptions. DROP"
-            + " SUBSCRIPTION drops production's slot at the publisher.");
+        "pg_cron starts no job, but WHAT RUNS IN THE DATABASE CAN STILL REACH THE OUTSIDE: "
+            + (libraries.isEmpty() ? "" : "the preloaded libraries (" + join(libraries) + "), ")
+            + "foreign tables, dblink, and commands on subscriptions. DROP SUBSCRIPTION drops"
+            + " production's slot at the publisher.");
     steps.add(
         "rale-pg site demote --drill ends the drill here, and gives up its writes. If production"
             + " is lost before that, rale-pg site promote --force takes over here. The test's"
             + " writes then stay in the database, and production's commits since the start of the"
             + " drill are lost.");
     return steps;
+  }
+
+  private static String ports(ClusterState state, int portShift) {
+    return state.members().stream()
+        .map(AgentReport::usualAddress)
+        .filter(Objects::nonNull)
+        .map(address -> Integer.toString(address.port() + portShift))
+        .distinct()
+        .collect(Collectors.joining(" or "));
+  }
+
+  /** Any of them may have a background worker, and only pg_cron's is turned off. */
+  private static List<String> libraries(String preloaded) {
+    return Stream.of(preloaded.split(","))
+        .map(name -> name.replace("\"", "").strip())
+        .filter(name -> !name.isEmpty() && !name.matches("(.*/)?pg_cron(\\.so)?"))
+        .distinct()
+        .sorted()
+        .toList();
   }
 
   static List<String> end(Proposal proposal) {
@@ -103,8 +120,8 @@ final class DrillPlans {
         ? List.of(
             "Make the drill real. THE TEST'S WRITES STAY IN THE DATABASE, and PRODUCTION'S COMMITS"
                 + " SINCE THE START OF THE DRILL ARE LOST. rale-pg history shows when that was.",
-            "Restart the servers. Subscriptions, archiving, hooks and health checks then work as"
-                + " usual, and sessions may write by default.")
+            "Restart the servers on their usual port. Subscriptions, archiving, hooks and health"
+                + " checks then work as usual.")
         : List.of(
             "Promote the server of this site that has the most of production's WAL. COMMITS THAT"
                 + " HAVE NOT ARRIVED HERE ARE LOST.",

@@ -5,6 +5,7 @@ import java.util.Locale;
 import java.util.Map;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Pairing;
+import org.rale.agentkeys.Text;
 import org.rale.client.output.Failure;
 import org.rale.client.syntax.Option;
 import org.rale.client.syntax.ProgramSyntax;
@@ -17,6 +18,7 @@ import org.rale.pg.admin.SiteRoleChange;
 import org.rale.pg.admin.SiteRoleChange.Kind;
 import org.rale.pg.admin.SiteToken;
 import org.rale.pg.config.Settings;
+import org.rale.pg.rules.sites.DrillSwitch;
 import org.rale.pg.server.configuration.SecretCipher;
 import org.rale.pg.setup.SitePasswordSetup;
 
@@ -35,6 +37,13 @@ final class SiteCommand extends ChangeCommand {
       Option.flag(
           "For promote and demote: begin or end a rehearsal that production ignores.", "--drill");
 
+  private static final Option PORT =
+      Option.text(
+          "PORT",
+          "For promote --drill: this server's port during the drill. The default is its usual port"
+              + " plus 10000. The other servers move by as much.",
+          "--port");
+
   private static final List<String> ACTIONS =
       List.of("add", "confirm", "demote", "promote", "remove");
 
@@ -47,6 +56,8 @@ final class SiteCommand extends ChangeCommand {
           List.of("demote", "promote"),
           DRILL.name(),
           List.of("demote", "promote"),
+          PORT.name(),
+          List.of("promote"),
           BOTH_WRITE.name(),
           List.of("promote"));
 
@@ -66,7 +77,8 @@ final class SiteCommand extends ChangeCommand {
                 + " data. promote --drill begins a rehearsal at the following site, and demote"
                 + " --drill ends it. Each action can be repeated. See operate/SECOND_SITE.md."),
         new Syntax.Positions("ACTION", "add, confirm, demote, promote, or remove."),
-        List.of(NEW_PASSWORD, FORCE, BOTH_WRITE, DRILL, CommonOptions.YES, CommonOptions.OUTPUT));
+        List.of(
+            NEW_PASSWORD, FORCE, BOTH_WRITE, DRILL, PORT, CommonOptions.YES, CommonOptions.OUTPUT));
   }
 
   @Override
@@ -86,9 +98,19 @@ final class SiteCommand extends ChangeCommand {
     }
     if (arguments.has(BOTH_WRITE) && !arguments.force()) {
       throw arguments.usage("--both-write needs --force");
-    } else if (arguments.has(DRILL) && arguments.force()) {
-      throw arguments.usage("--drill cannot be combined with --force");
+    } else if (arguments.has(DRILL) && arguments.has(BOTH_WRITE)) {
+      throw arguments.usage("--drill cannot be combined with --both-write");
+    } else if (arguments.has(DRILL) && arguments.force() && action.equals("demote")) {
+      throw arguments.usage("site demote --drill cannot be combined with --force");
+    } else if (arguments.has(PORT) && !arguments.has(DRILL)) {
+      throw arguments.usage("--port needs --drill");
+    } else if (arguments.has(PORT) && (port(arguments) < 1 || port(arguments) > 65_535)) {
+      throw arguments.usage("--port needs a number from 1 to 65535");
     }
+  }
+
+  private static long port(ParsedCommand arguments) {
+    return Text.number(arguments.options().getOrDefault(PORT.name(), ""));
   }
 
   private static String action(ParsedCommand arguments) {
@@ -181,7 +203,12 @@ final class SiteCommand extends ChangeCommand {
     boolean endsDrill = !kind.promotes() && state.site().state().isDrill();
     if (endsDrill || dialog.arguments.has(DRILL)) {
       changeDrill(
-          kind.promotes() ? Kind.BEGIN_DRILL : Kind.END_DRILL, dialog, admin, state, password);
+          kind.promotes() ? Kind.BEGIN_DRILL : Kind.END_DRILL,
+          dialog,
+          admin,
+          server,
+          state,
+          password);
       return;
     }
     SiteDialog questions =
@@ -197,11 +224,19 @@ final class SiteCommand extends ChangeCommand {
   }
 
   private static void changeDrill(
-      Kind kind, Dialog dialog, ClusterAdmin admin, ClusterState state, String password)
+      Kind kind,
+      Dialog dialog,
+      ClusterAdmin admin,
+      Settings server,
+      ClusterState state,
+      String password)
       throws Failure, InterruptedException {
-    DrillDialog questions = new DrillDialog(dialog);
-    try (SiteRoleChange change =
-        new SiteRoleChange(admin, kind, state.site().pairing(), password)) {
+    int portShift =
+        dialog.arguments.has(PORT)
+            ? (int) port(dialog.arguments) - server.address().port()
+            : DrillSwitch.DEFAULT_PORT_SHIFT;
+    try (DrillDialog questions = new DrillDialog(dialog, admin, server, password, portShift);
+        SiteRoleChange change = new SiteRoleChange(admin, kind, state.site().pairing(), password)) {
       questions.report(change.run(questions));
     }
   }

@@ -1,15 +1,20 @@
 package org.rale.pg.clients;
 
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.rale.agentkeys.Address;
 import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.AgentSiteView.Condition;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.KnownServer;
 import org.rale.agentkeys.OtherSite;
 import org.rale.agentkeys.Pairing;
+import org.rale.agentkeys.diagnosis.SiteSummary;
+import org.rale.client.output.Failure;
 import org.rale.pg.config.Settings;
 import org.rale.pg.rules.model.Policy;
 
@@ -34,11 +39,14 @@ public record Servers(
     for (KnownServer server : state.servers()) {
       Address address = server.address();
       if (address != null) {
-        servers.put(server.name(), assumed(server.name(), address, local));
+        // A server that has been down since a drill is still recorded with that port (P-24).
+        boolean moved = address.port() == local.address().port() + state.site().drillShift();
+        Address usual = moved ? new Address(address.host(), local.address().port()) : address;
+        servers.put(server.name(), assumed(server.name(), usual, local));
       }
     }
     for (AgentReport member : state.members()) {
-      Address address = member.address();
+      Address address = member.usualAddress();
       if (address != null) {
         servers.put(
             member.name(), new Server(member.name(), address, member.traits().httpPort(), true));
@@ -50,6 +58,25 @@ public record Servers(
             .mapToLong(member -> member.traits().pauseToleranceMs())
             .reduce(local.policy().pauseToleranceMs(), Math::max);
     return new Servers(local.cluster(), List.copyOf(servers.values()), toleranceMs, List.of());
+  }
+
+  /**
+   * Fails if a server of the other site may be recorded with the port of a drill, which no client
+   * may get (P-24). A drill's port is never one that a server of either site usually has.
+   */
+  public void requireNoDrillPort(SiteSummary site) throws Failure {
+    Set<Integer> usual = new HashSet<>();
+    all.forEach(server -> usual.add(server.address().port()));
+    site.in(Condition.PRIMARY, Condition.STREAMING, Condition.WAITING)
+        .forEach(server -> usual.add(server.address().port()));
+    for (SiteSummary.Server server : site.servers()) {
+      if (!usual.contains(server.address().port())) {
+        throw Failure.failed(
+            "%s of the other site was last seen at %s, which may be the port of a drill"
+                .formatted(server.name(), server.address().display()),
+            "Try again when rale-pg list shows that it follows, or leave out --both-sites.");
+      }
+    }
   }
 
   /** Adds the servers of the other site, under names that no server of this one can have. */

@@ -1,6 +1,11 @@
 package org.rale.pg.host;
 
+import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.rale.agentkeys.Address;
+import org.rale.pg.rules.model.Confinement;
 
 /**
  * The settings of a server that runs for a drill (P-24). They go on its command line, because the
@@ -10,17 +15,13 @@ public final class DrillOptions {
   /** By this argument, the guard and later agents recognize such a server. */
   public static final String MARK = "rale.drill=on";
 
-  public static final List<String> ALL =
-      List.of(
-          // A subscription would take rows from production's slot at the publisher.
-          "max_logical_replication_workers=0",
-          "archive_mode=off",
-          // These could delete WAL that production needs, and announce the promotion.
-          "archive_cleanup_command=",
-          "recovery_end_command=",
-          // Clients with target_session_attrs=read-write pass such a server by.
-          "default_transaction_read_only=on",
-          MARK);
+  private static final String SHIFT = "rale.drill_shift=";
+
+  /** postmaster.opts has each argument in quotes. */
+  private static final Pattern MARKS =
+      Pattern.compile(
+          "[ \"]%s(?:\"? \"?-c\"? \"?%s(-?\\d{1,5}))?(?:[\"\\s]|$)"
+              .formatted(Pattern.quote(MARK), Pattern.quote(SHIFT)));
 
   /**
    * A condition on pg_settings or pg_file_settings: a drill overrides this setting, so that its
@@ -28,7 +29,45 @@ public final class DrillOptions {
    */
   public static final String OVERRIDES =
       "(concat(current_setting('rale.drill', true)) = 'on' and lower(concat(name)) in"
-          + " ('max_logical_replication_workers', 'archive_mode'))";
+          + " ('max_logical_replication_workers', 'archive_mode', 'cron.max_running_jobs'))";
 
   private DrillOptions() {}
+
+  /** Returns the settings, each as {@code name=value}. They must follow the usual ones. */
+  public static List<String> of(Confinement confinement, Address usual) {
+    if (!confinement.drill()) {
+      return List.of();
+    }
+    List<String> options =
+        new ArrayList<>(
+            List.of(
+                // A subscription would take rows from production's slot at the publisher.
+                "max_logical_replication_workers=0",
+                "archive_mode=off",
+                // These could delete WAL that production needs, and announce the promotion.
+                "archive_cleanup_command=",
+                "recovery_end_command="));
+    if (confinement.portShift() == 0) {
+      options.addAll(List.of("default_transaction_read_only=on", MARK));
+    } else {
+      options.addAll(
+          List.of(
+              "port=" + confinement.addressOf(usual).port(),
+              "cron.launch_active_jobs=off",
+              // Older releases of pg_cron lack that setting.
+              "cron.max_running_jobs=0",
+              MARK,
+              SHIFT + confinement.portShift()));
+    }
+    return options;
+  }
+
+  /** Reverses {@link #of} for a command line, or for the contents of postmaster.opts. */
+  public static Confinement parse(String commandLine) {
+    Matcher marks = MARKS.matcher(commandLine);
+    if (!marks.find()) {
+      return Confinement.NONE;
+    }
+    return Confinement.ofDrill(marks.group(1) == null ? 0 : Integer.parseInt(marks.group(1)));
+  }
 }

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.Address;
 import org.rale.agentkeys.Pairing;
 import org.rale.pg.config.Settings;
+import org.rale.pg.rules.model.Confinement;
 import org.rale.proc.JavaOptions;
 import org.slf4j.Logger;
 
@@ -34,6 +35,7 @@ public final class Host {
   private volatile List<LoginRole> roles = List.of();
   private volatile Programs programs;
   private volatile Settings settings;
+  private volatile Confinement confinement;
 
   private record Programs(Path directory, int version) {}
 
@@ -46,6 +48,7 @@ public final class Host {
     this.data = new DataDirectory(this, settings.dataDirectory());
     this.remote = new RemoteSite(settings.dataDirectory());
     this.inheritedWal = new InheritedWal();
+    this.confinement = DrillOptions.parse(Disk.read(data.file("postmaster.opts")));
     this.programs = new Programs(settings.programs(), 0);
     usePrograms(programs.directory());
   }
@@ -80,6 +83,7 @@ public final class Host {
     this.inheritedWal = original.inheritedWal;
     this.programs = original.programs;
     this.roles = original.roles;
+    this.confinement = original.confinement;
   }
 
   /** Returns a host for trying other settings, whose {@link Settings#fixed} is unchanged. */
@@ -148,9 +152,19 @@ public final class Host {
     return settings.stateDirectory().resolve(name);
   }
 
+  /** Notes how PostgreSQL runs, or is about to run. */
+  public void setConfinement(Confinement present) {
+    confinement = present;
+  }
+
+  /** Returns where the present or last run of PostgreSQL listens, which a drill changes. */
+  public Address address() {
+    return confinement.addressOf(settings.address());
+  }
+
   /** Returns the path of PostgreSQL's Unix socket. */
   public Path socket() {
-    return settings.socketDirectory().resolve(".s.PGSQL." + settings.address().port());
+    return settings.socketDirectory().resolve(".s.PGSQL." + address().port());
   }
 
   /** Returns the path of one of PostgreSQL's programs. */

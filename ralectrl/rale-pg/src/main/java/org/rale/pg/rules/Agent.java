@@ -123,11 +123,7 @@ public final class Agent {
     disk.step(seen);
     accept(input);
     sites.ask(seen);
-    // The poolers may be production's too (P-24).
-    Policy policy = sites.drill.covers(seen) ? configured.withoutPoolers() : configured;
-    if (!policy.poolers().equals(seen.policy().poolers())) {
-      seen = seen.withPolicy(policy);
-    }
+    seen = seen.withPolicy(sites.drill.restrict(seen, configured));
     roles.leaveIfRequested(seen);
     protect();
     if (seen.fresh() && !exchanges.isWriting() && !out.hasWrite() && !out.hasExited()) {

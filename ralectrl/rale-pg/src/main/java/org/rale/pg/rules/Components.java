@@ -17,6 +17,7 @@ import org.rale.pg.rules.lock.CollationBar;
 import org.rale.pg.rules.lock.Eligibility;
 import org.rale.pg.rules.lock.PrimaryLock;
 import org.rale.pg.rules.lock.ShortLease;
+import org.rale.pg.rules.model.Confinement;
 import org.rale.pg.rules.model.Inheritance;
 import org.rale.pg.rules.model.Policy;
 import org.rale.pg.rules.model.SiteMark;
@@ -74,7 +75,13 @@ final class Components {
     shutdown = new Shutdown(out, health);
     syncSetting = new SyncSetting(out, inheritance != null && inheritance.syncObeyed());
     grant = new Grant(out, shutdown);
-    sites = new Sites(out, lock, health, mark, inheritance != null && inheritance.drill());
+    sites =
+        new Sites(
+            out,
+            lock,
+            health,
+            mark,
+            inheritance == null ? Confinement.NONE : inheritance.confinement());
     recovery = new StandbyRecovery(out, jobs, health, shutdown, syncSetting, grant, sites);
     eligibility = new Eligibility();
     collations = new CollationBar();

@@ -208,6 +208,7 @@ final class Publisher {
     boolean follows = sites.isFollowingPrimary(seen) && news(member).equals(news(stored));
     boolean urgent =
         member.state() != stored.state()
+            || !Objects.equals(member.address(), stored.address())
             || member.barred() != stored.barred()
             || member.after() != stored.after()
             || member.revoked() != stored.revoked()

@@ -71,7 +71,7 @@ public record RoleStatus(
    */
   public static RoleStatus asReported(
       @Nullable ClusterState cluster, long ageMs, Policy policy, Inheritance inheritance) {
-    if (inheritance.drill()) {
+    if (inheritance.confinement().drill()) {
       return NONE;
     }
     boolean armed = inheritance.deadline() != Action.Deadline.NONE;

@@ -361,7 +361,7 @@ final class Roles {
           seen,
           "restarting PostgreSQL, because the primary has a higher setting than this standby");
     } else if (sites.drill.needsRestart(seen) && !lock.armed()) {
-      shutdown.begin(seen, sites.drill.reasonForRestart());
+      shutdown.begin(seen, sites.drill.reasonForRestart(seen));
     } else if (server instanceof Server.Unavailable refusing
         && refusing.cause() == Server.Cause.REFUSING) {
       out.report(

@@ -143,7 +143,10 @@ public final class SiteLink implements AutoCloseable {
     this(address, password, answering, OtherSite.encodeServers(Map.of(node, own)));
   }
 
-  private SiteLink(Address address, String password, Pairing answering, String caller) {
+  /**
+   * @param caller by which the server can recognize the session
+   */
+  SiteLink(Address address, String password, Pairing answering, String caller) {
     this.address = address;
     this.password = password;
     this.answering = answering;
@@ -154,11 +157,16 @@ public final class SiteLink implements AutoCloseable {
    * Returns the server whose agent has a session, from its row of pg_stat_activity; none if it is
    * not an agent's. A long host name fits only into the comment with which each question begins.
    */
-  static Map<String, Address> callerOf(String application, String query) {
+  public static Map<String, Address> callerOf(String application, String query) {
+    String caller = callerText(application, query);
+    return caller.contains(",") ? Map.of() : OtherSite.parseServers(caller);
+  }
+
+  /** Returns how a session has named its caller, from its row of pg_stat_activity. */
+  public static String callerText(String application, String query) {
     int end = query.indexOf(" */");
     boolean inComment = application.equals(APPLICATION) && query.startsWith("/* ") && end > 2;
-    String caller = inComment ? query.substring(3, end) : application;
-    return caller.contains(",") ? Map.of() : OtherSite.parseServers(caller);
+    return inComment ? query.substring(3, end) : application;
   }
 
   /** Returns the server's reply within {@link SiteReply#TIMEOUT_MS}. */

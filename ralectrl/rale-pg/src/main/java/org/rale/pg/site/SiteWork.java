@@ -41,6 +41,7 @@ public final class SiteWork {
   private final SiteDirectory directory;
   private final SitePassword password;
   private final Path report;
+  private final DrillPeers peers;
   private final Map<Address, Link> links = new HashMap<>();
 
   /** A report that was made before a start must not be served after it. */
@@ -48,7 +49,7 @@ public final class SiteWork {
 
   private final Object reportLock = new Object();
 
-  private record Link(Password password, Pairing pairing, SiteLink session) {}
+  private record Link(Password password, Pairing pairing, Address own, SiteLink session) {}
 
   public SiteWork(
       Host host, Executor background, Consumer<AgentInput> inputs, Supplier<ClusterState> cluster) {
@@ -59,6 +60,7 @@ public final class SiteWork {
     directory = new SiteDirectory(host.settings().dataDirectory());
     password = new SitePassword(host, directory);
     report = host.data().file(DataDirectory.SITE_REPORT);
+    peers = new DrillPeers(host.settings().node(), background);
   }
 
   /** Returns the keeper of the sites' role for one run of PostgreSQL. */
@@ -76,6 +78,7 @@ public final class SiteWork {
   /** See {@link Action.AskSite}. */
   public void ask(Address server) {
     background.execute(() -> {
+      password.get().ifPresent(known -> peers.step(cluster.get(), known.text()));
       SiteReply reply = replyOf(server);
       host.remote().replied(reply);
       inputs.accept(new AgentInput.SiteReplied(reply));
@@ -113,13 +116,17 @@ public final class SiteWork {
 
   private synchronized SiteLink link(Address server, Password known, Pairing pairing) {
     Link link = links.get(server);
-    if (link == null || !link.password().equals(known) || !link.pairing().equals(pairing)) {
+    // The other site learns a drill's port from the name of a new session.
+    Address own = host.address();
+    if (link == null
+        || !link.password().equals(known)
+        || !link.pairing().equals(pairing)
+        || !link.own().equals(own)) {
       if (link != null) {
         link.session().close();
       }
       String node = host.settings().node();
-      Address own = host.settings().address();
-      link = new Link(known, pairing, new SiteLink(server, known.text(), pairing, node, own));
+      link = new Link(known, pairing, own, new SiteLink(server, known.text(), pairing, node, own));
       links.put(server, link);
     }
     return link.session();

@@ -95,7 +95,7 @@ final class ServerLog {
     }
     if (tail.contains("Address already in use") && tail.contains("could not create any")) {
       return "another program listens on port %s: stop it, or set another port in %s"
-          .formatted(host.settings().address().port(), host.settings().file());
+          .formatted(host.address().port(), host.settings().file());
     }
     String error = "";
     for (String line : tail.split("\n")) {

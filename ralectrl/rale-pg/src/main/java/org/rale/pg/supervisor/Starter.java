@@ -28,6 +28,7 @@ import org.rale.pg.rejoin.Divergence;
 import org.rale.pg.rejoin.RepeatedReplay;
 import org.rale.pg.rejoin.StrayFiles;
 import org.rale.pg.rules.model.Command;
+import org.rale.pg.rules.model.Confinement;
 import org.rale.pg.rules.model.Data;
 import org.rale.pg.server.configuration.ConfigurationKeeper;
 import org.rale.pg.server.configuration.SiteHbaLine;
@@ -88,7 +89,8 @@ final class Starter {
   }
 
   void start(Command.Start start, long fencesSeen) throws IOException, OperationException {
-    ControlFile control = prepare(start.source(), start.syncNames(), start.usesArchive());
+    ControlFile control =
+        prepare(start.source(), start.syncNames(), start.usesArchive(), start.confinement());
     requireHarmlessReplay(control);
     archive.beginOnOwnTimeline(mayHaveDiverged(control));
     data.markStarting(control);
@@ -110,7 +112,7 @@ final class Starter {
       }
     }
     overrides.add("restore_command=" + archive.wrapper());
-    launch(overrides, start.drill(), fencesSeen);
+    launch(overrides, start.confinement(), fencesSeen);
   }
 
   /**
@@ -172,7 +174,12 @@ final class Starter {
   }
 
   void resume(Command.Resume resume, long fencesSeen) throws IOException, OperationException {
-    ControlFile control = prepare(null, resume.syncNames(), /* usesArchive= */ !resume.drill());
+    ControlFile control =
+        prepare(
+            null,
+            resume.syncNames(),
+            /* usesArchive= */ !resume.confinement().drill(),
+            resume.confinement());
     if (control.state() != ControlFile.State.SHUT_DOWN || Files.exists(data.file("backup_label"))) {
       throw new OperationException(
           "the database was not shut down cleanly, so it must start in recovery");
@@ -181,7 +188,7 @@ final class Starter {
     data.forgetCrash();
     try {
       Disk.deleteEntry(data.file("standby.signal"));
-      launch(List.of(), resume.drill(), fencesSeen);
+      launch(List.of(), resume.confinement(), fencesSeen);
       if (host.settings().watchdog() != null) {
         guard.awaitArmed(fencesSeen);
       }
@@ -192,7 +199,8 @@ final class Starter {
     }
   }
 
-  private ControlFile prepare(@Nullable Address source, String syncNames, boolean usesArchive)
+  private ControlFile prepare(
+      @Nullable Address source, String syncNames, boolean usesArchive, Confinement confinement)
       throws IOException, OperationException {
     if (guard.isRunning() || !Processes.killPostgres(data.path())) {
       throw new OperationException(
@@ -202,6 +210,7 @@ final class Starter {
     data.restrictPermissions();
     new UnmanagedFiles(data.path()).putBack();
     ControlFile control = requireStartable();
+    host.setConfinement(confinement);
     data.removeLockFiles();
     sites.prepareStart();
     Disk.deleteEntry(data.file("recovery.signal"));
@@ -263,7 +272,7 @@ final class Starter {
     return control;
   }
 
-  private void launch(List<String> overrides, boolean drill, long fencesSeen)
+  private void launch(List<String> overrides, Confinement confinement, long fencesSeen)
       throws IOException, OperationException {
     Settings settings = host.settings();
     List<String> options = new ArrayList<>(overrides);
@@ -274,11 +283,9 @@ final class Starter {
     RecoveryTarget.SETTINGS.forEach(name -> options.add(name + "="));
     options.add(SIGNATURE);
     options.addAll(settings.serverOptions(host.version()));
-    if (drill) {
-      options.addAll(DrillOptions.ALL);
-    }
-    if (drill || host.remote().own().isPaired()) {
-      SiteHbaLine.prepareStart(configuration, drill);
+    options.addAll(DrillOptions.of(confinement, settings.address()));
+    if (confinement.drill() || host.remote().own().isPaired()) {
+      SiteHbaLine.prepareStart(configuration, confinement.drill());
     }
     List<String> command = new ArrayList<>();
     command.addAll(List.of(host.program("postgres"), "-D", data.path().toString()));

@@ -104,10 +104,7 @@ final class SiteDialogTest {
 
   @Test
   void plansBesideProductionNameTheSubscriptions() throws Exception {
-    Exposure exposure =
-        new Exposure(
-            Optional.of(List.of("feed in the database app")),
-            Optional.of(List.of("the role batch")));
+    Exposure exposure = new Exposure(Optional.of(List.of("feed in the database app")));
     // On a cut line, only the option shows that both sites are to write.
     Proposal proposal = new Proposal(SILENT.basis(), List.of(), Risk.COMMITS_LOST, exposure);
 
@@ -116,8 +113,14 @@ final class SiteDialogTest {
     assertThat(forced("--yes --both-write", false, "").obtain(proposal)).isFalse();
     assertThat(output.toString(UTF_8).replaceAll("\\s+", " "))
         .contains("feed in the database app", "site promote --drill");
-    assertThat(String.join(" ", DrillPlans.beginning(proposal)))
-        .contains("feed in the database app", "is off for the role batch");
+    String libraries = "pg_cron, \"$libdir/pg_cron.so\",pg_partman_bgw , timescaledb";
+    assertThat(String.join(" ", DrillPlans.beginning(proposal, 10_000, libraries)))
+        .contains(
+            "feed in the database app",
+            "libraries (pg_partman_bgw, timescaledb)",
+            "PRODUCTION DOES NOT ANSWER");
+    assertThat(String.join(" ", DrillPlans.beginning(proposal, 10_000, "")))
+        .doesNotContain("libraries");
   }
 
   @Test

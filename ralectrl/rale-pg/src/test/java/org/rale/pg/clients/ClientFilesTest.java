@@ -14,9 +14,14 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.rale.agentkeys.Address;
+import org.rale.agentkeys.AgentSiteView.Condition;
+import org.rale.agentkeys.AgentSiteView.Remote;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.OtherSite;
+import org.rale.agentkeys.Position;
+import org.rale.agentkeys.SiteState;
 import org.rale.agentkeys.StoredValue;
+import org.rale.agentkeys.diagnosis.SiteSummary;
 import org.rale.client.output.Failure;
 import org.rale.pg.config.Settings;
 import org.rale.pg.config.SettingsFile;
@@ -52,6 +57,33 @@ class ClientFilesTest {
     Map<String, StoredValue> entries = new HashMap<>();
     keys.forEach((path, value) -> entries.put(path, new StoredValue(1, value)));
     return Servers.of(local(), new ClusterState(entries, null));
+  }
+
+  @Test
+  void noFileHasThePortOfADrill() throws Failure {
+    Servers own =
+        servers(
+            Map.of(
+                "site", "version=1 role=following number=2 drill-shift=7",
+                "node/pg2", "conn=db2:6007 state=replica drill-shift=7",
+                "server/pg3", "conn=db3:5439",
+                "server/pg4", "conn=db4:5433"));
+    assertThat(own.all())
+        .extracting(server -> server.address().port())
+        .containsExactly(5432, 6000, 5432, 5433);
+
+    own.requireNoDrillPort(otherSite(5432, Condition.UNREACHABLE));
+    own.requireNoDrillPort(otherSite(7000, Condition.STREAMING));
+    for (Condition condition : List.of(Condition.DRILL, Condition.UNREACHABLE)) {
+      assertThatThrownBy(() -> own.requireNoDrillPort(otherSite(15432, condition)))
+          .hasMessageContaining("far:15432");
+    }
+  }
+
+  private static SiteSummary otherSite(int port, Condition condition) {
+    Remote answer = new Remote("dr1", condition, Position.ZERO, "");
+    SiteSummary.Server server = new SiteSummary.Server(new Address("far", port), answer);
+    return new SiteSummary(SiteState.NONE, SiteState.NONE, List.of(server), 0);
   }
 
   private static MemberStatus member(int id, String host, String... fields) {

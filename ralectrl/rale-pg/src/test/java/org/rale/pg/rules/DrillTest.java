@@ -30,6 +30,7 @@ import org.rale.agentkeys.Roster;
 import org.rale.agentkeys.Site;
 import org.rale.pg.rules.cycle.Observations;
 import org.rale.pg.rules.model.Action;
+import org.rale.pg.rules.model.Confinement;
 import org.rale.pg.rules.model.Inheritance;
 import org.rale.pg.rules.model.Job;
 import org.rale.pg.rules.model.Policy;
@@ -45,7 +46,8 @@ import org.rale.pg.rules.sites.SiteSwitch;
 final class DrillTest {
   private static final String DRILL = "role=drill number=2 drills-from=4";
   private static final String AFTER = FOLLOWING + " drills-from=4";
-  private static final String FOLLOWERS = "site-followers=version=1 since=id/2 servers=pg1,pg2";
+  private static final String FOLLOWERS =
+      "site-followers=version=1 since=id/2 servers=pg1,pg2 moving=pg1,pg2";
   private static final String CHANGE = "Change[";
   private static final String UNCHANGED = "Unchanged";
 
@@ -57,7 +59,7 @@ final class DrillTest {
   private static void confine(SiteFixture f, String then) {
     f.site(DRILL);
     f.sites().ask(f.seen());
-    assertThat(f.sites().drill.starting(f.seen())).isTrue();
+    assertThat(f.sites().drill.starting(f.seen()).drill()).isTrue();
     f.site(then);
     f.sites().ask(f.seen());
   }
@@ -66,15 +68,22 @@ final class DrillTest {
   Stream<DynamicTest> drillBeginsOnlyOnARunningCopyOfProduction() {
     AgentStatus outdated =
         SiteFixture.status("any", Problem.of(ProblemCode.SITE_DATABASE_REPLACED, "old"));
-    return new Guarded(CHANGE, f -> f.put("node/pg1", FOLLOWERS), f -> command(f).begin())
+    return new Guarded(
+            CHANGE,
+            f -> f.put("node/pg1", FOLLOWERS),
+            f -> command(f).begin(10_000, /* force= */ true))
         .but(
-            "Start its agent, and",
+            "Start its agent",
             "a server is away that has never followed",
             f -> f.put(FOLLOWERS.replace("pg1,", "")))
         .but(
             "passing=true, message=pg2 is not known to be ready",
             "a running server has yet to give up its source",
             f -> f.put(FOLLOWERS.replace(",pg2", "")))
+        .but(
+            "release 0.10",
+            "an agent of 0.9 has recorded them",
+            f -> f.put(FOLLOWERS.replace(" moving=pg1,pg2", "")))
         .unless("they have followed before a promotion", f -> f.site("role=following number=6"))
         .unless("they have followed in another pairing", f -> f.site(FOLLOWING + " pairing=new"))
         .but(UNCHANGED, "one is under way", f -> f.site(DRILL))
@@ -277,7 +286,7 @@ final class DrillTest {
     assertThat(f.publish()).isNotNull();
     election.observe(f.seen());
     assertThat(f.decide(election::step)).doesNotContain("writes handover");
-    assertThat(f.sites().drill.starting(f.seen())).isTrue();
+    assertThat(f.sites().drill.starting(f.seen()).drill()).isTrue();
     assertThat(f.decide(election::step))
         .contains("writes handover", "drills-from=4", ChangeCause.SITE_DRILL.encode(0));
   }
@@ -339,7 +348,7 @@ final class DrillTest {
   @CsvSource({"true", "false"})
   void nextAgentKnowsWhetherTheServerRunsForADrill(boolean drill) {
     Policy policy = Observations.policy(Policy.Mode.ON);
-    Inheritance left = new Inheritance(1, 5000, false, true, drill);
+    Inheritance left = new Inheritance(1, 5000, false, true, new Confinement(drill, 0));
     assertThat(new Components(policy, left, Roster.NONE).sites.drill.isConfined()).isEqualTo(drill);
     assertThat(RoleStatus.asReported(null, 0, policy, left).primary()).isEqualTo(!drill);
   }

@@ -2,9 +2,13 @@ package org.rale.pg.sim;
 
 import java.util.HashSet;
 import java.util.Set;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Update;
 import org.rale.pg.rules.RoleStatus;
 import org.rale.pg.rules.model.Action;
 import org.rale.pg.rules.model.SiteReply;
+import org.rale.pg.rules.sites.DrillSwitch;
+import org.rale.pg.rules.sites.DrillTrial;
 import org.rale.pg.rules.sites.SiteSwitch;
 import org.rale.sim.SimFailure;
 
@@ -48,6 +52,12 @@ final class Drills {
     }
   }
 
+  /** Does what the command does before a drill, which may end at any time. */
+  static void tryPorts(World site, long forMs) {
+    site.store.write(DrillTrial.beginning(site.store.state(), DrillSwitch.DEFAULT_PORT_SHIFT, 0));
+    site.schedule.after(forMs, () -> site.store.write(Update.NONE.delete(Key.DRILL_TRIAL)));
+  }
+
   /** Judges a server that an agent has made writable. */
   void opened(Machine primary, Stint stint) {
     World site = primary.world;
@@ -81,6 +91,9 @@ final class Drills {
       require(
           machine.postgres == null || machine.postgres.confined || !machine.postgres.isInRecovery(),
           machine + " has the data of a drill, and runs without its settings");
+      require(
+          machine.postgresAt(machine.configured.address()) == null,
+          machine + " has the data of a drill at an address that production's clients know");
       if (machine.agent != null && machine.postgres != null && !machine.agent.isStopped()) {
         RoleStatus status = machine.agent.roleStatus();
         require(

@@ -90,7 +90,7 @@ final class Freezer {
   Set<Address> granting() {
     return callers.stream()
         .filter(each -> machine.clock() < each.grantedAt + Action.ShortLease.LENGTH_MS)
-        .map(each -> each.to.policy.address())
+        .map(each -> each.to.address())
         .collect(Collectors.toSet());
   }
 

@@ -179,7 +179,7 @@ final class Jobs {
         10,
         machine.reaches(other) ? 100 : 3000,
         () -> {
-          Postgres source = other.postgres;
+          Postgres source = other.postgresAt(address);
           if (!isAvailable(source) || source.isInRecovery()) {
             finish(new Job.Result.Refused("the primary does not answer"));
           } else if (machine.has(Trouble.WRONG_PASSWORD) || !mayLogIn) {

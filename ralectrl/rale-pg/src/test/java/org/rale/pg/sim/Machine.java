@@ -15,6 +15,7 @@ import org.rale.pg.rules.Agent;
 import org.rale.pg.rules.Caretaker;
 import org.rale.pg.rules.model.Action;
 import org.rale.pg.rules.model.AgentInput;
+import org.rale.pg.rules.model.Confinement;
 import org.rale.pg.rules.model.Inheritance;
 import org.rale.pg.rules.model.Policy;
 import org.rale.pg.rules.model.ServerReport;
@@ -57,6 +58,10 @@ final class Machine {
   @Nullable AgentProcess caretaker;
   @Nullable Guard guard;
   @Nullable Postgres postgres;
+
+  /** That of the present or last run of PostgreSQL. */
+  Confinement confinement = Confinement.NONE;
+
   boolean up;
 
   /** Whether the machine is never to start again. */
@@ -205,6 +210,16 @@ final class Machine {
             : world.sites.network.deliversFrom(world));
   }
 
+  /** Returns where the present or last run of PostgreSQL listens. */
+  Address address() {
+    return confinement.addressOf(configured.address());
+  }
+
+  /** Returns the server that accepts connections at one of this machine's addresses. */
+  @Nullable Postgres postgresAt(Address address) {
+    return address().equals(address) ? postgres : null;
+  }
+
   /** Returns whether the agent would log in to this address as to the other site. */
   boolean usesSiteLogin(@Nullable Address address) {
     return address != null && agent != null && agent.site.intended.other().has(address);
@@ -239,7 +254,7 @@ final class Machine {
       if (!other.has(Trouble.CALLS_REFUSED)) {
         other.callsRefusedSince = Long.MAX_VALUE;
       } else if (other.callsRefusedSince <= world.now() - UNANSWERED_MS) {
-        addresses.add(other.policy.address());
+        addresses.add(other.address());
       }
     }
     return addresses;
@@ -342,7 +357,11 @@ final class Machine {
     return guard == null
         ? null
         : new Inheritance(
-            lease, deadline, isOnShortLease(), syncObeyed, postgres != null && postgres.confined);
+            lease,
+            deadline,
+            isOnShortLease(),
+            syncObeyed,
+            postgres == null ? Confinement.NONE : confinement);
   }
 
   /** Leaves a running server to a caretaker, and starts the next agent after this time. */

@@ -14,6 +14,7 @@ import org.rale.agentkeys.ProblemCode;
 import org.rale.pg.rules.model.Action;
 import org.rale.pg.rules.model.AgentInput;
 import org.rale.pg.rules.model.Command;
+import org.rale.pg.rules.model.Confinement;
 import org.rale.pg.rules.model.Data;
 import org.rale.pg.rules.model.Report;
 import org.rale.pg.rules.model.Server;
@@ -105,13 +106,13 @@ final class Polls {
   private String execute(Command command) {
     Postgres postgres = machine.postgres;
     if (command instanceof Command.Start start) {
-      String failure = start(start.source(), start.syncNames(), false, start.drill());
+      String failure = start(start.source(), start.syncNames(), false, start.confinement());
       if (failure.isEmpty()) {
         machine.postgres.recovery.useArchive = start.usesArchive();
       }
       return failure;
     } else if (command instanceof Command.Resume resume) {
-      return start(null, resume.syncNames(), true, resume.drill());
+      return start(null, resume.syncNames(), true, resume.confinement());
     } else if (command instanceof Command.Reload) {
       machine.policy = machine.configured;
       world.saw(Seen.RELOADED);
@@ -226,7 +227,8 @@ final class Polls {
     return machine.deadline != Action.Deadline.NONE && machine.clock() < machine.deadline;
   }
 
-  private String start(@Nullable Address source, String syncNames, boolean resume, boolean drill) {
+  private String start(
+      @Nullable Address source, String syncNames, boolean resume, Confinement confinement) {
     if (machine.postgres != null) {
       return "PostgreSQL is already running";
     }
@@ -245,7 +247,8 @@ final class Polls {
     machine.relieve(Trouble.SHARED_MEMORY_REMOVED);
     machine.guard = new Guard(machine);
     machine.postgres = new Postgres(machine, source, syncNames);
-    machine.postgres.confined = drill;
+    machine.postgres.confined = confinement.drill();
+    machine.confinement = confinement;
     if (resume && machine.disk.damaged) {
       machine.recoveryFailed = true;
       machine.postgres.end();

@@ -156,6 +156,7 @@ final class Scenario {
         world.commits.forced(world.machines.get(0), world.machines.get(0).disk.log);
         world.store.write(Update.NONE.put(Key.RESTORED, "database"));
       }
+      case "try-drill-ports" -> Drills.tryPorts(world, millis(words.get(0)));
       case "lose-site" -> SiteFaults.lose(world, FOREVER_MS);
       case "heal-site" -> Simulation.heal(world);
       case "expect" -> expect(words);

@@ -113,6 +113,7 @@ final class ScenarioConditions {
                 && primary != null
                 && machine.postgres.recovery.streamsFrom(primary);
           };
+      case "at-usual-port" -> () -> machine.postgresAt(machine.configured.address()) != null;
       case "confined" -> () -> machine.postgres != null && machine.postgres.confined;
       case "barred" ->
           () -> state().member(machine.name) != null && state().member(machine.name).barred();

@@ -80,7 +80,7 @@ final class SiteChannel {
   void noteCallers() {
     calledAt.values().removeIf(at -> machine.postgres == null || world.now() - at > SESSION_MS);
     Map<String, Address> present = new TreeMap<>();
-    calledAt.keySet().forEach(each -> present.put(each.name, each.configured.address()));
+    calledAt.keySet().forEach(each -> present.put(each.name, each.address()));
     if (!present.equals(callers)) {
       callers = present;
       agent.post(new AgentInput.SiteCalled(present));

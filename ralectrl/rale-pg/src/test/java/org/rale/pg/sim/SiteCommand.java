@@ -9,6 +9,7 @@ import org.rale.agentkeys.KnownServer;
 import org.rale.agentkeys.Pairing;
 import org.rale.agentkeys.Update;
 import org.rale.pg.rules.model.SiteReply;
+import org.rale.pg.rules.sites.DrillSwitch;
 import org.rale.pg.rules.sites.SiteSwitch;
 
 /**
@@ -33,7 +34,8 @@ final class SiteCommand {
         case PROMOTE_FORCED ->
             decision.promoteByForce(needsBothWrite(decision.promoteByForce(false)));
         case CONFIRM -> decision.confirm();
-        case BEGIN_DRILL -> decision.drills().begin();
+        case BEGIN_DRILL ->
+            decision.drills().begin(DrillSwitch.DEFAULT_PORT_SHIFT, /* force= */ true);
         case END_DRILL -> decision.drills().end();
       };
     }

@@ -196,8 +196,17 @@ final class SiteFaults {
         run(following, SiteCommand.Kind.BEGIN_DRILL);
         later(forMs + 5000, () -> run(following, SiteCommand.Kind.END_DRILL));
       }
-      case DRILL_COMMAND ->
-          run(any, dice.chance(0.7) ? SiteCommand.Kind.BEGIN_DRILL : SiteCommand.Kind.END_DRILL);
+      case DRILL_COMMAND -> {
+        if (dice.chance(0.5)) {
+          Drills.tryPorts(any, forMs);
+        }
+        later(
+            dice.between(0, 5000),
+            () ->
+                run(
+                    any,
+                    dice.chance(0.7) ? SiteCommand.Kind.BEGIN_DRILL : SiteCommand.Kind.END_DRILL));
+      }
       case FORCED_ON_LIVE_LINK -> run(following, SiteCommand.Kind.PROMOTE_FORCED);
       case FORCED_ON_CUT_LINK -> {
         sites.network.cut(forMs + 3000);

@@ -90,7 +90,7 @@ final class SiteNetwork {
             world.schedule.after(TIMEOUT_MS - there, timeout);
             return;
           }
-          if (admits(to)) {
+          if (to.postgresAt(address) != null && admits(to)) {
             admitted.run();
           }
           SiteReply reply = reply(from, address, expected);
@@ -112,7 +112,7 @@ final class SiteNetwork {
   /** Returns the reply to a question that takes no time, and leaves no trace. */
   SiteReply reply(Machine from, Address address, Pairing expected) {
     Machine to = world.machineAt(address);
-    if (!getsThrough(from, to) || to.postgres == null) {
+    if (!getsThrough(from, to) || to.postgresAt(address) == null) {
       return new SiteReply.Silence(address, "no connection");
     } else if (!admits(to)) {
       return new SiteReply.ErrorReply(
@@ -132,7 +132,7 @@ final class SiteNetwork {
     Machine machine = postgres.machine;
     boolean writable = !postgres.isInRecovery();
     return new SiteReply.Answer(
-        machine.configured.address(),
+        machine.address(),
         machine.report,
         writable,
         writable ? postgres.disk.log.end() : postgres.recovery.visibleEnd(),

@@ -200,7 +200,7 @@ final class SiteWriters {
           && remote.postgres != null
           && remote.postgres.acceptsConnections()
           && !sites.network.isFull(remote)
-          && machine.mark.other().has(remote.configured.address())) {
+          && machine.mark.other().has(remote.address())) {
         return true;
       }
     }

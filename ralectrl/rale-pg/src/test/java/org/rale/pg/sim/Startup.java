@@ -275,7 +275,7 @@ final class Startup {
 
   private void connect() {
     Machine other = source == null ? null : world.machineAt(source);
-    Postgres server = other == null ? null : other.postgres;
+    Postgres server = other == null ? null : other.postgresAt(source);
     if (server == null
         || other == machine
         || !server.acceptsConnections()

@@ -167,10 +167,10 @@ final class World {
     return null;
   }
 
-  /** Returns the server of either site that has this address. */
+  /** Returns the machine of either site that has this address, whatever the port. */
   @Nullable Machine machineAt(Address address) {
     for (Machine machine : sites == null ? machines : sites.machines) {
-      if (machine.configured.address().equals(address)) {
+      if (machine.configured.address().host().equals(address.host())) {
         return machine;
       }
     }

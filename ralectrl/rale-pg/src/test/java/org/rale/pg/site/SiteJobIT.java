@@ -41,6 +41,7 @@ import org.rale.pg.host.RemoteSite;
 import org.rale.pg.host.Runner;
 import org.rale.pg.managers.ServerConfiguration;
 import org.rale.pg.rules.model.Command;
+import org.rale.pg.rules.model.Confinement;
 import org.rale.pg.rules.model.Job;
 import org.rale.pg.rules.model.Report;
 import org.rale.pg.rules.model.Server;
@@ -128,7 +129,8 @@ final class SiteJobIT {
 
   private static void restartAsStandby(TestServer server, boolean drill) {
     server.stop();
-    assertThat(server.poll(new Command.Start(null, "", false, drill)).failure()).isEmpty();
+    assertThat(server.poll(new Command.Start(null, "", false, new Confinement(drill, 0))).failure())
+        .isEmpty();
     server.await(
         "it is a standby",
         () -> server.poll().server() instanceof Server.Standby standby && standby.hot());

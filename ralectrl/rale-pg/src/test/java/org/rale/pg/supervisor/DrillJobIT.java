@@ -2,15 +2,19 @@ package org.rale.pg.supervisor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.rale.pg.host.Disk;
+import org.rale.pg.host.Host;
 import org.rale.pg.host.Runner;
 import org.rale.pg.rules.model.Command;
+import org.rale.pg.rules.model.Confinement;
 import org.rale.pg.rules.model.Server;
 import org.rale.pg.server.configuration.Configuration;
+import org.slf4j.helpers.NOPLogger;
 
 /** The settings with which PostgreSQL runs for a drill, and that none of them outlasts it. */
 @JobTests
@@ -19,7 +23,7 @@ final class DrillJobIT {
       "select count(*) from pg_stat_activity where backend_type = 'logical replication launcher'";
 
   @Test
-  void drillIsReadOnlyByDefaultAndNeitherSubscribesNorArchives(TestCluster cluster)
+  void drillLeavesTheUsualPortAndNeitherSubscribesNorArchives(TestCluster cluster)
       throws Exception {
     Path archive = cluster.shared("archive");
     TestServer production = cluster.primary(Layout.PLAIN);
@@ -30,22 +34,27 @@ final class DrillJobIT {
         "archive_mode = always",
         "archive_command = 'cp %p " + archive + "/%f'",
         "max_logical_replication_workers = 3",
-        "default_transaction_read_only = off");
+        "cron.launch_active_jobs = on");
+    int usual = server.address().port();
+    int port;
+    try (ServerSocket free = new ServerSocket(0)) {
+      port = free.getLocalPort();
+    }
 
-    start(server, /* drill= */ true);
+    start(server, Confinement.ofDrill(port - usual));
     server.promote(2);
     server.sql("select pg_reload_conf()");
     server.insert("test");
     server.switchWal();
     server.sql("checkpoint");
 
-    assertThat(connects(server, "target_session_attrs=read-write")).isFalse();
-    assertThat(connects(server, "target_session_attrs=primary")).isTrue();
-    assertThat(
-            connects(
-                server,
-                "target_session_attrs=read-write options='-c default_transaction_read_only=off'"))
-        .isTrue();
+    assertThat(connects(server, usual, "target_session_attrs=any")).isFalse();
+    assertThat(connects(server, port, "target_session_attrs=read-write")).isTrue();
+    assertThat(server.value("show port")).isEqualTo(Integer.toString(port));
+    assertThat(new Host(server.host().settings(), NOPLogger.NOP_LOGGER).address().port())
+        .as("for a command")
+        .isEqualTo(port);
+    assertThat(server.value("show cron.launch_active_jobs")).isEqualTo("off");
     assertThat(server.value(LAUNCHERS)).isEqualTo("0");
     assertThat(server.value("show archive_mode")).isEqualTo("off");
     assertThat(Disk.list(archive)).isEmpty();
@@ -56,29 +65,36 @@ final class DrillJobIT {
     assertThat(server.poll().notes().pendingRestart()).isEmpty();
 
     server.stop();
-    start(server, /* drill= */ false);
+    // A drill that release 0.9 has begun.
+    start(server, Confinement.ofDrill(0));
     server.promote(3);
+    assertThat(connects(server, usual, "target_session_attrs=primary")).isTrue();
+    assertThat(connects(server, usual, "target_session_attrs=read-write")).isFalse();
+
+    server.stop();
+    start(server, Confinement.NONE);
+    server.promote(4);
     String segment = server.switchWal();
 
-    assertThat(connects(server, "target_session_attrs=read-write")).isTrue();
+    assertThat(connects(server, usual, "target_session_attrs=read-write")).isTrue();
     server.await("subscriptions can run", () -> server.value(LAUNCHERS).equals("1"));
     server.await("it archives", () -> Files.exists(archive.resolve(segment)));
     assertThat(server.rows()).contains("test");
   }
 
-  private static void start(TestServer server, boolean drill) {
-    assertThat(server.poll(new Command.Start(null, "", false, drill)).failure()).isEmpty();
+  private static void start(TestServer server, Confinement confinement) {
+    assertThat(server.poll(new Command.Start(null, "", false, confinement)).failure()).isEmpty();
     server.await(
         "it is a standby",
         () -> server.poll().server() instanceof Server.Standby standby && standby.hot());
   }
 
-  private static boolean connects(TestServer server, String parameters) throws Exception {
+  private static boolean connects(TestServer server, int port, String parameters) throws Exception {
     String target =
         "host=%s port=%d dbname=postgres user=%s %s"
             .formatted(
                 server.host().settings().socketDirectory(),
-                server.address().port(),
+                port,
                 server.host().settings().superuser(),
                 parameters);
     List<String> command = List.of(server.host().program("psql"), "-Xw", "-c", "select", target);

@@ -6,6 +6,7 @@ import org.junit.jupiter.api.Test;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.pg.rules.model.Command;
+import org.rale.pg.rules.model.Confinement;
 import org.rale.pg.server.fencing.Postmaster;
 import org.rale.pg.server.session.SqlSession;
 
@@ -58,7 +59,8 @@ final class ReadinessJobIT {
     standby.stop();
     primary.stop();
 
-    assertThat(standby.poll(new Command.Start(null, "", false, false)).examined()).isFalse();
+    assertThat(standby.poll(new Command.Start(null, "", false, Confinement.NONE)).examined())
+        .isFalse();
     standby.awaitBackground("it is examined again", () -> standby.poll().examined());
     assertThat(standby.warnings()).contains(ProblemCode.COLLATION_CHANGED);
   }

@@ -35,11 +35,6 @@ public final class Load {
   private static final int ENOUGH_POLLS = 25;
   private static final int ENOUGH_COMMITS = 10;
 
-  /** Clients pass the primary of a drill by, but only as long as it is read-only by default. */
-  private static final String WRITABLE =
-      "not pg_is_in_recovery() and (current_setting('rale.drill', true) is distinct from 'on'"
-          + " or current_setting('default_transaction_read_only') = 'off')";
-
   private static final String STARTED = "extract(epoch from pg_postmaster_start_time())::text";
 
   final History history = new History();
@@ -63,7 +58,7 @@ public final class Load {
     Supplier<Session> connector =
         () -> {
           writable.set(false);
-          return Session.local(server, "postgres", "lab-judge").timeout(Duration.ZERO);
+          return Session.local(server, Server.PORT, "postgres", "lab-judge").timeout(Duration.ZERO);
         };
     pollers.put(
         server,
@@ -98,7 +93,7 @@ public final class Load {
     long sent = System.nanoTime();
     boolean counts = !excused.contains(server);
     try (PreparedStatement query =
-            connection.prepareStatement("select " + WRITABLE + ", " + STARTED);
+            connection.prepareStatement("select not pg_is_in_recovery(), " + STARTED);
         ResultSet row = query.executeQuery()) {
       row.next();
       if (row.getBoolean(1) && counts) {

@@ -27,6 +27,7 @@ public final class Server extends Machine {
   public static final String STATE = "/run/rale-pg";
   public static final String REPLICATION_USER = "rale_main";
   public static final int PORT = 5432;
+  public static final int DRILL_PORT = 15432;
 
   private static final Set<String> DISRUPTIVE =
       Set.of("switchover", "failover", "restart", "reinit", "release", "restore", "upgrade");
@@ -275,7 +276,8 @@ public final class Server extends Machine {
 
   /** Opens a session of the superuser root through the local socket, which no cut affects. */
   public Session connect(String database) {
-    return Session.local(this, database, "lab-test");
+    boolean moved = exists("/run/postgresql/.s.PGSQL." + DRILL_PORT);
+    return Session.local(this, moved ? DRILL_PORT : PORT, database, "lab-test");
   }
 
   /** Runs statements in a new session of the database postgres; see {@link Session#sql}. */

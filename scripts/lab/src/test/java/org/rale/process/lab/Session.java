@@ -28,8 +28,8 @@ public final class Session implements AutoCloseable {
     this.connection = connection;
   }
 
-  static Session local(Server server, String database, String application) {
-    Path socket = server.path("/run/postgresql/.s.PGSQL." + Server.PORT);
+  static Session local(Server server, int port, String database, String application) {
+    Path socket = server.path("/run/postgresql/.s.PGSQL." + port);
     if (!Files.exists(socket)) {
       throw new IllegalStateException("PostgreSQL is not running on " + server);
     }

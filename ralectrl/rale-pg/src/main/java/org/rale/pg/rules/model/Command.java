@@ -22,14 +22,13 @@ public sealed interface Command {
    * @param source the server to stream from; null for none
    * @param syncNames synchronous_standby_names, for the time after a promotion
    * @param usesArchive see {@link UseArchive}
-   * @param drill whether this run is to apply no subscription, archive nothing, be read-only by
-   *     default, and end without on_demote (P-24)
    */
-  record Start(@Nullable Address source, String syncNames, boolean usesArchive, boolean drill)
+  record Start(
+      @Nullable Address source, String syncNames, boolean usesArchive, Confinement confinement)
       implements Command {
 
     public Start(@Nullable Address source, String syncNames) {
-      this(source, syncNames, true, false);
+      this(source, syncNames, true, Confinement.NONE);
     }
   }
 
@@ -37,13 +36,11 @@ public sealed interface Command {
    * Starts a cleanly shut down primary without recovery, below a new guard. It continues its
    * timeline, and keeps its unlogged tables. The data become {@link Data.Role#PRIMARY} first. The
    * guard starts nothing unless it has a {@link Action.Deadline} that has not passed.
-   *
-   * @param drill see {@link Start#drill}
    */
-  record Resume(String syncNames, boolean drill) implements Command {
+  record Resume(String syncNames, Confinement confinement) implements Command {
 
     public Resume(String syncNames) {
-      this(syncNames, false);
+      this(syncNames, Confinement.NONE);
     }
   }
 

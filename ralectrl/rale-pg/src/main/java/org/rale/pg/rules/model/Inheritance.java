@@ -7,7 +7,7 @@ package org.rale.pg.rules.model;
  * @param deadline the last {@link Action.Deadline}
  * @param shortLease whether the guard is on an {@link Action.ShortLease}
  * @param syncObeyed the predecessor's last {@link Action.RememberSync}
- * @param drill see {@link Command.Start#drill}
+ * @param confinement with which PostgreSQL was started
  */
 public record Inheritance(
-    long lease, long deadline, boolean shortLease, boolean syncObeyed, boolean drill) {}
+    long lease, long deadline, boolean shortLease, boolean syncObeyed, Confinement confinement) {}

@@ -46,6 +46,20 @@ public record Policy(
   }
 
   public Policy withoutPoolers() {
+    return with(address, traits, "");
+  }
+
+  /** Returns the policy with the address that the server has in such a run. */
+  public Policy under(Confinement confinement) {
+    return confinement.portShift() == 0
+        ? this
+        : with(
+            confinement.addressOf(address),
+            traits.withDrillShift(confinement.portShift()),
+            poolers);
+  }
+
+  private Policy with(Address address, Traits traits, String poolers) {
     return new Policy(
         node,
         address,
@@ -60,7 +74,7 @@ public record Policy(
         fast,
         standIn,
         traits,
-        "",
+        poolers,
         waitsForOtherSite);
   }
 

@@ -1,7 +1,11 @@
 package org.rale.pg.rules.sites;
 
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.Address;
 import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Key;
@@ -25,8 +29,19 @@ import org.rale.pg.rules.sites.SiteSwitch.Verdict;
  */
 public record DrillSwitch(SiteSwitch basis) {
 
-  /** It needs no answer, because a drill may be held on a cut link. */
-  public Verdict begin() {
+  /** The next port may be a second cluster's, and 15432 is below those of outgoing connections. */
+  public static final int DEFAULT_PORT_SHIFT = 10_000;
+
+  private static final int LOWEST_PORT = 1024;
+  private static final int HIGHEST_PORT = 65_535;
+
+  /**
+   * The command must also have passed a {@link DrillTrial} before it writes.
+   *
+   * @param portShift what is added to each server's port
+   * @param force whether to begin without an answer of production, as on a cut link
+   */
+  public Verdict begin(int portShift, boolean force) {
     ClusterState cluster = basis.cluster();
     Site site = cluster.site();
     if (site.state().isDrill() && !cluster.isRestored()) {
@@ -53,20 +68,56 @@ public record DrillSwitch(SiteSwitch basis) {
         return unprepared(server.name());
       }
     }
-    return new Change(basis.write(site.beginningDrill(highestTimeline())), Risk.NONE);
+    refusal = unusablePort(portShift);
+    if (refusal != null) {
+      return refusal;
+    } else if (!force && basis.heard().answers().stream().noneMatch(SiteReply.Answer::hasAgent)) {
+      return new Refusal(
+          true,
+          basis.heard().absence() + ", so it is not known that production reaches the drill's port",
+          "Repair the connection. If it is cut on purpose, add --force.");
+    }
+    return new Change(basis.write(site.beginningDrill(highestTimeline(), portShift)), Risk.NONE);
   }
 
-  /** The server may have missed the demotion. */
+  /** Clients may try any port that a server of either site usually has. */
+  private @Nullable Refusal unusablePort(int portShift) {
+    List<Address> own =
+        basis.cluster().members().stream()
+            .map(AgentReport::usualAddress)
+            .filter(Objects::nonNull)
+            .toList();
+    List<Integer> usual =
+        Stream.concat(own.stream(), basis.other().servers().values().stream())
+            .map(Address::port)
+            .toList();
+    for (Address address : own) {
+      int port = address.port() + portShift;
+      if (port < LOWEST_PORT || port > HIGHEST_PORT || usual.contains(port)) {
+        return new Refusal(
+            false,
+            "the server at %s cannot use port %d for a drill".formatted(address.display(), port),
+            "With --port, choose one from %d to %d that no server of either site has."
+                .formatted(LOWEST_PORT, HIGHEST_PORT));
+      }
+    }
+    return null;
+  }
+
+  /** The server may have missed the demotion, or its agent may know no other port. */
   private Refusal unprepared(String node) {
     String message =
         node + " is not known to be ready for a drill, and could offer the drill's data to clients";
     return basis.cluster().member(node) != null
-        ? new Refusal(true, message, "Wait until rale-pg list shows that it follows.")
+        ? new Refusal(
+            true,
+            message,
+            "Wait until rale-pg list shows that it follows. Its agent needs release 0.10 or later.")
         : new Refusal(
             false,
             message,
-            ("Start its agent, and let it reach raled. If that server is"
-                    + " gone, run rale-pg forget --node %s.")
+            ("Start its agent, with release 0.10 or later, and let it reach raled. If that server is gone, run rale-pg forget"
+                    + " --node %s.")
                 .formatted(node));
   }
 

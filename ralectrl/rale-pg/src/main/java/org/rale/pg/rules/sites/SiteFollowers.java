@@ -2,6 +2,7 @@ package org.rale.pg.rules.sites;
 
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Key;
@@ -16,25 +17,37 @@ import org.rale.agentkeys.Update;
  */
 public record SiteFollowers(List<String> names) {
 
+  /** An agent of release 0.9 would join a drill on its usual port, so it does not count. */
   public static SiteFollowers of(ClusterState cluster) {
+    return new SiteFollowers(listed(cluster, "moving"));
+  }
+
+  private static List<String> listed(ClusterState cluster, String field) {
     Map<String, String> fields = Text.fields(cluster.get(Key.SITE_FOLLOWERS).value());
     boolean current =
         "1".equals(fields.get("version")) && period(cluster.site()).equals(fields.get("since"));
-    return new SiteFollowers(
-        Stream.of(fields.getOrDefault("servers", "").split(","))
-            .filter(name -> current && cluster.server(name) != null)
-            .toList());
+    return Stream.of(fields.getOrDefault(field, "").split(","))
+        .filter(name -> current && cluster.server(name) != null)
+        .toList();
   }
 
   /** Returns the update that adds a server. */
   public static Update adding(String node, ClusterState cluster) {
-    List<String> next =
-        Stream.concat(of(cluster).names.stream(), Stream.of(node)).sorted().toList();
-    return Update.NONE
-        .ifUnchanged(cluster, Key.SITE_FOLLOWERS)
-        .put(
-            Key.SITE_FOLLOWERS,
-            "version=1 since=" + period(cluster.site()) + " servers=" + String.join(",", next));
+    // BESIDE-0.9: its agents read only the first list, and would write the key again without it.
+    String value =
+        "version=1 since=%s servers=%s moving=%s"
+            .formatted(
+                period(cluster.site()),
+                with(node, listed(cluster, "servers")),
+                with(node, of(cluster).names));
+    return Update.NONE.ifUnchanged(cluster, Key.SITE_FOLLOWERS).put(Key.SITE_FOLLOWERS, value);
+  }
+
+  private static String with(String node, List<String> names) {
+    return Stream.concat(names.stream(), Stream.of(node))
+        .distinct()
+        .sorted()
+        .collect(Collectors.joining(","));
   }
 
   private static String period(Site site) {

@@ -24,6 +24,7 @@ import org.rale.pg.rules.cycle.Outbox;
 import org.rale.pg.rules.health.ServerHealth;
 import org.rale.pg.rules.lock.PrimaryLock;
 import org.rale.pg.rules.model.AgentInput;
+import org.rale.pg.rules.model.Confinement;
 import org.rale.pg.rules.model.Server;
 import org.rale.pg.rules.model.SiteMark;
 import org.rale.pg.rules.model.SiteReply;
@@ -76,12 +77,13 @@ public final class Sites {
   /** Since when an election has waited for the other site; {@link Long#MAX_VALUE} if none does. */
   private long askingSince = Long.MAX_VALUE;
 
-  public Sites(Outbox out, PrimaryLock lock, ServerHealth health, SiteMark mark, boolean confined) {
+  public Sites(
+      Outbox out, PrimaryLock lock, ServerHealth health, SiteMark mark, Confinement inherited) {
     this.out = out;
     this.lock = lock;
     this.health = health;
     remote = new RemoteServers(out);
-    drill = new Drill(this::site, confined);
+    drill = new Drill(this::site, inherited);
     files = new SiteFiles(out, health, drill, mark);
     coldBoot = new ColdBoot(out);
     known = mark;

@@ -24,6 +24,7 @@ import org.rale.pg.host.Processes;
 import org.rale.pg.host.Runner;
 import org.rale.pg.host.Uptime;
 import org.rale.pg.rules.model.Action;
+import org.rale.pg.rules.model.Confinement;
 import org.rale.pg.rules.model.Inheritance;
 import org.rale.proc.ProcessStatus;
 
@@ -57,7 +58,7 @@ public final class Guard {
   private volatile long deadline = Action.Deadline.NONE;
   private volatile boolean deadlineWritten = true;
   private volatile boolean armed;
-  private volatile boolean drill;
+  private volatile Confinement confinement = Confinement.NONE;
   private volatile long pid;
   private long started;
   private long fencesAtStart;
@@ -143,11 +144,12 @@ public final class Guard {
     deadline = Disk.readNumber(host.state("deadline"));
     armed = deadline != Action.Deadline.NONE;
     if (pid != previous) {
-      drill = List.of(Processes.commandLine(previous).split(" ")).contains(DrillOptions.MARK);
+      confinement = DrillOptions.parse(Processes.commandLine(previous));
+      host.setConfinement(confinement);
       watch(previous, 0);
     }
     long lease = Math.max(0, Disk.readNumber(host.state("lease")));
-    return new Inheritance(lease, deadline, leaseFiles.isOn(), syncObeyed, drill);
+    return new Inheritance(lease, deadline, leaseFiles.isOn(), syncObeyed, confinement);
   }
 
   /** Returns the process ID of the guard; 0 if there is none. */
@@ -183,7 +185,7 @@ public final class Guard {
     command.addAll(postgres);
     armed = deadline != Action.Deadline.NONE;
     failed = false;
-    drill = postgres.contains(DrillOptions.MARK);
+    confinement = DrillOptions.parse(String.join(" ", postgres));
     ProcessBuilder builder = host.serverProcess(command);
     builder.environment().put("RALE_PG_HOOK_SHELL", String.join("\n", RoleHooks.shell()));
     builder.environment().put("RALE_PG_WATCHDOG", Objects.toString(settings.watchdog(), ""));
@@ -291,7 +293,7 @@ public final class Guard {
     }
     if (armed) {
       disarmWatchdog();
-      if (!drill) {
+      if (!confinement.drill()) {
         hooks.demoted();
       }
     }

@@ -16,6 +16,7 @@ public final class Passfile {
     return password(
         settings,
         List.of("localhost", settings.socketDirectory().toString()),
+        settings.address().port(),
         SqlSession.DATABASE,
         settings.superuser());
   }
@@ -24,12 +25,21 @@ public final class Passfile {
    * Returns the password with which a standby that has the same file would connect to this server.
    */
   public static String forReplication(Settings settings) {
+    return forReplication(settings, settings.address().port());
+  }
+
+  /** Like {@link #forReplication(Settings)}, if this server had that port. */
+  public static String forReplication(Settings settings, int port) {
     return password(
-        settings, List.of(settings.address().host()), "replication", settings.replicationUser());
+        settings,
+        List.of(settings.address().host()),
+        port,
+        "replication",
+        settings.replicationUser());
   }
 
   private static String password(
-      Settings settings, List<String> hosts, String database, String user) {
+      Settings settings, List<String> hosts, int port, String database, String user) {
     Map<String, String> environment = System.getenv();
     String password = environment.getOrDefault("PGPASSWORD", "");
     if (!password.isEmpty()) {
@@ -42,11 +52,7 @@ public final class Passfile {
     }
     return find(
         Disk.read(file),
-        List.of(
-            hosts,
-            List.of(Integer.toString(settings.address().port())),
-            List.of(database),
-            List.of(user)));
+        List.of(hosts, List.of(Integer.toString(port)), List.of(database), List.of(user)));
   }
 
   /**

@@ -58,7 +58,7 @@ public record Tools(Host host, Runner runner) {
                 host.program(program),
                 "--no-password",
                 "--host=" + host.settings().socketDirectory(),
-                "--port=" + host.settings().address().port()));
+                "--port=" + host.address().port()));
     command.addAll(List.of(options));
     return command;
   }

@@ -98,7 +98,7 @@ final class SiteFormatsTest {
   @Test
   void drillIsARoleOfTheMarkAndAFurtherFieldOfTheReport() {
     Site following = SiteMark.parse(MARK.replace("role=writing", "role=following")).site();
-    Site drill = following.beginningDrill(7);
+    Site drill = following.beginningDrill(7, 0);
     assertThat(drill.encode()).contains("role=drill number=4 ", " drills-from=8 ");
     assertThat(Site.parse(drill.encode())).isEqualTo(drill);
     assertThat(drill.state().shown()).isEqualTo(following.state());

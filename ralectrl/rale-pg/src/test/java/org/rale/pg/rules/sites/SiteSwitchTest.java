@@ -244,9 +244,7 @@ final class SiteSwitchTest {
             s ->
                 begin.changes().stream()
                     .filter(each -> each.value() != null)
-                    .forEach(each -> s.put(each.path(), String.valueOf(each.value())))),
-        new Case(
-            verb, "b is older", s -> s.keys.remove(ClusterState.DETAIL + ClusterState.NODE + "b")));
+                    .forEach(each -> s.put(each.path(), String.valueOf(each.value())))));
   }
 
   private static Stream<Case> demotions() {

@@ -21,7 +21,6 @@ import org.rale.process.lab.WithCluster;
  */
 @WithCluster(servers = 2, mode = "on", paired = true, limitSeconds = 900)
 class DrillIT {
-  private static final String WRITE = "set default_transaction_read_only = off";
   private static final String HAS_TABLE = "select to_regclass('public.drill') is not null";
   private static final String HOOKS = Server.HOME + "/hooks";
 
@@ -41,7 +40,12 @@ class DrillIT {
         "alter subscription feed enable");
     sites.awaitFollowing(site);
 
-    assertThat(begin(site)).contains("feed in the database postgres", "DROP SUBSCRIPTION");
+    assertThat(begin(site))
+        .contains("feed in the database postgres", "DROP SUBSCRIPTION", "port=15432");
+    assertThat(publisher.ralePg("client-config", "libpq", "--both-sites").requireExit(1))
+        .contains("port of a drill");
+    assertThat(site.runningServer().ralePg("client-config", "libpq", "--both-sites").require())
+        .doesNotContain("15432");
     production.store().awaitProblem(ProblemCode.SITE_NOT_FOLLOWING);
     assertThat(demote(production).requireExit(1)).contains("drill");
     assertThat(demote(production, "--drill").requireExit(1)).contains("holds no drill");
@@ -64,7 +68,7 @@ class DrillIT {
     sites.awaitFollowing(site);
     for (Server server : site.servers()) {
       assertThat(server.sql(HAS_TABLE)).isEqualTo("f");
-      assertThat(server.sql("show default_transaction_read_only")).isEqualTo("off");
+      assertThat(server.sql("show port")).isEqualTo("5432");
       assertThat(server.shell("cat " + HOOKS)).isEmpty();
       Until.holds(server + " serves reads", () -> server.httpStatus("/replica") == 200);
       server.shell("rm -r " + Server.DATA + ".kept-*");
@@ -88,10 +92,38 @@ class DrillIT {
     sites.requireLostCommitsKept(production);
   }
 
+  @ClusterTest
+  void drillIsRefusedUnlessItsPortIsOpenAndNeedsForceOnACutLine(TwoSites sites) {
+    PgCluster site = sites.second();
+    Server closed = site.servers().getLast();
+    Server peer = site.servers().getFirst();
+    for (Server caller : List.of(sites.first().primary(), peer)) {
+      Fault firewall =
+          closed
+              .link()
+              .dropIncoming(
+                  "ip saddr %s tcp dport %d".formatted(caller.address(), Server.DRILL_PORT));
+      assertThat(closed.ralePg("site", "promote", "--drill", "--force", "--yes").requireExit(1))
+          .contains(caller == peer ? "of this site cannot reach" : "of production cannot reach");
+      firewall.heal();
+      site.servers().forEach(server -> server.awaitSql("show port", "5432"));
+      sites.awaitFollowing(site);
+      assertThat(site.store().state().site().drillsFrom()).isZero();
+    }
+
+    Fault cut = sites.trunk().cut();
+    assertThat(promote(site, "--drill").requireExit(1)).contains("--force");
+    assertThat(promote(site, "--drill", "--force").require()).contains("DOES NOT ANSWER");
+    requireConfined(site);
+    cut.heal();
+    demote(site, "--drill").require();
+    sites.awaitFollowing(site);
+  }
+
   /** Returns what the command has printed. */
   private static String begin(PgCluster site) {
     String output = promote(site, "--drill").require();
-    primaryOf(site).sql(WRITE, "create table public.drill ()");
+    primaryOf(site).sql("create table public.drill ()");
     site.servers().forEach(server -> server.awaitSql(HAS_TABLE, "t"));
     requireConfined(site);
     return output;
@@ -104,6 +136,7 @@ class DrillIT {
   private static void requireConfined(PgCluster site) {
     for (Server server : site.servers()) {
       server.awaitSql("show rale.drill", "on");
+      assertThat(server.run("pg_isready", "-h", server.address()).requireExit(2)).contains(":5432");
       assertThat(List.of("/primary", "/replica", "/read-only", "/readiness", "/health", "/cluster"))
           .allMatch(route -> server.httpStatus(route) == 503);
       assertThat(server.httpStatus("/liveness")).isEqualTo(200);
