@@ -25,6 +25,7 @@ import org.rale.pg.rules.history.PromotionHistory;
 import org.rale.pg.rules.lock.Eligibility;
 import org.rale.pg.rules.lock.LockUpdates;
 import org.rale.pg.rules.lock.PrimaryLock;
+import org.rale.pg.rules.lock.ResetBar;
 import org.rale.pg.rules.lock.ShortLease;
 import org.rale.pg.rules.model.Command;
 import org.rale.pg.rules.model.Data;
@@ -263,6 +264,8 @@ final class Leader implements AgentRole {
       release(seen, foreign.problem());
     } else if (seen.isOtherSystem()) {
       release(seen, Eligibility.otherSystem(seen));
+    } else if (ResetBar.obstacle(seen).isPresent() && !seen.paused()) {
+      release(seen, "its WAL was reset by pg_resetwal");
     } else if (!seen.cluster().has(Key.SYSTEM)) {
       out.write(
           seen,
