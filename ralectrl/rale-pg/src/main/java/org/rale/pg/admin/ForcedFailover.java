@@ -108,7 +108,7 @@ public record ForcedFailover(ClusterState state, AgentReport target) {
       lines.add(Successors.sortingRisk(target));
     }
     for (AgentReport other : state.members()) {
-      if (!wasReset(other) && other.position().isAfter(has)) {
+      if (other.position().isAfter(has)) {
         lines.add(
             other.name()
                 + (reset ? " has WAL that was not reset, up to " : " has more WAL, up to ")

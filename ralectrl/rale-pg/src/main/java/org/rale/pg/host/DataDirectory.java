@@ -281,9 +281,7 @@ public final class DataDirectory {
     Disk.sync(Disk.parent(path));
     Disk.unmark(beside(Sibling.UNMANAGED));
     Disk.unmark(beside(Sibling.COPIED));
-    if (resetTrace().isRecorded()) {
-      resetTrace().forget();
-    }
+    resetTrace().accept();
   }
 
   /** Records that the directory has nothing that the primary lacks. */

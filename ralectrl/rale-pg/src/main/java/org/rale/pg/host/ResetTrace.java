@@ -7,6 +7,7 @@ import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import org.rale.agentkeys.Roster;
@@ -29,7 +30,7 @@ import org.rale.pg.config.Sibling;
  * <p>All these files describe the data, so they lie among them, and go with a snapshot or a move.
  */
 public final class ResetTrace {
-  /** Has a checkpoint from before any reset, or the finding that there was one. */
+  /** Has a checkpoint that no new reset precedes, and says whether an old one still counts. */
   private static final String NOTE = "rale-pg.wal";
 
   /** No segment has this name, so PostgreSQL never looks at its status. */
@@ -38,7 +39,7 @@ public final class ResetTrace {
   private static final String WITNESS =
       "pg_wal/archive_status/000000000000000000000000.rale-pg.done";
 
-  private static final String FOUND = "version=1 reset=true\n";
+  private static final String FOUND = " reset=true\n";
 
   // XLogLongPageHeaderData, and the XLogRecord that follows it
   private static final int PAGE_ADDRESS = 8;
@@ -69,12 +70,12 @@ public final class ResetTrace {
   }
 
   /** Makes a finding outlast its traces. */
-  public void record() throws IOException {
-    Disk.replace(data.file(NOTE), FOUND);
+  public void record(ControlFile control) throws IOException {
+    Disk.replace(data.file(NOTE), describe(control) + FOUND);
   }
 
   public boolean isRecorded() {
-    return Disk.read(data.file(NOTE)).equals(FOUND);
+    return Disk.read(data.file(NOTE)).endsWith(FOUND);
   }
 
   /** Prepares the data of a running server, so that a later reset shows. */
@@ -83,23 +84,35 @@ public final class ResetTrace {
       return;
     }
     if (notedRedo(control).isEmpty()) {
-      Disk.replace(
-          data.file(NOTE),
-          "version=1 system=%s redo=%d\n".formatted(control.system(), control.counters().redo()));
+      Disk.replace(data.file(NOTE), describe(control) + "\n");
     }
     // In the other order, a crash would leave what a reset leaves.
-    for (String name : new String[] {BAIT, WITNESS}) {
+    for (String name : List.of(BAIT, WITNESS)) {
       if (Files.notExists(data.file(name))) {
         Disk.mark(data.file(name));
       }
     }
   }
 
-  /** Forgets any reset so far. */
+  /**
+   * Ends a finding, if there is one, so that only a reset after the last {@link #record} counts.
+   */
+  void accept() throws IOException {
+    if (isRecorded()) {
+      Disk.mark(data.file(BAIT));
+      Disk.replace(data.file(NOTE), Disk.read(data.file(NOTE)).replace(FOUND, "\n"));
+    }
+  }
+
+  /** Removes all these files. */
   public void forget() throws IOException {
     Disk.unmark(data.file(WITNESS));
     Disk.unmark(data.file(BAIT));
     Disk.unmark(data.file(NOTE));
+  }
+
+  private static String describe(ControlFile control) {
+    return "version=1 system=" + control.system() + " redo=" + control.counters().redo();
   }
 
   private boolean isBaitTaken() {
@@ -116,13 +129,21 @@ public final class ResetTrace {
         : OptionalLong.empty();
   }
 
-  /** Returns whether a segment between an LSN and the last checkpoint continues no earlier WAL. */
+  /**
+   * Returns whether a segment between an LSN and the last checkpoint continues no earlier WAL. One
+   * outside this server's history does not count: the archive may have brought another's reset.
+   */
   private boolean beginsAfter(long lsn, ControlFile control) throws IOException {
-    for (Path file : Disk.list(data.file("pg_wal"))) {
-      String name = Disk.name(file);
+    WalDirectory wal = new WalDirectory(data.file("pg_wal"));
+    Segments own =
+        new Segments(wal.endingAt(control.timeline(), control.checkpoint()), control.segmentSize());
+    for (String name : wal.names()) {
       if (WalDirectory.isSegment(name)) {
-        long start = WalDirectory.startOf(name, control.segmentSize());
-        if (start > lsn && start < control.checkpoint() && lacksPredecessor(file, start)) {
+        long start = own.startOf(name);
+        if (start > lsn
+            && start < control.checkpoint()
+            && own.includes(name)
+            && lacksPredecessor(wal.file(name), start)) {
           return true;
         }
       }

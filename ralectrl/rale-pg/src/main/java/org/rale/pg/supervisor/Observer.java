@@ -201,17 +201,17 @@ final class Observer {
     hasAnswered = true;
     searched = known.system();
     if (arming.due()) {
-      armResetTrace();
+      armResetTrace(known);
     }
     boolean primary = sample.server() instanceof Server.Primary;
     long timeline = primary ? end.timeline() : wal.timelineWhileRunning(known);
     return runningData(known, wal.endingAt(timeline, end.lsn()), primary);
   }
 
-  private void armResetTrace() {
+  private void armResetTrace(ControlFile known) {
     try {
-      directory.resetTrace().arm(directory.control());
-    } catch (IOException | OperationException e) {
+      directory.resetTrace().arm(known);
+    } catch (IOException e) {
       // A full disk must not disturb a running server. A later poll tries again.
     }
   }
@@ -222,7 +222,7 @@ final class Observer {
     }
     ResetTrace trace = directory.resetTrace();
     if (!known.equals(searchedForReset) && !trace.isRecorded() && trace.isFound(known)) {
-      trace.record();
+      trace.record(known);
       host.log().warn("pg_resetwal has reset the WAL in " + directory.path());
     }
     searchedForReset = known;

@@ -17,7 +17,16 @@ import org.rale.pg.host.StallWatch;
 final class ResetStart {
   private ResetStart() {}
 
-  static void correctWalLevel(Host host) throws IOException, OperationException {
+  static void prepare(Host host) throws IOException, OperationException {
+    DataDirectory data = host.data();
+    if (data.control().minimalWal()) {
+      correctWalLevel(host);
+    }
+    // The choice covers a reset that was repeated after the first had been found.
+    data.resetTrace().record(data.control());
+  }
+
+  private static void correctWalLevel(Host host) throws IOException, OperationException {
     DataDirectory data = host.data();
     // The archive must not get the new WAL on a timeline that other servers share.
     List<String> command =

@@ -253,8 +253,8 @@ final class Starter {
               .formatted(data.path(), configured),
           "remove that line");
     }
-    if (data.control().minimalWal() && data.resetTrace().isRecorded()) {
-      ResetStart.correctWalLevel(host);
+    if (data.resetTrace().isRecorded()) {
+      ResetStart.prepare(host);
     }
     ControlFile control = data.control();
     if (control.minimalWal()) {

@@ -177,6 +177,7 @@ final class RejoinDecisionTest {
           1        | HALF_REWOUND | false     | CLONE               | UNUSABLE_DATA
           2        | STANDBY      | false     |                     |
           2        | HALF_REWOUND | false     |                     |
+          1        | RESET        | false     | CLONE_AND_KEEP_DATA | WAL_RESET
           2        | STANDBY      | true      | CLONE_AND_KEEP_DATA | OTHER_DATABASE
           2        | HALF_REWOUND | true      | CLONE_AND_KEEP_DATA | OTHER_DATABASE
           """)
