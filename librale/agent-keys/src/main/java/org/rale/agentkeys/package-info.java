@@ -12,20 +12,19 @@
  *
  * <ul>
  *   <li>{@code detail/node/NAME}: {@code state} (the agent's), {@code problem} if there is one, and
- *       up to nine {@code warnings}. Since release 0.5 it may have {@code failover_seconds}, and
- *       {@code progress} with {@code task}, {@code done} and {@code total}, and {@code inventory}
- *       with {@code postgres}, {@code physical_slots}, {@code logical_slots} and {@code settings}.
- *       Release 0.6 adds {@code slot_positions}, {@code failover_slots} and {@code invalid_slots}
- *       to that. Release 0.8 adds {@code slot_clients}: the state and the lag for each of {@code
- *       physical_slots}, in the same order
+ *       up to nine {@code warnings}. It may also have {@code failover_seconds}, {@code progress}
+ *       (with {@code task}, {@code done} and {@code total}), and {@code inventory}. That has {@code
+ *       postgres}, {@code settings}, {@code physical_slots}, {@code logical_slots}, {@code
+ *       slot_positions}, {@code failover_slots}, {@code invalid_slots}, and {@code slot_clients}:
+ *       the state and the lag for each of {@code physical_slots}, in the same order
  *   <li>{@code detail/switchover-refusal}: those of a problem: {@code code}, {@code severity},
  *       {@code message} (up to 1,200 characters) and {@code hint} (600)
  *   <li>{@code detail/request}: {@code message}, and {@code outcome}: {@code done}, {@code
  *       agent_restart_needed}, {@code invalid_configuration}, {@code refused} or {@code failed}
  * </ul>
  *
- * <p>The shared configuration is JSON of version 1 too: {@code current}, {@code proposal} and
- * {@code history/N} under {@code pg-config/CLUSTER/}, and each agent's report on it in {@code
+ * <p>The shared configuration is JSON too: {@code current}, {@code proposal} and {@code history/N}
+ * under {@code pg-config/CLUSTER/}, and each agent's report on it in {@code
  * pg/CLUSTER/detail/config/NAME}. Beside it, {@code shared-names} has the {@link
  * org.rale.agentkeys.SharedNames}, and a running command may hold {@code turn/SUBJECT}, whose value
  * is its version, 1.
@@ -34,21 +33,11 @@
  * it is malformed, longer than 64 kB or of another version. The cause of a promotion is the field
  * {@code code} in {@code history/N}, and the third word of {@code reason}.
  *
- * <h2>Versions and later additions</h2>
+ * <p>The keys {@code incidents} and {@code incident/N} hold what is not a promotion, so {@code
+ * history/N} keeps its meaning. The number in {@code former-timelines} is added to a timeline to
+ * give that N, on which no reader depends. The fourth word of {@code reason} is a time.
  *
- * <p>The shared configuration has version 2 if it contains encrypted secrets. The keys {@code
- * archive-backlog}, {@code lease-extension}, {@code cutover} and {@code detail/order/NAME}, and
- * {@code order} and {@code backup} under {@code pg-config/CLUSTER/}, have version 1. A {@code
- * cutover} from before release 0.7 lacks the fields of {@link org.rale.agentkeys.RestoreGoal}.
- *
- * <p>The keys {@code incidents} and {@code incident/N} (version 1) hold what is not a promotion, so
- * {@code history/N} keeps its meaning. The number in {@code former-timelines} is added to a
- * timeline to give that N, on which no reader depends. The fourth word of {@code reason} is a time.
- *
- * <h2>New in release 0.9</h2>
- *
- * <p>{@code node/NAME} has the fields {@code release} and {@code barred}, and {@code server/NAME}
- * has {@code sorting}. Earlier agents ignore them.
+ * <p>docs/dev/FORMATS.md has the versions of the keys, and says which release has added what.
  */
 @NullMarked
 package org.rale.agentkeys;

@@ -25,6 +25,8 @@ import org.rale.agentkeys.KnownServer;
 import org.rale.agentkeys.PrimaryChange;
 import org.rale.agentkeys.Roster;
 import org.rale.agentkeys.SharedConfiguration;
+import org.rale.agentkeys.SiteSplit;
+import org.rale.agentkeys.SiteUnion;
 import org.rale.agentkeys.StoredValue;
 import org.rale.pg.backup.KnownSchedule;
 import org.rale.pg.config.MembersFile;
@@ -37,6 +39,7 @@ import org.rale.pg.host.PlainFiles;
 import org.rale.pg.host.ReinitRequest;
 import org.rale.pg.rules.model.Consent;
 import org.rale.pg.rules.model.Data;
+import org.rale.pg.rules.sites.SiteFollowers;
 import org.rale.pg.server.configuration.LastStart;
 import org.rale.pg.server.configuration.SecretCipher;
 import org.rale.pg.server.data.ConfigurationFiles;
@@ -45,6 +48,8 @@ import org.rale.pg.server.data.Staging;
 import org.rale.pg.server.data.UnmanagedFiles;
 import org.rale.pg.server.fencing.InstanceFile;
 import org.rale.pg.site.SiteDirectory;
+import org.rale.pg.store.ConfigurationStore;
+import org.rale.pg.store.MemoryStore;
 import org.rale.protocol.JsonObject;
 import org.slf4j.helpers.NOPLogger;
 
@@ -91,6 +96,10 @@ final class FrozenServersTest {
 
   static Stream<Integer> since08() throws IOException {
     return since(8);
+  }
+
+  static Stream<Integer> since09() throws IOException {
+    return since(9);
   }
 
   @ParameterizedTest(name = "0.{0}")
@@ -290,6 +299,50 @@ final class FrozenServersTest {
     assertThat(cluster.site().isPaired()).isTrue();
     assertThat(site.readMark().site()).isEqualTo(cluster.site());
     assertThat(site.readPassword().orElseThrow().salt()).isEqualTo(cluster.site().pairing().salt());
+  }
+
+  @ParameterizedTest(name = "0.{0}")
+  @MethodSource("since09")
+  void lostSlotIsRemembered(int release) throws Exception {
+    unpack(release, "lost-slot");
+
+    assertThat(Disk.read(host(cluster.holder()).data().beside(Sibling.LOST_SLOTS)).lines())
+        .containsExactly("frozen_slot");
+  }
+
+  @ParameterizedTest(name = "0.{0}")
+  @MethodSource("since09")
+  void followingSiteKeepsTheCommonConfigurationAndItsOverride(int release) throws Exception {
+    unpack(release, "following");
+    MemoryStore raled = new MemoryStore();
+    raled.entries.putAll(keys);
+    ConfigurationStore store = new ConfigurationStore(raled::answer, "main");
+
+    assertThat(SiteUnion.receives(cluster)).isTrue();
+    assertThat(SiteFollowers.of(cluster).names()).containsExactly("west");
+    assertThat(store.current().version().common().settings()).containsEntry("work_mem", "8MB");
+    assertThat(store.current().version().effective().settings()).containsEntry("work_mem", "9MB");
+  }
+
+  @ParameterizedTest(name = "0.{0}")
+  @MethodSource("since09")
+  void drillIsKnownToTheStoreAndTheServer(int release) throws Exception {
+    unpack(release, "drill");
+
+    assertThat(cluster.site().state().isDrill()).isTrue();
+    assertThat(new SiteDirectory(home.resolve("west/pg/data")).readMark().site())
+        .isEqualTo(cluster.site());
+  }
+
+  @ParameterizedTest(name = "0.{0}")
+  @MethodSource("since09")
+  void forcedPromotionKeepsItsConsentThatBothSitesWrite(int release) throws Exception {
+    unpack(release, "split");
+
+    assertThat(cluster.site().state().writes()).isTrue();
+    assertThat(SiteSplit.of(cluster).bothWrite()).isTrue();
+    assertThat(new SiteDirectory(home.resolve("west/pg/data")).readMark().site())
+        .isEqualTo(cluster.site());
   }
 
   private void assertConverting(Cutover.Kind kind, String programs, boolean inPlace)

@@ -8,13 +8,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.rale.raft.Member;
 import org.rale.raft.Membership;
+import org.rale.raled.Frozen;
 import org.rale.raled.peer.TestNode;
 import org.rale.replica.ClusterView;
 import org.rale.settings.IpNetwork;
@@ -67,6 +70,20 @@ class ClusterAddressesTest {
     assertThat(cluster.addresses())
         .contains(address("203.0.113.1"), address("203.0.113.3"), address("203.0.113.9"))
         .doesNotContain(address("203.0.113.2"));
+  }
+
+  static Stream<Integer> since09() throws IOException {
+    return Frozen.releases().filter(release -> release >= 9);
+  }
+
+  @ParameterizedTest(name = "0.{0}")
+  @MethodSource("since09")
+  void addressesThatAReleaseHasRecordedAreRead(int release) throws Exception {
+    Frozen.unpack(release, "linked", directory);
+
+    assertThat(new LinkAddressFile(directory.resolve("n1/data")).read())
+        .containsValue(address("192.0.2.2"))
+        .allSatisfy((end, _) -> assertThat(end.nodeId()).isEqualTo(2));
   }
 
   @Test
