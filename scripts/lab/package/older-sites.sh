@@ -6,7 +6,7 @@ older_sites() {
   pair_older_sites
   upgrade_site dr1 dr2 dr-witness
   upgrade_site pg1 pg2 witness
-  follow_changelog_to_its_end
+  check_upgraded_sites
   drill_while_production_reboots
   change_rule
   lose_first_site
@@ -32,43 +32,30 @@ pair_older_sites() {
   logged pg1 rale-pg config set work_mem=12MB --yes
 }
 
-# upgrade_step NUMBER: a block of the steps for the latest release.
-upgrade_step() { follow docs/CHANGELOG.md "$(grep -m 1 -o 'Upgrading to .*' docs/CHANGELOG.md)" "$1"; }
-
 # upgrade_site SERVER SERVER WITNESS
 upgrade_site() {
   local machine started machines=("$@")
   started=$(start_time "$(primary)")
   say "$* are upgraded"
-  place['any member']=$3 place['every machine']=$*
-  upgrade_step 1
-  upgrade_step 2
+  place['every machine']=$*
+  logged "$3" ralectrl BACKUP --force /root/rale.backup
+  follow docs/operate/OPERATIONS.md 'Upgrade RALE' 1
   for machine in "$1" "$2"; do within 60 current "$machine" rale-pg; done
   synchronous
   has_ledger pg1 pg2 dr1 dr2
   [[ $(start_time "$(primary)") == "$started" ]] || fail 'the upgrade restarted the primary'
 }
 
-follow_changelog_to_its_end() {
+check_upgraded_sites() {
   local machine
-  for machine in dr1 "$(primary)"; do
-    within 60 at "$machine" ralectrl DOCTOR
-    place['a database server']=$machine
-    upgrade_step 3
-  done
-  unite_configuration
-  say "the backup of $from is replayed, with the WAL that both releases have archived"
-  logged "$(primary)" rale-pg backup verify --yes
-}
-
-unite_configuration() {
-  within 90 reports dr1 'work_mem'
-  reports dr1 'config unite' || fail 'check does not name the command that unites the sites'
-  answers dr1 'show work_mem' 4MB || fail 'the following site was overwritten unasked'
+  for machine in dr1 "$(primary)"; do within 60 at "$machine" ralectrl DOCTOR; done
   logged "$(primary)" rale-pg config import --yes
+  # The pair is united already, and the command can be repeated.
   site_page 'Unite an existing pair'
   within 60 answers dr2 'show work_mem' 12MB
   both_sites_healthy
+  say "the backup of $from is replayed, with the WAL that both releases have archived"
+  logged "$(primary)" rale-pg backup verify --yes
 }
 
 drill_while_production_reboots() {

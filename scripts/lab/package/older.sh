@@ -2,14 +2,16 @@
 # Upgrades clusters that an older package runs, on all machines at once and under load.
 # shellcheck disable=SC2034,SC2154 # variables of scripts/package-trial
 
-# install_older MACHINE SETTING
+# install_older MACHINE
 install_older() {
   local id=${address[$1]##*.} root=$work/machines/$1
   cp "$cache/$older"/*.deb "$root/root/older.deb"
   apt_get "$1" install ./older.deb
   sed -i -e "s/^node_id =.*/node_id = $id/" -e "s/^node_name =.*/node_name = $1/" \
     -e "s/^node_ip =.*/node_ip = ${address[$1]}/" "$root/etc/rale/raled.conf"
-  printf '%s\n' "on_role_change = 'ralectrl --version >/var/lib/rale/hook.out'" "$2" >>"$root/etc/rale/raled.conf"
+  # The load comes from the trial's own address.
+  printf '%s\n' "on_role_change = 'ralectrl --version >/var/lib/rale/hook.out'" 'trusted_networks = 10.0.0.254' \
+    >>"$root/etc/rale/raled.conf"
   logged "$1" systemctl start raled
   [[ $1 != witness ]] || return 0
   mkdir -p "$root/etc/postgresql-common/createcluster.d"
@@ -23,7 +25,7 @@ home=/var/lib/postgresql/rale
 install -d -o postgres -g postgres -m 700 $home
 install -o postgres -g postgres -m 600 /usr/lib/rale/postgresql/examples/pg_hba.conf $home
 sed -i -e "s/^node =.*/node = $1/" -e "s/^host =.*/host = $2/" \
-  -e "s|^rale =.*|rale = unix:/run/rale/raled.sock 10.0.0.$((3 - ${2##*.})):7401 10.0.0.3:7401|" \
+  -e "s|^rale =.*|rale = $2:7401 10.0.0.$((3 - ${2##*.})):7401 10.0.0.3:7401|" \
   -e "s|^bin_directory =.*|bin_directory = $(echo /usr/lib/postgresql/*/bin)|" /etc/rale/rale-pg.conf
 install -o postgres -g postgres -m 600 /dev/null $home/pgpass
 echo '*:*:*:replicator:secret' >>$home/pgpass
@@ -31,12 +33,11 @@ systemctl enable --quiet --now rale-pg
 END
 }
 
-# configure_older_by_hand SETTING
 configure_older_by_hand() {
   local machine
   say "three machines run the package of $from"
   boot "${machines[@]}"
-  everywhere install_older "$1"
+  everywhere install_older
   for machine in "${machines[@]}"; do
     logged pg1 ralectrl --server 10.0.0.1 ADD "${address[$machine]##*.}" "$machine" "${address[$machine]}" 7400 7401
   done
@@ -50,9 +51,7 @@ configure_older_by_hand() {
 
 older() {
   local machine started checksum load
-  configure_older_by_hand ''
-  # The load comes from the trial's own address. The older release does not read its file again.
-  for machine in "${machines[@]}"; do echo 'trusted_networks = 10.0.0.254' >>"$work/machines/$machine/etc/rale/raled.conf"; done
+  configure_older_by_hand
   checksum=$(configuration pg1) started=$(start_time pg1)
 
   say 'clients write, and all three are upgraded at once'

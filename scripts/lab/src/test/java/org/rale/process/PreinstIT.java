@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The check before an upgrade, on real nodes. No test builds a release before 0.8, so the installed
+ * The check before an upgrade, on real nodes. No test builds a release before 0.9, so the installed
  * ralectrl falsifies a member's version, and a shell poses as an old process.
  */
 @Timeout(value = 400, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -64,11 +64,12 @@ class PreinstIT {
 
   @Test
   void findsOldProcessesOfThisInstallationOnly() throws Exception {
-    pose(home.resolve("another"), "0.7.0", RALED);
-    pose(prefix, "0.7.0", AGENT, "list");
+    pose(home.resolve("another"), "0.8.0", RALED);
+    pose(prefix, "0.8.0", AGENT, "list");
+    pose(prefix, "0.10.0", AGENT, "run");
     assertThat(preinst().findings()).isEmpty();
 
-    pose(prefix, "0.7.0", RALED);
+    pose(prefix, "0.8.0", RALED);
     pose(prefix, "0.1.0-SNAPSHOT", AGENT, "run");
     Path script = Files.writeString(prefix.resolve("bin/rale-pg"), "echo; read -r line\n");
     start("bash", script.toString(), "run");
@@ -78,18 +79,18 @@ class PreinstIT {
         .containsExactly(
             "rale-pg on this machine runs release 0.2 or earlier",
             "rale-pg on this machine runs release 0.3 or earlier",
-            "raled on this machine runs release 0.7");
-    assertThat(outcome.output()).contains("install release 0.8", "systemctl stop rale-pg");
+            "raled on this machine runs release 0.8");
+    assertThat(outcome.output()).contains("install release 0.9", "systemctl stop rale-pg");
   }
 
   @Test
   void installerReplacesNothingWhileAnOldProcessRuns() throws Exception {
-    pose(prefix, "0.7.0", RALED);
+    pose(prefix, "0.8.0", RALED);
 
     assertThat(run(Checkout.ROOT + "/scripts/install", "--prefix", "" + prefix).findings())
-        .containsExactly("raled on this machine runs release 0.7");
+        .containsExactly("raled on this machine runs release 0.8");
     assertThat(prefix.resolve("lib").toFile().list()).containsExactly("rale");
-    assertThat(prefix.resolve("lib/rale/lib/librale-0.7.0.jar")).exists();
+    assertThat(prefix.resolve("lib/rale/lib/librale-0.8.0.jar")).exists();
   }
 
   @Test
@@ -98,19 +99,18 @@ class PreinstIT {
     Stream.of(1, 2, 3).forEach(id -> nodes.add(cluster.node(id)));
     cluster.form().whole();
     Daemon own = cluster.node(1);
-    Process raled = pose(prefix, "0.8.0", RALED, "--config", "" + own.config());
-    cluster.put("pg/main/node/new", "id=1 conn=a:5432 state=primary release=0.10");
-    cluster.put("pg/main/node/previous", "id=2 conn=b:5432 state=replica");
-    cluster.put("pg/main/detail/node/previous", "{\"version\":1,\"site\":{}}");
+    Process raled = pose(prefix, "0.9.0", RALED, "--config", "" + own.config());
+    cluster.put("pg/main/node/new", "id=1 conn=a:5432 state=primary release=0.10.0");
+    cluster.put("pg/main/node/previous", "id=2 conn=b:5432 state=replica release=0.9.0");
     cluster.put("pg/main/node/note", "not written by an agent");
     assertThat(preinst().findings()).isEmpty();
 
     cluster.put("pg/main/node/old", "id=3 conn=c:5432 state=replica");
-    cluster.put("pg/main/detail/node/old", "{\"version\":1}");
-    falsify("/node_id=3,/s/ version=[^,]*/ version=0.7.0/");
+    cluster.put("pg/main/detail/node/old", "{\"version\":1,\"site\":{}}");
+    falsify("/node_id=3,/s/ version=[^,]*/ version=0.8.0/");
     String[] old = {
-      "raled at 127.0.0.1:" + cluster.node(3).dstorePort + " runs release 0.7",
-      "the agent old of cluster main runs a release before 0.8"
+      "raled at 127.0.0.1:" + cluster.node(3).dstorePort + " runs release 0.8",
+      "the agent old of cluster main runs a release before 0.9"
     };
     assertThat(preinst().findings()).containsExactly(old);
 
@@ -141,7 +141,7 @@ class PreinstIT {
     Path marked = Files.writeString(home.resolve("marked.conf"), "\uFEFFnode = pg4\r\n");
     assertThat(preinst(foreign, latin, marked)).isEqualTo(new Outcome(0, ""));
 
-    pose(prefix, "0.8.0", AGENT, "--config", "" + running, "run");
+    pose(prefix, "0.9.0", AGENT, "--config", "" + running, "run");
     Outcome outcome = preinst(node, agent, client, foreign, latin, marked);
 
     assertThat(outcome.status()).isEqualTo(1);

@@ -12,8 +12,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.rale.clusterdb.ClusterDbFile;
-import org.rale.clusterdb.Opening;
 
 /**
  * A store of the previous release, without agents, is upgraded node by node while clients write.
@@ -24,7 +22,7 @@ class RollingUpgradeIT {
   private final Ledger ledger = new Ledger();
 
   @Test
-  void tableOfFormat1LosesNoWriteWhenLeadersOfBothReleasesDie(@TempDir Path home) throws Exception {
+  void noWriteIsLostWhenLeadersOfBothReleasesDie(@TempDir Path home) throws Exception {
     String older = System.getProperty("rale.lab.older", "");
     assumeFalse(older.isEmpty(), "no older release was given");
     try (Cluster cluster = Cluster.of(home)) {
@@ -54,7 +52,6 @@ class RollingUpgradeIT {
     awaitWrites();
     Daemon first = cluster.follower();
     stop(first);
-    assertThat(tableFormat(first)).isEqualTo(1);
     first.release(Checkout.ROOT);
     cluster.whole();
     awaitWrites();
@@ -83,7 +80,6 @@ class RollingUpgradeIT {
 
     for (Daemon node : List.of(lost, old)) {
       stop(node);
-      assertThat(tableFormat(node)).isEqualTo(5);
       node.release(Checkout.ROOT);
       cluster.whole();
       awaitWrites();
@@ -99,12 +95,6 @@ class RollingUpgradeIT {
   private static void stop(Daemon node) throws Exception {
     node.signal("TERM");
     assertThat(node.exitCode()).isZero();
-  }
-
-  private static int tableFormat(Daemon stopped) throws Exception {
-    try (ClusterDbFile file = ClusterDbFile.open(stopped.clusterDb())) {
-      return file.load(Opening.WHOLE).held().table().format();
-    }
   }
 
   private static void awaitEqualTables(Cluster cluster) {

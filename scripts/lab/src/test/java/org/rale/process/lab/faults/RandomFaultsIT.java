@@ -15,7 +15,6 @@ import org.rale.process.lab.Database;
 import org.rale.process.lab.Fault;
 import org.rale.process.lab.Log;
 import org.rale.process.lab.PgCluster;
-import org.rale.process.lab.Release;
 import org.rale.process.lab.Server;
 import org.rale.process.lab.StandardFault;
 import org.rale.process.lab.Trait;
@@ -67,11 +66,10 @@ class RandomFaultsIT {
     if (database.has(Trait.BACKUPS)) {
       BackupRestoreIT.enableBackups(cluster, "never");
     }
-    List<StandardFault> all = survivable(cluster, List.of(StandardFault.values()));
-    List<StandardFault> recoveries = survivable(cluster, RECOVERIES);
+    List<StandardFault> all = List.of(StandardFault.values());
     List<StandardFault> first =
         database.firstFaults().isEmpty()
-            ? List.of(recoveries.get((int) (database.seed() % recoveries.size())))
+            ? List.of(RECOVERIES.get((int) (database.seed() % RECOVERIES.size())))
             : database.firstFaults();
 
     String wanted = System.getProperty("rale.lab.rounds", "4");
@@ -112,12 +110,6 @@ class RandomFaultsIT {
       }
     }
     users.judge();
-  }
-
-  /** Releases before 0.8 keep the files that a stalled WAL leaves behind. */
-  private static List<StandardFault> survivable(PgCluster cluster, List<StandardFault> faults) {
-    boolean current = cluster.spec().releases().stream().allMatch(Release.CURRENT::equals);
-    return faults.stream().filter(fault -> current || fault != StandardFault.WAL_STALLED).toList();
   }
 
   private static Server survive(PgCluster cluster, StandardFault fault, Duration duration) {

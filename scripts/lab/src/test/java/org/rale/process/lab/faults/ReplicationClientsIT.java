@@ -200,11 +200,8 @@ class ReplicationClientsIT {
     outside.build();
     for (String event : List.of("switchover", "switchover", "stop", "stop", "kill", "kill")) {
       Server standby = cluster.standby();
-      // Release 0.5 leaves this to the administrator.
       standby.awaitSql(
-          "select count(pg_create_physical_replication_slot('outside', true)) where not exists"
-              + " (select from pg_replication_slots where slot_name = 'outside')",
-          "0");
+          "select count(*) from pg_replication_slots where slot_name = 'outside'", "1");
       Until.holds(
           standby + " has a copy of the logical slot",
           () -> {
