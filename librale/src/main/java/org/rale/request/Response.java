@@ -283,9 +283,6 @@ public sealed interface Response {
       long revision,
       List<String> servers)
       implements Response {
-    private static final String FORMER_LIMITS =
-        "the request exceeds the limits that apply until every member is updated";
-
     public Failed {
       servers = List.copyOf(servers);
     }
@@ -303,15 +300,6 @@ public sealed interface Response {
     /** Returns the same failure, which names these servers. */
     public Failed withServers(List<String> others) {
       return new Failed(code, message, detail, hint, revision, others);
-    }
-
-    /**
-     * Whether the leader has refused the request because its table is in an older format.
-     *
-     * <p>BESIDE-0.8: only its leaders do that, and they mark the refusal by nothing but its words.
-     */
-    public boolean isForFormerLimits() {
-      return message.equals(FORMER_LIMITS);
     }
 
     /** Creates a failure without detail and hint. */

@@ -25,13 +25,10 @@ import org.rale.bytes.Bytes;
 import org.rale.client.output.Quoted;
 import org.rale.protocol.JsonLine;
 
-/** KEYS with long replies, several pages, broken connections and nodes of release 0.8. */
+/** KEYS with long replies, several pages and broken connections. */
 @Timeout(120)
 class KeyListingTest {
-  private static final String OF_0_8 = error("BAD_REQUEST");
   private static final String TOO_OLD = error("REVISION_TOO_OLD");
-  private static final String FIRST_KEYS =
-      "{\"status\":\"ok\",\"keys\":[\"a1\",\"a2\"],\"count\":2,\"truncated\":true,\"revision\":7}\n";
 
   private FakeServer server;
 
@@ -61,22 +58,11 @@ class KeyListingTest {
   }
 
   @Test
-  void nodeOfRelease08IsReadInPagesOfOneRevision() throws IOException {
-    serve(replies(OF_0_8, FIRST_KEYS, page(2, item("a3", 3, 3)), page(1, item("a4", 3, 3))));
-    run("KEYS", "a").printed("a1\na2\na3\na4\n");
-    assertThat(requests().subList(1, 4))
-        .containsExactly(
-            "{\"command\":\"KEYS\",\"prefix\":\"a\",\"limit\":10000}",
-            after("a2", "\"limit\":10000,\"at\":7"),
-            after("a3", "\"limit\":10000,\"at\":7"));
-  }
-
-  @Test
   void forgottenRevisionIsNoObstacleIfNoListedKeyHasChanged() throws IOException {
     String rest = item("a2", 8, 8) + "," + item("a3", 7, 2);
-    serve(replies(OF_0_8, page(2, item("a1", 3, 3)), TOO_OLD, page(2, rest)));
+    serve(replies(page(2, item("a1", 3, 3)), TOO_OLD, page(2, rest)));
     run("KEYS", "a", "--values").printed("\"a1\" = \"v\"\n\"a3\" = \"v\"\n");
-    assertThat(requests().get(3)).isEqualTo(after("a1", "\"limit\":10000"));
+    assertThat(requests().get(2)).isEqualTo(after("a1", "\"whole\":true"));
   }
 
   @ParameterizedTest
@@ -90,7 +76,7 @@ class KeyListingTest {
           case "created again" -> page(1, item("a2", 8, 8));
           default -> "";
         };
-    serve(replies(OF_0_8, first, TOO_OLD, present), replies(page(1, item("a2", 2, 2))));
+    serve(replies(first, TOO_OLD, present), replies(page(1, item("a2", 2, 2))));
     Program.Run run = run("KEYS", "a", "--values", "-o", "json");
     assertThat(run.out()).isEqualTo("{\"status\":\"ok\",\"items\":[" + item("a1", 3, 3));
     assertThat(run.err()).contains("REVISION_TOO_OLD", "it ends after 1 keys");
@@ -103,14 +89,6 @@ class KeyListingTest {
     serve(replies(broken), replies(whole("keys", 2, "\"a2\",\"a3\"")));
     run("KEYS", "a").printed("a1\na2\na3\n");
     assertThat(requests().get(1)).isEqualTo(after("a1", "\"keys_only\":true,\"at\":7"));
-  }
-
-  @Test
-  void brokenReplyOfAnUnknownRevisionIsNotContinued() throws IOException {
-    serve(replies(OF_0_8, "{\"status\":\"ok\",\"keys\":[\"a1\",\"a"), replies(FIRST_KEYS));
-    Program.Run run = run("KEYS", "a");
-    assertThat(run.exit()).isEqualTo(3);
-    assertThat(run.err()).contains("the server's reply broke off");
   }
 
   @ParameterizedTest
@@ -300,8 +278,7 @@ class KeyListingTest {
   }
 
   private static String page(int count, String list) {
-    return "{\"status\":\"ok\",\"items\":[%s],\"count\":%d,\"revision\":7}\n"
-        .formatted(list, count);
+    return whole("items", count, list);
   }
 
   private static String item(String key, int revision, int created) {

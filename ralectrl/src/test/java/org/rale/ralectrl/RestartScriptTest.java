@@ -43,7 +43,6 @@ class RestartScriptTest {
         case $* in
           *' LOCK '*) ./acquire || exit; while [ "$1" != -- ]; do shift; done; shift; exec "$@" ;;
           *' GET '*) exec ./lock ;;
-          *' DOCTOR --upgrade') exec ./doctor ;;
           *LIST) printf '%s\\n' 'id name ip' '1 a 10.0.0.1 7400 7401' '2 b 10.0.0.2 7400 7401' '3 c 10.0.0.3 7400 7401' ;;
           *--server=*) test -f "$RALE_NODE_CONFIG" && address=${3%:*} && exec "./node${address##*.}" ;;
           *) exec ./node1 ;;
@@ -51,7 +50,6 @@ class RestartScriptTest {
         """);
     script("lock", "exit 4");
     script("acquire", "true");
-    script("doctor", "echo 'trusted_networks = 10.0.0.4'; exit 1");
     for (int id = 1; id <= 3; id++) {
       node(id, WELL);
     }
@@ -115,36 +113,6 @@ class RestartScriptTest {
   void mistakeInTheConfigurationPreventsTheRestart() throws Exception {
     script("raled", "echo 'error: other users can read or write raled.conf'; exit 2");
     assertRefused("other users can read or write raled.conf");
-  }
-
-  @ParameterizedTest
-  @CsvSource({"1", "3"})
-  void release08KeepsRunningIfAClientWouldBeLockedOut(int voters) throws Exception {
-    node(1, WELL + ", version=0.8.0, voters=" + voters);
-    assertRefused("\ntrusted_networks = 10.0.0.4\n");
-    assertThat(dir.resolve("now")).hasContent("0");
-  }
-
-  @ParameterizedTest
-  @CsvSource({"0.9.0", "0.10.0", "1.0.0"})
-  void laterReleasesAreRestartedWhateverTheirClients(String version) throws Exception {
-    node(1, WELL + ", version=" + version);
-    assertThat(run()).as(output).isZero();
-  }
-
-  @Test
-  void release08IsRestartedOnceASilentMemberHasAnswered() throws Exception {
-    node(1, WELL + ", version=0.8.0");
-    script("doctor", "[ $(cat now) -ge 200 ] || exit 3");
-    assertThat(run()).as(output).isZero();
-    assertThat(dir.resolve("restarted")).hasContent("200");
-  }
-
-  @Test
-  void release08KeepsRunningIfAMemberStaysSilent() throws Exception {
-    node(1, WELL + ", version=0.8.0");
-    script("doctor", "echo 'c did not say whom it serves'; exit 3");
-    assertRefused("c did not say whom it serves");
   }
 
   @Test

@@ -199,10 +199,11 @@ class ScriptCommandsTest {
     }
   }
 
+  // BESIDE-0.9: scripts that follow its manual run this before an upgrade.
   @Test
-  void nodeOfRelease08CannotDeleteAPrefix() throws IOException {
-    try (FakeServer server = server(error("BAD_REQUEST"))) {
-      assertThat(program(server).run("DELETE", "--prefix", "a").err()).contains("release 0.9");
+  void doctorStillAcceptsUpgrade() throws IOException {
+    try (FakeServer server = server()) {
+      program(server).run("DOCTOR", "--upgrade", "-o", "json").printed("{\"status\":\"ok\"}\n");
     }
   }
 

@@ -126,21 +126,8 @@ final class DeleteCommand implements Subcommand {
 
   private static ServerReply delete(Bytes prefix, ClusterClient client) throws Failure {
     Step delete = new Step.Delete(KeyRange.startingWith(prefix), /* previous= */ false);
-    try {
-      return client.ask(
-          new Request.Change(
-              new StoreCommand.NestedTxn(Origin.NONE, new Step.Branch(List.of(delete)))));
-    } catch (Failure e) {
-      if (e.code() != ErrorCode.BAD_REQUEST) {
-        throw e;
-      }
-      // BESIDE-0.8: its DELETE has no prefix.
-      throw Failure.of(
-          ExitCode.FAILED,
-          ErrorCode.NOT_SUPPORTED,
-          "the server cannot delete a prefix",
-          List.of(e.text()),
-          "Specify a node of release 0.9 or later with --server.");
-    }
+    return client.ask(
+        new Request.Change(
+            new StoreCommand.NestedTxn(Origin.NONE, new Step.Branch(List.of(delete)))));
   }
 }

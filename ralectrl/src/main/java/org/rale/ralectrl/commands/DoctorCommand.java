@@ -1,6 +1,5 @@
 package org.rale.ralectrl.commands;
 
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -15,18 +14,17 @@ import org.rale.client.syntax.ParsedArguments;
 import org.rale.client.syntax.Syntax;
 import org.rale.ralectrl.doctor.Doctor;
 import org.rale.ralectrl.doctor.DoctorReport;
-import org.rale.ralectrl.doctor.UpgradeCheck;
 
 final class DoctorCommand implements Subcommand {
   /** A TLS handshake and a login take seconds on a busy machine. */
   private static final Duration TIMEOUT = Duration.ofSeconds(15);
 
+  // BESIDE-0.9: its manual begins each upgrade by hand with this option.
   private static final Option UPGRADE =
-      Option.flag(
-          "Check only whether restarting this machine's node of release 0.8 would lock out a"
-              + " client, and print the line that prevents it. Exits with 1 if it would, and with 3"
-              + " if a member is silent.",
-          "--upgrade");
+      Option.flag("Obsolete: an upgrade from release 0.9 locks no client out.", "--upgrade");
+
+  private static final String NO_LOCKOUT =
+      "Nothing is known that would lock a client out when this node is restarted.";
 
   private int exitCode;
 
@@ -35,7 +33,7 @@ final class DoctorCommand implements Subcommand {
     return new Syntax(
         "DOCTOR",
         "check the whole cluster, and say what to do",
-        List.of("ralectrl [GLOBAL OPTIONS] DOCTOR [--upgrade]"),
+        List.of("ralectrl [GLOBAL OPTIONS] DOCTOR"),
         List.of(
             "Asks every node, and checks the nodes, the number of voters, TCP and datagrams between"
                 + " all nodes, versions, sync times, room, security, certificates, clients without"
@@ -51,11 +49,11 @@ final class DoctorCommand implements Subcommand {
 
   @Override
   public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
-    Doctor doctor = new Doctor(context.access(), context.timeout(TIMEOUT));
     if (arguments.has(UPGRADE)) {
-      checkUpgrade(doctor, context);
+      context.output().line(context.output().isJson() ? "{\"status\":\"ok\"}" : NO_LOCKOUT);
       return;
     }
+    Doctor doctor = new Doctor(context.access(), context.timeout(TIMEOUT));
     DoctorReport report;
     try {
       report = examine(doctor, context);
@@ -69,20 +67,6 @@ final class DoctorCommand implements Subcommand {
   @Override
   public int exitCode() {
     return exitCode;
-  }
-
-  private void checkUpgrade(Doctor doctor, CommandContext context) throws Failure, IOException {
-    File file = context.options().nodeFile(context.environment());
-    if (file == null) {
-      throw Failure.usage(
-          "--upgrade needs a node's configuration, and found none that this user can read",
-          "Run it as root on the node's machine, or name the file with --config.");
-    }
-    UpgradeCheck check =
-        doctor.examineUpgrade(
-            context.servers(), ConfigFile.read(file.toPath(), context.environment()));
-    context.output().line(context.output().isJson() ? check.json() : check.text());
-    exitCode = check.exitCode();
   }
 
   private static DoctorReport examine(Doctor doctor, CommandContext context)

@@ -10,7 +10,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.stream.Stream;
-import org.rale.client.config.ConfigFile;
 import org.rale.client.connection.ConnectionSecurity;
 import org.rale.client.connection.ServerAddress;
 import org.rale.client.connection.SingleServerClient;
@@ -84,18 +83,6 @@ public record Doctor(ConnectionSecurity access, Duration timeout) {
       }
     }
     return new DoctorReport(findings);
-  }
-
-  /**
-   * Asks every member whether this node's restart with this release could lock a client out.
-   *
-   * @param file the configuration of the node at these addresses
-   */
-  public UpgradeCheck examineUpgrade(List<ServerAddress> servers, ConfigFile file) throws Failure {
-    ExaminedNode own = first(servers).node();
-    return UpgradeCheck.isNeeded(file, own)
-        ? UpgradeCheck.of(file, own.id(), own.serves() ? survey(own) : new Cluster(List.of(own)))
-        : UpgradeCheck.PASSED;
   }
 
   static List<CheckResult> checkNodes(Cluster cluster, Instant now) {

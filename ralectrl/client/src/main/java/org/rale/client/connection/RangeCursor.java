@@ -43,9 +43,6 @@ public final class RangeCursor {
   /** The most keys to ask for at a time. It falls if the node has no memory for so many. */
   private int pageKeys = StoreLimits.MAX_READ_ROWS;
 
-  // BESIDE-0.8: its RANGE returns short pages, always with values.
-  private boolean shortPages;
-
   /** Whether the pages show the present state instead of the revision. */
   private boolean present;
 
@@ -110,22 +107,13 @@ public final class RangeCursor {
     } else if (confirmedOn != pages.connectionNumber()) {
       throw forgotten();
     }
-    if (!shortPages) {
-      learn(page.head().response(), listed);
-    }
+    learn(page.head().response(), listed);
     return page;
   }
 
   private Request request() {
     int most = Math.min(pageKeys, present ? Integer.MAX_VALUE : limit - listed);
     Step.Extent extent = values || present ? Step.Extent.WHOLE : Step.Extent.KEYS;
-    if (shortPages) {
-      most = Math.min(most, Limits.MAX_KEYS);
-      if (!values && revision == 0 && rest.equals(KeyRange.startingWith(rest.from()))) {
-        return new Request.Keys(rest.from(), most);
-      }
-      extent = Step.Extent.PAGE;
-    }
     Step.Read read = new Step.Read(rest, most, present ? 0 : revision, extent);
     return new Request.Read(new Step.Branch(List.of(read)), /* local= */ false);
   }
@@ -135,9 +123,7 @@ public final class RangeCursor {
     // A node also refuses to undo too many changes.
     boolean tooOld =
         e.code() == ErrorCode.REVISION_TOO_OLD || e.code() == ErrorCode.VALUE_TOO_LARGE;
-    if (e.code() == ErrorCode.BAD_REQUEST && !shortPages) {
-      shortPages = true;
-    } else if (e.code() == ErrorCode.OVERLOADED && pageKeys > 1) {
+    if (e.code() == ErrorCode.OVERLOADED && pageKeys > 1) {
       pageKeys /= 10;
     } else if (!tooOld || listed == 0) {
       throw e;
@@ -154,8 +140,6 @@ public final class RangeCursor {
     if (response instanceof Response.NestedTxn read) {
       revision = revision == 0 ? read.revision() : revision;
       total = total == UNKNOWN ? listedBefore + count(read) : total;
-    } else if (response instanceof Response.KeyList keys) {
-      revision = keys.revision();
     }
   }
 
@@ -177,10 +161,7 @@ public final class RangeCursor {
 
   private void finish(ListReply ended) throws Failure, IOException {
     Response response = ended.end().response();
-    boolean cut =
-        response instanceof Response.NestedTxn read
-            ? ended.count() < count(read)
-            : !(response instanceof Response.KeyList keys) || keys.truncated();
+    boolean cut = !(response instanceof Response.NestedTxn read) || ended.count() < count(read);
     if (cut && ended.count() == 0) {
       throw new IOException("could not parse the reply: it announces keys, but has none");
     }
@@ -215,9 +196,7 @@ public final class RangeCursor {
     }
     page = null;
     present = false;
-    // BESIDE-0.8: it names the revision only at the end of a reply.
-    boolean revisionMissing = revision == 0 && listed > 0;
-    if (revisionMissing || fruitlessPages > pages.serverCount()) {
+    if (fruitlessPages > pages.serverCount()) {
       throw Failure.of(
           ExitCode.UNAVAILABLE,
           ErrorCode.NODE_UNREACHABLE,

@@ -303,8 +303,8 @@ final class ConfigActions {
   private void warnIfExposed(SharedConfiguration stored) {
     if (Secrets.areIn(stored)) {
       output.warn(
-          "this version has commands, passwords or keys that monitoring can read: upgrade all"
-              + " servers, run rale-pg config edit on a database server, which encrypts them, and"
+          "this version has commands, passwords or keys that monitoring can read: run"
+              + " rale-pg config edit on a database server, which encrypts them, and"
               + " change any secret in them");
     }
   }

@@ -91,10 +91,6 @@ public enum EtcdError {
    * <p>Code UNAVAILABLE means that another node may do better.
    */
   public static Status of(Failed failed) {
-    // BESIDE-0.8: the request is within the limits, and succeeds under a later leader.
-    if (failed.isForFormerLimits()) {
-      return NOT_CAPABLE.because(failed);
-    }
     if (Access.isForAddress(failed)) {
       return USER_EMPTY.because(failed);
     }

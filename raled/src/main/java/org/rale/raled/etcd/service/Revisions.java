@@ -1,12 +1,10 @@
 package org.rale.raled.etcd.service;
 
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAccumulator;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.rale.dstore.Origin;
-import org.rale.dstore.Step;
 import org.rale.dstore.StepResult;
 import org.rale.dstore.StoreCommand;
 import org.rale.raled.auth.Caller;
@@ -117,16 +115,7 @@ final class Revisions {
         Caller.NODE,
         new Request.Change(new StoreCommand.Advance(Origin.NONE, revision + 1)),
         Freshness.LIMIT_MS,
-        response -> {
-          if (response instanceof Failed failed && failed.code() == ErrorCode.NOT_SUPPORTED) {
-            // BESIDE-0.8: its leader keeps an older format while a member is down. There, every
-            // log entry is a revision.
-            Request nothing = EtcdNode.change(new Step.Branch(List.of()));
-            node.submit(Caller.NODE, nothing, Freshness.LIMIT_MS, done -> then.run());
-          } else {
-            then.run();
-          }
-        });
+        _ -> then.run());
   }
 
   private static int leftMs(long endNanos) {
