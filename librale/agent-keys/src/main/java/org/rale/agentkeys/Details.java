@@ -124,6 +124,12 @@ final class Details {
       json.field("survey", unlogged.survey())
           .strings("unlogged_tables", unlogged.names())
           .field("more_unlogged", unlogged.more());
+      if (unlogged.filled()) {
+        json.field("unlogged_data", true);
+      }
+    }
+    if (inventory.settings().containsKey(Traits.PAUSE_TOLERANCE)) {
+      json.field("tolerance_set", true);
     }
     json.name("settings").open('{');
     inventory
@@ -261,6 +267,10 @@ final class Details {
         settings.put(name, reported.text(name));
       }
     }
+    // BESIDE-0.9: its agents report their default as if the file had it.
+    if (!json.has("tolerance_set")) {
+      settings.remove(Traits.PAUSE_TOLERANCE, Traits.FORMER_DEFAULT_TOLERANCE);
+    }
     return new Inventory(
         json.number("postgres"),
         json.texts("physical_slots"),
@@ -271,7 +281,8 @@ final class Details {
             ? new UnloggedTables(
                 json.number("survey"),
                 json.texts("unlogged_tables"),
-                Boolean.TRUE.equals(json.members().get("more_unlogged")))
+                Boolean.TRUE.equals(json.members().get("more_unlogged")),
+                Boolean.TRUE.equals(json.members().get("unlogged_data")))
             : null);
   }
 

@@ -56,6 +56,10 @@ public enum Key {
    * ms=MILLISECONDS}. It does not change while {@link #SUSPECT} exists.
    */
   LEASE_EXTENSION("lease-extension"),
+  /**
+   * The {@link PauseRisks}: {@code version=1 risks=NAME:SECOND,...}. Only the primary writes it.
+   */
+  PAUSE_RISKS("pause-risks"),
   /** The {@link IncidentLog}. No decision depends on it. */
   INCIDENTS("incidents"),
   /**

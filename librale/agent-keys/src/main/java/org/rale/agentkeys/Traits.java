@@ -8,7 +8,8 @@ import java.util.Map;
  * @param zone its failure domain; empty if it has none
  * @param priority the higher one is preferred among equally safe candidates
  * @param httpPort its agent's port for health checks; 0 if there is none
- * @param pauseToleranceMs its agent's pause_tolerance; 0 if it is not known
+ * @param pauseToleranceMs the pause_tolerance in effect, whether set or derived; 0 if it is not
+ *     known
  * @param release its agent's, such as 0.9.0; empty before that release
  * @param drillShift what a drill has added to its port, and so to the address that it reports
  */
@@ -20,6 +21,12 @@ public record Traits(
     String release,
     int drillShift) {
   public static final Traits DEFAULT = new Traits("", 1, 0);
+
+  /** The name in {@link Inventory#settings}, which lack it unless rale-pg.conf has a value. */
+  public static final String PAUSE_TOLERANCE = "pause_tolerance";
+
+  /** What release 0.9 reports, and puts in a site's token, if pause_tolerance is not set. */
+  public static final String FORMER_DEFAULT_TOLERANCE = "300ms";
 
   /** Creates traits without a tolerance and a release. */
   public Traits(String zone, long priority, long httpPort) {
@@ -55,6 +62,10 @@ public record Traits(
 
   public Traits withDrillShift(int shift) {
     return new Traits(zone, priority, httpPort, pauseToleranceMs, release, shift);
+  }
+
+  public Traits withTolerance(long ms) {
+    return new Traits(zone, priority, httpPort, ms, release, drillShift);
   }
 
   /** Returns whether both servers have a zone, and not the same one. */

@@ -10,8 +10,9 @@ import java.util.List;
  * @param names each table that has rows or may have some, in words such as "public.staging in the
  *     database app"
  * @param more whether there may be others
+ * @param filled whether the file of any unlogged table has pages. This is known without a request
  */
-public record UnloggedTables(long survey, List<String> names, boolean more) {
+public record UnloggedTables(long survey, List<String> names, boolean more, boolean filled) {
   public static final UnloggedTables UNASKED = new UnloggedTables(0, List.of(), false);
 
   public static final int MAX_NAMES = 20;
@@ -22,5 +23,13 @@ public record UnloggedTables(long survey, List<String> names, boolean more) {
     more |= names.size() > MAX_NAMES;
     names =
         names.stream().limit(MAX_NAMES).map(name -> Text.printable(name, MAX_NAME_CHARS)).toList();
+  }
+
+  public UnloggedTables(long survey, List<String> names, boolean more) {
+    this(survey, names, more, false);
+  }
+
+  public UnloggedTables withFilled(boolean found) {
+    return new UnloggedTables(survey, names, more, found);
   }
 }

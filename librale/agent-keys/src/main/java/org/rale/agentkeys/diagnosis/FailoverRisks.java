@@ -3,10 +3,12 @@ package org.rale.agentkeys.diagnosis;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.Traits;
 
 /** Finds what works with the present primary, and would stop working with its successor. */
 final class FailoverRisks {
@@ -18,7 +20,7 @@ final class FailoverRisks {
           "stand_in",
           "wait_for_other_site",
           "ttl",
-          "pause_tolerance",
+          Traits.PAUSE_TOLERANCE,
           "maximum_lag",
           "durability_exceptions",
           "shared_configuration",
@@ -52,8 +54,8 @@ final class FailoverRisks {
   private static void addSettings(
       AgentReport primary, AgentReport successor, Map<Problem, String> risks) {
     for (String name : EQUAL_SETTINGS) {
-      String wanted = primary.agent().inventory().settings().get(name);
-      String found = successor.agent().inventory().settings().get(name);
+      String wanted = setting(primary, name, successor);
+      String found = setting(successor, name, primary);
       if (wanted != null && found != null && !wanted.equals(found)) {
         add(
             risks,
@@ -66,6 +68,20 @@ final class FailoverRisks {
                 + (name.equals("ttl") ? "restart the agent" : "run rale-pg reload --all"));
       }
     }
+  }
+
+  /** Returns null if the value is not known. */
+  private static @Nullable String setting(AgentReport server, String name, AgentReport other) {
+    Map<String, String> settings = server.agent().inventory().settings();
+    if (!name.equals(Traits.PAUSE_TOLERANCE) || settings.isEmpty() || settings.containsKey(name)) {
+      return settings.get(name);
+    }
+    // BESIDE-0.9: its report is the same whether the file has 300 ms or no value.
+    boolean ambiguous =
+        server.traits().release().startsWith("0.9.")
+            && Traits.FORMER_DEFAULT_TOLERANCE.equals(
+                other.agent().inventory().settings().get(name));
+    return ambiguous ? null : "not set";
   }
 
   private static String shown(String value) {

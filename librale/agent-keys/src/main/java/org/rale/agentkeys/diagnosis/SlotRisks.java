@@ -72,6 +72,32 @@ public final class SlotRisks {
     return Optional.empty();
   }
 
+  /**
+   * Returns the usable slots that some standby which may lead would lack, and whose loss is not
+   * accepted. A standby that has yet to list its slots is not taken to lack a copy.
+   */
+  public static List<String> lostAtFailover(ClusterState state, Inventory primary) {
+    List<AgentReport> successors =
+        state.members().stream()
+            .filter(member -> member.mayLead() && !member.name().equals(state.holder()))
+            .toList();
+    List<String> slots = new ArrayList<>(primary.logicalSlots());
+    slots.removeAll(primary.failoverSlots());
+    for (String slot : primary.failoverSlots()) {
+      if (!names(successors, other -> lacksCopy(other, slot)).isEmpty()) {
+        slots.add(slot);
+      }
+    }
+    for (String slot : primary.physicalSlots()) {
+      long needed = primary.position(slot);
+      if (needed > 0 && ofPhysical(slot, needed, successors).isPresent()) {
+        slots.add(slot);
+      }
+    }
+    slots.removeIf(primary::acceptsLossOf);
+    return slots;
+  }
+
   private static Problem refusal(String message, String remedy, String slot) {
     return risk(
         message,

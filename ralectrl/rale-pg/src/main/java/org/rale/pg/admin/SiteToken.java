@@ -13,6 +13,7 @@ import org.rale.agentkeys.OtherSite;
 import org.rale.agentkeys.Pairing;
 import org.rale.agentkeys.SiteState;
 import org.rale.agentkeys.Text;
+import org.rale.agentkeys.Traits;
 import org.rale.client.output.Failure;
 
 /**
@@ -76,7 +77,8 @@ public record SiteToken(
             + (unites ? " unites=1" : "")
             + settings.entrySet().stream()
                 .map(each -> " " + each.getKey() + "=" + each.getValue())
-                .collect(Collectors.joining());
+                .collect(Collectors.joining())
+            + (settings.containsKey(Traits.PAUSE_TOLERANCE) ? " tolerance-set=1" : "");
     return withChecksum(
         PREFIX
             + Base64.getUrlEncoder()
@@ -129,6 +131,11 @@ public record SiteToken(
     if (issuer.servers().isEmpty() || !Text.consistsOf(password, "_-") || version > 999) {
       throw damaged();
     }
+    Map<String, String> settings = new TreeMap<>(fields);
+    if (!fields.containsKey("tolerance-set")) {
+      // A token of release 0.9 has the default as if the issuer's file had it.
+      settings.remove(Traits.PAUSE_TOLERANCE, Traits.FORMER_DEFAULT_TOLERANCE);
+    }
     return new SiteToken(
         new Pairing(
             name(fields, "pairing"),
@@ -142,7 +149,7 @@ public record SiteToken(
         SiteState.parse(
             Map.of("role", name(fields, "other-role"), "number", name(fields, "other-number"))),
         "1".equals(fields.get("strict")),
-        fields,
+        settings,
         "1".equals(fields.get("unites")));
   }
 

@@ -18,12 +18,14 @@ import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Incident;
 import org.rale.agentkeys.Key;
 import org.rale.agentkeys.KnownServer;
+import org.rale.agentkeys.PauseRisks;
 import org.rale.agentkeys.Phrases;
 import org.rale.agentkeys.PrimaryChange;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.SlotClient;
 import org.rale.agentkeys.StoreNodes;
 import org.rale.agentkeys.TaskProgress;
+import org.rale.agentkeys.Traits;
 import org.rale.agentkeys.diagnosis.Causes;
 import org.rale.agentkeys.diagnosis.Diagnosis;
 import org.rale.agentkeys.diagnosis.ServerSummary;
@@ -32,6 +34,7 @@ import org.rale.agentkeys.diagnosis.Successors;
 import org.rale.client.output.Columns;
 import org.rale.pg.admin.ClusterHistory;
 import org.rale.pg.cli.Screen.Color;
+import org.rale.pg.rules.model.Policy;
 
 /** The output of list: the verdict, the servers, the store, the backups, and what is wrong. */
 record ListOutput(Screen screen, String cluster, StoreNodes store, Instant now) {
@@ -355,8 +358,30 @@ record ListOutput(Screen screen, String cluster, StoreNodes store, Instant now) 
     step.commands().forEach(screen::command);
   }
 
+  private static Optional<String> derivedTolerance(ClusterState state) {
+    PauseRisks risks = PauseRisks.of(state);
+    long toleranceMs =
+        state.members().stream()
+            .filter(
+                each -> !each.agent().inventory().settings().containsKey(Traits.PAUSE_TOLERANCE))
+            .mapToLong(each -> each.traits().pauseToleranceMs())
+            .max()
+            .orElse(0);
+    if (risks.isEmpty() || toleranceMs <= Policy.SHORTEST_TOLERANCE_MS || !state.hasPrimary()) {
+      return Optional.empty();
+    }
+    boolean fast = state.members().stream().allMatch(AgentReport::fast);
+    return Optional.of(
+        "%s, so the agents wait out pauses of up to %s; %s, set pause_tolerance = 300ms in every rale-pg.conf, and run rale-pg reload --all"
+            .formatted(
+                risks.reason(),
+                toleranceMs % 1000 == 0 ? toleranceMs / 1000 + " s" : toleranceMs + " ms",
+                fast ? "for a failover in about a second" : "to give up a lost standby sooner"));
+  }
+
   private void notes(ClusterState state, Diagnosis diagnosis) {
     List<String> notes = new ArrayList<>();
+    derivedTolerance(state).ifPresent(notes::add);
     for (AgentReport member : state.members()) {
       TaskProgress progress = member.agent().progress();
       if (progress != null && !state.isDeposed(member)) {

@@ -20,6 +20,7 @@ import org.rale.client.syntax.Option;
 import org.rale.client.syntax.Syntax;
 import org.rale.client.syntax.ValueParser;
 import org.rale.pg.admin.SiteToken;
+import org.rale.pg.config.ClusterSettings;
 import org.rale.pg.config.Setting;
 import org.rale.pg.config.Settings;
 import org.rale.pg.setup.Setup;
@@ -80,6 +81,10 @@ public final class SetupCommand implements Subcommand {
         Option.text(
             "ADDRESS", "Where the others reach this server (its raled's address).", "--host"),
         Option.text("NUMBER", "PostgreSQL's port (5432).", "--port"),
+        Option.text(
+            "TIME",
+            "The longest pause that causes no failover (300ms, or 5s if one would lose data).",
+            "--pause-tolerance"),
         SUPERUSER,
         Option.text(
             "DIRECTORY", "Where to keep keys and data (/var/lib/postgresql/rale).", "--directory"),
@@ -204,6 +209,9 @@ public final class SetupCommand implements Subcommand {
             case "--host" -> ValueParser.parse(name, text, Setting.HOST.kind());
             case "--port" -> ValueParser.parse(name, text, Setting.PORT.kind());
             case "--superuser" -> ValueParser.parse(name, text, Setting.SUPERUSER.kind());
+            case "--pause-tolerance" ->
+                ClusterSettings.spelling(
+                    ValueParser.parse(name, text, Setting.PAUSE_TOLERANCE.kind()));
             case "--adopt",
                 "--raled-config",
                 "--directory",

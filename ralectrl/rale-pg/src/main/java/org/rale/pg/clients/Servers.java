@@ -21,7 +21,7 @@ import org.rale.pg.rules.model.Policy;
 /**
  * The database servers of a cluster, including those that are down, ordered by name.
  *
- * @param pauseToleranceMs the longest pause_tolerance among those that run
+ * @param pauseToleranceMs the longest pause_tolerance in effect among those that run
  * @param remote those of them that belong to the other site. They come last
  */
 public record Servers(
@@ -56,7 +56,7 @@ public record Servers(
     long toleranceMs =
         state.members().stream()
             .mapToLong(member -> member.traits().pauseToleranceMs())
-            .reduce(local.policy().pauseToleranceMs(), Math::max);
+            .reduce(local.policy().in(state).pauseToleranceMs(), Math::max);
     return new Servers(local.cluster(), List.copyOf(servers.values()), toleranceMs, List.of());
   }
 

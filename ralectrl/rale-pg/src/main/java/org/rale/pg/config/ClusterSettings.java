@@ -16,7 +16,7 @@ import org.rale.client.output.Failure;
  * they can be compared, and so that a further server can take them over.
  *
  * @param values by name, each in one spelling that rale-pg.conf accepts, except for {@link
- *     #COMMANDS}
+ *     #COMMANDS}. An unset pause_tolerance is left out
  * @param warnings what the file has that is ignored
  */
 public record ClusterSettings(Map<String, String> values, List<String> warnings) {
@@ -41,8 +41,10 @@ public record ClusterSettings(Map<String, String> values, List<String> warnings)
             Setting.PRIMARY_START_TIMEOUT,
             Setting.SLOT_TIMEOUT)) {
       Long ms = file.optional(setting);
-      values.put(setting.name(), ms == null ? "" : ms % 1000 == 0 ? ms / 1000 + "s" : ms + "ms");
+      values.put(setting.name(), ms == null ? "" : spelling(ms));
     }
+    // An agent of release 0.9 would report an empty value as a difference from its default.
+    values.remove(Setting.PAUSE_TOLERANCE.name(), "");
     long slotBytes = file.get(Setting.SLOT_SIZE);
     values.put(
         Setting.SLOT_SIZE.name(),
@@ -73,6 +75,11 @@ public record ClusterSettings(Map<String, String> values, List<String> warnings)
         Collections.unmodifiableMap(values), file.get(Setting.ACCEPTED_WARNINGS).warnings());
   }
 
+  /** Returns a time as the agents report it. */
+  public static String spelling(long ms) {
+    return ms % 1000 == 0 ? ms / 1000 + "s" : ms + "ms";
+  }
+
   private static String list(Stream<String> items) {
     return items.sorted().collect(Collectors.joining(", "));
   }
@@ -84,7 +91,10 @@ public record ClusterSettings(Map<String, String> values, List<String> warnings)
    */
   public Map<String, String> toTakeFrom(Map<String, String> reported) {
     Map<String, String> taken = new TreeMap<>(reported);
-    taken.keySet().retainAll(values.keySet());
+    taken
+        .keySet()
+        .removeIf(
+            name -> !values.containsKey(name) && !name.equals(Setting.PAUSE_TOLERANCE.name()));
     taken.entrySet().removeAll(values.entrySet());
     taken.remove(Setting.SHARED_CONFIGURATION.name());
     COMMANDS.forEach(setting -> taken.remove(setting.name()));

@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.rale.agentkeys.Address;
 import org.rale.agentkeys.Inventory;
+import org.rale.agentkeys.Traits;
 import org.rale.pg.rules.model.Policy;
 import org.rale.settings.Kind;
 import org.rale.settings.Kinds;
@@ -54,11 +55,11 @@ public record Setting<T>(String name, Kind<T> kind) {
       define("fence_margin", Kinds.amount(500, 100_000, Unit.MILLISECONDS), "1500");
   static final Setting<Long> HEALTH_TIMEOUT =
       define("health_timeout", Kinds.amount(2000, 300_000, Unit.SECONDS), "");
-  static final Setting<Long> PAUSE_TOLERANCE =
+  public static final Setting<Long> PAUSE_TOLERANCE =
       define(
-          "pause_tolerance",
+          Traits.PAUSE_TOLERANCE,
           Kinds.amount(Policy.SHORTEST_TOLERANCE_MS, 60_000, Unit.MILLISECONDS),
-          "300");
+          "");
   static final Setting<Long> STALL_TIMEOUT =
       define("stall_timeout", Kinds.amount(600, 300_000, Unit.MILLISECONDS), "1500");
   static final Setting<Long> PRIMARY_START_TIMEOUT =

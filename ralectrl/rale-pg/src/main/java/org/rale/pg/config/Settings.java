@@ -172,7 +172,8 @@ public record Settings(
               .formatted(ttl, marginMs),
           "Lower fence_margin, or raise ttl.");
     }
-    long toleranceMs = file.get(Setting.PAUSE_TOLERANCE);
+    Long givenMs = file.optional(Setting.PAUSE_TOLERANCE);
+    long toleranceMs = givenMs == null ? Policy.SHORTEST_TOLERANCE_MS : givenMs;
     // Replication and the watchdog time out after a pause of half of ttl.
     long longestPauseMs = Math.min(ttl * 500, ttl * 950 - marginMs - RENEWAL_AROUND_PAUSE_MS);
     if (toleranceMs > longestPauseMs) {
@@ -211,7 +212,8 @@ public record Settings(
             toleranceMs,
             Build.CURRENT.version()),
         fingerprint(poolers, file.get(Setting.PGBOUNCER_DATABASES), file.get(Setting.NODE)),
-        file.get(Setting.WAIT_FOR_OTHER_SITE));
+        file.get(Setting.WAIT_FOR_OTHER_SITE),
+        givenMs == null ? Math.min(Policy.CAUTIOUS_TOLERANCE_MS, longestPauseMs) : givenMs);
   }
 
   /**

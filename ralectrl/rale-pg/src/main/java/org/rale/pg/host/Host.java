@@ -11,6 +11,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.Address;
+import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Pairing;
 import org.rale.pg.config.Settings;
 import org.rale.pg.rules.model.Confinement;
@@ -33,6 +34,7 @@ public final class Host {
   private final InheritedWal inheritedWal;
   private final LibpqEnvironment libpq = new LibpqEnvironment(this::systemConfigurationDirectory);
   private volatile List<LoginRole> roles = List.of();
+  private volatile ClusterState cluster = ClusterState.EMPTY;
   private volatile Programs programs;
   private volatile Settings settings;
   private volatile Confinement confinement;
@@ -128,6 +130,15 @@ public final class Host {
 
   public void setRoles(List<LoginRole> seen) {
     roles = List.copyOf(seen);
+  }
+
+  public void observe(ClusterState state) {
+    cluster = state;
+  }
+
+  /** Returns the pause_tolerance in effect, which may be longer than that of {@link #settings}. */
+  public long pauseToleranceMs() {
+    return settings.policy().in(cluster).pauseToleranceMs();
   }
 
   public Logger log() {

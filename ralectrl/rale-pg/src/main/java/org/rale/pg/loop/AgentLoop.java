@@ -234,6 +234,7 @@ public final class AgentLoop {
         shared.useLease(exchanged.lease());
         shared.observe(exchanged.cluster());
         server.observe(exchanged.cluster());
+        server.host().observe(exchanged.cluster());
         store.observe(exchanged.cluster());
       } else if (input instanceof AgentInput.Reloaded reloaded) {
         Answer answer = reloaded.answer();

@@ -5,6 +5,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Key;
+import org.rale.agentkeys.PauseRisks;
 import org.rale.agentkeys.Roster;
 import org.rale.pg.rules.cycle.JobSlot;
 import org.rale.pg.rules.cycle.Observation;
@@ -123,7 +124,7 @@ public final class Agent {
     disk.step(seen);
     accept(input);
     sites.ask(seen);
-    seen = seen.withPolicy(sites.drill.restrict(seen, configured));
+    applyPolicy();
     roles.leaveIfRequested(seen);
     protect();
     if (seen.fresh() && !exchanges.isWriting() && !out.hasWrite() && !out.hasExited()) {
@@ -145,6 +146,17 @@ public final class Agent {
     firstStepAt = Math.min(firstStepAt, now);
     takingOver = takingOver && !knowsServer();
     return out.takeActions();
+  }
+
+  private void applyPolicy() {
+    Policy policy = configured.in(seen.cluster());
+    if (policy.pauseToleranceMs() != seen.policy().pauseToleranceMs()) {
+      PauseRisks risks = PauseRisks.of(seen.cluster());
+      out.info(
+          "pause_tolerance is now %d ms%s"
+              .formatted(policy.pauseToleranceMs(), risks.isEmpty() ? "" : ": " + risks.reason()));
+    }
+    seen = seen.withPolicy(sites.drill.restrict(seen, policy));
   }
 
   /**
@@ -279,7 +291,7 @@ public final class Agent {
       sites.published(published);
     } else if (input instanceof AgentInput.Reloaded reloaded) {
       configured = reloaded.policy();
-      seen = seen.withPolicy(configured);
+      seen = seen.withPolicy(configured.in(seen.cluster()));
       out.info(reloaded.answer().message());
       requests.reloaded(reloaded.answer());
       repair.retryNow();

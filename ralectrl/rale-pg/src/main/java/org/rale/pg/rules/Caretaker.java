@@ -21,6 +21,7 @@ public final class Caretaker {
   private final PrimaryLock lock;
   private final ShortLease shortLease;
   private final StoreExchanges exchanges;
+  private final Policy configured;
   private Observation seen;
   private boolean fenced;
 
@@ -33,6 +34,7 @@ public final class Caretaker {
     lock = parts.lock;
     shortLease = parts.shortLease;
     exchanges = new StoreExchanges(parts);
+    configured = policy;
     seen = Observation.initial(policy, new Observation.Identity(instance, ""));
   }
 
@@ -40,7 +42,7 @@ public final class Caretaker {
   public List<Action> step(AgentInput input, long now, long epochMs) {
     seen = seen.at(now, epochMs);
     if (input instanceof AgentInput.Exchanged reply) {
-      seen = seen.withCluster(reply.cluster());
+      seen = seen.withCluster(reply.cluster()).withPolicy(configured.in(reply.cluster()));
       exchanges.succeeded(seen, reply);
     } else if (input instanceof AgentInput.StoreFailed failed) {
       seen = seen.withStaleCluster();

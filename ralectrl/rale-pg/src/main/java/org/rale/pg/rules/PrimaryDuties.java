@@ -43,6 +43,7 @@ final class PrimaryDuties {
   private final Switchover switchover;
   private final StandbyProgress progress;
   private final SyncStandby syncStandby;
+  private final PauseRiskKeeper pauseRisks;
   private final SwitchoverRehearsal rehearsal = new SwitchoverRehearsal();
 
   private long checkpointAt;
@@ -55,6 +56,7 @@ final class PrimaryDuties {
     receivers = parts.receivers;
     history = parts.history;
     drill = parts.sites.drill;
+    pauseRisks = new PauseRiskKeeper(out);
     this.switchover = switchover;
     this.progress = progress;
     syncStandby =
@@ -86,7 +88,7 @@ final class PrimaryDuties {
       checkpointAt = seen.now() + CHECKPOINT_DELAY_MS;
       return;
     }
-    if (history.record(seen, progress)) {
+    if (history.record(seen, progress) || pauseRisks.step(seen)) {
       return;
     }
     if (primary.rewindTimeline() != position.timeline()) {

@@ -100,7 +100,10 @@ public record RoleStatus(
         standby,
         self.streaming(),
         self.barred(),
-        Sync.of(cluster, policy.node(), self.streaming() && ageMs < Freshness.promiseMs(policy)),
+        Sync.of(
+            cluster,
+            policy.node(),
+            self.streaming() && ageMs < Freshness.promiseMs(policy.in(cluster))),
         new Position(self.timeline(), self.lsn()),
         self.replayed(),
         standby ? lag : 0,

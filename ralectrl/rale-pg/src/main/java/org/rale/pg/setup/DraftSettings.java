@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.Address;
+import org.rale.agentkeys.Traits;
 import org.rale.client.output.Failure;
 import org.rale.pg.config.Settings;
 import org.rale.pg.config.SettingsFile;
@@ -52,6 +53,8 @@ final class DraftSettings {
           Superuser.OPTION,
           "superuser");
 
+  private static final String TOLERANCE_OPTION = "--pause-tolerance";
+
   /** No option of the command line: the bind_ip of this machine's raled. */
   static final String BIND_IP = "bind_ip";
 
@@ -75,6 +78,9 @@ final class DraftSettings {
 
   /** Where this machine's raled listens; empty if that is this server's host. */
   private final String bindIp;
+
+  /** The value of {@link #TOLERANCE_OPTION}, as the agents spell it. */
+  private final @Nullable String tolerance;
 
   private final Map<String, String> values = new LinkedHashMap<>();
 
@@ -120,15 +126,57 @@ final class DraftSettings {
     for (Map.Entry<String, String> option : OPTIONS.entrySet()) {
       String given = options.get(option.getKey());
       String key = option.getValue();
-      if (given != null && !fresh && !given.equals(get(key))) {
-        throw Failure.usage(
-            "%s has %s = %s, but %s is %s".formatted(file, key, get(key), option.getKey(), given),
-            "The set-up never changes that file: edit it, or move it away.");
-      } else if (given != null) {
+      if (given != null) {
+        requireAgreement(option.getKey(), given, key, get(key));
         set(key, given);
       }
     }
-    var _ = settings();
+    Map<String, String> ofCluster = settings().ofCluster().values();
+    tolerance = options.get(TOLERANCE_OPTION);
+    if (tolerance != null) {
+      requireAgreement(
+          TOLERANCE_OPTION,
+          tolerance,
+          Traits.PAUSE_TOLERANCE,
+          ofCluster.getOrDefault(Traits.PAUSE_TOLERANCE, ""));
+    }
+  }
+
+  private void requireAgreement(String option, String given, String key, String present)
+      throws Failure {
+    if (!fresh && !given.equals(present)) {
+      throw Failure.usage(
+          "%s has %s, but %s is %s"
+              .formatted(
+                  file, present.isEmpty() ? "no " + key : key + " = " + present, option, given),
+          "The set-up never changes that file: edit it, or move it away.");
+    }
+  }
+
+  /** Returns those of another server's settings that differ, and that no option overrides. */
+  Map<String, String> toTakeFrom(Map<String, String> reported) throws Failure {
+    Map<String, String> taken = settings().ofCluster().toTakeFrom(reported);
+    if (tolerance != null) {
+      taken.remove(Traits.PAUSE_TOLERANCE);
+    }
+    return taken;
+  }
+
+  /** Applies {@link #TOLERANCE_OPTION}. Its limit is known only once ttl has been inherited. */
+  void applyTolerance() throws Failure {
+    if (tolerance == null) {
+      return;
+    }
+    set(Traits.PAUSE_TOLERANCE, tolerance);
+    try {
+      var _ = Settings.of(SettingsFile.of(file, values).withoutStoreCredentials());
+    } catch (Failure e) {
+      throw Failure.usage(
+          e.getMessage().replace(file + ": ", ""),
+          "Give a lower "
+              + TOLERANCE_OPTION
+              + ". To go beyond it later, raise ttl in rale-pg.conf.");
+    }
   }
 
   private void moveTo(NodeInfo raled) {

@@ -159,7 +159,7 @@ record FollowedSite(SiteToken token, OtherSite live) {
   /** Gives a new rale-pg.conf the other site's tolerance for pauses. */
   InheritedSettings handDown(DraftSettings draft) throws Failure {
     String source = "the other site";
-    Map<String, String> taken = draft.settings().ofCluster().toTakeFrom(token.settings());
+    Map<String, String> taken = draft.toTakeFrom(token.settings());
     try {
       draft.setAll(taken);
       return new InheritedSettings(source, taken, List.of());

@@ -31,7 +31,7 @@ record InheritedSettings(String source, Map<String, String> taken, List<String> 
       return null;
     }
     Map<String, String> reported = source.agent().inventory().settings();
-    Map<String, String> taken = draft.settings().ofCluster().toTakeFrom(reported);
+    Map<String, String> taken = draft.toTakeFrom(reported);
     if (options.containsKey(Superuser.OPTION)) {
       taken.remove(Setting.SUPERUSER.name());
     }

@@ -165,6 +165,7 @@ final class PatroniTakeover {
    */
   TakeoverPlan plan(DraftSettings draft, ClusterState state, Map<String, String> options)
       throws Failure {
+    draft.applyTolerance();
     AdoptionReview review =
         AdoptionReview.of(check(draft, state), draft, state, /* fromPatroni= */ true);
     List<String> untranslated = new ArrayList<>(settings.untranslated());

@@ -103,6 +103,7 @@ final class SetupPlanner {
       if (followed != null && draft.fresh && inherited == null) {
         inherited = followed.handDown(draft);
       }
+      draft.applyTolerance();
       AdoptionReview review =
           adoption == null
               ? null

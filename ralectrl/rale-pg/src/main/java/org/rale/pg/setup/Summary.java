@@ -28,7 +28,7 @@ public record Summary(Settings settings, ClusterState state, Origin origin) {
 
   private static final String GUARANTEE =
       """
-      With synchronous_mode = on and failover = fast, a standby takes over about a second after the
+      With synchronous_mode = on and failover = fast, a standby takes over %s after the
       primary is lost, and has every acknowledged commit. While no standby streams, the primary goes on
       alone, and there is no failover until one has caught up. Commits that don't wait for the standby
       (synchronous_commit = local or off) can be lost, and a primary whose machine was suspended can
@@ -41,6 +41,12 @@ public record Summary(Settings settings, ClusterState state, Origin origin) {
       If the primary's machine pauses for one second, as a virtual machine can during a snapshot or a
       live migration, a standby replaces the primary. To allow longer pauses, set pause_tolerance in
       rale-pg.conf on every server, and run rale-pg reload --all. start/PRODUCTION.md has the full checklist.
+      """;
+
+  private static final String DERIVED =
+      """
+      Unless pause_tolerance is set, the agents wait longer while a failover would lose a replication
+      slot or the rows of unlogged tables. rale-pg list then says so.
       """;
 
   private boolean isPrimary() {
@@ -73,17 +79,21 @@ public record Summary(Settings settings, ClusterState state, Origin origin) {
     if (state.site().state().follows()) {
       return ofFollowingSite();
     }
-    Policy policy = settings.policy();
+    Policy policy = settings.policy().in(state);
+    boolean quick = policy.pauseToleranceMs() == Policy.SHORTEST_TOLERANCE_MS;
     StringBuilder text = new StringBuilder("\n" + settings.node());
     text.append(isPrimary() ? " is the primary" : " is a standby of " + state.holder());
     text.append(" in the cluster " + settings.cluster() + ".\n\n");
     text.append(
         policy.mode() == Policy.Mode.ON && state.members().stream().allMatch(AgentReport::fast)
-            ? GUARANTEE
+            ? GUARANTEE.formatted(quick ? "about a second" : "some seconds")
             : "The guarantees depend on synchronous_mode and failover of all servers: see"
                 + " reference/GUARANTEES.md.\n");
-    if (policy.fast() && policy.pauseToleranceMs() == Policy.SHORTEST_TOLERANCE_MS) {
+    if (policy.fast() && quick) {
       text.append(PAUSES);
+    }
+    if (policy.fast() && policy.cautiousToleranceMs() > settings.policy().pauseToleranceMs()) {
+      text.append(quick ? "" : "\n").append(DERIVED);
     }
     text.append("\nThis server's postgresql.conf and pg_hba.conf are in ");
     text.append(settings.dataDirectory()).append(".\n");

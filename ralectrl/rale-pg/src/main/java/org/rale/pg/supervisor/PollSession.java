@@ -107,8 +107,7 @@ final class PollSession {
     for (boolean mayRetry = session != null; ; mayRetry = false) {
       try {
         SqlSession current = get();
-        current.setTimeout(
-            (int) Math.max(SqlSession.TIMEOUT_MS, host.settings().policy().pauseToleranceMs()));
+        current.setTimeout((int) Math.max(SqlSession.TIMEOUT_MS, host.pauseToleranceMs()));
         return current.query(sql);
       } catch (SQLException e) {
         if (SqlSession.isLocked(e)) {

@@ -64,6 +64,7 @@ final class UnloggedSurvey {
   private final Host host;
   private final Executor background;
   private final Runnable onAnswer;
+  private final UnloggedFiles files;
   private final AtomicBoolean running = new AtomicBoolean();
   private volatile UnloggedTables last = UnloggedTables.UNASKED;
 
@@ -71,6 +72,7 @@ final class UnloggedSurvey {
     this.host = host;
     this.background = background;
     this.onAnswer = onAnswer;
+    this.files = new UnloggedFiles(host, background);
   }
 
   /** Returns what a primary reports, and starts a survey if that is not the answer yet. */
@@ -85,7 +87,7 @@ final class UnloggedSurvey {
         onAnswer.run();
       });
     }
-    return last;
+    return last.withFilled(files.poll(cluster.get(Key.PRIMARY).revision()));
   }
 
   private UnloggedTables survey(long request) {

@@ -61,7 +61,8 @@ class SettingsTest {
                 true,
                 new Traits("", 1, 0, 300, Build.CURRENT.version()),
                 "",
-                true));
+                true,
+                5000));
     assertThat(settings.fixed())
         .isEqualTo(
             "main pg1 /srv/data %s 127.0.0.1 5432 * /var/run/postgresql /srv/data.rale 10 1500 postgres off replicator"

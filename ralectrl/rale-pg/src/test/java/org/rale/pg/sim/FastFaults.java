@@ -49,7 +49,7 @@ final class FastFaults {
     for (Machine machine : world.machines) {
       if (dice.chance(0.7)) {
         world.operator.configureTolerance(
-            machine, dice.pick(List.of(300L, 1000L, world.plan.ttlMs() / 2)));
+            machine, dice.pick(List.of(Plan.UNSET, 300L, 1000L, world.plan.ttlMs() / 2)));
       }
     }
     world.after(

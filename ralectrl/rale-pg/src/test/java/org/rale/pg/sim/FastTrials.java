@@ -51,7 +51,7 @@ final class FastTrials {
     int standbys = wanted.size();
     if (state.term() != state.get(Key.PRIMARY).revision()
         || state.has(Key.SUSPECT)
-        || state.has(Key.LEASE_EXTENSION)
+        || state.has(Key.LEASE_EXTENSION) != (DataAtRisk.extraMs(world) > 0)
         || state.quorum().standbys().size() != standbys
         || state.quorum().required() != (standbys + 1) / 2) {
       return false;
@@ -86,6 +86,23 @@ final class FastTrials {
     }
   }
 
+  /** Pauses the primary's machine for nearly as long as its data at risk must be waited for. */
+  void pause(Machine primary) {
+    Postgres postgres = primary.postgres;
+    long token = world.store.state().get(Key.PRIMARY).revision();
+    long forMs = DataAtRisk.toleranceMs(world) * dice.between(50, 90) / 100;
+    world.trace("trial", "of a pause of", forMs);
+    world.faults.strike(Fault.SUSPENDED, primary, forMs);
+    if (world.await(
+        forMs + world.plan.ttlMs(),
+        () ->
+            primary.postgres != postgres
+                || world.store.state().get(Key.PRIMARY).revision() != token)) {
+      throw new SimFailure("a pause of " + forMs + " ms empties unlogged tables");
+    }
+    world.saw(Seen.TRIAL_PAUSE);
+  }
+
   private void endure(Machine primary, Fault fault, Machine victim, long forMs) {
     Postgres postgres = primary.postgres;
     long token = world.store.state().get(Key.PRIMARY).revision();
@@ -116,8 +133,9 @@ final class FastTrials {
    * which know of no earlier pause of the primary.
    */
   long prepareFailover(Machine primary) {
+    long limitMs = FAILOVER_MS + DataAtRisk.failoverDelayMs(world);
     if (dice.chance(0.5)) {
-      return FAILOVER_MS + PATIENCE_MS;
+      return limitMs + PATIENCE_MS;
     }
     for (Machine machine : world.machines) {
       if (machine != primary) {
@@ -126,6 +144,6 @@ final class FastTrials {
     }
     world.await(1000, () -> false);
     world.saw(Seen.TRIAL_FAST_FAILOVER);
-    return FAILOVER_MS;
+    return limitMs;
   }
 }

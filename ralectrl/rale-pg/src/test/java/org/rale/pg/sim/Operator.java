@@ -61,7 +61,13 @@ final class Operator {
   }
 
   void configure(Machine machine, Policy.Mode mode, boolean mayLead) {
-    configure(machine, mode, mayLead, machine.configured.pauseToleranceMs());
+    configure(machine, mode, mayLead, toleranceOf(machine));
+  }
+
+  /** Returns the pause_tolerance in its rale-pg.conf, or {@link Plan#UNSET}. */
+  static long toleranceOf(Machine machine) {
+    long ms = machine.configured.pauseToleranceMs();
+    return ms == machine.configured.cautiousToleranceMs() ? ms : Plan.UNSET;
   }
 
   private void configure(Machine machine, Policy.Mode mode, boolean mayLead, long toleranceMs) {

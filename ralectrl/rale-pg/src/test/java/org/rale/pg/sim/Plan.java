@@ -43,6 +43,9 @@ record Plan(
     String zones,
     String priorities,
     boolean second) {
+  /** Stands for no pause_tolerance in rale-pg.conf. */
+  static final long UNSET = -1;
+
   static final long HEALTH_TIMEOUT_MS = 10_000;
   static final long STALL_TIMEOUT_MS = 1500;
   static final long START_TIMEOUT_MS = 15_000;
@@ -214,7 +217,8 @@ record Plan(
         policy.standIn(),
         policy.traits(),
         policy.poolers(),
-        false);
+        false,
+        policy.cautiousToleranceMs());
   }
 
   /** Returns the same plan for a second site with so many servers. */
@@ -261,7 +265,7 @@ record Plan(
   }
 
   Policy policy(String node, Policy.Mode ownMode, boolean mayLead, boolean ownFast) {
-    return policy(node, ownMode, mayLead, ownFast, true, Policy.SHORTEST_TOLERANCE_MS);
+    return policy(node, ownMode, mayLead, ownFast, true, UNSET);
   }
 
   Policy policy(
@@ -284,9 +288,15 @@ record Plan(
         mayLead,
         ownFast && ownMode != Policy.Mode.OFF,
         standIn,
-        traits(node, toleranceMs),
+        traits(node, toleranceMs == UNSET ? Policy.SHORTEST_TOLERANCE_MS : toleranceMs),
         poolers ? "list" : "",
-        true);
+        true,
+        toleranceMs == UNSET ? derivedToleranceMs() : toleranceMs);
+  }
+
+  /** Returns what an unset pause_tolerance means while a failover would destroy data. */
+  long derivedToleranceMs() {
+    return Math.min(5000, Math.min(ttlMs / 2, ttlMs * 95 / 100 - marginMs - 2000));
   }
 
   /**

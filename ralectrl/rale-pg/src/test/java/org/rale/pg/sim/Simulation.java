@@ -69,6 +69,7 @@ final class Simulation {
       trials.settle();
     }
     world.faults.begin();
+    DataAtRisk.plan(world);
     world.await(world.plan.faultyMs(), () -> false);
     heal(world);
     trials.maintain();
@@ -88,8 +89,8 @@ final class Simulation {
       if (!machine.wantsStandIn) {
         world.operator.switchStandIn(machine);
       }
-      if (machine.configured.pauseToleranceMs() != Policy.SHORTEST_TOLERANCE_MS) {
-        world.operator.configureTolerance(machine, Policy.SHORTEST_TOLERANCE_MS);
+      if (Operator.toleranceOf(machine) != Plan.UNSET) {
+        world.operator.configureTolerance(machine, Plan.UNSET);
       }
       boolean fast = world.plan.isFast(machine.index);
       if (machine.configured.mode() != mode

@@ -25,7 +25,12 @@ final class SingleFaults {
   /**
    * @param ms the longest time without commits; for all servers, how long the fault lasts
    */
-  private record Case(Victim victim, Fault fault, long ms) {}
+  private record Case(Victim victim, Fault fault, long ms) {
+    /** Returns how many times stall_timeout the manual allows for the response. */
+    int stalls() {
+      return fault == Fault.DISK_CRAWLS ? 4 : victim == Victim.PRIMARY ? 2 : 1;
+    }
+  }
 
   private static final List<Case> CASES =
       List.of(
@@ -54,7 +59,10 @@ final class SingleFaults {
     // A disk counts as strained for a while after an earlier fault.
     world.await(3000, () -> false);
     Postgres before = primary.postgres;
-    long limitMs = tried.ms();
+    // A stall counts after stall_timeout, which is at least the tolerance, or after a multiple of
+    // it.
+    long stallsMs = Math.max(0, DataAtRisk.toleranceMs(world) - Plan.STALL_TIMEOUT_MS);
+    long limitMs = tried.ms() + tried.stalls() * stallsMs;
     // Neither commits nor their protection may wait for a checkpoint.
     boolean checkpointing =
         world.dice.chance(0.5) && world.machines.stream().allMatch(machine -> machine.syncObeyed);

@@ -126,6 +126,9 @@ final class Trials {
     long choice = world.plan.seed() % 9;
     // These trials expect every standby to be in the quorum.
     boolean timed = fast.isWanted() && world.plan.zones().isEmpty();
+    if (timed && DataAtRisk.extraMs(world) > 0) {
+      fast.pause(calmDown());
+    }
     if (choice > 3
         && world.plan.seed() / 9 % 3 == 0
         && world.machines.get(0).configured.mode() == Policy.Mode.ON) {

@@ -1,6 +1,9 @@
 package org.rale.pg.rules.model;
 
 import org.rale.agentkeys.Address;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.PauseRisks;
 import org.rale.agentkeys.Traits;
 
 /**
@@ -12,6 +15,8 @@ import org.rale.agentkeys.Traits;
  * @param standIn whether a primary that is alone may use the {@code StandIn}
  * @param poolers a hash of the setting pgbouncers; empty if that lists none
  * @param waitsForOtherSite whether a {@code ColdBoot} waits for the other site
+ * @param cautiousToleranceMs the tolerance while there are {@link PauseRisks}. If pause_tolerance
+ *     is set, that is its value too
  */
 public record Policy(
     String node,
@@ -28,10 +33,14 @@ public record Policy(
     boolean standIn,
     Traits traits,
     String poolers,
-    boolean waitsForOtherSite) {
+    boolean waitsForOtherSite,
+    long cautiousToleranceMs) {
 
-  /** The default of pause_tolerance. */
+  /** What an unset pause_tolerance means while a failover would destroy nothing. */
   public static final long SHORTEST_TOLERANCE_MS = 300;
+
+  /** What it means otherwise, if ttl allows that. */
+  public static final long CAUTIOUS_TOLERANCE_MS = 5000;
 
   /** Both the store and the server are polled at least this often. */
   public static final long POLL_INTERVAL_MS = 1000;
@@ -43,6 +52,13 @@ public record Policy(
   public Policy {
     healthTimeoutMs = Math.max(healthTimeoutMs, traits.pauseToleranceMs() + SIGN_OF_LIFE_MS);
     stallTimeoutMs = Math.max(stallTimeoutMs, traits.pauseToleranceMs());
+  }
+
+  /** Returns the policy in effect. Call it on the configured one, because it only raises limits. */
+  public Policy in(ClusterState cluster) {
+    return cautiousToleranceMs > pauseToleranceMs() && cluster.has(Key.PAUSE_RISKS)
+        ? with(address, traits.withTolerance(cautiousToleranceMs), poolers)
+        : this;
   }
 
   public Policy withoutPoolers() {
@@ -75,7 +91,8 @@ public record Policy(
         standIn,
         traits,
         poolers,
-        waitsForOtherSite);
+        waitsForOtherSite,
+        cautiousToleranceMs);
   }
 
   public long pauseToleranceMs() {

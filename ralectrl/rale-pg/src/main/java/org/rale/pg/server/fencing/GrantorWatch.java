@@ -108,7 +108,7 @@ public final class GrantorWatch {
   private void readAnswer(Address address, long since) {
     String[] words = lastAnswer(address);
     long answeredAt = Text.number(words[0]);
-    long limitMs = UNANSWERED_MS + host.settings().policy().pauseToleranceMs();
+    long limitMs = UNANSWERED_MS + host.pauseToleranceMs();
     if (Uptime.now() - Math.max(since, answeredAt) >= limitMs) {
       Problem warning =
           Problem.of(

@@ -53,7 +53,8 @@ public final class Observations {
         true,
         Traits.DEFAULT,
         "",
-        true);
+        true,
+        0);
   }
 
   public static Server server(String description) {

@@ -232,7 +232,8 @@ final class GrantorsTest {
         false,
         traits,
         "",
-        true);
+        true,
+        0);
   }
 
   private static Address address(String name) {

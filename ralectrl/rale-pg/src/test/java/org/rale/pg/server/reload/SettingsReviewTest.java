@@ -77,6 +77,7 @@ class SettingsReviewTest {
         true,
         traits,
         "",
-        true);
+        true,
+        0);
   }
 }
