@@ -231,4 +231,49 @@ class FailoverRisksTest {
     assertThat(States.healthy("detail/node/pg1=" + json).leader().agent().inventory())
         .isEqualTo(settings(Map.of()));
   }
+
+  private static Inventory tolerance(String value) {
+    return settings(
+        value.isEmpty() ? Map.of("ttl", "10") : Map.of("ttl", "10", "pause_tolerance", value));
+  }
+
+  @Test
+  void unsetToleranceDiffersFromEveryChosenOne() {
+    assertThat(problems(report("pg1", tolerance("")), report("pg2", tolerance("")))).isEmpty();
+    assertThat(problems(report("pg1", tolerance("300ms")), report("pg2", tolerance(""))))
+        .singleElement()
+        .asString()
+        .contains("pause_tolerance is not set in its rale-pg.conf, but 300ms on pg1");
+  }
+
+  @Test
+  void defaultToleranceOfRelease09IsNoDifference() {
+    String node =
+        "node/pg2="
+            + States.healthy().get("node/pg2").value().replaceFirst(" release=\\S+", "")
+            + " release=0.9.0";
+    String details = report("pg2", tolerance("300ms")).replace(",\"tolerance_set\":true", "");
+
+    assertThat(problems(report("pg1", tolerance("")), node, details)).isEmpty();
+    assertThat(problems(report("pg1", tolerance("300ms")), node, details)).isEmpty();
+    assertThat(problems(report("pg1", tolerance("5s")), node, details)).hasSize(1);
+  }
+
+  private static List<String> lost(Inventory primary, Inventory standby) {
+    return SlotRisks.lostAtFailover(States.healthy(report("pg2", standby)), primary);
+  }
+
+  @Test
+  void failoverLosesOnlyUsableSlotsThatLackAUsableCopy() {
+    Inventory synchronizedSlot = logical(List.of("feed"), List.of());
+
+    assertThat(lost(physical(100), PLAIN)).containsExactly("barman");
+    assertThat(lost(physical(100), physical(200))).containsExactly("barman");
+    assertThat(lost(physical(100), physical(100))).isEmpty();
+    assertThat(lost(physical(100), Inventory.NONE)).isEmpty();
+    assertThat(lost(physical(0), PLAIN)).isEmpty();
+    assertThat(lost(synchronizedSlot, logical(List.of(), List.of()))).containsExactly("feed");
+    assertThat(lost(synchronizedSlot, synchronizedSlot)).isEmpty();
+    assertThat(lost(logical(List.of(), List.of("feed")), PLAIN)).isEmpty();
+  }
 }

@@ -109,4 +109,14 @@ final class SiteTokenTest {
     assertThat(SiteToken.parse(large.encode())).isEqualTo(large);
     assertRefused(WORD + " ".repeat(SiteToken.MAX_CHARS), "too long");
   }
+
+  @Test
+  void defaultToleranceOfRelease09IsNotHandedDownButAChosenOneIs() throws Failure {
+    String fields = FIELDS + " pause_tolerance=300ms";
+    SiteToken chosen = SiteToken.parse(token("1", fields + " tolerance-set=1"));
+
+    assertThat(SiteToken.parse(token("1", fields)).settings()).isEmpty();
+    assertThat(SiteToken.parse(chosen.encode()).settings())
+        .isEqualTo(Map.of("pause_tolerance", "300ms"));
+  }
 }

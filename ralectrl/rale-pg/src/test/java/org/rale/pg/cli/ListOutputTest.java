@@ -205,4 +205,23 @@ class ListOutputTest {
     assertThat(list(recorded("healthy").replace("3:7401 online", "3:7401 offline")))
         .contains("needs attention", "WARNING   raled on witness", "systemctl start raled");
   }
+
+  @Test
+  void derivedToleranceIsExplainedButAChosenOneIsNot() throws IOException {
+    String raised = recorded("healthy").replace("tolerance=300", "tolerance=5000");
+    String key = "key pause-risks 400 version=1 risks=feed:0,unlogged-tables:0\n";
+
+    assertThat(list(raised + key).replaceAll("\\s+", " "))
+        .contains(
+            "is healthy",
+            "a failover would lose the slot feed and the rows of unlogged tables, so the agents"
+                + " wait out pauses of up to 5 s; for a failover in about a second, set"
+                + " pause_tolerance = 300ms");
+    assertThat(list(raised.replace(" fast=1", "") + key).replaceAll("\\s+", " "))
+        .contains("pauses of up to 5 s")
+        .doesNotContain("about a second");
+    assertThat(list(raised.replace("\"300ms\"", "\"5s\"") + key)).doesNotContain("Note");
+    assertThat(list(recorded("healthy") + key)).doesNotContain("Note");
+    assertThat(list(raised)).doesNotContain("Note");
+  }
 }

@@ -242,4 +242,11 @@ class ClientFilesTest {
         .doesNotContain("# $ ", "https", "basic_auth");
     assertThat(warnings).singleElement().asString().contains("node2 did not answer");
   }
+
+  @Test
+  void timeoutsFollowTheDerivedToleranceBeforeAnyAgentReportsIt() throws Exception {
+    Servers servers = servers(Map.of("pause-risks", "version=1 risks=feed:0"));
+
+    assertThat(new Connection(servers, null, null).parameters()).contains("connect_timeout=7");
+  }
 }

@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -20,6 +21,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.rale.Build;
 import org.rale.agentkeys.Address;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.States;
 import org.rale.agentkeys.Traits;
 import org.rale.client.output.Failure;
 import org.rale.pg.rules.model.Policy;
@@ -409,5 +412,37 @@ class SettingsTest {
   void theManualListsEverySetting() throws IOException {
     assertThat(Files.readString(Path.of("../../docs/reference/POSTGRESQL.md")))
         .contains(Setting.defaults().keySet().stream().map(key -> "`" + key + "`").toList());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "10, '', 300, 5000",
+    "30, '', 300, 5000",
+    "8, '', 300, 4000",
+    "5, '', 300, 1250",
+    "10, 300ms, 300, 300",
+    "10, 2s, 2000, 2000"
+  })
+  void onlyAnUnsetToleranceGrowsWithDataAtRiskAsFarAsTtlAllows(
+      String ttl, String given, long usualMs, long cautiousMs) throws Failure {
+    Map<String, String> values =
+        Map.of(
+            "node",
+            "a",
+            "data_directory",
+            "/d",
+            "synchronous_mode",
+            "on",
+            "ttl",
+            ttl,
+            "pause_tolerance",
+            given);
+    Settings settings = Settings.of(SettingsFile.of(Path.of("rale-pg.conf"), values));
+    ClusterState atRisk = States.healthy("pause-risks=version=1 risks=feed:0");
+
+    assertThat(settings.policy().in(States.healthy()).pauseToleranceMs()).isEqualTo(usualMs);
+    assertThat(settings.policy().in(atRisk).pauseToleranceMs()).isEqualTo(cautiousMs);
+    assertThat(settings.ofCluster().values().get("pause_tolerance"))
+        .isEqualTo(given.isEmpty() ? null : given);
   }
 }

@@ -1,8 +1,10 @@
 package org.rale.pg.setup;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.entry;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -25,8 +27,12 @@ class InheritedSettingsTest {
 
   @BeforeEach
   void beginDraft() throws Failure {
+    draft = draftWith(Map.of());
+  }
+
+  private DraftSettings draftWith(Map<String, String> options) throws Failure {
     NodeInfo raled = new NodeInfo(2, "pg2", "10.0.0.2", 7400, 7401, "follower", true, 1, false);
-    draft = new DraftSettings(home.resolve("pg.conf"), Map.of(), Map.of(), raled, Account.SELF);
+    return new DraftSettings(home.resolve("pg.conf"), options, Map.of(), raled, Account.SELF);
   }
 
   private Map<String, String> reportOf(Map<String, String> changes) throws Failure {
@@ -88,5 +94,39 @@ class InheritedSettingsTest {
   @Test
   void nothingIsInheritedFromAnAgentOfRelease04() throws Failure {
     assertThat(InheritedSettings.applyTo(draft, States.healthy(), Map.of())).isNull();
+  }
+
+  @Test
+  void chosenToleranceIsInheritedEvenIfItIsTheShortest() throws Failure {
+    assertThat(inherit(reportOf(Map.of())).taken()).isEmpty();
+    assertThat(inherit(reportOf(Map.of("pause_tolerance", "300"))).taken())
+        .containsExactly(entry("pause_tolerance", "300ms"));
+  }
+
+  @Test
+  void optionOverridesTheInheritedToleranceWithinTheInheritedTtl() throws Failure {
+    Map<String, String> primary = reportOf(Map.of("ttl", "30", "pause_tolerance", "2s"));
+    draft = draftWith(Map.of("--pause-tolerance", "12s"));
+
+    assertThat(inherit(primary).taken()).containsOnlyKeys("ttl");
+    draft.applyTolerance();
+    assertThat(draft.values()).containsEntry("pause_tolerance", "12s");
+  }
+
+  @Test
+  void optionBeyondTheLimitOfTtlIsRefused() throws Failure {
+    assertThatThrownBy(draftWith(Map.of("--pause-tolerance", "12s"))::applyTolerance)
+        .hasMessageContaining("at most 5000 ms");
+  }
+
+  @Test
+  void optionMustAgreeWithAnExistingFile() throws Exception {
+    Map<String, String> options = Map.of("--pause-tolerance", "2s");
+    String text = "node = pg2\ndata_directory = /srv/data\nsynchronous_mode = on\n";
+    Files.writeString(draft.file, text);
+    assertThatThrownBy(() -> draftWith(options)).hasMessageContaining("has no pause_tolerance");
+
+    Files.writeString(draft.file, text + "pause_tolerance = 2000\n");
+    assertThat(draftWith(options).settings().policy().pauseToleranceMs()).isEqualTo(2000);
   }
 }

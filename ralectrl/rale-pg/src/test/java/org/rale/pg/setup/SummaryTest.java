@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.States;
 import org.rale.client.output.Failure;
 import org.rale.pg.admin.SiteStates;
 import org.rale.pg.config.Settings;
@@ -48,5 +49,17 @@ class SummaryTest {
   void serverThatToleratesPausesGetsNoSuchAdvice() throws Failure {
     assertThat(summary(Map.of("pause_tolerance", "5s"))).doesNotContain("pauses for one second");
     assertThat(summary(Map.of("failover", "lease"))).doesNotContain("pauses for one second");
+  }
+
+  @Test
+  void clusterWithDataAtRiskIsPromisedNoFailoverInASecond() throws Failure {
+    ClusterState atRisk = States.healthy("pause-risks=version=1 risks=feed:0");
+
+    assertThat(summary(Map.of(), atRisk))
+        .contains("the agents wait longer")
+        .doesNotContain("about a second", "pauses for one second");
+    assertThat(summary(Map.of("pause_tolerance", "300ms"), atRisk))
+        .contains("pauses for one second")
+        .doesNotContain("the agents wait longer");
   }
 }

@@ -182,7 +182,7 @@ public final class ShortLease {
   public void publish(Observation seen) {
     active &= lock.held() || lock.armed();
     invited = lock.held() ? invited : Quorum.NONE;
-    extension.choose(seen, wanted(seen) && seen.token() != surrendered);
+    chooseExtension(seen);
     Action.ShortLease next = Action.ShortLease.NONE;
     if (active && lock.armed()) {
       if (confirmedUntil == LONG_AGO && told == null) {
@@ -199,8 +199,14 @@ public final class ShortLease {
   /** Tells the standbys of a new extension. */
   public void announce(Observation seen) {
     if (lock.held() && lock.armed() && seen.fresh()) {
+      // A new agent learns its tolerance from the same read that shows it the announced extension.
+      chooseExtension(seen);
       extension.announce(seen);
     }
+  }
+
+  private void chooseExtension(Observation seen) {
+    extension.choose(seen, wanted(seen) && seen.token() != surrendered);
   }
 
   /** The standbys that can acknowledge a commit can also prevent a failover. */
