@@ -136,6 +136,10 @@ public record ForcedFailover(ClusterState state, AgentReport target) {
 
   /** A standby grants it before the key has a term (P-09). */
   private static boolean mayHaveShortLease(ClusterState state) {
+    AgentReport last = state.member(state.syncPrimary());
+    if (last != null && wasReset(last)) {
+      return false;
+    }
     return state.term() != 0
         || (state.members().stream().anyMatch(AgentReport::fast)
             && state.missing().contains(state.syncPrimary())

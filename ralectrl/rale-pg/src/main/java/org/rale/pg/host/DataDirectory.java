@@ -304,8 +304,7 @@ public final class DataDirectory {
     if (wasWritten(current)) {
       Disk.replace(beside(Sibling.COPIED), identify(current));
     }
-    // A copy of a running primary may have only a part of these files.
-    resetTrace().forget();
+    resetTrace().markCopied();
     markStandby();
     markComplete();
   }

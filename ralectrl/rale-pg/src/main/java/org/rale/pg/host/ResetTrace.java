@@ -39,7 +39,8 @@ public final class ResetTrace {
   private static final String WITNESS =
       "pg_wal/archive_status/000000000000000000000000.rale-pg.done";
 
-  private static final String FOUND = " reset=true\n";
+  private static final String FOUND = " reset=found\n";
+  private static final String ACCEPTED = " reset=accepted\n";
 
   // XLogLongPageHeaderData, and the XLogRecord that follows it
   private static final int PAGE_ADDRESS = 8;
@@ -100,8 +101,19 @@ public final class ResetTrace {
   void accept() throws IOException {
     if (isRecorded()) {
       Disk.mark(data.file(BAIT));
-      Disk.replace(data.file(NOTE), Disk.read(data.file(NOTE)).replace(FOUND, "\n"));
+      Disk.replace(data.file(NOTE), Disk.read(data.file(NOTE)).replace(FOUND, ACCEPTED));
     }
+  }
+
+  /** Returns whether these data stem from a reset that the others have had no part in. */
+  public boolean isResetSince(ResetTrace other) {
+    String note = Disk.read(data.file(NOTE));
+    return note.endsWith(ACCEPTED) && !note.equals(Disk.read(other.data.file(NOTE)));
+  }
+
+  /** A copy of a running primary may have the witness without the bait. */
+  void markCopied() throws IOException {
+    Disk.unmark(data.file(WITNESS));
   }
 
   /** Removes all these files. */

@@ -141,17 +141,21 @@ public final class Clone {
     }
     saveUnarchivedWal(primary, target);
     if (job.keep() && host.data().hasDatabase()) {
-      markIfPrecaution(primary);
+      markIfPrecaution(primary, target);
     }
     return install(target);
   }
 
   /** After a forced promotion, even the data of a server that has only lagged are kept (P-07). */
-  private void markIfPrecaution(Source.Facts primary) throws IOException {
+  private void markIfPrecaution(Source.Facts primary, Path copy) throws IOException {
     Path mark = host.data().file(DataDirectory.PRECAUTION_MARK);
     boolean commits;
     try {
-      commits = job.opaque() || divergence.hasCommits(primary);
+      // After a reset, the primary may lack commits from before the fork (P-25).
+      commits =
+          job.opaque()
+              || host.directory(copy).resetTrace().isResetSince(host.data().resetTrace())
+              || divergence.hasCommits(primary);
     } catch (IOException | OperationException e) {
       // Data that can't be read must not fail their own replacement.
       commits = true;

@@ -55,7 +55,9 @@ final class KeptData {
   /** Only what the last upgrade has replaced is known to have no commits of its own. */
   private String contents(DataDirectory kept) throws IOException {
     long version = Text.number(kept.version());
-    if (version <= 0 || version == host.version()) {
+    if (kept.resetTrace().isRecorded()) {
+      return "the data whose WAL was reset, and may have commits that the primary lacks";
+    } else if (version <= 0 || version == host.version()) {
       return Files.exists(kept.file(DataDirectory.PRECAUTION_MARK))
           ? "former data that are kept as a precaution: they have no commit beyond the point where"
               + " the histories part, but earlier ones may differ from the primary's"

@@ -30,6 +30,7 @@ final class ForcedFailoverTest {
   private static ClusterState withStoppedPrimary(ProblemCode code) {
     return States.healthy(
         "primary",
+        "sync=pg1 pg2 term=3",
         "server/pg1=conn=db1:5432",
         "server/pg2=conn=db2:5432",
         "node/pg1=conn=db1:5432 state=dead tl=0 lsn=0",

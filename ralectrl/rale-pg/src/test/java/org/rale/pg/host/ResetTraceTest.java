@@ -134,6 +134,20 @@ final class ResetTraceTest {
   }
 
   @Test
+  void p25OnlyDataFromBeforeAnAcceptedResetMayHaveWhatItHasLost(@TempDir Path home)
+      throws Exception {
+    DataDirectory other = PlainFiles.host(home).data();
+    assertThat(trace.isResetSince(other.resetTrace())).isFalse();
+
+    trace.record(shutDownIn(5));
+    data.markPrimary();
+    assertThat(trace.isResetSince(other.resetTrace())).isTrue();
+
+    Files.copy(data.file("rale-pg.wal"), other.file("rale-pg.wal"));
+    assertThat(trace.isResetSince(other.resetTrace())).isFalse();
+  }
+
+  @Test
   void p25OrdinaryPromotionKeepsTheTraceArmed() throws IOException {
     data.markPrimary();
     Files.delete(bait);

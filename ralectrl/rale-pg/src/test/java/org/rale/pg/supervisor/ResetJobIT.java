@@ -7,11 +7,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.rale.pg.host.DataDirectory;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Runner;
 import org.rale.pg.host.WalDirectory;
 import org.rale.pg.rules.model.Command;
 import org.rale.pg.rules.model.Data;
+import org.rale.pg.rules.model.Job;
 import org.rale.pg.rules.model.Server;
 import org.rale.pg.server.session.Tools;
 
@@ -32,6 +34,7 @@ final class ResetJobIT {
 
     Disk.delete(server.data().file("pg_wal"));
     Files.createDirectories(server.data().file("pg_wal/archive_status"));
+    Files.createDirectories(server.data().file("pg_wal/summaries"));
     reset(server, "--force", "--epoch=1");
     runByHand(server, "select 1");
 
@@ -39,12 +42,13 @@ final class ResetJobIT {
     standby.poll(new Command.Start(null, ""));
     standby.await("it has replayed its WAL", () -> standby.rows().size() == 2);
     standby.promote(2);
+    assertThat(server.run(server.cloneOf(standby, Job.Clone.Method.IN_PLACE)).problem())
+        .contains("is not overwritten");
     server.complete(server.cloneOf(standby, /* keep= */ true));
     assertThat(server.poll().data().role()).isEqualTo(Data.Role.STANDBY);
     server.follow(standby);
     assertThat(server.rows()).containsExactly("checkpointed", "acknowledged");
-    assertThat(server.host().directory(server.data().kept().getFirst()).resetTrace().isRecorded())
-        .isTrue();
+    assertThat(server.keptWarnings()).singleElement().asString().contains("whose WAL was reset");
   }
 
   @Test
@@ -68,6 +72,8 @@ final class ResetJobIT {
       throws Exception {
     TestServer server = cluster.primary(Layout.PLAIN, "archive_mode = on");
     server.insert("one");
+    TestServer standby = cluster.standbyOf(server);
+    standby.stop();
     server.stop();
     reset(server);
     assertThat(server.poll().data().role()).isEqualTo(Data.Role.RESET);
@@ -75,11 +81,15 @@ final class ResetJobIT {
 
     assertThat(server.poll(new Command.Start(null, "")).failure()).isEmpty();
     server.await("it is a standby", () -> server.poll().server() instanceof Server.Standby);
-    assertThat(new WalDirectory(server.data().file("pg_wal")).ready()).isEmpty();
+    assertThat(new WalDirectory(server.data().file("pg_wal")).readySegments()).isZero();
     server.restartAgent();
     assertThat(server.poll().data().role()).isEqualTo(Data.Role.RESET);
     server.promote(6);
     assertThat(server.rows()).containsExactly("one");
+    standby.complete(standby.cloneOf(server, /* keep= */ true));
+    assertThat(standby.data().kept().getFirst().resolve(DataDirectory.PRECAUTION_MARK))
+        .doesNotExist();
+    assertThat(standby.poll().data().role()).isEqualTo(Data.Role.STANDBY);
     server.kill();
     server.restartAgent();
     assertThat(server.poll().data().role()).isEqualTo(Data.Role.PRIMARY);
