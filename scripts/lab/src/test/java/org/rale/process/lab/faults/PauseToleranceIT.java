@@ -9,6 +9,7 @@ import java.util.function.Supplier;
 import org.rale.agentkeys.Key;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.process.Until;
+import org.rale.process.lab.Advice;
 import org.rale.process.lab.Alone;
 import org.rale.process.lab.Baseline;
 import org.rale.process.lab.ClusterTest;
@@ -48,6 +49,25 @@ class PauseToleranceIT {
     // The judges fail the test if the standby takes over before the longer lease has run out.
     primary.link().cut();
     cluster.awaitNewPrimary(primary);
+  }
+
+  @ClusterTest
+  @WithCluster(servers = 2, mode = "on", failover = "fast")
+  @Alone
+  void pauseKeepsUnloggedRowsUnlessTheShortestToleranceIsChosen(PgCluster cluster) {
+    Server primary = cluster.primary();
+    primary.sql("create unlogged table sessions as select 1");
+    Advice.on(primary, "would lose the rows of unlogged tables");
+    Until.holds("the lease is extended", () -> isExtended(cluster));
+
+    Baseline before = cluster.baseline();
+    primary.pause().healAfter(PAUSE);
+    cluster.awaitWritesAfter(PAUSE);
+    before.assertUndisturbed();
+    assertThat(primary.sql("select count(*) from sessions")).isEqualTo("1");
+
+    cluster.servers().forEach(server -> server.reconfigureAgent("pause_tolerance = 300ms"));
+    Until.holds("the lease is short again", () -> !isExtended(cluster));
   }
 
   @ClusterTest
