@@ -4,7 +4,7 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Objects;
+import java.util.stream.Stream;
 import org.rale.agentkeys.Phrases;
 import org.rale.pg.host.Disk;
 
@@ -25,12 +25,16 @@ record LogBound(long bytes, String reason) {
   /** Looks at the file system of a log. */
   static LogBound measure(Path log) {
     File directory = Disk.parent(log).toFile();
-    long room = directory.getUsableSpace();
-    for (File each : Objects.requireNonNullElse(directory.listFiles(), new File[0])) {
-      room += each.getName().startsWith(Disk.name(log)) ? each.length() : 0;
-    }
+    long room = directory.getUsableSpace() + takenBy(log);
     // A file system that does not tell its size must not pass for a full one.
     return of(directory.getTotalSpace() == 0 ? Long.MAX_VALUE : room, isInMemory(directory));
+  }
+
+  /** Returns the size of a log and of its parts. */
+  static long takenBy(Path log) {
+    File[] files =
+        Disk.parent(log).toFile().listFiles((_, name) -> name.startsWith(Disk.name(log)));
+    return files == null ? 0 : Stream.of(files).mapToLong(File::length).sum();
   }
 
   private static boolean isInMemory(File directory) {

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
+import java.nio.channels.ReadableByteChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.StandardOpenOption;
 import java.util.concurrent.locks.LockSupport;
@@ -85,10 +86,12 @@ final class LogRotation {
   private boolean save(FileChannel file, long upTo) throws IOException {
     long backlog = file.size() - saved;
     try {
-      while (saved < upTo && file.size() <= Math.max(bound.bytes(), saved + backlog)) {
+      // The first piece is always saved. It shows the speed, and how the flood began.
+      for (boolean keepsUp = true; keepsUp && saved < upTo; ) {
         long end = Math.min(upTo, endOfLine(file, saved + piece));
         old.add(file.position(saved), end - saved, bound);
         saved = end;
+        keepsUp = file.size() <= Math.max(bound.bytes(), saved + backlog);
       }
     } catch (IOException e) {
       if (saved == 0 && file.size() <= bound.bytes()) {
@@ -131,7 +134,7 @@ final class LogRotation {
     long unsaved = size - saved > piece ? endOfLine(file, size - piece) : Math.min(saved, size);
     long from = Math.max(0, Math.min(unsaved, size - ServerLog.TAIL_BYTES));
     ByteBuffer last = ByteBuffer.allocate((int) (size - from) + PIECE / 4);
-    readToEnd(file, from, last);
+    readToEnd(file.position(from), last);
     // If the buffer is full, the file may have more.
     long excess = last.hasRemaining() ? 0 : file.size() - from - last.position();
     file.truncate(0);
@@ -151,9 +154,9 @@ final class LogRotation {
   }
 
   /** A long message becomes visible page by page, so its end is awaited. */
-  private static void readToEnd(FileChannel file, long from, ByteBuffer bytes) throws IOException {
+  static void readToEnd(ReadableByteChannel file, ByteBuffer bytes) throws IOException {
     for (int waits = 0; waits < LINE_WAITS; ) {
-      if (file.read(bytes, from + bytes.position()) <= 0) {
+      if (file.read(bytes) <= 0) {
         if (bytes.position() == 0 || bytes.get(bytes.position() - 1) == '\n') {
           return;
         }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -27,6 +28,14 @@ final class LogBoundTest {
     assertThat(bound.forCurrent() / MB).isEqualTo(current);
     assertThat(bound.forCurrent()).isGreaterThan(LogRotation.LEAST_BYTES);
     assertThat(bound.reason()).contains(reason);
+  }
+
+  @Test
+  void onlyTheLogsOwnFilesCountAsItsRoom(@TempDir Path directory) throws Exception {
+    Path log = Files.writeString(directory.resolve("postgresql.log"), "12");
+    Files.writeString(directory.resolve("postgresql.log.old"), "345");
+    Files.writeString(directory.resolve("other"), "6");
+    assertThat(LogBound.takenBy(log)).isEqualTo(5);
   }
 
   @Test
