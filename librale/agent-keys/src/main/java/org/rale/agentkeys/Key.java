@@ -98,7 +98,8 @@ public enum Key {
 
   /**
    * While a command tries the ports of a drill, what is added to each server's port: {@code
-   * version=1 drill-shift=N}. It is on that command's lease.
+   * version=1 number=NUMBER drill-shift=N}. It is on that command's lease, and counts only while
+   * the site has that number.
    */
   DRILL_TRIAL("drill-trial"),
 

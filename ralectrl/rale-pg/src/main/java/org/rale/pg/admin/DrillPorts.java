@@ -18,6 +18,7 @@ import org.rale.client.output.Failure;
 import org.rale.pg.rules.model.Confinement;
 import org.rale.pg.rules.model.SiteReply;
 import org.rale.pg.rules.sites.DrillTrial;
+import org.rale.pg.rules.sites.SiteReplies;
 import org.rale.pg.rules.sites.SiteSwitch;
 import org.rale.pg.site.SiteLink;
 
@@ -61,7 +62,7 @@ public final class DrillPorts implements AutoCloseable {
    *
    * @param remote the replies of production's servers
    */
-  public void prove(List<SiteReply> remote) throws Failure, InterruptedException {
+  public void prove(SiteReplies remote) throws Failure, InterruptedException {
     ClusterState state = begin();
     Map<String, Address> servers = new TreeMap<>();
     for (AgentReport member : state.members()) {
@@ -70,12 +71,7 @@ public final class DrillPorts implements AutoCloseable {
         servers.put(member.name(), Confinement.ofDrill(portShift).addressOf(address));
       }
     }
-    List<String> production =
-        SiteSurvey.answers(remote).stream()
-            .filter(SiteReply.Answer::hasAgent)
-            .map(SiteReply.Answer::node)
-            .toList();
-    await(new DrillTrial(servers, production));
+    await(new DrillTrial(servers, DrillTrial.agentsIn(remote)));
   }
 
   private ClusterState begin() throws Failure, InterruptedException {
@@ -113,7 +109,7 @@ public final class DrillPorts implements AutoCloseable {
       }
       Optional<SiteSwitch.Refusal> obstacle = trial.unmoved(state);
       if (obstacle.isEmpty()) {
-        obstacle = trial.unreached(callers(trial));
+        obstacle = trial.unreached(state, callers(trial));
       }
       if (obstacle.isEmpty()) {
         return;

@@ -64,7 +64,7 @@ final class DrillDialog implements SiteRoleChange.Consent, AutoCloseable {
                     .value("shared_preload_libraries")));
     DrillPorts trial = new DrillPorts(admin, portShift, state.site().pairing(), password);
     ports = trial;
-    trial.prove(proposal.basis().replies());
+    trial.prove(proposal.basis().heard());
     return true;
   }
 

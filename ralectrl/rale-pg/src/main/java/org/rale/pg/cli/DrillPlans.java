@@ -12,6 +12,7 @@ import org.rale.pg.admin.SiteRoleChange.Proposal;
 import org.rale.pg.admin.SiteSurvey;
 import org.rale.pg.rules.model.SiteReply;
 import org.rale.pg.rules.sites.DrillSwitch;
+import org.rale.pg.rules.sites.DrillTrial;
 
 /** What the plans of {@code rale-pg site} say about drills. */
 final class DrillPlans {
@@ -26,7 +27,9 @@ final class DrillPlans {
     List<String> steps = new ArrayList<>();
     String ports = ports(proposal.basis().cluster(), portShift);
     boolean answered =
-        proposal.basis().heard().answers().stream().anyMatch(SiteReply.Answer::hasAgent);
+        !DrillTrial.production(
+                proposal.basis().cluster(), DrillTrial.agentsIn(proposal.basis().heard()))
+            .isEmpty();
     steps.add(
         "Restart the servers of this site on port %s, where production's clients do not look for them. Check that they reach each other there%s"
             .formatted(

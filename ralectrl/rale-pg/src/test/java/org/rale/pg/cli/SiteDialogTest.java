@@ -118,7 +118,7 @@ final class SiteDialogTest {
         .contains(
             "feed in the database app",
             "libraries (pg_partman_bgw, timescaledb)",
-            "PRODUCTION DOES NOT ANSWER");
+            "that production's servers reach them");
     assertThat(String.join(" ", DrillPlans.beginning(proposal, 10_000, "")))
         .doesNotContain("libraries");
   }

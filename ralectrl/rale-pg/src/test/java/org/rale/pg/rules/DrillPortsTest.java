@@ -15,6 +15,10 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.rale.agentkeys.Address;
+import org.rale.agentkeys.AgentSiteView;
+import org.rale.agentkeys.AgentSiteView.Condition;
+import org.rale.agentkeys.AgentSiteView.Remote;
+import org.rale.agentkeys.Position;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.pg.host.DrillOptions;
@@ -28,7 +32,7 @@ import org.rale.pg.rules.sites.SiteSwitch;
 /** The port of a drill, and the trial that precedes it (P-24). */
 final class DrillPortsTest {
   private static final String FOLLOWERS = "site-followers=version=1 since=id/2 servers=pg1,pg2";
-  private static final String TRIAL = "drill-trial=version=1 drill-shift=7";
+  private static final String TRIAL = "drill-trial=version=1 number=2 drill-shift=7";
   private static final String MOVED = "state=replica drill-shift=7 conn=";
 
   private final DrillTrial trial =
@@ -104,6 +108,7 @@ final class DrillPortsTest {
         .but("drill=true, portShift=0", "0.9 has begun one", f -> f.site("role=drill number=2"))
         .but("drill=false, portShift=0", "the site writes", f -> f.site(WRITING + " drill-shift=9"))
         .but("drill=false", "the key is of a later release", f -> f.put(TRIAL.replace("=1", "=2")))
+        .but("drill=false", "it has written since", f -> f.site("role=following number=6"))
         .but("drill=false", "the key is damaged", f -> f.put(TRIAL + "x"))
         .tests();
   }
@@ -140,8 +145,25 @@ final class DrillPortsTest {
         .contains("y of production cannot reach pg2");
   }
 
+  @Test
+  void serverOfProductionThatOnlyTheAgentsHearMustReachTheDrillToo() {
+    SiteFixture f = new SiteFixture();
+    List<Remote> heard =
+        List.of(
+            new Remote("x", Condition.PRIMARY, Position.ZERO, ""),
+            new Remote("y", Condition.UNREACHABLE, Position.ZERO, "timeout"));
+    AgentSiteView view = new AgentSiteView(2, heard, 0, Position.ZERO, false, false);
+    f.member("pg1", "state=replica", SiteFixture.status("any", null, view));
+
+    assertThat(DrillTrial.production(f.seen().cluster(), List.of())).containsExactly("x");
+    assertThat(DrillTrial.production(f.seen().cluster(), List.of("y"))).containsExactly("x", "y");
+  }
+
   private String unreached(Map<String, Callers> callers) {
-    return trial.unreached(callers).map(Object::toString).orElse("");
+    return trial
+        .unreached(new SiteFixture().seen().cluster(), callers)
+        .map(Object::toString)
+        .orElse("");
   }
 
   // BESIDE-0.9: its agents would write the key again and again if it lacked their names.

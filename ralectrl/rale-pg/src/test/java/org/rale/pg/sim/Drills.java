@@ -1,9 +1,9 @@
 package org.rale.pg.sim;
 
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
-import org.rale.agentkeys.Key;
-import org.rale.agentkeys.Update;
+import org.rale.agentkeys.ClusterState;
 import org.rale.pg.rules.RoleStatus;
 import org.rale.pg.rules.model.Action;
 import org.rale.pg.rules.model.SiteReply;
@@ -54,8 +54,15 @@ final class Drills {
 
   /** Does what the command does before a drill, which may end at any time. */
   static void tryPorts(World site, long forMs) {
-    site.store.write(DrillTrial.beginning(site.store.state(), DrillSwitch.DEFAULT_PORT_SHIFT, 0));
-    site.schedule.after(forMs, () -> site.store.write(Update.NONE.delete(Key.DRILL_TRIAL)));
+    ClusterState cluster = site.store.state();
+    if (!site.store.isDown()
+        && new SiteSwitch(cluster, List.of())
+                .drills()
+                .begin(DrillSwitch.DEFAULT_PORT_SHIFT, /* force= */ true)
+            instanceof SiteSwitch.Change) {
+      long lease = site.store.grant(Math.max(1000, forMs));
+      site.store.write(DrillTrial.beginning(cluster, DrillSwitch.DEFAULT_PORT_SHIFT, lease));
+    }
   }
 
   /** Judges a server that an agent has made writable. */

@@ -71,7 +71,7 @@ public record DrillSwitch(SiteSwitch basis) {
     refusal = unusablePort(portShift);
     if (refusal != null) {
       return refusal;
-    } else if (!force && basis.heard().answers().stream().noneMatch(SiteReply.Answer::hasAgent)) {
+    } else if (!force && DrillTrial.agentsIn(basis.heard()).isEmpty()) {
       return new Refusal(
           true,
           basis.heard().absence() + ", so it is not known that production reaches the drill's port",
@@ -116,8 +116,8 @@ public record DrillSwitch(SiteSwitch basis) {
         : new Refusal(
             false,
             message,
-            ("Start its agent, with release 0.10 or later, and let it reach raled. If that server is gone, run rale-pg forget"
-                    + " --node %s.")
+            ("Start its agent, with release 0.10 or later, and let it reach raled. If that server"
+                 + " is gone, run rale-pg forget --node %s.")
                 .formatted(node));
   }
 

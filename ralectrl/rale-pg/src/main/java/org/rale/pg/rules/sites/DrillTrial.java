@@ -4,13 +4,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import org.rale.agentkeys.Address;
 import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.AgentSiteView.Condition;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Key;
 import org.rale.agentkeys.Site;
 import org.rale.agentkeys.Text;
 import org.rale.agentkeys.Update;
+import org.rale.agentkeys.diagnosis.SiteSummary;
+import org.rale.pg.rules.model.SiteReply;
 import org.rale.pg.rules.sites.SiteSwitch.Refusal;
 
 /**
@@ -20,9 +24,9 @@ import org.rale.pg.rules.sites.SiteSwitch.Refusal;
  * key ends with its command, so a trial that fails leaves nothing behind.
  *
  * @param servers where each running server is to listen, by name
- * @param production the servers of the other site whose agents must get an answer from each
+ * @param answered the servers of the other site whose agents have answered the command
  */
-public record DrillTrial(Map<String, Address> servers, List<String> production) {
+public record DrillTrial(Map<String, Address> servers, List<String> answered) {
 
   /** The application_name of a session with which a server tries a peer, before its name. */
   public static final String PEER = "rale-pg drill ";
@@ -43,14 +47,42 @@ public record DrillTrial(Map<String, Address> servers, List<String> production) 
       return 0;
     }
     Map<String, String> fields = Text.fields(cluster.get(Key.DRILL_TRIAL).value());
-    return "1".equals(fields.get("version")) ? Site.parseDrillShift(fields) : 0;
+    // The key may outlive its command, and must not confine a site that has written since.
+    boolean current =
+        "1".equals(fields.get("version"))
+            && cluster.site().state().number() == Text.number(fields.getOrDefault("number", ""));
+    return current ? Site.parseDrillShift(fields) : 0;
   }
 
   /** Returns the update that begins a trial, which lasts as long as the lease. */
   public static Update beginning(ClusterState cluster, int portShift, long lease) {
     return Update.NONE
         .ifUnchanged(cluster, Key.SITE, Key.DRILL_TRIAL)
-        .put(Key.DRILL_TRIAL.path(), "version=1 drill-shift=" + portShift, lease);
+        .put(
+            Key.DRILL_TRIAL.path(),
+            "version=1 number=%d drill-shift=%d"
+                .formatted(cluster.site().state().number(), portShift),
+            lease);
+  }
+
+  /**
+   * Returns the servers of production whose agents must get an answer from each server here. A busy
+   * machine can make the command miss one that the agents hear.
+   */
+  public static Set<String> production(ClusterState cluster, List<String> answered) {
+    Set<String> names = new TreeSet<>(answered);
+    SiteSummary.of(cluster)
+        .in(Condition.PRIMARY, Condition.STREAMING)
+        .forEach(server -> names.add(server.name()));
+    return names;
+  }
+
+  /** Returns the names of the servers whose agents have answered. */
+  public static List<String> agentsIn(SiteReplies replies) {
+    return replies.answers().stream()
+        .filter(SiteReply.Answer::hasAgent)
+        .map(SiteReply.Answer::node)
+        .toList();
   }
 
   /** Returns the server that has yet to run at its new address. */
@@ -79,9 +111,11 @@ public record DrillTrial(Map<String, Address> servers, List<String> production) 
    *
    * @param callers for each server that has answered the command at its new address
    */
-  public Optional<Refusal> unreached(Map<String, Callers> callers) {
+  public Optional<Refusal> unreached(ClusterState cluster, Map<String, Callers> callers) {
+    Set<String> production = production(cluster, answered);
     for (Map.Entry<String, Address> server : servers.entrySet()) {
-      Optional<Refusal> unreached = unreached(server.getKey(), server.getValue(), callers);
+      Optional<Refusal> unreached =
+          unreached(server.getKey(), server.getValue(), production, callers);
       if (unreached.isPresent()) {
         return unreached;
       }
@@ -89,7 +123,8 @@ public record DrillTrial(Map<String, Address> servers, List<String> production) 
     return Optional.empty();
   }
 
-  private Optional<Refusal> unreached(String name, Address address, Map<String, Callers> callers) {
+  private Optional<Refusal> unreached(
+      String name, Address address, Set<String> production, Map<String, Callers> callers) {
     String where = name + " at " + address.display();
     String hint =
         "Open TCP %d on this site's database servers for those of both sites, %s"
