@@ -33,7 +33,8 @@ final class DraftSettings {
           "faddbf99f1078df5",
           "88f1e516a36fe891",
           "1bb4df9f85be85ec",
-          "b08acce0274ce259");
+          "b08acce0274ce259",
+          "adf8206cca084ace");
 
   /** The setting that each option gives. */
   private static final Map<String, String> OPTIONS =

@@ -1,5 +1,6 @@
 package org.rale.pg.supervisor;
 
+import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 import static java.nio.file.StandardOpenOption.APPEND;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.rale.pg.host.PlainFiles.write;
@@ -58,6 +59,13 @@ final class ModeQuestionTest {
     assertAsks();
     Files.writeString(host.settings().file(), line + "\n", APPEND);
     ModeQuestion.requireAnswer(host);
+  }
+
+  @Test
+  void templateOfThePackageDoesNotAnswer() throws Exception {
+    Files.copy(
+        Path.of("../../conf/package/rale-pg.conf"), host.settings().file(), REPLACE_EXISTING);
+    assertAsks();
   }
 
   @Test
