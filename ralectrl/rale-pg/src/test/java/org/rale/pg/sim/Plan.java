@@ -135,9 +135,13 @@ record Plan(
       faults.removeAll(List.of(Fault.SNAPSHOT_RESTORED, Fault.DISK_WIPED, Fault.DATA_DAMAGED));
       faults.addAll(List.of(Fault.REINIT, Fault.REINIT, Fault.SWITCHOVER, Fault.SYNC_WRITE_HELD));
     }
+    // The seeds with a cutover or --in-place have only one copy of the database for a while.
+    if (seed % 23 < 2 && !faults.contains(Fault.CUTOVER_CANCELED) && !overwrites(seed)) {
+      faults.addAll(Collections.nCopies(1 + faults.size() / 4, Fault.WAL_RESET));
+    }
     if (faults.contains(Fault.CLOCK_WRONG)) {
       // Mode off and forced failovers keep the old primary out by its clock alone.
-      faults.removeAll(List.of(Fault.MODE_CHANGED, Fault.FORCED_FAILOVER));
+      faults.removeAll(List.of(Fault.MODE_CHANGED, Fault.FORCED_FAILOVER, Fault.WAL_RESET));
     }
     return new Plan(
         seed,
