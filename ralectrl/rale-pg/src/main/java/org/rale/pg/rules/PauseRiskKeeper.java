@@ -79,7 +79,7 @@ final class PauseRiskKeeper {
    * Each new slot lacks its copies at first, which must not slow failovers down for a day. Nor must
    * a slot that the administrator has given up.
    */
-  private static boolean isSettled(String name, Inventory inventory) {
+  static boolean isSettled(String name, Inventory inventory) {
     return !name.equals(PauseRisks.UNLOGGED)
         && (inventory.acceptsLossOf(name)
             || inventory.physicalSlots().contains(name)
