@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.rale.pg.rules.lock.LockUpdates;
 import org.rale.pg.rules.sites.DrillSwitch;
+import org.rale.pg.rules.sites.DrillTrial;
 import org.rale.pg.rules.sites.SecondOpinion;
 import org.rale.pg.rules.sites.SiteAdvice;
 import org.rale.pg.rules.sites.SitePairing;
@@ -133,6 +134,7 @@ final class ArchitectureTest {
                               StandbyChoice.class,
                               SiteSwitch.class,
                               DrillSwitch.class,
+                              DrillTrial.class,
                               SitePairing.class,
                               SiteAdvice.class,
                               SecondOpinion.class,

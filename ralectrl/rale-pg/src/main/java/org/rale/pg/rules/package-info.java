@@ -61,7 +61,8 @@
  *   <li>P-21: {@code FollowingSite}, {@code LockUpdates}
  *   <li>P-22: {@code CollationBar}, {@code LockContest}
  *   <li>P-23: {@code Freshness}
- *   <li>P-24: {@code Drill}, {@code DrillSwitch}, {@code SiteFiles}, {@code SiteFollowers}
+ *   <li>P-24: {@code Drill}, {@code DrillSwitch}, {@code DrillTrial}, {@code SiteFiles}, {@code
+ *       SiteFollowers}
  * </ul>
  */
 @NullMarked
