@@ -130,7 +130,6 @@ final class Candidate implements AgentRole {
   private boolean isTurnOfAnother(Observation seen) {
     return seen.since(contest.vacantSince()) < ADVICE_DELAY_MS
         && seen.cluster().members().stream()
-            .filter(member -> !member.hasProblem(ProblemCode.WAL_RESET))
             .map(AgentReport::name)
             .anyMatch(name ->
                 !name.equals(seen.node())

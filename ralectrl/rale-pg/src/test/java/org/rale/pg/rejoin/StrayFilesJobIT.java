@@ -138,6 +138,8 @@ final class StrayFilesJobIT {
                 server.host().program("pg_resetwal"),
                 server.host().program("postgres"));
     assertThat(reset.succeeded()).as(reset.error()).isTrue();
+    // The agent finds the reset, and the start as the primary then accepts it.
+    server.poll();
     server.resume();
     TestServer primary = cluster.divergeFrom(server);
 

@@ -105,6 +105,7 @@ final class Polls {
   /** Returns why the command failed; empty if it did not. */
   private String execute(Command command) {
     Postgres postgres = machine.postgres;
+    Resets.judge(machine, command);
     if (command instanceof Command.Start start) {
       String failure = start(start.source(), start.syncNames(), false, start.confinement());
       if (failure.isEmpty()) {
@@ -233,7 +234,6 @@ final class Polls {
       return "PostgreSQL is already running";
     }
     agent.contracts.starts(resume);
-    Resets.starts(machine);
     machine.disk.markIfCrashed();
     if (resume) {
       machine.disk.role = Data.Role.PRIMARY;

@@ -3,6 +3,7 @@ package org.rale.pg.sim;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.client.output.Failure;
 import org.rale.pg.admin.ForcedFailover;
+import org.rale.pg.rules.model.Command;
 import org.rale.pg.rules.model.Data;
 import org.rale.pg.rules.model.Server;
 import org.rale.sim.SimFailure;
@@ -58,13 +59,19 @@ final class Resets {
     return true;
   }
 
-  /** Before the first primary has reported a position, no commit is known that they could lack. */
-  static void starts(Machine machine) {
-    Disk disk = machine.disk;
-    if (disk.role == Data.Role.RESET
-        && !disk.resetAccepted
+  static void judge(Machine machine, Command command) {
+    if (machine.disk == null || machine.disk.role != Data.Role.RESET) {
+      return;
+    }
+    // Before the first primary has reported a position, no commit is known that they could lack.
+    if ((command instanceof Command.Start || command instanceof Command.Resume)
+        && !machine.disk.resetAccepted
         && machine.world.stints.stream().anyMatch(stint -> stint.reported != 0)) {
       throw new SimFailure(machine + " is started unasked, although its WAL was reset");
+    }
+    // The archive may have the former segment of the name that the reset has used again.
+    if (command instanceof Command.Start start && start.usesArchive()) {
+      throw new SimFailure(machine + " may replace its reset WAL from the archive");
     }
   }
 }

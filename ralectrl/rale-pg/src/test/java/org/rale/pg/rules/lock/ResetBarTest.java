@@ -9,6 +9,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.States;
+import org.rale.pg.admin.SiteStates;
 import org.rale.pg.rules.cycle.Observation;
 import org.rale.pg.rules.cycle.Observations;
 import org.rale.pg.rules.model.Data;
@@ -34,6 +35,11 @@ final class ResetBarTest {
     assertThat(new Eligibility().obstacle(seen).map(Problem::code))
         .as(name)
         .isEqualTo(barred ? Optional.of(ProblemCode.WAL_RESET) : Optional.empty());
+  }
+
+  @Test
+  void p25FollowingSiteChoosesNoServerAndIsNotToldToForceOne() {
+    assertThat(hint(SiteStates.site("following", 2))).startsWith("it is cloned");
   }
 
   @Test
