@@ -63,6 +63,12 @@
  *      The model does that in one step. In the rules, each agent raises the keys to its own mark before it reports,
  *      and every change of "site" voids the reports so far.
  *
+ * Takeovers (Takeover)
+ *
+ *   promote --force without --both-write records the number in "other", and the marks and answers carry it. A site whose
+ *   present number a running primary names stops its own, and elects none until either site takes a new number. The model
+ *   learns and stops in one step. Only the search with TAKEOVERS has this. It allows three promotions and demotions.
+ *
  * Drills (P-24; DrillSwitch and Drill)
  *
  *     promote --drill   needs a following site that knows the other as "writing". It changes neither the role that the site
@@ -100,7 +106,9 @@ mtype = {
   LATER_IN,      /* a site never stays out for a promotion whose WAL or answer it had at its own */
   COLD_OUT,      /* after a power failure, a site elects nobody while a remote mark has a later promotion, unless an
                     administrator has confirmed since, or has given the other site up for lost */
-  NO_HARM        /* nor does it stay out in an ordinary failover, or for a site that has reported its demotion */
+  REPLACED_OUT,  /* a site that has learned that it was replaced has no primary */
+  NO_FALSE_STOP, /* it stops only for a running primary whose promotion was meant to replace its present number */
+  NO_HARM        /* no other site stays out in an ordinary failover, and none for a site that has reported its demotion */
 };
 
 /* The rules. With -DWITHOUT=NAME one is removed, and the property beside it must fail. */
@@ -142,6 +150,11 @@ mtype = {
   EXCEED_OTHER,       /* LATER_IN: a new number is above "other" */
   MARK_BEFORE_WAL,    /* LATER_IN: a server marks its source's number before it receives WAL */
   CONFIRM_IN_PLACE,   /* LATER_IN: confirm takes no new number */
+  STOP_IF_REPLACED,   /* REPLACED_OUT: the site stops its primary */
+  REMEMBER_TAKEOVER,  /* REPLACED_OUT: and has no failover afterwards */
+  NOT_FOR_BOTH_WRITE, /* NO_FALSE_STOP: --both-write records no number */
+  PRESENT_NUMBER,     /* NO_FALSE_STOP: an earlier number of the site does not count */
+  FROM_PRIMARY,       /* NO_FALSE_STOP: nor does the answer of a standby */
   HIGHEST_ANSWER,     /* NO_HARM: an answer with a lower number does not replace "other" */
   ONLY_FOR_WRITER,    /* NO_HARM: a demoted site keeps nobody out */
   ONLY_AT_BOOT        /* NO_HARM: an ordinary failover ignores "other" */
@@ -176,6 +189,9 @@ mtype = {
 #ifndef BOOTS
 #define BOOTS (ONLY == COLD_OUT || WITHOUT == CONFIRM_IN_PLACE)
 #endif
+#ifndef TAKEOVERS
+#define TAKEOVERS (ONLY == REPLACED_OUT || ONLY == NO_FALSE_STOP)
+#endif
 #define WAL (CHANGES < 5)
 #define RULE(name) (WITHOUT != name)
 #define CHECK(property, holds) assert(OUTCOME || (ONLY && ONLY != property) || (holds))
@@ -208,6 +224,11 @@ byte siteMark[4], wal[4];
 byte otherMark[2];             /* of a site's two copies only the higher one matters */
 byte kept;                     /* the commits that exist only in what a rewind has kept */
 bool primary[4];
+
+/* Takeovers. "meant" and "told" are history, which the protocol does not read. */
+byte named[2], namedMark[4];   /* the number that the site's promotion replaces */
+byte meant[2], meantMark[4];
+byte replacedBy[2], told[2];   /* the other site's state that has replaced this one */
 
 /* Drills. A server is "tested" if it has writes of a test. */
 bool drill[2];
@@ -259,6 +280,7 @@ inline dropAnswers() {
 inline write(role) {
   site[HERE] = STATE(role, (role == WRITING || RULE(DEMOTE_RAISES) -> NEXT : NUMBER(site[HERE])));
   changes++;
+  named[HERE] = 0; meant[HERE] = 0; replacedBy[HERE] = 0; told[HERE] = 0;
   cold[HERE] = false; booted[HERE] = false; bothWrite[HERE] = false;
   if
   :: RULE(SAME_REVISION) -> dropAnswers()
@@ -277,6 +299,11 @@ inline force(knowing) {
   adopted[HERE] = DRILLS;
   forcing[HERE] = true; overlapped[THERE] = answered[THERE] != 0; owed[HERE] = 0;
   NOTE(forced[HERE] = true; lastForced = HERE)
+}
+
+inline record(both) {
+  meant[HERE] = (TAKEOVERS && !(both) -> NUMBER(other[HERE]) : 0);
+  named[HERE] = (RULE(NOT_FOR_BOTH_WRITE) -> meant[HERE] : NUMBER(other[HERE]))
 }
 
 #define GRANTS(state) ((!WRITES(state) || !RULE(NEED_FOLLOWING)) && \
@@ -330,10 +357,12 @@ end:
   /* promote --force, with an answer and without. The administrator confirms whatever is asked. */
   :: d_step { MAY_FORCE ->
        CHECK(CONFIRMED, NEEDS_CONFIRMATION || !(CURRENT && WRITES(site[THERE])));
-       hear(siteMark[REMOTE]); force(CURRENT); bothWrite[HERE] = BOOTS && NEEDS_CONFIRMATION }
+       hear(siteMark[REMOTE]); force(CURRENT); bothWrite[HERE] = NEEDS_CONFIRMATION;
+       record(bothWrite[HERE]); bothWrite[HERE] = BOOTS && bothWrite[HERE] }
   /* One server replies with an error, and the other answers or is silent. The write is that of the steps beside this. */
   :: d_step { MAY_FORCE -> CHECK(CONFIRMED, ERROR_NEEDS_CONFIRMATION || !(primary[REMOTE] && WRITES(site[THERE]))) }
-  :: d_step { MAY_FORCE -> force(false) }
+  :: d_step { MAY_FORCE -> force(false); record(false) }
+  :: d_step { MAY_FORCE && TAKEOVERS -> force(false); record(true) }
   /* promote --drill, and demote --drill. Each changes the revision of "site". */
   :: d_step { DRILLS && !WRITES(site[HERE]) && !drill[HERE] && WRITES(other[HERE]) ->
        drill[HERE] = true; dropAnswers(); NOTE(drilled[HERE] = true) }
@@ -381,6 +410,7 @@ inline elect(booting, staysOut) {
        CHECK(COLD_OUT, !booted[HERE] || !REPLACED || (OUTRANKS && !bothWrite[HERE]));
        cold[HERE] = false; booted[HERE] = false;
        CHECK(EARLIER_OUT, !booting || !WRITES(reported[HERE]) || reported[HERE] < site[HERE]);
+       CHECK(REPLACED_OUT, !told[HERE] || told[HERE] != other[HERE]);
        CHECK(NOTHING_LOST, HAS(wal[me], owed[HERE]));
        CHECK(ONE_WRITER, !yielded[HERE]);
        CHECK(DRILL_APART, !tested[me] || adopted[0] || adopted[1]);
@@ -392,6 +422,7 @@ inline elect(booting, staysOut) {
 #define MARKED (RULE(READ_EVERY_MARK) -> MAX(siteMark[me], siteMark[PEER]) : siteMark[me])
 #define BEHIND (wal[me] != wal[PEER] && HAS(wal[PEER], wal[me]))
 #define CANDIDATE (WRITES(site[HERE]) && !HAS_PRIMARY(HERE) && !HAS_DRILL_PRIMARY(HERE) && !confined[me] && \
+  (!replacedBy[HERE] || replacedBy[HERE] != other[HERE]) && \
   (siteMark[me] == site[HERE] || !RULE(MARK_BEFORE_LOCK)) && (elected[HERE] -> HAS(wal[me], owed[HERE]) : !BEHIND))
 
 #define MAY_JOIN (drill[HERE] && !primary[me] && (confined[me] || !RULE(CONFINE_FIRST)))
@@ -407,12 +438,20 @@ end:
   :: d_step { other[HERE] != siteMark[REMOTE] -> hear(siteMark[REMOTE]) }
   :: d_step { WRITES(site[HERE]) || !primary[me] || !RULE(STOP_BEFORE_MARK) ->
        siteMark[me] = site[HERE]; otherMark[HERE] = other[HERE]; forcing[HERE] = false;
+       namedMark[me] = named[HERE]; meantMark[me] = meant[HERE];
        receipt[me] = (RULE(LIVE_ANSWER) || WRITES(site[HERE]) -> receipt[me] : site[HERE]);
        if
        :: CHANGES == 4 -> /* the shortcut that keeps this search small */
             other[THERE] = site[HERE]; otherMark[THERE] = site[HERE]; reported[THERE] = site[HERE]
        :: else
        fi }
+  /* The site learns that it was replaced. */
+  :: d_step { TAKEOVERS && WRITES(site[HERE]) && namedMark[REMOTE] && siteMark[REMOTE] >= other[HERE] &&
+       (primary[REMOTE] || !RULE(FROM_PRIMARY)) && (namedMark[REMOTE] == NUMBER(site[HERE]) || !RULE(PRESENT_NUMBER)) ->
+       CHECK(NO_FALSE_STOP, primary[REMOTE] && meantMark[REMOTE] == NUMBER(site[HERE]));
+       hear(siteMark[REMOTE]); told[HERE] = other[HERE]; replacedBy[HERE] = RULE(REMEMBER_TAKEOVER) * other[HERE];
+       primary[me] = primary[me] && !RULE(STOP_IF_REPLACED); primary[PEER] = primary[PEER] && !RULE(STOP_IF_REPLACED);
+       CHECK(REPLACED_OUT, !HAS_PRIMARY(HERE)) }
   /* A standby restarts, a drill gets its primary, which writes at once, and the other server follows that. */
   :: d_step { DRILLS && !primary[me] && !drillPrimary[me] && confined[me] != WANTS_CONFINED ->
        confined[me] = WANTS_CONFINED; checkConfined() }
@@ -432,6 +471,8 @@ end:
   /* The store is restored or emptied. Nothing uses it until the keys are rebuilt, so that is one step. */
   :: d_step { !HAS_PRIMARY(HERE) && !OUTCOME ->
        later[HERE] = later[HERE] && site[HERE] == MARKED;
+       named[HERE] = (siteMark[me] == MARKED -> namedMark[me] : namedMark[PEER]);
+       meant[HERE] = (siteMark[me] == MARKED -> meantMark[me] : meantMark[PEER]);
        site[HERE] = (RULE(DISTRUST_RESTORED) -> MARKED : PAIRED(HERE));
        cold[HERE] = cold[HERE] && WRITES(site[HERE]); booted[HERE] = booted[HERE] && WRITES(site[HERE]);
        other[HERE] = otherMark[HERE]; reported[HERE] = other[HERE];
@@ -475,7 +516,7 @@ init {
   byte me;
   atomic {
     primary[0] = true;
-    changes = (BOOTS -> CHANGES - 3 : 0);
+    changes = (BOOTS || TAKEOVERS -> CHANGES - 3 : 0);
     for (me : 0 .. 3) {
       site[HERE] = PAIRED(HERE); siteMark[me] = site[HERE];
       other[HERE] = PAIRED(THERE); otherMark[HERE] = other[HERE]; reported[HERE] = other[HERE];

@@ -36,6 +36,8 @@ public record ChangeCause(Code code, String message) {
     SITE_PROMOTED,
     /** The site was promoted without that proof. */
     SITE_FORCED,
+    /** The primary was stopped, because a forced promotion of the other site has replaced it. */
+    SITE_REPLACED,
     /** A drill began, or its primary was stopped at its end. */
     SITE_DRILL,
     /** A code of a later release, or a cause of an earlier one that has no code. */
@@ -65,6 +67,9 @@ public record ChangeCause(Code code, String message) {
 
   public static final ChangeCause SITE_FORCED =
       new ChangeCause(Code.SITE_FORCED, "promotion of this site, forced by an administrator");
+
+  public static final ChangeCause SITE_REPLACED =
+      new ChangeCause(Code.SITE_REPLACED, "takeover by the other site");
 
   public static final ChangeCause SITE_DRILL = new ChangeCause(Code.SITE_DRILL, "start of a drill");
 

@@ -10,8 +10,10 @@ import java.util.stream.Collectors;
  *
  * @param state the one with the highest number that the pairing or any answer has shown
  * @param servers their addresses by name; at most {@link #MAX_SERVERS}
+ * @param replaces the number of this site, if a running primary of the other site has said in that
+ *     state that it replaces this one (P-20); otherwise 0
  */
-public record OtherSite(SiteState state, Map<String, Address> servers) {
+public record OtherSite(SiteState state, Map<String, Address> servers, long replaces) {
 
   public static final OtherSite NONE = new OtherSite(SiteState.NONE, Map.of());
 
@@ -26,17 +28,29 @@ public record OtherSite(SiteState state, Map<String, Address> servers) {
     servers = Collections.unmodifiableSortedMap(sorted);
   }
 
+  /** Creates a site that is not known to replace this one. */
+  public OtherSite(SiteState state, Map<String, Address> servers) {
+    this(state, servers, 0);
+  }
+
   /** Reverses {@link #encode}; returns {@link #NONE} for an empty text. */
   public static OtherSite parse(String value) {
     if (value.isEmpty()) {
       return NONE;
     }
     Map<String, String> fields = Text.fields(value);
-    return new OtherSite(SiteState.parse(fields), parseServers(fields.getOrDefault("servers", "")));
+    return new OtherSite(
+        SiteState.parse(fields),
+        parseServers(fields.getOrDefault("servers", "")),
+        Math.max(0, Text.number(fields.getOrDefault("replaces", ""))));
   }
 
   public String encode() {
-    return "version=1 " + state.encode() + " servers=" + encodeServers(servers);
+    return "version=1 "
+        + state.encode()
+        + " servers="
+        + encodeServers(servers)
+        + (replaces == 0 ? "" : " replaces=" + replaces);
   }
 
   /** Reverses {@link #encodeServers}, and leaves out malformed entries. */
@@ -66,7 +80,24 @@ public record OtherSite(SiteState state, Map<String, Address> servers) {
   }
 
   public OtherSite withServers(Map<String, Address> next) {
-    return new OtherSite(state, next);
+    return new OtherSite(state, next, replaces);
+  }
+
+  /** Takes what a copy knows beyond this one, apart from its servers. */
+  public OtherSite merge(OtherSite copy) {
+    OtherSite raised = raisedTo(copy.state);
+    return raised.state.equals(copy.state)
+        ? raised.replacing(Math.max(raised.replaces, copy.replaces))
+        : raised;
+  }
+
+  public OtherSite replacing(long number) {
+    return new OtherSite(state, servers, number);
+  }
+
+  /** Returns whether the other site is known to have replaced this one in its present state. */
+  public boolean hasReplaced(SiteState own) {
+    return state.supersedes(own) && replaces == own.number();
   }
 
   public boolean has(Address address) {

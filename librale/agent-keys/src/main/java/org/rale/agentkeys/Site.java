@@ -18,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  *     primary; 0 if it has held none since
  * @param drillShift what the last drill has added to each server's port; 0 if there was none, and
  *     if release 0.9 began it
+ * @param replaces the other site's number as this one knew it, if this site was promoted by force
+ *     in order to replace that one (P-20); otherwise 0
  */
 public record Site(
     SiteState state,
@@ -28,7 +30,8 @@ public record Site(
     long demotedOn,
     boolean followed,
     long drillsFrom,
-    int drillShift) {
+    int drillShift,
+    long replaces) {
 
   public static final Site NONE = new Site(SiteState.NONE, 0, Pairing.NONE, null, 0, 0, false);
 
@@ -41,7 +44,7 @@ public record Site(
       long restoredOn,
       long demotedOn,
       boolean followed) {
-    this(state, serial, pairing, required, restoredOn, demotedOn, followed, 0, 0);
+    this(state, serial, pairing, required, restoredOn, demotedOn, followed, 0, 0, 0);
   }
 
   /** Reverses {@link #encode}; returns {@link #NONE} for an empty text. */
@@ -65,7 +68,8 @@ public record Site(
         number(fields, "demoted-on"),
         "1".equals(fields.get("followed")),
         number(fields, "drills-from"),
-        parseDrillShift(fields));
+        parseDrillShift(fields),
+        number(fields, "replaces"));
   }
 
   /** Returns the field drill-shift, which may be negative; 0 if it is missing or malformed. */
@@ -96,6 +100,7 @@ public record Site(
         + (" followed=" + (followed ? 1 : 0))
         + (drillsFrom == 0 ? "" : " drills-from=" + drillsFrom)
         + (drillShift == 0 ? "" : " drill-shift=" + drillShift)
+        + (replaces == 0 ? "" : " replaces=" + replaces)
         + (required == null
             ? ""
             : " required-tl=" + required.timeline() + " required-lsn=" + required.lsn());
@@ -153,19 +158,53 @@ public record Site(
         demotedOn,
         followed,
         drillsFrom,
-        drillShift);
+        drillShift,
+        0);
+  }
+
+  /** Returns the site with the record that it takes the place of the other one. */
+  public Site replacing(SiteState other) {
+    return new Site(
+        state,
+        serial + 1,
+        pairing,
+        required,
+        restoredOn,
+        demotedOn,
+        followed,
+        drillsFrom,
+        drillShift,
+        other.number());
   }
 
   public Site requiring(@Nullable Position wal) {
     return new Site(
-        state, serial + 1, pairing, wal, restoredOn, demotedOn, followed, drillsFrom, drillShift);
+        state,
+        serial + 1,
+        pairing,
+        wal,
+        restoredOn,
+        demotedOn,
+        followed,
+        drillsFrom,
+        drillShift,
+        replaces);
   }
 
   /** Returns the site once it has chosen its first primary, whose history then counts. */
   public Site opened() {
     long drills = state.isDrill() ? drillsFrom : 0;
     return new Site(
-        state, serial + 1, pairing, null, restoredOn, demotedOn, followed, drills, drillShift);
+        state,
+        serial + 1,
+        pairing,
+        null,
+        restoredOn,
+        demotedOn,
+        followed,
+        drills,
+        drillShift,
+        replaces);
   }
 
   /** Returns the site at the start of a drill, when it has given out timelines up to this one. */
@@ -181,7 +220,8 @@ public record Site(
         demotedOn,
         followed,
         first,
-        portShift);
+        portShift,
+        0);
   }
 
   /** Returns the site after a drill, in which it has given out timelines up to this one. */
@@ -196,12 +236,22 @@ public record Site(
         highest,
         followed,
         drillsFrom,
-        drillShift);
+        drillShift,
+        0);
   }
 
   public Site withPairing(Pairing next) {
     return new Site(
-        state, serial + 1, next, required, restoredOn, demotedOn, followed, drillsFrom, drillShift);
+        state,
+        serial + 1,
+        next,
+        required,
+        restoredOn,
+        demotedOn,
+        followed,
+        drillsFrom,
+        drillShift,
+        replaces);
   }
 
   public Site withRestoredOn(long timeline) {
@@ -214,7 +264,8 @@ public record Site(
         demotedOn,
         followed,
         drillsFrom,
-        drillShift);
+        drillShift,
+        replaces);
   }
 
   /** Returns the site after a demotion, at which it had given out timelines up to this one. */
@@ -229,17 +280,27 @@ public record Site(
         Math.max(demotedOn, timeline),
         false,
         drillsFrom,
-        drillShift);
+        drillShift,
+        0);
   }
 
   public Site havingFollowed() {
     return new Site(
-        state, serial + 1, pairing, required, restoredOn, demotedOn, true, drillsFrom, drillShift);
+        state,
+        serial + 1,
+        pairing,
+        required,
+        restoredOn,
+        demotedOn,
+        true,
+        drillsFrom,
+        drillShift,
+        replaces);
   }
 
   /** Forgets all timelines, because those of another database begin at 1 again. */
   public Site withOtherDatabase() {
     Pairing next = new Pairing(pairing.id(), pairing.first(), 0, pairing.salt());
-    return new Site(state, serial + 1, next, required, 0, 0, followed, 0, drillShift);
+    return new Site(state, serial + 1, next, required, 0, 0, followed, 0, drillShift, replaces);
   }
 }

@@ -12,6 +12,12 @@ public final class SiteHints {
       "if the other site was promoted only for a drill, run rale-pg site demote there; if the other"
           + " site has taken over, run rale-pg site demote here";
 
+  /** For a site that the other one has replaced. */
+  public static final String REPLACED =
+      "if the other site has taken over, run rale-pg site demote here; if the other site is to be"
+          + " given up, with its commits since the takeover, run rale-pg site demote --force there,"
+          + " and then rale-pg site promote --force here";
+
   /** What is wrong at a site that has booted cold, and has no answer of the other. */
   public static final String WAITING =
       "this site has started again, and elects no primary until it knows that the other site has"
@@ -40,10 +46,15 @@ public final class SiteHints {
 
   private SiteHints() {}
 
+  /** Returns the advice for a site whose promotion is the earlier one. */
+  public static String ofSuperseded(ClusterState state) {
+    return state.otherSite().hasReplaced(state.site().state()) ? REPLACED : SUPERSEDED;
+  }
+
   /** Returns the advice for a site that has been promoted, while the other has not been demoted. */
   public static String ofSplit(ClusterState state, SiteState other) {
     if (other.supersedes(state.site().state())) {
-      return SUPERSEDED;
+      return ofSuperseded(state);
     }
     String drill = "if this site was promoted only for a drill, run rale-pg site demote here";
     String takeover =

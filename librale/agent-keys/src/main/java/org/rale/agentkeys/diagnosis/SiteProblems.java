@@ -170,8 +170,10 @@ record SiteProblems(ClusterState state, SiteSummary site) {
   private Problem superseded() {
     return Problem.of(
         ProblemCode.SITE_SUPERSEDED,
-        "this site has no primary, because the other site was promoted after it",
-        SiteHints.SUPERSEDED + (site.answers() ? "" : IF_LOST));
+        isReplaced()
+            ? "this site accepts no writes, because the other site has replaced it"
+            : "this site has no primary, because the other site was promoted after it",
+        SiteHints.ofSuperseded(state) + (site.answers() ? "" : IF_LOST));
   }
 
   private Problem unconfirmed() {
@@ -189,9 +191,23 @@ record SiteProblems(ClusterState state, SiteSummary site) {
         ProblemCode.SITES_BOTH_WRITE,
         (site.primary().isPresent() ? "both sites accept writes" : "both sites may accept writes")
             + (site.other().writes() ? " (" + later + " was promoted last)" : "")
-            + ", and neither stops by itself",
+            + ", and "
+            + whoStops(),
         SiteHints.ofSplit(state, site.other())
             + "; the demoted site sets aside the commits that the other lacks");
+  }
+
+  private String whoStops() {
+    if (isReplaced()) {
+      return "this site is to stop, unless one of its agents runs release 0.9";
+    }
+    return site.other().writes() && state.site().replaces() == site.other().number()
+        ? "the other site stops only if it reaches this one, and no agent runs release 0.9"
+        : "neither stops by itself";
+  }
+
+  private boolean isReplaced() {
+    return state.otherSite().hasReplaced(site.own());
   }
 
   private Optional<Problem> notFollowing() {

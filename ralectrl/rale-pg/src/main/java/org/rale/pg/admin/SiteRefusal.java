@@ -24,7 +24,7 @@ public final class SiteRefusal {
     } else if (staysOut(state)) {
       throw Failure.failed(
           "the other site was promoted after this one, so no primary is elected here",
-          Phrases.sentence(SiteHints.SUPERSEDED));
+          Phrases.sentence(SiteHints.ofSuperseded(state)));
     } else if (SiteSummary.awaitsConfirmation(state)) {
       throw Failure.failed(SiteHints.WAITING, Phrases.sentence(SiteHints.UNCONFIRMED));
     }

@@ -234,8 +234,12 @@ final class SiteDialog implements SiteRoleChange.Consent {
       steps.addAll(DrillPlans.besideProduction(proposal.exposure()));
     }
     steps.add(
-        "Nothing fences the other site. If it still runs, stop it or keep all clients away from"
-            + " it.");
+        bothWrite || proposal.risk().needsBothWrite()
+            ? "Nothing fences the other site, and it does not stop by itself."
+            : "Record that this site replaces the other, which STOPS ITS PRIMARY once it reaches"
+                  + " the primary here. Nothing fences the other site: it keeps writing while it is"
+                  + " cut off, or if an agent of either site runs release 0.9. If it still runs,"
+                  + " stop it or keep all clients away from it.");
     steps.add(whatEnds(Inventory.NONE));
     return steps;
   }

@@ -34,6 +34,7 @@ import org.rale.pg.rules.model.Policy;
 import org.rale.pg.rules.model.Server;
 import org.rale.pg.rules.repair.StandbyRecovery;
 import org.rale.pg.rules.sites.Drill;
+import org.rale.pg.rules.sites.Sites;
 import org.rale.pg.rules.switchover.Switchover;
 import org.rale.pg.rules.sync.Resignation;
 import org.rale.pg.rules.sync.StandbyProgress;
@@ -72,7 +73,11 @@ final class Leader implements AgentRole {
    * No transition leaves this state. A release may reach the store late, and would then free the
    * lock of a server that accepts writes again.
    */
-  record Releasing(String reason) implements Phase {}
+  record Releasing(String reason, boolean failed) implements Phase {
+    Releasing(String reason) {
+      this(reason, true);
+    }
+  }
 
   static final Transitions TRANSITIONS =
       Transitions.of("leader")
@@ -104,6 +109,7 @@ final class Leader implements AgentRole {
   private final Eligibility eligibility;
   private final LockContest contest;
   private final PromotionHistory history;
+  private final Sites sites;
   private final Drill drill;
   private final Switchover switchover;
   private final StandbyProgress progress;
@@ -138,6 +144,7 @@ final class Leader implements AgentRole {
     eligibility = parts.eligibility;
     contest = parts.contest;
     history = parts.history;
+    sites = parts.sites;
     drill = parts.sites.drill;
     switchover = new Switchover(parts.out, parts.lock, parts.jobs, parts.shutdown, parts.poolers);
     progress = new StandbyProgress(parts.out, parts.disk, parts.witnesses);
@@ -248,7 +255,9 @@ final class Leader implements AgentRole {
       return;
     }
     if (phase.get() instanceof Releasing releasing) {
-      release(seen, releasing.reason());
+      release(seen, releasing);
+    } else if (sites.isReplaced() && !lock.armed()) {
+      release(seen, new Releasing(Sites.REPLACED, /* failed= */ false));
     } else if (phase.get() instanceof SwitchingOver) {
       switchover.finish(seen);
     } else if (ensureDatabase(seen) && ensureHealth(seen)) {
@@ -492,16 +501,23 @@ final class Leader implements AgentRole {
    * could otherwise commit beside the next primary (P-03).
    */
   private void release(Observation seen, String reason) {
-    Releasing releasing = new Releasing(reason);
+    release(seen, new Releasing(reason));
+  }
+
+  private void release(Observation seen, Releasing releasing) {
     phase.enter(releasing);
     report(releasing);
     if (seen.running()) {
       shutdown.fence(seen, "the lock is being released");
       return;
     }
-    contest.noteFailure(seen);
-    ChangeCause cause =
-        new ChangeCause(ChangeCause.Code.PRIMARY_FAILED, seen.node() + " failed: " + reason);
+    ChangeCause cause = ChangeCause.SITE_REPLACED;
+    if (releasing.failed()) {
+      contest.noteFailure(seen);
+      cause =
+          new ChangeCause(
+              ChangeCause.Code.PRIMARY_FAILED, seen.node() + " failed: " + releasing.reason());
+    }
     out.write(seen, LockUpdates.releaseLock(seen, cause));
   }
 }

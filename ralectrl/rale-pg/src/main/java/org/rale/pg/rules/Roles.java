@@ -199,8 +199,12 @@ final class Roles {
   }
 
   private void stepServerOrRole(Observation seen, boolean storeUnreachable) {
-    if (!jobs.isReplacingData() && superviseServer(seen)) {
+    if (!jobs.isReplacingData() && superviseServer(seen, storeUnreachable)) {
       out.pollSoon();
+      if (seen.fresh() && sites.hasUnrecordedTakeover(seen)) {
+        // A standby that has not heard of it would take the shutdown for a failure.
+        sites.record(seen);
+      }
     } else if (isLeaving()) {
       role.get().step(seen);
     } else if (seen.fresh()) {
@@ -327,7 +331,7 @@ final class Roles {
   }
 
   /** Returns whether PostgreSQL is being stopped, so that nothing else can be decided. */
-  private boolean superviseServer(Observation seen) {
+  private boolean superviseServer(Observation seen, boolean storeUnreachable) {
     if (jobs.current() instanceof Job.Checkpoint && !seen.running()) {
       jobs.cancel();
     }
@@ -339,6 +343,10 @@ final class Roles {
     }
     if (server.vitals().guardSilentMs() >= seen.policy().guardTimeoutMs()) {
       shutdown.fence(seen, "its guard does not respond");
+    } else if (lock.armed() && (seen.fresh() || storeUnreachable) && sites.stopsPrimary(seen)) {
+      // Neither maintenance nor an outage of the store makes these commits any safer. An agent
+      // that has just started first tries to read the store, which may know better than its mark.
+      shutdown.begin(seen, Sites.REPLACED);
     } else if (seen.paused()) {
       return false;
     } else if (health.hung(seen)) {

@@ -176,7 +176,9 @@ final class AgentProcess {
     } else {
       world.trace(machine, "does", action);
       Drills.judge(machine, action);
-      if (action instanceof Action.Fence) {
+      if (action instanceof Action.Log line) {
+        site.logged(line);
+      } else if (action instanceof Action.Fence) {
         fence();
       } else if (action instanceof Action.Run run) {
         jobs.begin(run.job());

@@ -52,6 +52,7 @@ final class HintJudge {
       List.of(
           "if the other site has not taken over",
           "if the other site was promoted only for a drill",
+          "if the other site is to be given up",
           "if this site has taken over",
           "if production uses this site",
           "if the other site has failed",
@@ -163,7 +164,7 @@ final class HintJudge {
     return switch (kind) {
       case DEMOTE -> target == production && !TwoSites.state(sites.other(target)).follows();
       case DEMOTE_FORCED -> target == production;
-      case PROMOTE_FORCED, CONFIRM -> target != production;
+      case PROMOTE_FORCED, BOTH_WRITE, CONFIRM -> target != production;
       case BEGIN_DRILL, END_DRILL -> target == production && TwoSites.state(target).writes();
       case PROMOTE -> TwoSites.state(target).isDrill();
     };

@@ -207,7 +207,7 @@ final class Machine {
         && other.isConnected()
         && (other.world == world
             ? world.now() >= dropsUntil[other.index]
-            : world.sites.network.deliversFrom(world));
+            : world.sites.network.delivers(this, other));
   }
 
   /** Returns where the present or last run of PostgreSQL listens. */

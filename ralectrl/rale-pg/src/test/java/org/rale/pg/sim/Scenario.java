@@ -178,6 +178,7 @@ final class Scenario {
 
   private void execute(String verb, Machine machine, List<String> words) {
     switch (verb) {
+      case "cut-off" -> world.sites.network.cutOff(machine);
       case "full" -> world.sites.network.fill(machine, FOREVER_MS);
       case "no-wait" -> machine.configured = Plan.withoutWait(machine.configured);
       case "start", "heal" -> machine.heal();

@@ -13,6 +13,7 @@ import org.rale.pg.rules.model.AgentInput;
 import org.rale.pg.rules.model.ServerReport;
 import org.rale.pg.rules.model.SiteMark;
 import org.rale.pg.rules.model.SiteReply;
+import org.rale.pg.rules.sites.Sites;
 import org.rale.sim.SimFailure;
 
 /** Carries out what one agent does for the two sites: it asks, is asked, and writes its files. */
@@ -45,6 +46,9 @@ final class SiteChannel {
     world = machine.world;
     startedAt = world.now();
     intended = machine.mark;
+    if (world.sites != null) {
+      world.sites.takeovers.agentStarts(machine);
+    }
   }
 
   void ask(Address address) {
@@ -73,7 +77,17 @@ final class SiteChannel {
     if (reply instanceof SiteReply.Answer answer && answer.hasAgent()) {
       answeredAt = world.now();
     }
+    if (reply instanceof SiteReply.Answer answer) {
+      world.sites.takeovers.answered(machine, answer);
+    }
     agent.deliver(new AgentInput.SiteReplied(reply));
+  }
+
+  /** Only its log shows for which reason an agent begins a shutdown. */
+  void logged(Action.Log line) {
+    if (line.message().equals("shutting down PostgreSQL: " + Sites.REPLACED)) {
+      world.sites.takeovers.stops(machine);
+    }
   }
 
   /** Tells the agent if other agents are connected than before. */

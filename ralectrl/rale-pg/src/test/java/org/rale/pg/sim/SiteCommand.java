@@ -22,6 +22,8 @@ final class SiteCommand {
     DEMOTE_FORCED,
     PROMOTE,
     PROMOTE_FORCED,
+    /** A forced promotion with --both-write, even if the verdict does not need that. */
+    BOTH_WRITE,
     CONFIRM,
     BEGIN_DRILL,
     END_DRILL;
@@ -33,6 +35,7 @@ final class SiteCommand {
         case PROMOTE -> decision.promote(local);
         case PROMOTE_FORCED ->
             decision.promoteByForce(needsBothWrite(decision.promoteByForce(false)));
+        case BOTH_WRITE -> decision.promoteByForce(true);
         case CONFIRM -> decision.confirm();
         case BEGIN_DRILL ->
             decision.drills().begin(DrillSwitch.DEFAULT_PORT_SHIFT, /* force= */ true);
@@ -53,6 +56,9 @@ final class SiteCommand {
   /** Null until it has decided, and if it could not read the store. */
   SiteSwitch.@Nullable Verdict verdict;
 
+  /** Whether it has --both-write: from the start, or because the verdict has needed that. */
+  boolean bothWrite;
+
   boolean ended;
   boolean applied;
 
@@ -71,7 +77,8 @@ final class SiteCommand {
    */
   SiteCommand(World site, Kind kind, long writeDelayMs) {
     this.site = site;
-    this.kind = kind;
+    bothWrite = kind == Kind.BOTH_WRITE;
+    this.kind = bothWrite ? Kind.PROMOTE_FORCED : kind;
     this.writeDelayMs = writeDelayMs;
     sites = site.sites;
     beganAt = site.now();
@@ -127,7 +134,8 @@ final class SiteCommand {
 
   private void decide(List<SiteReply> local) {
     SiteSwitch decision = new SiteSwitch(cluster, List.copyOf(replies));
-    verdict = kind.decide(decision, local);
+    verdict = (bothWrite ? Kind.BOTH_WRITE : kind).decide(decision, local);
+    bothWrite |= needsBothWrite(verdict);
     if (verdict instanceof SiteSwitch.Change change) {
       site.trace("command", kind + " writes, with the risk", change.risk());
       site.schedule.after(writeDelayMs + site.dice.latency(4), () -> write(change.update()));

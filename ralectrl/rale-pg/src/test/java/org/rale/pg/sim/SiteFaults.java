@@ -26,6 +26,10 @@ final class SiteFaults {
     TAKE_BACK,
     FORCED_ON_LIVE_LINK,
     FORCED_ON_CUT_LINK,
+    /** The same with --both-write. */
+    BOTH_WRITE,
+    /** A takeover on a cut link, and on a second cut one by the site that it has replaced. */
+    FORCED_IN_TURN,
     /** A drill that usually ends after a while. */
     DRILL,
     /** Its beginning or its end, at any site. */
@@ -211,6 +215,20 @@ final class SiteFaults {
       case FORCED_ON_CUT_LINK -> {
         sites.network.cut(forMs + 3000);
         later(1000, () -> run(following, SiteCommand.Kind.PROMOTE_FORCED));
+      }
+      case BOTH_WRITE -> {
+        sites.network.cut(forMs + 3000);
+        later(1000, () -> run(following, SiteCommand.Kind.BOTH_WRITE));
+      }
+      case FORCED_IN_TURN -> {
+        sites.network.cut(5000);
+        run(following, SiteCommand.Kind.PROMOTE_FORCED);
+        later(
+            20_000,
+            () -> {
+              sites.network.cut(forMs + 3000);
+              run(writing, SiteCommand.Kind.PROMOTE_FORCED);
+            });
       }
       case DISASTER -> {
         lose(writing, forMs + 3000);

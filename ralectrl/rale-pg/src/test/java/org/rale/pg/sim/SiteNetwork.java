@@ -1,7 +1,9 @@
 package org.rale.pg.sim;
 
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.rale.agentkeys.Address;
 import org.rale.agentkeys.Pairing;
@@ -15,14 +17,24 @@ final class SiteNetwork {
   private final World world;
   private final long[] dropsUntil = new long[2];
   private final Map<Machine, Long> fullUntil = new HashMap<>();
+  private final Set<Machine> cutOff = new HashSet<>();
   private long slowUntil;
 
   SiteNetwork(World first) {
     world = first;
   }
 
-  boolean deliversFrom(World site) {
+  private boolean deliversFrom(World site) {
     return world.now() >= dropsUntil[site == world ? 0 : 1];
+  }
+
+  boolean delivers(Machine from, Machine to) {
+    return deliversFrom(from.world) && !cutOff.contains(from) && !cutOff.contains(to);
+  }
+
+  /** Cuts only this server off from the other site, for the rest of the run. */
+  void cutOff(Machine machine) {
+    cutOff.add(machine);
   }
 
   boolean isSlow() {

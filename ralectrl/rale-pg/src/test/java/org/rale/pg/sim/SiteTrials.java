@@ -178,7 +178,13 @@ final class SiteTrials {
     switch (choice) {
       case 0 -> switchThereAndBack(primary.world);
       case 1 -> takeBack(primary);
-      case 2 -> bothWrite(primary);
+      case 2 -> {
+        switch (dice.below(4)) {
+          case 0 -> bothWrite(primary);
+          case 1 -> outdatedTakeover(primary.world);
+          default -> replacement(primary);
+        }
+      }
       case 3 -> disaster(primary.world);
       default -> absence(primary);
     }
@@ -245,13 +251,69 @@ final class SiteTrials {
     World other = sites.other(primary.world);
     Postgres postgres = primary.postgres;
     sites.network.cut(dice.chance(0.5) ? 8000 : 0);
-    succeed(other, SiteCommand.Kind.PROMOTE_FORCED);
+    succeed(other, SiteCommand.Kind.BOTH_WRITE);
     awaitCommit(other, PATIENCE_MS);
     requireCommits(postgres, 10_000);
     succeed(other, SiteCommand.Kind.DEMOTE);
     require(
         settle().postgres == postgres, "a forced promotion stops the primary of the other site");
     sites.saw(SiteSeen.TRIAL_BOTH_WRITE);
+  }
+
+  private void replacement(Machine primary) {
+    World site = primary.world;
+    World other = sites.other(site);
+    Stint stint = primary.disk.log.stint();
+    sites.network.cut(FOREVER_MS);
+    succeed(other, SiteCommand.Kind.PROMOTE_FORCED);
+    awaitCommit(other, PATIENCE_MS);
+    requireCommits(primary.postgres, 3000);
+    sites.network.heal();
+    require(world.await(10_000, () -> site.primary() == null), "a replaced site does not stop");
+    world.await(1000, () -> false);
+    sites.network.cut(dice.chance(0.5) ? 25_000 : 0);
+    switch (dice.below(4)) {
+      case 0 -> SiteFaults.lose(site, 3000);
+      case 1 -> site.faults.strike(Fault.STORE_OUTAGE, primary, 12_000);
+      case 2 -> other.faults.strike(Fault.POWER_LOST, other.primary(), 15_000);
+      default -> {}
+    }
+    require(!world.await(30_000, () -> site.primary() != null), "a replaced site writes again");
+    if (dice.chance(0.5)) {
+      succeed(site, SiteCommand.Kind.DEMOTE);
+      require(settle().world == other, "a replaced site takes over again");
+    } else {
+      succeed(other, SiteCommand.Kind.DEMOTE_FORCED);
+      require(world.await(PATIENCE_MS, () -> other.primary() == null), "a demotion does not end");
+      succeed(site, SiteCommand.Kind.PROMOTE_FORCED);
+      awaitCommit(site, PATIENCE_MS);
+      require(
+          settle().disk.log.contains(stint.upTo(stint.acknowledged)),
+          "a site that is chosen after all loses a commit");
+    }
+    sites.saw(SiteSeen.TRIAL_REPLACED);
+  }
+
+  /** While the line is cut, the site takes a new number, of which the takeover knows nothing. */
+  private void outdatedTakeover(World site) {
+    World other = sites.other(site);
+    sites.network.cut(FOREVER_MS);
+    succeed(site, SiteCommand.Kind.DEMOTE_FORCED);
+    require(world.await(PATIENCE_MS, () -> site.primary() == null), "a demotion does not end");
+    succeed(site, SiteCommand.Kind.PROMOTE_FORCED);
+    succeed(other, SiteCommand.Kind.PROMOTE_FORCED);
+    // A second takeover outnumbers the site's promotion.
+    succeed(other, SiteCommand.Kind.DEMOTE_FORCED);
+    succeed(other, SiteCommand.Kind.PROMOTE_FORCED);
+    awaitCommit(site, PATIENCE_MS);
+    awaitCommit(other, PATIENCE_MS);
+    sites.network.heal();
+    world.await(15_000, () -> false);
+    require(
+        site.primary() != null && other.primary() != null,
+        "a takeover stops a site whose number it did not know");
+    succeed(other, SiteCommand.Kind.DEMOTE);
+    sites.saw(SiteSeen.TRIAL_OTHER_NUMBER);
   }
 
   private void drill(Machine primary) {

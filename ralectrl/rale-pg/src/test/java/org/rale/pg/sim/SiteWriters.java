@@ -141,6 +141,7 @@ final class SiteWriters {
       return;
     }
     sites.coldBoots.requestsLock(agent);
+    sites.takeovers.requestsLock(machine);
     // A standby takes a lost primary for alive until its connection has timed out.
     long primaryAt = of(site).primaryAt + site.plan.ttlMs();
     if (primaryAt >= agent.site.startedAt && site.now() - primaryAt < BOOT_MS) {

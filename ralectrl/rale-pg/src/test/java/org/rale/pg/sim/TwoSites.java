@@ -31,6 +31,7 @@ final class TwoSites {
   final SiteData data;
   final ColdBoots coldBoots;
   final Drills drills;
+  final Takeovers takeovers;
   private final HintJudge hints;
 
   /** Runs whenever a site's key has changed. */
@@ -53,6 +54,7 @@ final class TwoSites {
     data = new SiteData(this);
     coldBoots = new ColdBoots(this);
     drills = new Drills(this);
+    takeovers = new Takeovers(this);
     hints = new HintJudge(this);
   }
 
@@ -97,6 +99,7 @@ final class TwoSites {
     writers.tick();
     coldBoots.tick();
     drills.tick();
+    takeovers.tick();
     hints.tick();
     if (first.now() % 500 < World.TICK_MS) {
       for (Machine machine : machines) {
@@ -112,11 +115,12 @@ final class TwoSites {
     data.applied(command);
     coldBoots.applied(command);
     drills.applied(command);
+    takeovers.applied(command);
     saw(
         switch (command.kind) {
           case DEMOTE, DEMOTE_FORCED -> SiteSeen.DEMOTED;
           case PROMOTE -> SiteSeen.PROMOTED;
-          case PROMOTE_FORCED -> SiteSeen.FORCED;
+          case PROMOTE_FORCED, BOTH_WRITE -> SiteSeen.FORCED;
           case CONFIRM -> SiteSeen.CONFIRMED;
           case BEGIN_DRILL -> SiteSeen.DRILL_BEGUN;
           case END_DRILL -> SiteSeen.DRILL_ENDED;

@@ -555,7 +555,8 @@ final class SiteJobIT {
                 0,
                 0,
                 seen.notes().slots().names(),
-                false));
+                false,
+                0));
   }
 
   private static SiteDirectory directoryOf(TestServer server) {

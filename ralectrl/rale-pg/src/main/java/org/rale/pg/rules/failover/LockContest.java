@@ -39,6 +39,7 @@ public final class LockContest {
   private long vacantSince;
   private long lastHolderAwayAt;
   private long releasedAt = LONG_AGO;
+  private long replacedAt = LONG_AGO;
 
   public LockContest(Outbox out, PrimaryLock lock, Sites sites, CollationBar collations) {
     this.sites = sites;
@@ -55,6 +56,9 @@ public final class LockContest {
     }
     if (seen.cluster().member(seen.cluster().lastHolder()) == null) {
       lastHolderAwayAt = seen.now();
+    }
+    if (sites.isReplaced()) {
+      replacedAt = seen.now();
     }
   }
 
@@ -169,10 +173,24 @@ public final class LockContest {
       out.report(bar.get());
     } else if (collations.awaitsExamination(seen)) {
       out.pollSoon();
+    } else if (awaitsStoppedPrimary(seen)) {
+      out.pollSoon();
     } else if (sites.mayElect(seen)) {
       out.info("requesting the lock");
       out.write(seen, LockUpdates.takeLock(seen, lock));
     }
+  }
+
+  /**
+   * When a site that was replaced is chosen after all, its primary goes first. Only that server has
+   * the unlogged rows and the slots, and without synchronous replication perhaps the last commits.
+   */
+  private boolean awaitsStoppedPrimary(Observation seen) {
+    String last = seen.cluster().lastHolder();
+    return !sites.isReplaced()
+        && seen.since(replacedAt) < REPORT_WAIT_MS
+        && !last.equals(seen.node())
+        && seen.cluster().member(last) != null;
   }
 
   /** The last primary carries on if it is back in time: no other server has more WAL. */

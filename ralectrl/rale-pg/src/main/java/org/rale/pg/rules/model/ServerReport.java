@@ -34,6 +34,7 @@ import org.rale.agentkeys.Text;
  * @param slots the physical slots that it keeps for other servers
  * @param drill whether it runs for a drill, or still has the data of one (P-24). It is then neither
  *     {@code settled} nor {@code streaming}, and has no {@code token}
+ * @param replaces see {@link org.rale.agentkeys.Site#replaces}
  */
 public record ServerReport(
     String pairing,
@@ -51,7 +52,8 @@ public record ServerReport(
     long abandoned,
     long restoredOn,
     List<String> slots,
-    boolean drill) {
+    boolean drill,
+    long replaces) {
 
   /** A history of 10,000 promotions fits. */
   public static final int MAX_CHARS = 256 << 10;
@@ -101,7 +103,8 @@ public record ServerReport(
             Stream.of(fields.getOrDefault("slots", "").split(","))
                 .filter(slot -> Text.consistsOf(slot, "_"))
                 .toList(),
-            "1".equals(fields.get("drill"))));
+            "1".equals(fields.get("drill")),
+            number(fields, "replaces")));
   }
 
   private static long number(Map<String, String> fields, String name) {
@@ -126,7 +129,10 @@ public record ServerReport(
             "token=" + token,
             "abandoned=" + abandoned,
             "restored-on=" + restoredOn,
-            "slots=" + String.join(",", slots) + (drill ? " drill=1" : ""),
+            "slots="
+                + String.join(",", slots)
+                + (drill ? " drill=1" : "")
+                + (replaces == 0 ? "" : " replaces=" + replaces),
             Stream.concat(wal.forks().stream(), Stream.of(wal.end()))
                 .map(each -> each.timeline() + ":" + each.lsn())
                 .collect(Collectors.joining(",", "wal=", "")))
@@ -159,6 +165,7 @@ public record ServerReport(
         abandoned,
         restoredOn,
         slots,
-        drill);
+        drill,
+        replaces);
   }
 }

@@ -33,12 +33,17 @@ public record SiteMark(Site site, OtherSite other) {
     return site.encode() + "\n" + other.encode() + "\n";
   }
 
+  /** Returns whether the other site has replaced this one (P-20). */
+  public boolean isReplaced() {
+    return other.hasReplaced(site.state());
+  }
+
   /** Returns the newer value of each key. Among equals, this one counts. */
   public SiteMark merge(SiteMark copy) {
     SiteMark newer = copy.site.isNewerThan(site) ? copy : this;
     SiteMark older = copy.site.isNewerThan(site) ? this : copy;
     return newer.site.pairing().id().equals(older.site.pairing().id())
-        ? new SiteMark(newer.site, newer.other.raisedTo(older.other.state()))
+        ? new SiteMark(newer.site, newer.other.merge(older.other))
         : newer;
   }
 

@@ -34,7 +34,7 @@ public final class SiteAdvice {
       return new Refusal(
           false,
           "the other site was promoted after this one, and is running",
-          Phrases.sentence(SiteHints.SUPERSEDED) + insist);
+          Phrases.sentence(SiteHints.ofSuperseded(cluster)) + insist);
     }
     if (risk == Risk.MAY_BOTH_WRITE) {
       return new Refusal(

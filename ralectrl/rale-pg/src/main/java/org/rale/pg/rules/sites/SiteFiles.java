@@ -162,7 +162,8 @@ final class SiteFiles {
         primary ? abandoned(seen) : 0,
         wal.endOn(site.restoredOn()) > 0 ? site.restoredOn() : 0,
         seen.report().notes().slots().names(),
-        !real);
+        !real,
+        site.replaces());
   }
 
   /**

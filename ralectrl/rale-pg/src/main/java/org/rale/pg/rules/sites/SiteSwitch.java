@@ -73,7 +73,7 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
     COMMITS_SET_ASIDE,
     /** Like {@link #COMMITS_SET_ASIDE}, and a primary runs here that production may be using. */
     PRIMARY_GIVEN_UP,
-    /** This site may lack commits, and nothing keeps the other site from writing. */
+    /** This site may lack commits, and the other site may write until it learns of this. */
     COMMITS_LOST,
     /** Like {@link #COMMITS_LOST}, and a server that may be its primary replies with an error. */
     MAY_BOTH_WRITE,
@@ -214,7 +214,7 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
           ? new Refusal(
               false,
               "the other site was promoted after this one",
-              Phrases.sentence(SiteHints.SUPERSEDED))
+              Phrases.sentence(SiteHints.ofSuperseded(cluster)))
           : new Unchanged();
     }
     Refusal refusal = obstacleHere();
@@ -294,7 +294,8 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
   }
 
   /**
-   * @param bothWrite whether the administrator has accepted that both sites write
+   * @param bothWrite whether the administrator has accepted that both sites write. Otherwise the
+   *     other site is to stop when it learns of the promotion (P-20)
    */
   public Verdict promoteByForce(boolean bothWrite) {
     Site site = cluster.site();
@@ -309,6 +310,7 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
       return refusal;
     }
     Site promoted = site.become(SiteState.Role.WRITING, other.state());
+    promoted = bothWrite ? promoted : promoted.replacing(other.state());
     // A site that has only stayed out still knows which servers have its commits.
     // The primary of a drill must stop, because its settings end only with a restart (P-24).
     promoted =
@@ -344,7 +346,7 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
       return new Refusal(
           false,
           "the other site was promoted after this one",
-          Phrases.sentence(SiteHints.SUPERSEDED));
+          Phrases.sentence(SiteHints.ofSuperseded(cluster)));
     }
     return new Change(open(site), Risk.COMMITS_LOST);
   }

@@ -50,6 +50,9 @@ public final class Sites {
   /** Bounds the writes to the store if the answers keep changing. */
   private static final long RECORD_AGAIN_MS = 200;
 
+  /** Why a site that was replaced stops its primary, and releases the lock. */
+  public static final String REPLACED = "the other site has replaced this one";
+
   public final RemoteServers remote;
   public final Drill drill;
 
@@ -107,7 +110,8 @@ public final class Sites {
       remote.ask(seen, known, waits);
       orphanedAt = waits && lacksPrimary(seen) ? Math.min(orphanedAt, seen.now()) : Long.MAX_VALUE;
       known = new SiteMark(known.site(), remote.learn(seen, known.other(), isEditor(seen)));
-      if (!lock.held() && staysOut(seen) && !known.other().state().equals(before.other().state())) {
+      known = Takeover.learn(seen, known, remote);
+      if (!lock.held() && staysOut(seen) && isNews(known, before)) {
         // A request for the lock may still be waiting behind a slow read of the store.
         out.takeWrite();
       }
@@ -115,6 +119,11 @@ public final class Sites {
       // Questions may still be open when the pairing ends.
       remote.ask(seen, known, false);
     }
+  }
+
+  private static boolean isNews(SiteMark mark, SiteMark before) {
+    return !mark.other().state().equals(before.other().state())
+        || mark.isReplaced() != before.isReplaced();
   }
 
   /** A mark that is left from another pairing, or from its other side, must demote no site. */
@@ -200,9 +209,7 @@ public final class Sites {
    */
   public void record(Observation seen) {
     SiteMark stored = SiteMark.of(seen.cluster());
-    boolean urgent =
-        !known.site().equals(stored.site())
-            || !known.other().state().equals(stored.other().state());
+    boolean urgent = !known.site().equals(stored.site()) || isNews(known, stored);
     if (!known.equals(stored) && (urgent || seen.since(recordedAt) >= RECORD_AGAIN_MS)) {
       recordedAt = seen.now();
       ClusterState cluster = seen.cluster();
@@ -240,8 +247,24 @@ public final class Sites {
   public boolean isStoreBehind(Observation seen) {
     ClusterState cluster = seen.cluster();
     return known.site().isNewerThan(cluster.site())
+        || hasUnrecordedTakeover(seen)
         || (cluster.isRestored()
             && known.other().state().number() > cluster.otherSite().state().number());
+  }
+
+  /** Returns whether the other agents may not know yet that the site was replaced. */
+  public boolean hasUnrecordedTakeover(Observation seen) {
+    return known.isReplaced() && !SiteMark.of(seen.cluster()).isReplaced();
+  }
+
+  /** Returns whether the other site has replaced this one, so that no primary may start (P-20). */
+  public boolean isReplaced() {
+    return known.isReplaced();
+  }
+
+  /** Returns whether a primary that runs here must stop for the other site's (P-20). */
+  public boolean stopsPrimary(Observation seen) {
+    return Takeover.stopsPrimary(seen, known, remote);
   }
 
   /** Brings the mark and the report for the other site up to date. */
@@ -321,7 +344,7 @@ public final class Sites {
     }
     if (!known.site().isPaired()
         || known.site().state().isDrill()
-        || seen.since(primaryAt) < FAILOVER_MS) {
+        || (seen.since(primaryAt) < FAILOVER_MS && !known.isReplaced())) {
       return true;
     }
     if (staysOut(seen)) {
@@ -337,17 +360,17 @@ public final class Sites {
     return obstacle.isEmpty();
   }
 
-  /** Returns whether the other site was promoted while this one had no primary (P-20). */
+  /** Returns whether the other site has replaced this one, or was promoted in its absence. */
   public boolean staysOut(Observation seen) {
-    return seen.since(primaryAt) >= FAILOVER_MS
+    return (known.isReplaced() || seen.since(primaryAt) >= FAILOVER_MS)
         && known.other().state().supersedes(known.site().state());
   }
 
-  private static Problem superseded() {
+  private Problem superseded() {
     return Problem.of(
         ProblemCode.SITE_SUPERSEDED,
         "the other site was promoted after this one, so no primary is elected here",
-        SiteHints.SUPERSEDED);
+        known.isReplaced() ? SiteHints.REPLACED : SiteHints.SUPERSEDED);
   }
 
   public List<Problem> warnings() {

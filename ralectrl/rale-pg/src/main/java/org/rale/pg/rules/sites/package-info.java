@@ -29,7 +29,8 @@
  *
  * <p>Each command writes once, so it can be killed and repeated. {@code promote --force} skips the
  * checks of step 4. When the lost site boots, {@code Sites.mayElect} keeps it from electing a
- * primary, and {@code ColdBoot} makes it wait for an answer (P-20).
+ * primary, and {@code ColdBoot} makes it wait for an answer. If it was only cut off, {@code
+ * Takeover} stops its primary when the line returns (P-20).
  */
 @NullMarked
 package org.rale.pg.rules.sites;

@@ -89,7 +89,8 @@ final class SiteFormatsTest {
             2,
             3,
             List.of("one", "two"),
-            false);
+            false,
+            0);
     assertThat(report.encode()).isEqualTo(REPORT);
     assertThat(ServerReport.parse(REPORT)).contains(report);
     assertThat(ServerReport.parse("later=1 " + REPORT)).contains(report);

@@ -85,7 +85,8 @@ final class SiteSwitchTest {
               0,
               0,
               List.of(),
-              false);
+              false,
+              0);
       if (full) {
         return new SiteReply.ErrorReply(address, false, "too many clients");
       }

@@ -71,13 +71,13 @@ record SiteProcedures(TwoSites sites) {
     return Long.parseLong(server.sql("select count(*) from load"));
   }
 
-  /** The following site is promoted on a cut link. Both write until one of them is demoted. */
+  /** The following site is promoted with --both-write. Both write until one of them is demoted. */
   void drill(PgCluster follower, PgCluster demoted) {
     PgCluster production = sites.other(follower);
     Baseline before = production.baseline();
     Fault cut = sites.trunk().cut();
     Fault both = sites.allowBothToWrite();
-    promote(follower, "--force").require();
+    promote(follower, "--force", "--both-write").require();
     follower.awaitHealthy();
     Baseline rehearsal = follower.baseline();
 
@@ -88,7 +88,9 @@ record SiteProcedures(TwoSites sites) {
     before.assertSamePrimary();
     rehearsal.assertSamePrimary();
 
-    assertThat(demote(demoted).requireExit(1)).contains("s OF COMMITS", "--force");
+    if (demoted == production) {
+      assertThat(demote(demoted).requireExit(1)).contains("s OF COMMITS", "--force");
+    }
     demote(demoted, "--force").require();
     both.heal();
     sites.awaitFollowing(demoted);
