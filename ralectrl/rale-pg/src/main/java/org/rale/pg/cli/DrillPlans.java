@@ -36,9 +36,9 @@ final class DrillPlans {
                 ports,
                 answered
                     ? ", and that production's servers reach them."
-                    : ". PRODUCTION DOES NOT ANSWER: unless it can reach that port once the line is"
-                        + " back, it elects no primary after a boot until you run rale-pg site"
-                        + " confirm there."));
+                    : ". PRODUCTION DOES NOT ANSWER, so that is not checked for its servers. If it"
+                          + " boots and misses this site's answer, it elects no primary until you"
+                          + " run rale-pg site confirm there."));
     steps.add(
         "Promote the server with the most WAL for a drill."
             + " Production goes on, but HAS NO SECOND SITE until the drill has ended and this site"
@@ -105,7 +105,8 @@ final class DrillPlans {
         .noneMatch(SiteReply.Answer::isPrimary)) {
       steps.add(
           "No primary of production answers. Until one does, the servers keep the drill's data, and"
-              + " fail the health checks that route clients.");
+              + " fail the health checks that route clients. If production then boots and misses"
+              + " this site's answer, run rale-pg site confirm there.");
     }
     return steps;
   }

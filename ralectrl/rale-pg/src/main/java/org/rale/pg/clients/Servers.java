@@ -17,6 +17,7 @@ import org.rale.agentkeys.diagnosis.SiteSummary;
 import org.rale.client.output.Failure;
 import org.rale.pg.config.Settings;
 import org.rale.pg.rules.model.Policy;
+import org.rale.pg.rules.sites.DrillSwitch;
 
 /**
  * The database servers of a cluster, including those that are down, ordered by name.
@@ -40,8 +41,10 @@ public record Servers(
       Address address = server.address();
       if (address != null) {
         // A server that has been down since a drill is still recorded with that port (P-24).
-        boolean moved = address.port() == local.address().port() + state.site().drillShift();
-        Address usual = moved ? new Address(address.host(), local.address().port()) : address;
+        int shift = state.site().drillShift();
+        boolean moved =
+            Math.abs(address.port() - shift - local.address().port()) * 2 < Math.abs(shift);
+        Address usual = moved ? new Address(address.host(), address.port() - shift) : address;
         servers.put(server.name(), assumed(server.name(), usual, local));
       }
     }
@@ -70,7 +73,10 @@ public record Servers(
     site.in(Condition.PRIMARY, Condition.STREAMING, Condition.WAITING)
         .forEach(server -> usual.add(server.address().port()));
     for (SiteSummary.Server server : site.servers()) {
-      if (!usual.contains(server.address().port())) {
+      int port = server.address().port();
+      if (!usual.contains(port)
+          && (server.answer().condition() == Condition.DRILL
+              || usual.contains(port - DrillSwitch.DEFAULT_PORT_SHIFT))) {
         throw Failure.failed(
             "%s of the other site was last seen at %s, which may be the port of a drill"
                 .formatted(server.name(), server.address().display()),

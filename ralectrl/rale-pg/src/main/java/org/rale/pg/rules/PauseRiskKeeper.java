@@ -8,6 +8,7 @@ import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Inventory;
 import org.rale.agentkeys.Key;
+import org.rale.agentkeys.KnownServer;
 import org.rale.agentkeys.PauseRisks;
 import org.rale.agentkeys.UnloggedTables;
 import org.rale.agentkeys.Update;
@@ -39,7 +40,9 @@ final class PauseRiskKeeper {
     PauseRisks stored = PauseRisks.of(seen.cluster());
     PauseRisks next =
         stored.next(
-            present(seen, inventory), name -> isSettled(name, inventory), seen.epochMs() / 1000);
+            present(seen, inventory),
+            name -> isSettled(name, inventory, haveListedSlots(seen.cluster())),
+            seen.epochMs() / 1000);
     if (next.isEmpty() ? !seen.cluster().has(Key.PAUSE_RISKS) : next.equals(stored)) {
       return false;
     }
@@ -75,14 +78,28 @@ final class PauseRiskKeeper {
         });
   }
 
+  /** A standby that is down, or has just started, does not show that it lacks a copy. */
+  static boolean haveListedSlots(ClusterState cluster) {
+    for (KnownServer server : cluster.servers()) {
+      AgentReport member = cluster.member(server.name());
+      if (!server.name().equals(cluster.holder())
+          && (member == null
+              || (member.mayLead() && member.agent().inventory().slotStates() == null))) {
+        return false;
+      }
+    }
+    return true;
+  }
+
   /**
    * Each new slot lacks its copies at first, which must not slow failovers down for a day. Nor must
    * a slot that the administrator has given up.
    */
-  static boolean isSettled(String name, Inventory inventory) {
+  static boolean isSettled(String name, Inventory inventory, boolean copiesKnown) {
     return !name.equals(PauseRisks.UNLOGGED)
         && (inventory.acceptsLossOf(name)
-            || inventory.physicalSlots().contains(name)
-            || inventory.failoverSlots().contains(name));
+            || (copiesKnown
+                && (inventory.physicalSlots().contains(name)
+                    || inventory.failoverSlots().contains(name))));
   }
 }

@@ -66,14 +66,17 @@ class ClientFilesTest {
             Map.of(
                 "site", "version=1 role=following number=2 drill-shift=7",
                 "node/pg2", "conn=db2:6007 state=replica drill-shift=7",
-                "server/pg3", "conn=db3:5439",
-                "server/pg4", "conn=db4:5433"));
+                "server/pg3", "conn=db3:5440",
+                "server/pg4", "conn=db4:5434"));
     assertThat(own.all())
         .extracting(server -> server.address().port())
-        .containsExactly(5432, 6000, 5432, 5433);
+        .containsExactly(5432, 6000, 5433, 5434);
 
     own.requireNoDrillPort(otherSite(5432, Condition.UNREACHABLE));
     own.requireNoDrillPort(otherSite(7000, Condition.STREAMING));
+    own.requireNoDrillPort(otherSite(7000, Condition.UNREACHABLE));
+    assertThatThrownBy(() -> own.requireNoDrillPort(otherSite(7000, Condition.DRILL)))
+        .hasMessageContaining("far:7000");
     for (Condition condition : List.of(Condition.DRILL, Condition.UNREACHABLE)) {
       assertThatThrownBy(() -> own.requireNoDrillPort(otherSite(15432, condition)))
           .hasMessageContaining("far:15432");

@@ -5,6 +5,7 @@ import static org.rale.pg.rules.cycle.Observation.LONG_AGO;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -48,6 +49,10 @@ public final class RemoteServers {
   private final Map<Address, Question> questions = new HashMap<>();
   private String pairing = "";
   private List<Address> addresses = List.of();
+
+  /** Further addresses that are asked, with the server that may be at each. */
+  private Map<Address, String> spares = Map.of();
+
   private Map<String, Address> callers = Map.of();
   private boolean urgent;
 
@@ -64,10 +69,11 @@ public final class RemoteServers {
     urgent = hurry;
     pairing = known.site().pairing().id();
     addresses = known.site().isPaired() ? List.copyOf(known.other().servers().values()) : List.of();
-    questions
-        .entrySet()
-        .removeIf(each -> !each.getValue().open && !addresses.contains(each.getKey()));
-    for (Address address : addresses) {
+    spares = isSearching(seen, known) ? spareAddresses(seen, known.other()) : Map.of();
+    List<Address> asked = new ArrayList<>(addresses);
+    asked.addAll(spares.keySet());
+    questions.entrySet().removeIf(each -> !each.getValue().open && !asked.contains(each.getKey()));
+    for (Address address : asked) {
       Question question = questions.computeIfAbsent(address, _ -> new Question());
       if (seen.now() >= dueAt(question)) {
         question.open = true;
@@ -75,6 +81,35 @@ public final class RemoteServers {
         out.emit(new Action.AskSite(address));
       }
     }
+  }
+
+  /**
+   * A drill may have begun or ended while this site was down. The other site's agents would tell
+   * their new ports, but a primary that waits to resume admits no session.
+   */
+  private boolean isSearching(Observation seen, SiteMark known) {
+    return known.site().state().writes()
+        && !seen.cluster().hasPrimary()
+        && addresses.stream().allMatch(each -> replyOf(seen, each) instanceof SiteReply.Silence);
+  }
+
+  /** Returns where the servers would be in a drill on the default port, and after any drill. */
+  private static Map<Address, String> spareAddresses(Observation seen, OtherSite other) {
+    int shift = DrillSwitch.DEFAULT_PORT_SHIFT;
+    Map<Address, String> found = new LinkedHashMap<>();
+    other
+        .servers()
+        .forEach((name, known) -> {
+          for (int port :
+              List.of(seen.policy().address().port(), known.port() - shift, known.port() + shift)) {
+            if (port > 0 && port <= 65_535) {
+              found.put(new Address(known.host(), port), name);
+            }
+          }
+        });
+    other.servers().values().forEach(found::remove);
+    seen.cluster().servers().forEach(local -> found.remove(local.address()));
+    return found;
   }
 
   public long dueAt() {
@@ -172,6 +207,11 @@ public final class RemoteServers {
     } else if (answers.isEmpty()) {
       shown.forEach(servers::putIfAbsent);
     }
+    spares.forEach((address, name) -> {
+      if (replyOf(seen, address) instanceof SiteReply.Answer answer && answer.node().equals(name)) {
+        servers.put(name, address);
+      }
+    });
     // An agent logs in to such an address as to the other site, which would break its replication.
     seen.cluster().servers().forEach(local -> servers.values().remove(local.address()));
     return other.withServers(servers);

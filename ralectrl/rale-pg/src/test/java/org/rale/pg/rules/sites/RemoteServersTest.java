@@ -95,6 +95,37 @@ final class RemoteServersTest {
   }
 
   @TestFactory
+  Stream<DynamicTest> siteWithoutAPrimaryLooksForADrillOnItsOtherPort() {
+    Address moved = new Address("x", 15432);
+    return new Guarded(
+            "x=x:15432",
+            f -> {
+              f.site(WRITING);
+              f.reply(new SiteReply.Silence(X, "refused"));
+              f.reply(new SiteReply.Silence(Y, "refused"));
+            },
+            f -> {
+              f.sites().ask(f.seen());
+              f.reply(
+                  new SiteReply.Answer(
+                      moved, SiteFixture.report("x", ""), false, 0, 0, 0, 0, false));
+              return f.sites().other().servers();
+            })
+        .unless("a server answers", f -> f.answer("y", ""))
+        .unless(
+            "a server replies with an error",
+            f -> f.reply(new SiteReply.ErrorReply(Y, false, "full")))
+        .unless("the site follows", f -> f.site("role=following number=6"))
+        .unless(
+            "it has a primary",
+            f -> {
+              f.member("pg1", "state=primary");
+              f.put("primary=pg1 i 3");
+            })
+        .tests();
+  }
+
+  @TestFactory
   Stream<DynamicTest> conditionOfAServerFollowsFromItsReply() {
     return new Guarded(
             "UNREACHABLE",
