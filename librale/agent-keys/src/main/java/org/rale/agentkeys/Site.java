@@ -115,6 +115,11 @@ public record Site(
     return (state.writes() || state.isDrill()) && required != null;
   }
 
+  /** Returns whether it has been promoted by force, and has yet to choose its first primary. */
+  public boolean isTakingOver() {
+    return state.writes() && Position.ZERO.equals(required);
+  }
+
   /** Returns whether no server may take the lock. */
   public boolean hasNoLeader() {
     return state.follows() || isChoosing();

@@ -47,7 +47,10 @@ public record ForcedFailover(ClusterState state, AgentReport target) {
   }
 
   private static AgentReport requireStandby(ClusterState state, String name) throws Failure {
-    if (!state.isRestored()) {
+    AgentReport target = state.member(name);
+    // No election chooses a reset server, even if it is all that a site has after a disaster.
+    boolean lastResort = target != null && wasReset(target) && state.site().isTakingOver();
+    if (!state.isRestored() && !lastResort) {
       SiteRefusal.requireOwnPrimary(state);
     }
     // The lock in a restored store is that of the backup.
@@ -56,7 +59,6 @@ public record ForcedFailover(ClusterState state, AgentReport target) {
           state.holder() + " holds the lock", "Use rale-pg switchover, which loses nothing.");
     }
     PlannedSwitchover.requireNoMaintenance(state);
-    AgentReport target = state.member(name);
     if (target == null || !(wasReset(target) || isRunningStandby(target))) {
       throw Failure.failed(name + " is not a running standby", "See rale-pg list.");
     }

@@ -37,8 +37,8 @@ final class DrillPlans {
                 answered
                     ? ", and that production's servers reach them."
                     : ". PRODUCTION DOES NOT ANSWER, so that is not checked for its servers. If it"
-                          + " boots and misses this site's answer, it elects no primary until you"
-                          + " run rale-pg site confirm there."));
+                        + " boots and misses this site's answer, it elects no primary until you"
+                        + " run rale-pg site confirm there."));
     steps.add(
         "Promote the server with the most WAL for a drill."
             + " Production goes on, but HAS NO SECOND SITE until the drill has ended and this site"

@@ -13,6 +13,7 @@ import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Cutover;
 import org.rale.agentkeys.TaskProgress;
 import org.rale.pg.archive.UnarchivedWal;
+import org.rale.pg.config.Sibling;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
@@ -84,6 +85,7 @@ public final class JobRun {
       if (job instanceof Job.Recover || job instanceof Job.Rewind || job instanceof Job.Clone) {
         // The rules may have decided before the backup was restored.
         RecoveryTarget.requireNone(host.data());
+        requireResetDataKept(job);
       }
       result = dispatch(job, local, cluster);
     } catch (OperationException e) {
@@ -93,6 +95,14 @@ public final class JobRun {
     }
     boolean failed = result instanceof Job.Result.Refused || result instanceof Job.Result.Failed;
     return failed && runner.cancelled() ? new Job.Result.Refused("it was cancelled") : result;
+  }
+
+  /** The rules may have planned the job before pg_resetwal ran, and then plan again (P-25). */
+  private void requireResetDataKept(Job job) throws OperationException {
+    boolean allowed = job instanceof Job.Clone clone && (clone.keep() || clone.overwrites());
+    if (!allowed && host.data().resetTrace().isRecorded() && !host.data().has(Sibling.INCOMPLETE)) {
+      throw new OperationException("the WAL was reset meanwhile, so the data must be kept");
+    }
   }
 
   /**

@@ -240,8 +240,11 @@ final class FollowingSite implements AgentRole {
     if (seen.data().system().isEmpty() || seen.data().role() == Data.Role.HALF_REWOUND) {
       return false;
     }
+    // Reset data show no timeline, and their clone keeps them anyway.
     return !primary.system().equals(seen.data().system())
-        || (primary.restoredOn() != 0 && seen.data().wal().endOn(primary.restoredOn()) == 0);
+        || (primary.restoredOn() != 0
+            && seen.data().role() != Data.Role.RESET
+            && seen.data().wal().endOn(primary.restoredOn()) == 0);
   }
 
   private void keepFormerDatabase(Observation seen, ServerReport primary) {

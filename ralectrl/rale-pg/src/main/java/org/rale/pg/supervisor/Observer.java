@@ -225,7 +225,8 @@ final class Observer {
       trace.record(known);
       host.log().warn("pg_resetwal has reset the WAL in " + directory.path());
     }
-    searchedForReset = known;
+    // pg_resetwal writes the control file first, and leaves its other traces later.
+    searchedForReset = known.minimalWal() ? null : known;
     return trace.isRecorded();
   }
 

@@ -257,7 +257,9 @@ final class Starter {
       ResetStart.prepare(host);
     }
     ControlFile control = data.control();
-    if (control.minimalWal()) {
+    if (control.minimalWal() && data.resetTrace().isFound(control)) {
+      throw new OperationException("pg_resetwal has just reset the WAL", "see rale-pg list");
+    } else if (control.minimalWal()) {
       throw new OperationException(
           "no standby can follow a database that ran with wal_level minimal",
           "set wal_level to replica and max_wal_senders to 10, remove any standby.signal, and run once as %s: %s --single -D %s template1"

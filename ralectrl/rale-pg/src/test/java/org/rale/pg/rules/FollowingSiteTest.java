@@ -23,6 +23,7 @@ import org.rale.pg.rules.model.Job;
 import org.rale.pg.rules.model.Policy;
 import org.rale.pg.rules.model.Server;
 import org.rale.pg.rules.model.SiteReply;
+import org.rale.pg.rules.model.Wal;
 
 final class FollowingSiteTest {
   private static final String FOLLOWS_X = "Follow[source=x:5432]";
@@ -151,6 +152,24 @@ final class FollowingSiteTest {
               f.put("system=8");
               f.stop();
               f.role = Data.Role.HALF_REWOUND;
+            })
+        .tests();
+  }
+
+  @TestFactory
+  Stream<DynamicTest> resetDataAreNotTakenForThoseFromBeforeARestore() {
+    return new Guarded(
+            KEEPS,
+            f -> {
+              f.answer("x", PRIMARY + " restored-on=5 wal=2:100,3:300,5:900");
+              f.stop();
+            },
+            FollowingSiteTest::stepMarked)
+        .unless(
+            "its WAL was reset",
+            f -> {
+              f.role = Data.Role.RESET;
+              f.wal = Wal.NONE;
             })
         .tests();
   }

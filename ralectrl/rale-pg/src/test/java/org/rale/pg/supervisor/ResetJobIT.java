@@ -14,6 +14,7 @@ import org.rale.pg.host.WalDirectory;
 import org.rale.pg.rules.model.Command;
 import org.rale.pg.rules.model.Data;
 import org.rale.pg.rules.model.Job;
+import org.rale.pg.rules.model.Report;
 import org.rale.pg.rules.model.Server;
 import org.rale.pg.server.session.Tools;
 
@@ -44,6 +45,8 @@ final class ResetJobIT {
     standby.promote(2);
     assertThat(server.run(server.cloneOf(standby, Job.Clone.Method.IN_PLACE)).problem())
         .contains("is not overwritten");
+    assertThat(server.run(server.cloneOf(standby, /* keep= */ false)).problem())
+        .contains("must be kept");
     server.complete(server.cloneOf(standby, /* keep= */ true));
     assertThat(server.poll().data().role()).isEqualTo(Data.Role.STANDBY);
     server.follow(standby);
@@ -95,6 +98,29 @@ final class ResetJobIT {
     assertThat(server.poll().data().role()).isEqualTo(Data.Role.PRIMARY);
 
     reset(server, "--force");
+    assertThat(server.poll().data().role()).isEqualTo(Data.Role.RESET);
+  }
+
+  @Test
+  void p25ResetIsFoundAlthoughAPollOrAStartHasComeInBetween(TestCluster cluster) throws Exception {
+    TestServer server = cluster.primary(Layout.PLAIN);
+    server.poll();
+    server.stop();
+    Path wal = server.data().file("pg_wal");
+    Path before = cluster.shared("wal").resolve("before");
+    Path after = before.resolveSibling("after");
+    Tools tools = new Tools(server.host(), new Runner(server.host()));
+    tools.require(List.of("cp", "-a", wal.toString(), before.toString()));
+    reset(server);
+    // pg_resetwal has replaced the control file, and has yet to touch the WAL.
+    Files.move(wal, after);
+    Files.move(before, wal);
+    assertThat(server.poll().data().role()).isEqualTo(Data.Role.PRIMARY);
+    Disk.delete(wal);
+    Files.move(after, wal);
+
+    Report report = server.poll(new Command.Start(null, ""));
+    assertThat(report.failure()).contains("pg_resetwal").doesNotContain("--single");
     assertThat(server.poll().data().role()).isEqualTo(Data.Role.RESET);
   }
 

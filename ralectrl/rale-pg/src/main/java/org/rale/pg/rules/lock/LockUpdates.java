@@ -143,6 +143,9 @@ public final class LockUpdates {
    */
   public static Update forceReset(ClusterState state, String server, long reservedMs) {
     Update update = force(state, server, reservedMs);
+    if (state.site().isTakingOver() && !state.isRestored()) {
+      update = update.put(Key.SITE, state.site().opened().encode());
+    }
     return state.has(Key.SYNC) ? update : update.put(Key.SYNC, Quorum.NONE.encode(server, 0));
   }
 

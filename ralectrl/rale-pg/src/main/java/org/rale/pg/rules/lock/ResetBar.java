@@ -43,7 +43,7 @@ public final class ResetBar {
 
   private static String hint(Observation seen) {
     ClusterState cluster = seen.cluster();
-    if (cluster.site().hasNoLeader()) {
+    if (cluster.site().hasNoLeader() && !cluster.site().isTakingOver()) {
       return "it is cloned once either site has a primary, and its data are kept";
     }
     String force = "accept the loss with rale-pg failover --to " + seen.node();

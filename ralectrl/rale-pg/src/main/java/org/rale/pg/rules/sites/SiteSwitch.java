@@ -15,6 +15,7 @@ import org.rale.agentkeys.KnownServer;
 import org.rale.agentkeys.OtherSite;
 import org.rale.agentkeys.Phrases;
 import org.rale.agentkeys.Position;
+import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.Site;
 import org.rale.agentkeys.SiteHints;
 import org.rale.agentkeys.SiteSplit;
@@ -352,8 +353,11 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
   }
 
   private Optional<Verdict> candidateless() {
+    // A server whose WAL was reset then waits for an administrator's choice (P-25).
     boolean hasCandidate =
-        cluster.members().stream().anyMatch(each -> each.mayLead() && each.timeline() > 0);
+        cluster.members().stream()
+            .anyMatch(each ->
+                each.mayLead() && (each.timeline() > 0 || each.hasProblem(ProblemCode.WAL_RESET)));
     return hasCandidate
         ? Optional.empty()
         : Optional.of(
