@@ -38,7 +38,7 @@ public record PauseRisks(Map<String, Long> endedAt) {
         .entrySet().stream()
             .filter(each -> each.getValue() >= 0 && isEntry(each.getKey()))
             .sorted(
-                Comparator.comparing(
+                Comparator.comparingLong(
                     each -> each.getValue() == 0 ? Long.MIN_VALUE : -each.getValue()))
             .limit(MAX_ENTRIES)
             .forEach(each -> kept.put(each.getKey(), each.getValue()));

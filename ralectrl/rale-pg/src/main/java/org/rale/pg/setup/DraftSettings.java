@@ -173,7 +173,7 @@ final class DraftSettings {
       var _ = Settings.of(SettingsFile.of(file, values).withoutStoreCredentials());
     } catch (Failure e) {
       throw Failure.usage(
-          e.getMessage().replace(file + ": ", ""),
+          String.valueOf(e.getMessage()).replace(file + ": ", ""),
           "Give a lower "
               + TOLERANCE_OPTION
               + ". To go beyond it later, raise ttl in rale-pg.conf.");

@@ -82,7 +82,7 @@ final class ServerLog {
       int length = Math.clamp(bytes - before.offset(), 0, Math.min(TAIL_BYTES, last.limit()));
       return new Start(
           Math.max(0, before.offset() - bytes),
-          new String(last.array(), last.limit() - length, length, StandardCharsets.UTF_8));
+          StandardCharsets.UTF_8.decode(last.slice(last.limit() - length, length)).toString());
     });
   }
 

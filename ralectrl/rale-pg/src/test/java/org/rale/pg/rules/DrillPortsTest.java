@@ -172,7 +172,7 @@ final class DrillPortsTest {
     SiteFixture f = new SiteFixture();
     f.put(FOLLOWERS);
 
-    assertThat(SiteFollowers.of(f.seen().cluster()).names()).isEmpty();
+    assertThat(SiteFollowers.of(f.seen().cluster()).has("pg1")).isFalse();
     assertThat(SiteFollowers.adding("pg2", f.seen().cluster()).changes().getFirst().value())
         .endsWith(" servers=pg1,pg2 moving=pg2");
   }

@@ -93,13 +93,13 @@ public record DrillTrial(Map<String, Address> servers, List<String> answered) {
       if (member == null
           || !server.getValue().equals(member.address())
           || member.state() != AgentReport.State.REPLICA) {
-        boolean explained = member != null && member.agent().problem() != null;
+        String problem =
+            member == null || member.agent().problem() == null
+                ? ""
+                : " (" + member.agent().problemText() + ")";
         return refusal(
             "%s has not started on the drill's port %d%s"
-                .formatted(
-                    name,
-                    server.getValue().port(),
-                    explained ? " (" + member.agent().problemText() + ")" : ""),
+                .formatted(name, server.getValue().port(), problem),
             "See rale-pg list. If another program has that port, stop it, " + OTHER_PORT);
       }
     }

@@ -14,12 +14,14 @@ import org.rale.agentkeys.Update;
  * The servers that have given up their source at this site since it began to follow: the value of
  * {@link Key#SITE_FOLLOWERS}. Only the store can give such a server a local source again, and the
  * store tells of a drill too. So it may miss the start of a drill, but no other server may (P-24).
+ *
+ * @param moving those of them whose agents can move to a drill's port. An agent of release 0.9
+ *     would join a drill on its usual one
  */
-public record SiteFollowers(List<String> names) {
+public record SiteFollowers(List<String> names, List<String> moving) {
 
-  /** An agent of release 0.9 would join a drill on its usual port, so it does not count. */
   public static SiteFollowers of(ClusterState cluster) {
-    return new SiteFollowers(listed(cluster, "moving"));
+    return new SiteFollowers(listed(cluster, "servers"), listed(cluster, "moving"));
   }
 
   private static List<String> listed(ClusterState cluster, String field) {
@@ -33,13 +35,10 @@ public record SiteFollowers(List<String> names) {
 
   /** Returns the update that adds a server. */
   public static Update adding(String node, ClusterState cluster) {
-    // BESIDE-0.9: its agents read only the first list, and would write the key again without it.
+    SiteFollowers before = of(cluster);
     String value =
         "version=1 since=%s servers=%s moving=%s"
-            .formatted(
-                period(cluster.site()),
-                with(node, listed(cluster, "servers")),
-                with(node, of(cluster).names));
+            .formatted(period(cluster.site()), with(node, before.names), with(node, before.moving));
     return Update.NONE.ifUnchanged(cluster, Key.SITE_FOLLOWERS).put(Key.SITE_FOLLOWERS, value);
   }
 
@@ -54,7 +53,8 @@ public record SiteFollowers(List<String> names) {
     return site.pairing().id() + "/" + site.state().number();
   }
 
+  /** Returns whether a drill may begin without this server. */
   public boolean has(String node) {
-    return names.contains(node);
+    return moving.contains(node);
   }
 }
