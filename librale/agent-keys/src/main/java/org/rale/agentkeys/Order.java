@@ -89,6 +89,15 @@ public record Order(String id, Task task, List<String> servers, Map<String, Stri
       return Text.printable(facts.getOrDefault(name, ""), MAX_CHARS);
     }
 
+    /** Returns a fact that has several lines, each of them like {@link #text}. */
+    public List<String> lines(String name) {
+      return facts
+          .getOrDefault(name, "")
+          .lines()
+          .map(line -> Text.printable(line, MAX_CHARS))
+          .toList();
+    }
+
     public String encode() {
       JsonLine json =
           JsonLine.object()

@@ -274,7 +274,7 @@ record BackupActions(
   static List<String> expiry(Dialog dialog, ClusterAdmin admin, PlanExpiry order, String server)
       throws Failure, InterruptedException {
     try (Orders orders = new Orders(admin, dialog::warn)) {
-      return orders.run(order, server).text("plan").lines().toList();
+      return orders.run(order, server).lines("plan");
     }
   }
 
