@@ -109,6 +109,36 @@ class TwoSitesIT {
   }
 
   @ClusterTest
+  void replacedSiteStopsEvenAcrossARebootAndCanBeChosenAfterAll(TwoSites sites) {
+    PgCluster first = sites.first();
+    PgCluster second = sites.second();
+    Fault cut = sites.trunk().cut();
+    Fault both = sites.allowBothToWrite();
+    promote(second, "--force").require();
+    second.awaitHealthy();
+    Baseline takeover = second.baseline();
+    first.awaitWritesAfter(WATCH);
+
+    cut.heal();
+    Until.holds("the first site has stopped", () -> hasNoPrimary(first));
+    first.store().awaitProblem(ProblemCode.SITE_SUPERSEDED);
+    both.heal();
+    cut = sites.trunk().cut();
+    sites.powerOff(first).heal();
+    first.awaitStore();
+    first.store().awaitProblem(ProblemCode.SITE_SUPERSEDED);
+    Until.remains("the first site stays out", WATCH, () -> hasNoPrimary(first));
+    cut.heal();
+    takeover.assertSamePrimary();
+
+    demote(second, "--force").require();
+    promote(first, "--force").require();
+    first.awaitHealthy();
+    sites.awaitFollowing(second);
+    assertThat(sites.requireLostCommitsKept(second)).isPositive();
+  }
+
+  @ClusterTest
   void switchIsRefusedOnACutLinkAndCanBeKilledRepeatedAndTakenBack(TwoSites sites) {
     PgCluster first = sites.first();
     PgCluster second = sites.second();
