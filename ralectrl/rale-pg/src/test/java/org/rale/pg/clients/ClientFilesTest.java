@@ -83,6 +83,18 @@ class ClientFilesTest {
     }
   }
 
+  @Test
+  void portOfADrillIsAlsoRecognizedByAServerThatHasReturnedFromIt() throws Failure {
+    List<SiteSummary.Server> servers =
+        List.of(
+            otherSite(7000, Condition.STREAMING).servers().getFirst(),
+            otherSite(17_000, Condition.UNREACHABLE).servers().getFirst());
+    SiteSummary site = new SiteSummary(SiteState.NONE, SiteState.NONE, servers, 0);
+    Servers own = servers(Map.of());
+
+    assertThatThrownBy(() -> own.requireNoDrillPort(site)).hasMessageContaining("far:17000");
+  }
+
   private static SiteSummary otherSite(int port, Condition condition) {
     Remote answer = new Remote("dr1", condition, Position.ZERO, "");
     SiteSummary.Server server = new SiteSummary.Server(new Address("far", port), answer);

@@ -74,7 +74,7 @@ final class DrillPortsTest {
   @CsvSource({
     "1, Change[",
     "-4408, Change[",
-    "60102, Change[",
+    "60103, Change[",
     "0, cannot use port 5432",
     "-4409, cannot use port 1023",
     "60104, cannot use port 65536",

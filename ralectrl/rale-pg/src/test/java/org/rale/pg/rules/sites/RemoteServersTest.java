@@ -125,6 +125,23 @@ final class RemoteServersTest {
         .tests();
   }
 
+  @Test
+  void otherPortsAreThoseOfNoKnownServer() {
+    SiteFixture f = new SiteFixture();
+    f.site(WRITING);
+    f.put("other-site=version=1 role=following number=3 servers=x/db1:16000,y/y:10000,z/y:55535");
+    f.put("server/pg1=conn=db1:26000");
+    f.sites().ask(f.seen());
+    f.sites().replied(new SiteReply.Silence(new Address("db1", 16000), "refused"));
+    f.sites().replied(new SiteReply.Silence(new Address("y", 10000), "refused"));
+    f.sites().replied(new SiteReply.Silence(new Address("y", 55535), "refused"));
+    var _ = f.decide(_ -> {});
+
+    assertThat(f.decide(f.sites()::ask))
+        .contains("db1:6000", "y:" + f.seen().policy().address().port(), "y:20000", "y:65535")
+        .doesNotContain("db1:26000", "y:0]");
+  }
+
   @TestFactory
   Stream<DynamicTest> conditionOfAServerFollowsFromItsReply() {
     return new Guarded(
