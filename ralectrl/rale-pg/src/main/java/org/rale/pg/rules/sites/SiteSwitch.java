@@ -255,11 +255,14 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
   private @Nullable Refusal obstacleOn(KnownServer server, List<SiteReply> local) {
     SiteReply.Answer own = answerOf(server.name(), local);
     if (own == null) {
+      // A server that has just been rewound admits no session until a primary has sent it WAL.
       return new Refusal(
           true,
           server.name() + " does not answer, so it is not known to have all WAL",
-          "Start that server. If it is gone, run rale-pg forget --node %s."
-              .formatted(server.name()));
+          cluster.member(server.name()) != null
+              ? "See rale-pg list." + AWAITS_PRIMARY
+              : "Start that server. If it is gone, run rale-pg forget --node %s."
+                  .formatted(server.name()));
     }
     if (own.mayWrite()) {
       return new Refusal(true, server.name() + " does not follow yet", "See rale-pg list.");

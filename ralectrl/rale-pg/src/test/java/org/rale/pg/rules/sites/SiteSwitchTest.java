@@ -348,6 +348,14 @@ final class SiteSwitchTest {
         new Case(verb, "y has not replayed", s -> s.y.settled = false),
         new Case(verb, "is not replaying, take the demotion back", s -> s.y.settled = false),
         new Case(verb, "b does not answer", s -> s.b.silent = true),
+        new Case(verb, "If it needs a primary to rewind", s -> s.b.silent = true),
+        new Case(
+            verb,
+            "Start that server. If it is gone",
+            s -> {
+              s.b.silent = true;
+              s.keys.remove(ClusterState.NODE + "b");
+            }),
         new Case(verb, "b does not follow yet", s -> s.b.writable = true),
         new Case(verb, "b has not replayed", s -> s.b.settled = false),
         new Case(verb, "is not replaying, take the demotion back", s -> s.b.settled = false),
