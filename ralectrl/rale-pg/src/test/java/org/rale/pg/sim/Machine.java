@@ -194,7 +194,7 @@ final class Machine {
   boolean syncs() {
     return !has(Trouble.DISK_HANGS)
         && !has(Trouble.DISK_FULL)
-        && (!has(Trouble.DISK_CRAWLS) || world.now() % Probes.CRAWL_MS < World.TICK_MS);
+        && (!has(Trouble.DISK_CRAWLS) || world.now() % Probes.crawlMs(world) < World.TICK_MS);
   }
 
   boolean reaches(Machine other) {

@@ -7,14 +7,21 @@ import org.rale.pg.rules.model.AgentInput;
 
 /** Answers an agent's probes of its disk, and of the servers' ports. */
 final class Probes {
-  static final long CRAWL_MS = 2000;
+  private static final long CRAWL_MS = 2000;
 
   private Probes() {}
+
+  /** A disk crawls if each sync outlasts stall_timeout, which is at least the tolerance. */
+  static long crawlMs(World world) {
+    return CRAWL_MS + Math.max(0, DataAtRisk.toleranceMs(world) - Plan.STALL_TIMEOUT_MS);
+  }
 
   static void probeDisk(AgentProcess agent) {
     Machine machine = agent.machine;
     long ms =
-        machine.has(Trouble.DISK_CRAWLS) ? CRAWL_MS : machine.has(Trouble.DISK_HANGS) ? 200 : 2;
+        machine.has(Trouble.DISK_CRAWLS)
+            ? crawlMs(machine.world)
+            : machine.has(Trouble.DISK_HANGS) ? 200 : 2;
     agent.after(
         ms,
         () -> {

@@ -144,6 +144,39 @@ final class LogKeeperTest {
         .toList();
   }
 
+  @Test
+  void partThatEndsFirstIsDeletedFirstWhateverItsName() throws IOException {
+    Path newer = Disk.withSuffix(log.file(), ".20200101-000000.000.gz");
+    Path older = Disk.withSuffix(log.file(), ".20200102-000000.000.gz");
+    for (Path part : List.of(older, newer)) {
+      Files.write(part, new byte[(int) bound.forOld()]);
+      Files.setLastModifiedTime(part, FileTime.from(now.minusSeconds(part.equals(older) ? 60 : 1)));
+    }
+
+    new OldLogs(log.file(), () -> now).prune(bound);
+
+    assertThat(parts()).containsExactly(newer);
+  }
+
+  @Test
+  void formerFileCountsTowardTheBoundAndIsNoMoreReadableThanTheLog() throws IOException {
+    Path former = Disk.withSuffix(log.file(), ".old");
+    Path full = Disk.withSuffix(log.file(), ".20200101-000000.000.gz");
+    Files.write(full, new byte[(int) bound.forOld()]);
+    Files.setLastModifiedTime(full, FileTime.from(now.minusSeconds(60)));
+    OldLogs old = new OldLogs(log.file(), () -> now);
+
+    for (String mode : List.of("rw-------", "rw-r-----")) {
+      Files.setPosixFilePermissions(log.file(), PosixFilePermissions.fromString(mode));
+      Files.writeString(former, "a line\n");
+      old.takeOver(former, bound);
+
+      assertThat(full).doesNotExist();
+      assertThat(Files.getPosixFilePermissions(parts().getLast()))
+          .isEqualTo(PosixFilePermissions.fromString(mode));
+    }
+  }
+
   private List<Integer> from(int first) {
     return IntStream.range(first, lines).boxed().toList();
   }
