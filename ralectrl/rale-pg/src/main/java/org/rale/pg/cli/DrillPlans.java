@@ -10,6 +10,7 @@ import org.rale.agentkeys.ClusterState;
 import org.rale.pg.admin.Exposure;
 import org.rale.pg.admin.SiteRoleChange.Proposal;
 import org.rale.pg.admin.SiteSurvey;
+import org.rale.pg.host.DrillOptions;
 import org.rale.pg.rules.model.SiteReply;
 import org.rale.pg.rules.sites.DrillSwitch;
 import org.rale.pg.rules.sites.DrillTrial;
@@ -86,7 +87,7 @@ final class DrillPlans {
   private static List<String> libraries(String preloaded) {
     return Stream.of(preloaded.split(","))
         .map(name -> name.replace("\"", "").strip())
-        .filter(name -> !name.isEmpty() && !name.matches("(.*/)?pg_cron(\\.so)?"))
+        .filter(name -> !name.isEmpty() && !DrillOptions.isCron(name))
         .distinct()
         .sorted()
         .toList();

@@ -140,13 +140,15 @@ record ListOutput(Screen screen, String cluster, StoreNodes store, Instant now) 
     String time = Successors.failoverTime(state);
     boolean lossless =
         !state.quorum().isEmpty() && state.members().stream().allMatch(ListOutput::keepsCommits);
+    String loss =
+        PauseRisks.of(state).isEmpty() ? "lose nothing." : "lose no row of a logged table.";
     if (time.isEmpty()) {
       return "is healthy. A failover "
-          + (lossless ? "would lose nothing." : "could lose the latest commits.");
+          + (lossless ? "would " + loss : "could lose the latest commits.");
     }
     return "is healthy. A failover would take about "
         + time
-        + (lossless ? " and lose nothing." : ", and could lose the latest commits.");
+        + (lossless ? " and " + loss : ", and could lose the latest commits.");
   }
 
   /** A standby in mode off has every commit now, but would lose some as the next primary. */

@@ -153,6 +153,12 @@ final class SiteDialog implements SiteRoleChange.Consent {
     if (proposal.risk() != Risk.NONE && state.hasPrimary()) {
       steps.add(givenUp(state, Instant.now()));
     }
+    if (state.site().replaces() != 0
+        && state.site().replaces() == proposal.basis().other().state().number()) {
+      steps.add(
+          "The other site, which this one has replaced, WRITES AGAIN once it learns of this"
+              + " demotion.");
+    }
     steps.addAll(DrillPlans.besideDrill(proposal));
     steps.add(whatEnds(losses.inventory()));
     steps.addAll(losses.tables());
@@ -237,9 +243,9 @@ final class SiteDialog implements SiteRoleChange.Consent {
         bothWrite || proposal.risk().needsBothWrite()
             ? "Nothing fences the other site, and it does not stop by itself."
             : "Record that this site replaces the other, which STOPS ITS PRIMARY once it reaches"
-                  + " the primary here. Nothing fences the other site: it keeps writing while it is"
-                  + " cut off, or if an agent of either site runs release 0.9. If it still runs,"
-                  + " stop it or keep all clients away from it.");
+                + " the primary here. Nothing fences the other site: it keeps writing while it is"
+                + " cut off, or if an agent of either site runs release 0.9. If it still runs,"
+                + " stop it or keep all clients away from it.");
     steps.add(whatEnds(Inventory.NONE));
     return steps;
   }

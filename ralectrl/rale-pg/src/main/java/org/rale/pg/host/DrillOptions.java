@@ -15,6 +15,12 @@ public final class DrillOptions {
   /** By this argument, the guard and later agents recognize such a server. */
   public static final String MARK = "rale.drill=on";
 
+  /** The setting that keeps pg_cron from starting jobs. */
+  public static final String CRON = "cron.launch_active_jobs";
+
+  /** This setting exists if the drill overrides shared_preload_libraries. */
+  public static final String UNLOADS = "rale.drill_unloads";
+
   private static final String SHIFT = "rale.drill_shift=";
 
   /** postmaster.opts has each argument in quotes. */
@@ -28,8 +34,13 @@ public final class DrillOptions {
    * value in the files neither is a mistake nor waits for a restart.
    */
   public static final String OVERRIDES =
-      "(concat(current_setting('rale.drill', true)) = 'on' and lower(concat(name)) in"
-          + " ('max_logical_replication_workers', 'archive_mode', 'cron.max_running_jobs'))";
+      """
+      (concat(current_setting('rale.drill', true)) = 'on'
+        and (lower(concat(name)) in ('max_logical_replication_workers', 'archive_mode')
+          or lower(concat(name)) = 'shared_preload_libraries'
+            and current_setting('%s', true) is not null))
+      """
+          .formatted(UNLOADS);
 
   private DrillOptions() {}
 
@@ -53,13 +64,16 @@ public final class DrillOptions {
       options.addAll(
           List.of(
               "port=" + confinement.addressOf(usual).port(),
-              "cron.launch_active_jobs=off",
-              // Older releases of pg_cron lack that setting.
-              "cron.max_running_jobs=0",
+              CRON + "=off",
               MARK,
               SHIFT + confinement.portShift()));
     }
     return options;
+  }
+
+  /** Returns whether an entry of shared_preload_libraries is pg_cron. */
+  public static boolean isCron(String library) {
+    return library.replace("\"", "").strip().matches("(.*/)?pg_cron(\\.so)?");
   }
 
   /** Reverses {@link #of} for a command line, or for the contents of postmaster.opts. */

@@ -240,9 +240,11 @@ public final class SiteSharing {
       settle(List.of());
       return;
     }
-    // A drill changes settings on purpose, for as long as the server has its data.
+    // A drill changes settings on purpose, from its trial until the server has lost its data.
     boolean follows =
-        cluster.site().state().follows() && !cluster.site().isOfDrill(self.timeline());
+        cluster.site().state().follows()
+            && !cluster.site().isOfDrill(self.timeline())
+            && self.traits().drillShift() == 0;
     Map<String, String> running =
         follows || writes()
             ? keys.settings(List.of(self)).getOrDefault(self.name(), Map.of())

@@ -31,6 +31,7 @@ import org.rale.pg.rules.model.Command;
 import org.rale.pg.rules.model.Confinement;
 import org.rale.pg.rules.model.Data;
 import org.rale.pg.server.configuration.ConfigurationKeeper;
+import org.rale.pg.server.configuration.OldCron;
 import org.rale.pg.server.configuration.SiteHbaLine;
 import org.rale.pg.server.data.RecoveryTarget;
 import org.rale.pg.server.data.Replacement;
@@ -285,6 +286,9 @@ final class Starter {
     RecoveryTarget.SETTINGS.forEach(name -> options.add(name + "="));
     options.add(SIGNATURE);
     options.addAll(settings.serverOptions(host.version()));
+    if (confinement.portShift() != 0) {
+      options.addAll(OldCron.options(host));
+    }
     options.addAll(DrillOptions.of(confinement, settings.address()));
     if (confinement.drill() || host.remote().own().isPaired()) {
       SiteHbaLine.prepareStart(configuration, confinement.drill());

@@ -214,6 +214,7 @@ class ListOutputTest {
     assertThat(list(raised + key).replaceAll("\\s+", " "))
         .contains(
             "is healthy",
+            "lose no row of a logged table.",
             "a failover would lose the slot feed and the rows of unlogged tables, so the agents"
                 + " wait out pauses of up to 5 s; for a failover in about a second, set"
                 + " pause_tolerance = 300ms");

@@ -1,7 +1,9 @@
 package org.rale.pg.supervisor;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,10 +38,7 @@ final class DrillJobIT {
         "max_logical_replication_workers = 3",
         "cron.launch_active_jobs = on");
     int usual = server.address().port();
-    int port;
-    try (ServerSocket free = new ServerSocket(0)) {
-      port = free.getLocalPort();
-    }
+    int port = freePort();
 
     start(server, Confinement.ofDrill(port - usual));
     server.promote(2);
@@ -80,6 +79,46 @@ final class DrillJobIT {
     server.await("subscriptions can run", () -> server.value(LAUNCHERS).equals("1"));
     server.await("it archives", () -> Files.exists(archive.resolve(segment)));
     assertThat(server.rows()).contains("test");
+  }
+
+  @Test
+  void drillStartsNoJobOfPgCronOfAnyRelease(TestCluster cluster) throws Exception {
+    TestServer production = cluster.primary(Layout.PLAIN);
+    assumeTrue(
+        production
+            .value("select count(*) from pg_available_extensions where name = 'pg_cron'")
+            .equals("1"),
+        "pg_cron is not installed");
+    TestServer server = cluster.standbyOf(production);
+    server.stop();
+    server.configure("shared_preload_libraries = 'pg_stat_statements, \"$libdir/pg_cron\"'");
+    String launchers = "select count(*) from pg_stat_activity where backend_type ~ 'pg_cron'";
+
+    start(server, Confinement.ofDrill(freePort() - server.address().port()));
+    server.promote(2);
+    server.sql("select pg_reload_conf()");
+
+    assertThat(
+            server.sql("select name from pg_settings where name = 'cron.database_name'").isEmpty()
+                || server
+                    .value("select setting from pg_settings where name = 'cron.launch_active_jobs'")
+                    .equals("off"))
+        .as("pg_cron is not loaded, or starts no job")
+        .isTrue();
+    assertThat(server.value("show shared_preload_libraries")).startsWith("pg_stat_statements");
+    assertThat(server.sql("select name from pg_file_settings where " + Configuration.HAS_ERROR))
+        .isEmpty();
+
+    server.stop();
+    start(server, Confinement.NONE);
+    server.promote(3);
+    server.await("pg_cron runs", () -> server.value(launchers).equals("1"));
+  }
+
+  private static int freePort() throws IOException {
+    try (ServerSocket free = new ServerSocket(0)) {
+      return free.getLocalPort();
+    }
   }
 
   private static void start(TestServer server, Confinement confinement) {

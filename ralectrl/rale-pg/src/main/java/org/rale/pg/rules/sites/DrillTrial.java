@@ -127,7 +127,7 @@ public record DrillTrial(Map<String, Address> servers, List<String> answered) {
       String name, Address address, Set<String> production, Map<String, Callers> callers) {
     String where = name + " at " + address.display();
     String hint =
-        "Open TCP %d on this site's database servers for those of both sites, %s"
+        "Open TCP %d on this site's database servers for those of both sites. If another program has that port, stop it, %s"
             .formatted(address.port(), OTHER_PORT);
     Callers own = callers.get(name);
     if (own == null) {

@@ -131,8 +131,7 @@ class TwoSitesIT {
     cut.heal();
     takeover.assertSamePrimary();
 
-    demote(second, "--force").require();
-    promote(first, "--force").require();
+    assertThat(demote(second, "--force").require()).contains("WRITES AGAIN");
     first.awaitHealthy();
     sites.awaitFollowing(second);
     assertThat(sites.requireLostCommitsKept(second)).isPositive();
