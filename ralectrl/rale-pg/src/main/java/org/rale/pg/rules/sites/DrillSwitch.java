@@ -117,7 +117,7 @@ public record DrillSwitch(SiteSwitch basis) {
             false,
             message,
             ("Start its agent, with release 0.10 or later, and let it reach raled. If that server"
-                 + " is gone, run rale-pg forget --node %s.")
+                    + " is gone, run rale-pg forget --node %s.")
                 .formatted(node));
   }
 
