@@ -187,6 +187,7 @@ class AgentCommandsIT {
 
   @Test
   void switchoverShowsProgressAndWaitsForThePromotion() throws Exception {
+    answerSurveys();
     RalePg command = start("", "switchover", "--to", "pg2", "--force");
     await("switchover", "to=pg2");
     assertThat(get("switchover-force")).isNotEmpty();
@@ -215,6 +216,7 @@ class AgentCommandsIT {
 
   @Test
   void switchoverPrintsOnlyTheRefusalOfItsOwnRequest() throws Exception {
+    answerSurveys();
     RalePg first = start("", "switchover");
     await("switchover", "to=any");
     put("switchover-refusal", "the~archive~is~slow");
@@ -231,6 +233,7 @@ class AgentCommandsIT {
 
   @Test
   void anInterruptedSwitchoverLeavesNoRequest() throws Exception {
+    answerSurveys();
     RalePg command = start("", "switchover");
     await("switchover", "to=any");
     command.process().destroy();
@@ -588,6 +591,16 @@ class AgentCommandsIT {
       ClusterState state = admin.state();
       write(state.request().answer(state, new Answer(outcome, message)));
     }
+  }
+
+  /** Lets the primary say in advance, for any survey, that it has no unlogged tables. */
+  private void answerSurveys() throws Exception {
+    String details =
+        """
+        {"version":1,"state":"leader","warnings":[],"inventory":{"postgres":150000,\
+        "physical_slots":[],"logical_slots":[],"survey":1000000000,"unlogged_tables":[]}}\
+        """;
+    write(Update.NONE.put("node/pg1", get("node/pg1"), 0).put("detail/node/pg1", details, 0));
   }
 
   private void write(Update update) throws Exception {
