@@ -33,6 +33,9 @@ public record Inventory(
   /** The setting that lists the warnings for states that the administrator intends. */
   public static final String ACCEPTED_WARNINGS = "accepted_warnings";
 
+  /** The one reported setting that describes the machine. Release 0.9 does not report it. */
+  public static final String LISTEN_ADDRESSES = "listen_addresses";
+
   /** A longer list of slots loses the names that sort last. */
   public static final int MAX_SLOTS = 128;
 

@@ -80,6 +80,10 @@ public final class SetupCommand implements Subcommand {
         Option.text("NODE", "This server's name (that of its raled).", "--node"),
         Option.text(
             "ADDRESS", "Where the others reach this server (its raled's address).", "--host"),
+        Option.text(
+            "LIST",
+            "Where PostgreSQL listens (in the primary's subnets; on the first server, *).",
+            "--listen-addresses"),
         Option.text("NUMBER", "PostgreSQL's port (5432).", "--port"),
         Option.text(
             "TIME",

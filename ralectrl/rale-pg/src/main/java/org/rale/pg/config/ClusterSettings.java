@@ -13,7 +13,8 @@ import org.rale.client.output.Failure;
 
 /**
  * The settings that describe the cluster rather than one machine. Each agent reports them, so that
- * they can be compared, and so that a further server can take them over.
+ * they can be compared, and so that a further server can take them over. Its listen_addresses are
+ * among them, because a further server derives its own from those.
  *
  * @param values by name, each in one spelling that rale-pg.conf accepts, except for {@link
  *     #COMMANDS}. An unset pause_tolerance is left out
@@ -68,6 +69,9 @@ public record ClusterSettings(Map<String, String> values, List<String> warnings)
     values.put(
         Setting.ACCEPTED_WARNINGS.name(),
         list(file.get(Setting.ACCEPTED_WARNINGS).entries().stream()));
+    values.put(
+        Inventory.LISTEN_ADDRESSES,
+        SettingKinds.listenAddresses(file.get(Setting.LISTEN_ADDRESSES)).replace("\"", ""));
     for (Setting<String> setting : COMMANDS) {
       values.put(setting.name(), file.get(setting).isEmpty() ? "" : Inventory.COMMAND);
     }
@@ -96,6 +100,7 @@ public record ClusterSettings(Map<String, String> values, List<String> warnings)
         .removeIf(
             name -> !values.containsKey(name) && !name.equals(Setting.PAUSE_TOLERANCE.name()));
     taken.entrySet().removeAll(values.entrySet());
+    taken.remove(Inventory.LISTEN_ADDRESSES);
     taken.remove(Setting.SHARED_CONFIGURATION.name());
     COMMANDS.forEach(setting -> taken.remove(setting.name()));
     return taken;

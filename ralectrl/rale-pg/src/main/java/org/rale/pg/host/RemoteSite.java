@@ -92,6 +92,11 @@ public final class RemoteSite {
    * client certificate nor an authority of this site may take part.
    */
   String login(int version) {
+    return login(passfile, version);
+  }
+
+  /** The same for a server that has no agent yet. */
+  public static String login(Path passfile, int version) {
     String quoted = passfile.toString().replace("\\", "\\\\").replace("'", "\\'");
     return ("user=%s password='' passfile='%s' sslmode=require channel_binding=require"
                 + " gssencmode=disable sslrootcert=%s sslcert=%s")

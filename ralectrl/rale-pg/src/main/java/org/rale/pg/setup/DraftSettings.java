@@ -21,6 +21,7 @@ import org.rale.pg.config.Settings;
 import org.rale.pg.config.SettingsFile;
 import org.rale.pg.host.Disk;
 import org.rale.request.NodeInfo;
+import org.rale.settings.ValueSyntax;
 
 /** The settings of this server: those of an existing rale-pg.conf, or of the one to be written. */
 final class DraftSettings {
@@ -55,6 +56,8 @@ final class DraftSettings {
           "superuser");
 
   private static final String TOLERANCE_OPTION = "--pause-tolerance";
+
+  private static final String LISTEN_OPTION = "--listen-addresses";
 
   /** No option of the command line: the bind_ip of this machine's raled. */
   static final String BIND_IP = "bind_ip";
@@ -132,6 +135,10 @@ final class DraftSettings {
         set(key, given);
       }
     }
+    String listened = options.get(LISTEN_OPTION);
+    if (listened != null) {
+      applyListenOption(listened);
+    }
     Map<String, String> ofCluster = settings().ofCluster().values();
     tolerance = options.get(TOLERANCE_OPTION);
     if (tolerance != null) {
@@ -141,6 +148,21 @@ final class DraftSettings {
           Traits.PAUSE_TOLERANCE,
           ofCluster.getOrDefault(Traits.PAUSE_TOLERANCE, ""));
     }
+  }
+
+  private void applyListenOption(String text) throws Failure {
+    ListenAddresses given = ListenAddresses.of(text);
+    if (given.items().isEmpty() || given.items().size() != ValueSyntax.list(text).size()) {
+      throw Failure.usage(
+          LISTEN_OPTION + " needs addresses or host names, or *",
+          "Separate them with commas, as in localhost,10.0.0.2.");
+    }
+    ListenAddresses present = ListenAddresses.of(values.getOrDefault(ListenAddresses.NAME, "*"));
+    ListenAddresses wanted = given.narrowlyReachableAt(get("host"), bindIp, "");
+    if (!present.equals(wanted) && !present.equals(given)) {
+      requireAgreement(LISTEN_OPTION, text, ListenAddresses.NAME, get(ListenAddresses.NAME));
+    }
+    set(ListenAddresses.NAME, wanted);
   }
 
   private void requireAgreement(String option, String given, String key, String present)
@@ -203,6 +225,12 @@ final class DraftSettings {
   void keepListening(String ofServer) {
     ListenAddresses kept = ListenAddresses.of(values.getOrDefault(ListenAddresses.NAME, ofServer));
     set(ListenAddresses.NAME, kept.reachableAt(get("host"), bindIp));
+  }
+
+  /** See {@link ListenAddresses#narrowlyReachableAt}. */
+  void listenOn(ListenAddresses list, String likely) {
+    ListenAddresses reachable = list.narrowlyReachableAt(get("host"), bindIp, likely);
+    set(ListenAddresses.NAME, reachable.items().isEmpty() ? "localhost" : reachable);
   }
 
   /**

@@ -8,11 +8,12 @@ import java.net.UnknownHostException;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.rale.agentkeys.Inventory;
 import org.rale.settings.ValueSyntax;
 
 /** A value of listen_addresses, which the set-up widens no more than replication requires. */
 record ListenAddresses(List<String> items) {
-  static final String NAME = "listen_addresses";
+  static final String NAME = Inventory.LISTEN_ADDRESSES;
 
   private static final ListenAddresses ALL = new ListenAddresses(List.of("*"));
   private static final String WILDCARD = "\\*|0\\.0\\.0\\.0|[0:]*:[0:]*";
@@ -43,6 +44,20 @@ record ListenAddresses(List<String> items) {
     boolean open =
         items.stream().anyMatch(item -> isWildcard(item) || !external(own(item)).isEmpty());
     return open ? this : ALL;
+  }
+
+  /**
+   * Like {@link #reachableAt}, but never resorts to all addresses.
+   *
+   * @param likely the address into which the host is probably translated; may be empty
+   */
+  ListenAddresses narrowlyReachableAt(String host, String bindIp, String likely) {
+    boolean unknown = bindIp.isEmpty() || isWildcard(bindIp);
+    ListenAddresses list = reachableAt(host, unknown && own(host).isEmpty() ? likely : bindIp);
+    if (!list.equals(ALL) || equals(ALL)) {
+      return list;
+    }
+    return likely.isEmpty() ? this : including(likely);
   }
 
   /** Like {@link #reachableAt}, without the address that served the former host. */
@@ -84,7 +99,7 @@ record ListenAddresses(List<String> items) {
         : own(item).contains(address);
   }
 
-  private static boolean isWildcard(String item) {
+  static boolean isWildcard(String item) {
     return item.matches(WILDCARD);
   }
 

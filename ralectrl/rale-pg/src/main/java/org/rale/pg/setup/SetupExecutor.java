@@ -61,6 +61,14 @@ final class SetupExecutor {
     }
     Installation programs = Installation.choose(plan.installations(), version);
     draft.set("bin_directory", programs.bin());
+    if (!plan.founds()) {
+      new InheritedAddresses(draft, listener)
+          .apply(
+              context.store(draft).read(),
+              token,
+              programs.version(),
+              (login, sql) -> programs.psql(postgres, login, sql).out().strip());
+    }
     draft.save(listener);
     if (plan.inherited() != null) {
       plan.inherited().report(listener);
