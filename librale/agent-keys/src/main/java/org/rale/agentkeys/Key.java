@@ -76,6 +76,8 @@ public enum Key {
   LAST_BACKUP("last-backup"),
   /** When the last backup ended that followed a gap in the archive, in epoch seconds. */
   GAP_BACKUP("gap-backup"),
+  /** The {@link BackupHold}, from a restore of the store until a retention is chosen. */
+  BACKUP_HOLD("backup-hold"),
 
   /** The {@link Site}, once the cluster has been paired with another. */
   SITE("site"),

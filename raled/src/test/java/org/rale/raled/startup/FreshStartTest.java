@@ -376,10 +376,29 @@ class FreshStartTest {
     Path backup = backup("pg/a/system", "pg/b/system", "pg/c/node/system", "pg/d/other");
     assertThat(run(null, "--restore", backup.toString())).isZero();
     DStore table = newCluster().table();
-    assertThat(table.size()).isEqualTo(7);
+    assertThat(table.size()).isEqualTo(9);
     assertThat(table.get(Bytes.utf8("pg/a/restored")).revision()).isGreaterThan(GAP);
     assertThat(table.get(Bytes.utf8("pg/b/restored")).revision()).isEqualTo(table.appliedIndex());
     assertThat(err()).contains("with 5 keys as of index 9", "see rale-pg list");
+  }
+
+  @Test
+  void b03RestoreDropsTheOrderAndHoldsTheBackupPolicy() throws Exception {
+    Path backup =
+        backup(
+            "pg/a/system",
+            "pg-config/a/backup",
+            "pg-config/a/order",
+            "pg/b/system",
+            "pg/b/backup-hold");
+    assertThat(run(null, "--restore", backup.toString())).isZero();
+    DStore table = newCluster().table();
+    assertThat(table.get(Bytes.utf8("pg-config/a/order"))).isNull();
+    assertThat(table.get(Bytes.utf8("pg-config/a/backup"))).isNotNull();
+    assertThat(table.get(Bytes.utf8("pg/a/backup-hold")).value().toText())
+        .isEqualTo("version=1 state=unconfirmed");
+    assertThat(table.get(Bytes.utf8("pg/b/backup-hold")).value().toText())
+        .isEqualTo("version=1 state=confirmed");
   }
 
   @Test

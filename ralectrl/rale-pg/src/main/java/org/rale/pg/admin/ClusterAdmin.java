@@ -9,6 +9,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.BackupHold;
+import org.rale.agentkeys.BackupPolicy;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.ConfigurationReport;
 import org.rale.agentkeys.Key;
@@ -215,7 +217,23 @@ public final class ClusterAdmin implements AutoCloseable {
   /** Stops the scheduled backups, and the reports on them. */
   public void disableBackups() throws Failure {
     configuration().setBackupPolicy(null);
-    write(Update.NONE.put(Key.LAST_BACKUP, 0).delete(Key.ARCHIVE_BACKLOG));
+    write(Update.NONE.put(Key.LAST_BACKUP, 0).delete(Key.ARCHIVE_BACKLOG).delete(Key.BACKUP_HOLD));
+  }
+
+  /**
+   * @param held whether the {@link BackupHold} is to stay. It ends last, so that an interruption
+   *     deletes nothing
+   */
+  public void enableBackups(BackupPolicy policy, boolean held) throws Failure {
+    if (BackupHold.of(state()) == BackupHold.CONFIRMED) {
+      // The agents would take the new policy for the restored one, and object.
+      write(Update.NONE.delete(Key.BACKUP_HOLD));
+    }
+    configuration().setBackupPolicy(policy);
+    write(
+        held
+            ? Update.NONE.put(Key.BACKUP_HOLD, BackupHold.UNCHOSEN.encode())
+            : Update.NONE.delete(Key.BACKUP_HOLD));
   }
 
   /** Applies an update, or explains why it was not applied. */

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import org.rale.agentkeys.BackupPolicy;
 import org.rale.agentkeys.ClusterState;
@@ -175,7 +176,12 @@ public final class BackupOrders {
     backupRun(policy).expire();
   }
 
-  public void takeBackup(BackupPolicy policy, boolean full) throws IOException, OperationException {
+  public void takeBackup(BackupPolicy given, boolean full) throws IOException, OperationException {
+    // A restored store may name a stanza that gets no WAL any more.
+    BackupPolicy policy =
+        Branches.archivesTo(given, host)
+            ? given
+            : Objects.requireNonNull(new KnownSchedule(host).inForce(given, cluster));
     BackupTimer.ownCatalog(Repository.of(tools, policy), cluster);
     Catalog.Backup backup =
         backupRun(policy)

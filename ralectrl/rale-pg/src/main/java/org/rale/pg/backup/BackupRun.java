@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import org.rale.agentkeys.BackupHold;
 import org.rale.agentkeys.BackupPolicy;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.SiteSplit;
@@ -134,6 +135,9 @@ record BackupRun(
     }
     if (!retention.automatic()) {
       return backup;
+    } else if (isHeld()) {
+      warn.accept(BackupHold.CONSEQUENCE + ": see rale-pg check");
+      return backup;
     }
     if (occasion == Occasion.ARCHIVE_GAP) {
       return backup;
@@ -179,6 +183,11 @@ record BackupRun(
         && (SiteSplit.of(cluster).bothWrite() || SiteSummary.of(cluster).primary().isPresent());
   }
 
+  /** Nothing may expire while this holds, whichever policy was passed in. */
+  private boolean isHeld() {
+    return BackupHold.of(cluster).holds();
+  }
+
   private boolean isContested() {
     return cluster.site().state().supersedes(cluster.otherSite().state());
   }
@@ -217,6 +226,9 @@ record BackupRun(
 
   /** Applies the retention, even to the last sound backup and to the ways back. */
   void expire() throws IOException, OperationException {
+    if (isHeld()) {
+      throw new OperationException(BackupHold.CONSEQUENCE, "see rale-pg check");
+    }
     BackupSeries series = series(repository.catalog()).sparingNone();
     expire(
         repository.retention(policy.keep()).allowingFor(series, Instant.now()),

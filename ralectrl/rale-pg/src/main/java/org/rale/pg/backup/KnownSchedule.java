@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.BackupHold;
 import org.rale.agentkeys.BackupPolicy;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Key;
@@ -17,21 +18,81 @@ import org.rale.pg.managers.ServerConfiguration;
 
 /**
  * This server's record that backups are enabled, by which it notices that a rebuilt or restored
- * store has lost their schedule. Only an administrator may write that again.
+ * store has lost their latest policy. Only an administrator may write that again.
  */
 public record KnownSchedule(Host host) {
   /** Any form of {@link BackupPolicy#archiveCommand}. Release 0.5 left no other trace. */
   private static final Pattern OWN_COMMAND =
       Pattern.compile("pgbackrest .*--stanza=\\S+ --pg1-path=\"\\$\\(.*pwd -P.*\\)\" archive-push");
 
-  /** Follows the store. */
+  /**
+   * Returns what this server's record makes of the hold on a restored policy. One objection
+   * outweighs any confirmation, and a server without a record has no say.
+   */
+  public BackupHold review(@Nullable BackupPolicy policy, ClusterState cluster) {
+    BackupHold hold = BackupHold.of(cluster);
+    if (hold == BackupHold.NONE || hold == BackupHold.UNCHOSEN || hold == BackupHold.MOVED) {
+      return hold;
+    }
+    BackupPolicy known = recorded();
+    if (known == null || hasEnded(policy, cluster)) {
+      return hold;
+    } else if (known.equals(policy)) {
+      return hold == BackupHold.UNCONFIRMED ? BackupHold.CONFIRMED : hold;
+    }
+    return policy == null || policy.options().equals(known.options())
+        ? BackupHold.DIFFERS
+        : BackupHold.MOVED;
+  }
+
+  /** Follows the store, but keeps the evidence against a restored policy for the next restore. */
   public void update(@Nullable BackupPolicy policy, ClusterState cluster) throws IOException {
-    // "backup disable" resets the command first. It leaves a mark for servers that are down.
-    if (policy == null ? isDisabled(cluster) : !archives()) {
+    BackupHold hold = review(policy, cluster);
+    BackupPolicy known = recorded();
+    if (hold == BackupHold.UNCHOSEN && policy != null && known != null) {
+      record(policy.withKeep(known.keep()));
+    } else if (hold.holds()) {
+      return;
+    } else if (policy == null ? hasEnded(null, cluster) : !archives()) {
+      // "backup disable" resets the command first. It leaves a mark for servers that are down.
       Disk.unmark(file());
-    } else if (policy != null && !policy.equals(recorded())) {
+    } else if (policy != null) {
+      record(policy);
+    }
+  }
+
+  private void record(BackupPolicy policy) throws IOException {
+    if (!policy.equals(recorded())) {
       Disk.replace(file(), policy.encode() + "\n");
     }
+  }
+
+  /** Returns the policy by which backups are taken: the recorded one, if the store's is older. */
+  public @Nullable BackupPolicy inForce(@Nullable BackupPolicy policy, ClusterState cluster) {
+    BackupHold hold = review(policy, cluster);
+    BackupPolicy known = hold == BackupHold.DIFFERS || hold == BackupHold.MOVED ? recorded() : null;
+    return known != null && Branches.archivesTo(known, host) ? known : policy;
+  }
+
+  /** Returns what to report while no backup may expire, if this server has a reason to. */
+  public List<Problem> whenHeld(@Nullable BackupPolicy policy, ClusterState cluster) {
+    if (!review(policy, cluster).holds()) {
+      return List.of();
+    }
+    BackupPolicy known = recorded();
+    boolean objects = known != null && !known.equals(policy);
+    if (!objects && !cluster.holder().equals(host.settings().node())) {
+      return List.of();
+    }
+    return List.of(
+        Problem.of(
+            ProblemCode.BACKUP_NOT_SCHEDULED,
+            BackupHold.CONSEQUENCE,
+            known != null && objects
+                ? "to go on as before the restore, run rale-pg backup enable "
+                    + options(known)
+                    + (known.keep() == 0 ? " --keep NUMBER" : "")
+                : "run rale-pg backup enable --keep NUMBER, or rale-pg backup disable"));
   }
 
   /** Returns whether this server expects a schedule. */
@@ -51,9 +112,8 @@ public record KnownSchedule(Host host) {
     return problems(
         "the store has no schedule for them",
         "run rale-pg backup enable "
-            + (policy == null
-                ? "with the former options, or remove archive_mode from postgresql.conf"
-                : options(policy) + ", or rale-pg backup disable"));
+            + (policy == null ? "with the former options" : options(policy))
+            + ", or rale-pg backup disable");
   }
 
   /** Returns what to report if this server does not read the schedule. */
@@ -83,8 +143,12 @@ public record KnownSchedule(Host host) {
             policy.keep() == 0 ? "" : " --keep " + policy.keep());
   }
 
-  private static boolean isDisabled(ClusterState cluster) {
-    return cluster.has(Key.LAST_BACKUP) && cluster.get(Key.LAST_BACKUP).number() == 0;
+  /** The mark may come from a store that was restored to a time between disable and enable. */
+  private boolean hasEnded(@Nullable BackupPolicy policy, ClusterState cluster) {
+    return policy == null
+        && cluster.has(Key.LAST_BACKUP)
+        && cluster.get(Key.LAST_BACKUP).number() == 0
+        && !archives();
   }
 
   /** Returns null unless backups were enabled when the agent last read the store. */

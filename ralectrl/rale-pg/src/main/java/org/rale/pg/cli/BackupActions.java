@@ -5,6 +5,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.BackupHold;
 import org.rale.agentkeys.BackupPolicy;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Key;
@@ -26,8 +27,19 @@ import org.rale.pg.config.ClientSettings;
 /** Carries out the actions of the {@link BackupCommand}. */
 record BackupActions(
     Dialog dialog, ClusterAdmin admin, ClientSettings settings, ClusterAdmin.Listener listener) {
+  /** The step of a plan that replaces those of {@link #expiry} during a {@link BackupHold}. */
+  static final List<String> HELD =
+      List.of(
+          "Delete no backup until rale-pg backup enable is given --keep, because the store was"
+              + " restored.");
+
   void run(String action) throws Failure, InterruptedException {
-    BackupPolicy stored = admin.configuration().instructions().policy();
+    StoredPolicy found = StoredPolicy.read(admin);
+    BackupPolicy stored = found.policy();
+    boolean held = found.hold().holds();
+    if (!action.equals("take") && !action.equals("disable")) {
+      found.requireCurrentStanza(dialog);
+    }
     if (stored == null && action.equals("disable") && hasLostSchedule()) {
       dialog.warn(
           "if the store was rebuilt, archiving goes on until you remove archive_mode from each"
@@ -37,9 +49,13 @@ record BackupActions(
     }
     BackupPolicy policy = dialog.policy(stored, settings.cluster());
     switch (action) {
-      case "enable" -> enable(policy, stored != null && stored.options().equals(policy.options()));
-      case "expire" -> expire(policy);
-      case "take" -> take(policy);
+      case "enable" ->
+          enable(
+              policy,
+              stored != null && stored.options().equals(policy.options()),
+              held && !dialog.arguments.has(BackupCommand.KEEP));
+      case "expire" -> expire(policy, held);
+      case "take" -> take(policy, found.hold());
       case "verify" -> verify(policy);
       case "disable" -> disable("The repository of " + policy.path());
       default -> new BackupList(dialog, settings.ofServer()).print(policy, admin.state());
@@ -54,8 +70,10 @@ record BackupActions(
 
   /**
    * @param inUse whether the cluster is backed up into this stanza already
+   * @param held whether a {@link BackupHold} outlasts this command
    */
-  private void enable(BackupPolicy wanted, boolean inUse) throws Failure, InterruptedException {
+  private void enable(BackupPolicy wanted, boolean inUse, boolean held)
+      throws Failure, InterruptedException {
     ClusterState state = admin.state();
 
     List<String> servers = Orders.allServers(state);
@@ -123,18 +141,20 @@ record BackupActions(
             : "Take a backup every day at %s UTC, and a full one each week."
                 .formatted(policy.dailyAt()));
     plan.addAll(
-        expiry(
-            dialog,
-            admin,
-            new PlanExpiry(policy, follows ? After.FULL_BACKUP : After.NEXT_BACKUP),
-            follows ? servers.get(0) : primary));
+        held
+            ? HELD
+            : expiry(
+                dialog,
+                admin,
+                new PlanExpiry(policy, follows ? After.FULL_BACKUP : After.NEXT_BACKUP),
+                follows ? servers.get(0) : primary));
     if (!dialog.agree("Enable backups?", plan)) {
       return;
     }
     if (follows) {
       configure(change, restarts);
       requireArchiveMode(policy, servers, restarts);
-      record(policy, checks);
+      record(policy, held, checks);
       return;
     }
     try (Orders orders = new Orders(admin, dialog::warn)) {
@@ -146,14 +166,14 @@ record BackupActions(
     try (Orders orders = new Orders(admin, dialog::warn)) {
       // The agent's timer waits while there is an order.
       orders.run(new TypedOrder.CheckStanza(policy), primary);
-      admin.configuration().setBackupPolicy(policy);
+      admin.enableBackups(policy, held);
       requireArchivedSegment(orders, policy);
       if (!backedUp) {
         report(
             dialog,
             admin,
             orders.run(
-                new TypedOrder.TakeBackup(policy, /* full= */ false),
+                new TypedOrder.TakeBackup(StoredPolicy.forOrder(policy, held), /* full= */ false),
                 Orders.primary(admin.state())));
       }
     }
@@ -186,8 +206,9 @@ record BackupActions(
   }
 
   /** Leaves the rest to the agent of the site's next primary. */
-  private void record(BackupPolicy policy, Collection<Order.Reply> checks) throws Failure {
-    admin.configuration().setBackupPolicy(policy);
+  private void record(BackupPolicy policy, boolean held, Collection<Order.Reply> checks)
+      throws Failure {
+    admin.enableBackups(policy, held);
     if (checks.stream().allMatch(each -> each.number("backups") == 0)) {
       // The agent creates a stanza only for a site without a backup on record.
       admin.recordBackup(0);
@@ -278,7 +299,11 @@ record BackupActions(
     }
   }
 
-  private void expire(BackupPolicy policy) throws Failure, InterruptedException {
+  private void expire(BackupPolicy policy, boolean held) throws Failure, InterruptedException {
+    if (held) {
+      throw Failure.failed(
+          BackupHold.CONSEQUENCE, "Run rale-pg backup enable --keep NUMBER first.");
+    }
     String primary = ownPrimary(admin.state());
     List<String> plan =
         new ArrayList<>(expiry(dialog, admin, new PlanExpiry(policy, After.NO_BACKUP), primary));
@@ -327,17 +352,26 @@ record BackupActions(
         .run(admin);
   }
 
-  private void take(BackupPolicy policy) throws Failure, InterruptedException {
+  private void take(BackupPolicy policy, BackupHold hold) throws Failure, InterruptedException {
     String primary = ownPrimary(admin.state());
     boolean full = dialog.arguments.has(BackupCommand.FULL);
     List<String> plan = new ArrayList<>();
     plan.add(
-        "Back up %s into the stanza %s of %s.".formatted(primary, policy.stanza(), policy.path()));
+        hold == BackupHold.MOVED
+            ? "Back up %s into the stanza that gets its WAL.".formatted(primary)
+            : "Back up %s into the stanza %s of %s."
+                .formatted(primary, policy.stanza(), policy.path()));
     After after = full ? After.FULL_BACKUP : After.NEXT_BACKUP;
-    plan.addAll(expiry(dialog, admin, new PlanExpiry(policy, after), primary));
+    plan.addAll(
+        hold.holds() ? HELD : expiry(dialog, admin, new PlanExpiry(policy, after), primary));
     if (dialog.agree("Take a backup?", plan)) {
       try (Orders orders = new Orders(admin, dialog::warn)) {
-        report(dialog, admin, orders.run(new TypedOrder.TakeBackup(policy, full), primary));
+        report(
+            dialog,
+            admin,
+            orders.run(
+                new TypedOrder.TakeBackup(StoredPolicy.forOrder(policy, hold.holds()), full),
+                primary));
       }
     }
   }

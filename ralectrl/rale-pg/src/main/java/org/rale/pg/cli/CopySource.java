@@ -9,6 +9,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.Address;
 import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.BackupHold;
 import org.rale.agentkeys.BackupPolicy;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.TypedOrder;
@@ -93,6 +94,7 @@ final class CopySource implements AutoCloseable {
         dialog.warn("going on without the cluster: " + e.text());
       }
     }
+    new StoredPolicy(stored, BackupHold.of(state)).requireCurrentStanza(dialog);
     return dialog.policy(stored, cluster());
   }
 

@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.rale.agentkeys.BackupHold;
 import org.rale.agentkeys.BackupPolicy;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Cutover;
@@ -113,7 +114,9 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
   void restore(ClusterState state, ClientSettings settings) throws Failure, InterruptedException {
     Optional<Instant> target =
         RestoreTarget.of(dialog, admin.serverSettings(state), state, server(settings));
-    BackupPolicy stored = admin.configuration().instructions().policy();
+    StoredPolicy inStore = StoredPolicy.read(admin);
+    inStore.requireCurrentStanza(dialog);
+    BackupPolicy stored = inStore.policy();
     BackupPolicy policy = dialog.policy(stored, cluster);
     long timeline = dialog.number(RestoreCommand.TIMELINE);
     RepeatedCutover repetition = new RepeatedCutover(dialog.arguments, state);
@@ -190,6 +193,7 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
     CutoverControl.leader(state);
     CutoverControl.requireStreaming(state);
     String primary = Orders.primary(state);
+    StoredPolicy.read(admin).requireCurrentStanza(dialog);
     Optional<BackupPolicy> policy = policy();
     var upgrade =
         new TypedOrder.CheckUpgrade(
@@ -244,6 +248,8 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
     Optional<BackupPolicy> policy = policy();
     if (policy.isEmpty()) {
       return List.of();
+    } else if (BackupHold.of(admin.state()).holds()) {
+      return BackupActions.HELD;
     } else if (server.isEmpty()) {
       return List.of("Backups expire as the first plan has said.");
     }
@@ -258,7 +264,9 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
   }
 
   private Optional<BackupPolicy> policy() throws Failure {
-    return Optional.ofNullable(admin.configuration().instructions().policy());
+    StoredPolicy stored = StoredPolicy.read(admin);
+    return Optional.ofNullable(stored.policy())
+        .map(policy -> StoredPolicy.forOrder(policy, stored.hold().holds()));
   }
 
   /** No order is held while the administrator reads the plan. */

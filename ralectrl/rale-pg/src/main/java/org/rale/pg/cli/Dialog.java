@@ -189,6 +189,12 @@ final class Dialog {
         || arguments.has(CommonOptions.PGBACKREST_CONFIG);
   }
 
+  /** Returns whether the options choose a stanza, or a repository other than the stored one. */
+  boolean namesStanza(BackupPolicy stored) throws Failure {
+    return arguments.has(CommonOptions.STANZA)
+        || !policy(stored, stored.stanza()).path().equals(stored.path());
+  }
+
   Failure usage(String message) {
     return arguments.usage(message);
   }

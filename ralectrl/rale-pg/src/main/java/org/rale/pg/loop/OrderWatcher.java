@@ -7,7 +7,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.BackupHold;
 import org.rale.agentkeys.BackupPolicy;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Cutover;
@@ -46,6 +48,8 @@ final class OrderWatcher {
   private long reportedOn;
   private volatile List<Problem> warnings = List.of();
 
+  private volatile List<Problem> held = List.of();
+
   /** Whether the site has followed since the repository was last examined. */
   private boolean followed;
 
@@ -70,7 +74,7 @@ final class OrderWatcher {
   }
 
   List<Problem> warnings() {
-    return warnings;
+    return Stream.concat(warnings.stream(), held.stream()).toList();
   }
 
   /**
@@ -85,7 +89,6 @@ final class OrderWatcher {
     }
     ConfigurationStore.Instructions wanted = orders.instructions();
     Order order = wanted.order();
-    BackupPolicy policy = wanted.policy();
     if (run != null && run.reply().revision() != wanted.revision()) {
       run.cancel("the command has ended");
       // Only a new backup is likely to have cured something.
@@ -96,7 +99,7 @@ final class OrderWatcher {
       }
       run = null;
     }
-    if (order == null && policy == null && !staging.exists() && !schedule.exists()) {
+    if (order == null && wanted.policy() == null && !staging.exists() && !schedule.exists()) {
       stop();
       return false;
     }
@@ -109,11 +112,7 @@ final class OrderWatcher {
       run = new OrderRun(host, order, wanted.revision(), cluster);
       worker.execute(run);
     }
-    try {
-      schedule.update(policy, cluster);
-    } catch (IOException e) {
-      // The agent reports a failing disk, and the next step tries again.
-    }
+    BackupPolicy policy = follow(wanted.policy(), cluster, keys);
     followed =
         !cluster.site().keepsBackups()
             || (followed && (cluster.holder().equals(node) || !cluster.hasPrimary()));
@@ -143,12 +142,34 @@ final class OrderWatcher {
     return reply.state() == Order.Reply.State.RUNNING;
   }
 
+  /** Compares the store's policy with this server's record, and returns the one to follow. */
+  private @Nullable BackupPolicy follow(
+      @Nullable BackupPolicy stored, ClusterState cluster, ClusterStore keys) throws Failure {
+    BackupHold hold = schedule.review(stored, cluster);
+    if (hold != BackupHold.of(cluster)) {
+      keys.write(
+          Update.NONE.ifUnchanged(cluster, Key.BACKUP_HOLD).put(Key.BACKUP_HOLD, hold.encode()));
+    }
+    try {
+      schedule.update(stored, cluster);
+    } catch (IOException e) {
+      // The agent reports a failing disk, and the next step tries again.
+    }
+    List<Problem> found = schedule.whenHeld(stored, cluster);
+    if (!found.equals(held)) {
+      found.forEach(each -> host.log().warn(each.text()));
+    }
+    held = found;
+    return schedule.inForce(stored, cluster);
+  }
+
   /** Ends all work, because the server has no instructions or no longer obeys them. */
   void stop() {
     if (run != null) {
       run.cancel("shared_configuration was turned off");
     }
     timer.stop();
+    held = List.of();
     warnings = schedule.whenIgnored();
   }
 

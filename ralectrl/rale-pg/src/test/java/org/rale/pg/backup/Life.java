@@ -1,5 +1,7 @@
 package org.rale.pg.backup;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -9,10 +11,14 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
+import org.rale.agentkeys.BackupHold;
+import org.rale.agentkeys.BackupPolicy;
+import org.rale.agentkeys.Key;
 import org.rale.agentkeys.Order;
 import org.rale.pg.backup.Ledger.Moment;
 import org.rale.pg.host.Disk;
@@ -42,6 +48,13 @@ final class Life {
   private final SplittableRandom random;
   private final Initdb initdb;
   private final Set<Path> seen = new HashSet<>();
+
+  /** The policies that an administrator has chosen, the newest last. */
+  private final List<BackupPolicy> chosen = new ArrayList<>();
+
+  /** The labels of the backups that were taken, and have not been seen to expire. */
+  private final NavigableSet<String> unexpired = new TreeSet<>();
+
   private TestRepository repository;
   private Set<String> contents = new TreeSet<>();
   private long timeline = 1;
@@ -56,6 +69,8 @@ final class Life {
     story.add(initdb.toString());
     cluster.use(initdb);
     repository = TestRepository.create(cluster, Layout.PLAIN);
+    chosen.add(repository.policy());
+    readPolicy(primary());
     createOrDrop("database");
     long firstBackup = boundary - any(List.of(0, 0, 0, 2)) * size;
     while (TimelineHistory.parseLsn(primary().value("select pg_current_wal_lsn()")) < firstBackup) {
@@ -99,7 +114,52 @@ final class Life {
     enter(statement, null);
   }
 
-  /** The third full backup makes the first expire. */
+  /** Does what {@code backup enable --keep} does. */
+  void changeKeep() throws Exception {
+    chosen.add(repository.policy().withKeep(1 + random.nextInt(5)));
+    repository = new TestRepository(chosen.getLast(), primary());
+    cluster.remove(Key.BACKUP_HOLD.path());
+    readPolicy(primary());
+    story.add("keep " + chosen.getLast().keep());
+  }
+
+  /** Brings back any policy, as a restore of the store does. */
+  void restoreStore() throws Exception {
+    repository = new TestRepository(any(chosen), primary());
+    cluster.put(Key.BACKUP_HOLD.path(), BackupHold.UNCONFIRMED.encode());
+    readPolicy(primary());
+    story.add(
+        "store restored with keep %d, %s"
+            .formatted(repository.policy().keep(), BackupHold.of(cluster.state())));
+  }
+
+  /** Does what the server's agent does with the store's policy. */
+  private void readPolicy(TestServer server) throws IOException {
+    KnownSchedule schedule = new KnownSchedule(server.host());
+    BackupHold hold = schedule.review(repository.policy(), cluster.state());
+    if (hold != BackupHold.NONE) {
+      cluster.put(Key.BACKUP_HOLD.path(), hold.encode());
+    }
+    schedule.update(repository.policy(), cluster.state());
+  }
+
+  /** Fails if a backup has expired that the newest policy keeps. */
+  void judgeExpiry() {
+    String oldestKept =
+        unexpired.descendingSet().stream()
+            .filter(label -> label.endsWith("F"))
+            .skip(chosen.getLast().keep() - 1)
+            .findFirst()
+            .orElse("");
+    Path backups = Path.of(repository.policy().path(), "backup/main");
+    List<String> expired =
+        unexpired.stream().filter(label -> Files.notExists(backups.resolve(label))).toList();
+    assertThat(expired)
+        .as("the expired backups, with --keep %d", chosen.getLast().keep())
+        .allMatch(label -> label.compareTo(oldestKept) < 0);
+    expired.forEach(unexpired::remove);
+  }
+
   void backUp(boolean full) throws Exception {
     Catalog.Backup backup = takeBackup(full);
     enter("backup " + backup.label(), directory(backup));
@@ -123,6 +183,8 @@ final class Life {
         "the backup's last second is over",
         () -> Instant.now().getEpochSecond() >= reply.number("ended"));
     Catalog.Backup backup = backup(reply.text("backup"));
+    unexpired.add(backup.label());
+    judgeExpiry();
     String first = WalDirectory.segmentAt(timeline, backup.begin(), initdb.segmentSize());
     // The WAL before the backup expires without harming it.
     List<Path> before =
@@ -168,6 +230,7 @@ final class Life {
         "each timeline has a history file",
         () -> successor.poll().notes().archived().timeline() == timeline);
     repository = new TestRepository(repository.policy(), successor);
+    readPolicy(successor);
     contents = new TreeSet<>(shared.contents());
     enter(diverging ? "failover that loses a commit" : "failover", shared, null);
   }

@@ -83,6 +83,7 @@ final class RandomLifeJobIT {
           }
           default -> restore(recentMoment(), random.nextBoolean());
         }
+        life.judgeExpiry();
       }
     } catch (Exception | AssertionError e) {
       throw new AssertionError(String.join("\n", life.story), e);
@@ -91,7 +92,7 @@ final class RandomLifeJobIT {
   }
 
   private void step() throws Exception {
-    switch (random.nextInt(16)) {
+    switch (random.nextInt(19)) {
       case 0, 1 -> life.createOrDrop("table");
       case 2, 3, 4 -> life.createOrDrop("database");
       case 5, 6, 7 -> life.backUp(random.nextBoolean());
@@ -101,6 +102,14 @@ final class RandomLifeJobIT {
       case 12 -> {
         life.backUp(random.nextBoolean());
         life.damageLastBackup();
+      }
+      case 13 -> life.changeKeep();
+      case 14, 15 -> {
+        if (random.nextBoolean()) {
+          life.changeKeep();
+        }
+        life.restoreStore();
+        life.backUp(true);
       }
       default -> life.insert();
     }

@@ -15,10 +15,13 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.rale.agentkeys.BackupHold;
+import org.rale.agentkeys.BackupPolicy;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Cutover;
 import org.rale.agentkeys.Key;
 import org.rale.agentkeys.Order;
+import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.StoredValue;
 import org.rale.agentkeys.Update;
 import org.rale.bytes.Bytes;
@@ -26,6 +29,7 @@ import org.rale.client.output.Failure;
 import org.rale.dstore.StoreCommand;
 import org.rale.dstore.TxnOp;
 import org.rale.dstore.TxnResult;
+import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.PlainFiles;
 import org.rale.pg.jobs.OrderRun;
@@ -38,6 +42,8 @@ import org.rale.request.Response;
 /** The server has prepared a restore. Its orders lack arguments, and so fail when they run. */
 final class OrderWatcherTest {
   private static final String ID = "7f";
+  private static final BackupPolicy LATEST =
+      BackupPolicy.parse("version=1 path=/backups stanza=main keep=10");
   private final Map<String, StoredValue> entries = new HashMap<>();
   private final ClusterStore keys = new ClusterStore(this::answer, "main");
   private final ConfigurationStore orders = new ConfigurationStore(this::answer, "main");
@@ -159,6 +165,49 @@ final class OrderWatcherTest {
     step();
     worker.forEach(Runnable::run);
     assertThat(staging.exists()).isEqualTo(stays);
+  }
+
+  @Test
+  void b03ServerConfirmsTheRestoredPolicyThatItKnew() throws Exception {
+    know(LATEST);
+    restoreStore(LATEST);
+
+    step();
+
+    assertThat(BackupHold.of(keys.read())).isEqualTo(BackupHold.CONFIRMED);
+    assertThat(watcher.warnings()).isEmpty();
+  }
+
+  @Test
+  void b03StandbyObjectsToAnOlderPolicyAtEveryRestore() throws Exception {
+    know(LATEST);
+    for (int restore = 0; restore < 2; restore++) {
+      restoreStore(LATEST.withKeep(2));
+      watcher = new OrderWatcher(host, worker::add);
+
+      step();
+      step();
+
+      assertThat(BackupHold.of(keys.read())).isEqualTo(BackupHold.DIFFERS);
+      assertThat(watcher.warnings())
+          .singleElement()
+          .extracting(Problem::hint)
+          .asString()
+          .endsWith("backup enable --repository /backups --stanza main --at never --keep 10");
+    }
+  }
+
+  private void know(BackupPolicy policy) throws Exception {
+    Disk.replace(
+        host.data().file("postgresql.conf"),
+        "archive_mode = on\narchive_command = '%s'\n".formatted(policy.archiveCommand()));
+    orders.setBackupPolicy(policy);
+    step();
+  }
+
+  private void restoreStore(BackupPolicy policy) throws Failure {
+    orders.setBackupPolicy(policy);
+    keys.write(Update.NONE.put(Key.BACKUP_HOLD, BackupHold.UNCONFIRMED.encode()));
   }
 
   private boolean step() throws Failure {

@@ -145,6 +145,10 @@ public final class TestCluster {
     keys.put(path, new StoredValue(1, value));
   }
 
+  public void remove(String path) {
+    keys.remove(path);
+  }
+
   public void put(Cutover cutover) {
     cutover.replacing(state()).changes().forEach(change -> put(change.path(), change.value()));
   }
