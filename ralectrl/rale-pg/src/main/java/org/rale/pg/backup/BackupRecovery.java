@@ -173,7 +173,7 @@ final class BackupRecovery {
       if (result.lastCommit().orElse(Instant.MIN).isAfter(last.time())) {
         throw new OperationException(
             "could not find the last commit before the target in the archive",
-            "run pgbackrest verify, or choose an earlier time");
+            "choose an earlier time or, " + restore.stanza.holding(backup).verifyHint());
       }
       fetch(backup);
       result = replay(grown, backup, Stop.including(last.last(), plan.floor()));
@@ -251,7 +251,7 @@ final class BackupRecovery {
                 backup)
             .until(stop, mayCreateTablespaces, restore.mayBeCopy && !copy.isScratch());
     reached = result.ended().lsn();
-    plan.requireReached(result.ended(), stop, branches.events);
+    plan.requireReached(result.ended(), stop, branches.events, restore.stanza.holding(backup).verifyHint());
     return result;
   }
 }

@@ -69,8 +69,8 @@ final class FetchedSegments implements AutoCloseable {
     }
     throw new OperationException(
         "could not read the size of the WAL segments (%s)".formatted(fault),
-        "use a machine with PostgreSQL %s, and run pgbackrest verify"
-            .formatted(database.version()));
+        "use a machine with PostgreSQL %s; %s"
+            .formatted(database.version(), repository.verifyHint()));
   }
 
   /** pgBackRest hands out WAL only for the system in a control file, which a new machine lacks. */

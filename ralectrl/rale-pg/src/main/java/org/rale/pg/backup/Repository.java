@@ -106,8 +106,16 @@ public final class Repository implements ArchivedWal.Reader {
   String backupHint() {
     return isFirst()
         ? "run rale-pg backup take"
-        : "as %s, run %s backup %s %s"
-            .formatted(Host.user(), String.join(" ", base), repo(), String.join(" ", connection()));
+        : "as root, run " + printed().backup(number, tools.host().settings());
+  }
+
+  /** Tells an administrator how to read all of this repository. */
+  String verifyHint() {
+    return "as root, run %s to look for damage".formatted(printed().verify(number));
+  }
+
+  PgBackRestCommand printed() {
+    return new PgBackRestCommand(Host.user(), base);
   }
 
   public Catalog catalog() throws IOException, OperationException {

@@ -91,7 +91,7 @@ record RestorePlan(
    * @param ended the timeline and the end of the last record that PostgreSQL has replayed
    * @param asked differs from {@link #stop} if a recovery is repeated to avoid a DROP DATABASE
    */
-  void requireReached(Position ended, Stop asked, WalEvents events)
+  void requireReached(Position ended, Stop asked, WalEvents events, String hint)
       throws IOException, OperationException {
     Lineage lineage = lineage();
     String fault;
@@ -115,7 +115,7 @@ record RestorePlan(
     throw new OperationException(
         "the recovery stopped at %s on timeline %d, %s"
             .formatted(Position.format(ended.lsn()), ended.timeline(), fault),
-        "run pgbackrest verify");
+        hint);
   }
 
   /** Returns a warning for each failover whose lost commits make a difference at the target. */

@@ -113,6 +113,11 @@ final class PlainServer {
     return true;
   }
 
+  /** Returns the agent's settings, with the socket that the server has from now on. */
+  Settings lastingSettings() {
+    return host.settings();
+  }
+
   void removeAgentFiles() throws IOException {
     for (Sibling file : AGENT_FILES) {
       Disk.unmark(host.data().beside(file));

@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.BackupPolicy;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Key;
 import org.rale.agentkeys.Update;
@@ -15,6 +16,7 @@ import org.rale.client.tls.TlsFiles;
 import org.rale.owner.Owner;
 import org.rale.owner.Root;
 import org.rale.pg.admin.SiteRefusal;
+import org.rale.pg.backup.PgBackRestCommand;
 import org.rale.pg.config.ClientSettings;
 import org.rale.pg.config.Settings;
 import org.rale.pg.host.Disk;
@@ -152,6 +154,8 @@ public final class Release {
       }
       listener.changed("paused the cluster");
     }
+    Optional<BackupPolicy> backups = backups();
+    String user = Account.owning(settings.dataDirectory()).name();
     retireAgent();
     Optional<Owner> owner = Owner.along(settings.dataDirectory());
     if (owner.isPresent()) {
@@ -163,6 +167,11 @@ public final class Release {
       throw refusal(
           "PostgreSQL has its socket, log or statistics in a directory that disappears with RALE",
           "Stop PostgreSQL, and repeat the command, which moves them and starts it.");
+    }
+    if (primary && backups.isPresent()) {
+      listener.warn(
+          "to go on with the backups, have root run this regularly: "
+              + PgBackRestCommand.inPlaceOfAgent(user, backups.get(), server.lastingSettings()));
     }
     files.adaptPooler(PGBOUNCER);
     TlsFiles tls = settings.serverTls();
@@ -195,10 +204,11 @@ public final class Release {
               + ": give it the primary's address without them, as \"Leaving rale-pg\" in"
               + " start/ADOPTION.md shows");
     }
-    if (hasBackups()) {
+    if (backups().isPresent()) {
       listener.warn(
           "the daily backups and their expiry end with the primary's agent, but WAL is still"
-              + " archived, so the repository keeps growing: schedule pgbackrest backup yourself");
+              + " archived, so the repository keeps growing: schedule the command that the"
+              + " primary's release prints at its end");
     }
     if (!settings.onPromote().isEmpty() || !settings.onDemote().isEmpty()) {
       listener.warn(
@@ -207,12 +217,12 @@ public final class Release {
     }
   }
 
-  private boolean hasBackups() {
+  private Optional<BackupPolicy> backups() {
     try {
-      return configuration.instructions().policy() != null;
+      return Optional.ofNullable(configuration.instructions().policy());
     } catch (Failure e) {
       // An agent that may not read the schedule takes no backups.
-      return false;
+      return Optional.empty();
     }
   }
 

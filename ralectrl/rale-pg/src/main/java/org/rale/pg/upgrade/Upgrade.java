@@ -23,6 +23,7 @@ import org.rale.pg.backup.ArchiveCheck;
 import org.rale.pg.backup.BackupOrders;
 import org.rale.pg.backup.BackupTimer;
 import org.rale.pg.backup.OrderContext;
+import org.rale.pg.backup.PgBackRestCommand;
 import org.rale.pg.backup.Repository;
 import org.rale.pg.host.AutoConf;
 import org.rale.pg.host.DataLayout;
@@ -399,8 +400,10 @@ public final class Upgrade {
     }
     if (policy.isEmpty() && run.cluster().has(Key.ARCHIVE_BACKLOG)) {
       run.warn(
-          "your backup tool must be told of the new database afterwards, as with pgbackrest"
-              + " stanza-upgrade, and take a new backup");
+          PgBackRestCommand.ofArchiver(host)
+              .map(each -> "afterwards, run %s as root on the primary, and take a new backup"
+                  .formatted(each.upgradeStanza(host)))
+              .orElse("afterwards, tell your backup tool of the new database, and take a new backup"));
     }
   }
 

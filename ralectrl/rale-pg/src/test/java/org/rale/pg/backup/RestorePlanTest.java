@@ -140,9 +140,9 @@ final class RestorePlanTest {
         RestorePlan.choose(new RestorePlan.Target(time, "", 0), model.branches(true));
     Position ended = new Position(timeline, TimelineHistory.parseLsn(lsn));
     if (fault == null) {
-      plan.requireReached(ended, plan.stop(), model);
+      plan.requireReached(ended, plan.stop(), model, "");
     } else {
-      assertThatThrownBy(() -> plan.requireReached(ended, plan.stop(), model))
+      assertThatThrownBy(() -> plan.requireReached(ended, plan.stop(), model, ""))
           .hasMessageContaining(fault);
     }
   }
