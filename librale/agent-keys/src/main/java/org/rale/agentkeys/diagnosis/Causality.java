@@ -81,6 +81,7 @@ record Causality(ClusterState state, List<Problem> problems, StoreNodes store) {
               .flatMap(node ->
                   first(each ->
                       each.code() == SERVER_MISSING && nodeBeside(each.subject()).isEmpty()));
+      case SHARED_CONFIGURATION_NOT_APPLIED -> on(server, ProblemCode.NO_CLONE_SOURCE);
       case BLOCKED_BY_MAINTENANCE -> any(MAINTENANCE);
       case POOLERS_PAUSED -> any(CUTOVER_IN_PROGRESS);
       case NO_FAILOVER_CANDIDATE ->

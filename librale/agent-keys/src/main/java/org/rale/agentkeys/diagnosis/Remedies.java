@@ -10,6 +10,7 @@ import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.ArchiveBacklog;
 import org.rale.agentkeys.Cause.Step;
 import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.LostData;
 import org.rale.agentkeys.Phrases;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
@@ -73,6 +74,10 @@ record Remedies(ClusterState state, StoreNodes store) {
                       "rale-pg failover --to " + best.name())));
       if (steps.size() > 1) {
         steps.addAll(ArchiveBacklog.adviceBeforeLoss(state));
+      } else if (problems.stream().anyMatch(each -> each.code() == ProblemCode.NO_CLONE_SOURCE)) {
+        LostData.withoutMissing(state)
+            .map(rest -> "No running server has the data. Only if it is lost for good, " + rest + ".")
+            .ifPresent(text -> steps.add(Step.of(text)));
       }
     } else if (lost.isPresent()) {
       steps.addAll(store.replacement().apply(lost.get().name()));

@@ -2,7 +2,9 @@ package org.rale.pg.rules;
 
 import java.util.Optional;
 import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.Cutover;
 import org.rale.agentkeys.Key;
+import org.rale.agentkeys.LostData;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.StoredValue;
@@ -87,14 +89,14 @@ final class Candidate implements AgentRole {
       out.report(
           ProblemCode.NO_CLONE_SOURCE,
           "the data of this server are partly overwritten",
-          seen.cluster().lastHolder().equals(seen.node())
+          seen.cluster().lastHolder().equals(seen.node()) && mayRestore(seen)
               ? "start another server, or run rale-pg restore --to latest --in-place"
-              : "start the last primary or, if it is lost, restore a backup onto new machines");
+              : LostData.hint(seen.cluster(), seen.node()));
     } else if (seen.data().role() == Data.Role.HALF_REWOUND) {
       out.report(
           ProblemCode.NO_CLONE_SOURCE,
           "pg_rewind was interrupted, so this server must be cloned",
-          "start another server");
+          LostData.hint(seen.cluster(), seen.node()));
     } else if (seen.server() instanceof Server.Stopped) {
       if (CloneRequest.keepsStopped(seen)) {
         out.report(
@@ -113,6 +115,13 @@ final class Candidate implements AgentRole {
     } else {
       throw new IllegalStateException("unexpected " + seen.server());
     }
+  }
+
+  /** A restore may have used a repository that is not the cluster's. */
+  private static boolean mayRestore(Observation seen) {
+    Cutover last = Cutover.of(seen.cluster());
+    return LostData.hasBackups(seen.cluster())
+        || (last != null && last.kind() == Cutover.Kind.RESTORE);
   }
 
   /** On the wrong server, adopt would replace the database that the administrator has chosen. */
@@ -143,7 +152,7 @@ final class Candidate implements AgentRole {
       out.report(
           ProblemCode.NO_CLONE_SOURCE,
           "there is no primary to clone",
-          "start a server that has the data");
+          LostData.hint(seen.cluster(), seen.node()));
       return;
     }
     for (AgentReport member : seen.cluster().members()) {

@@ -9,6 +9,7 @@ import org.rale.agentkeys.ChangeCause;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Key;
 import org.rale.agentkeys.KnownServer;
+import org.rale.agentkeys.LostData;
 import org.rale.agentkeys.Position;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
@@ -223,7 +224,7 @@ final class Restoring implements AgentRole {
       out.report(
           ProblemCode.NO_CLONE_SOURCE,
           OUTDATED + "and this server has no usable data",
-          "start a server that has the data");
+          LostData.hint(seen.cluster(), seen.node()));
     } else if (seen.data().role() == Data.Role.RESET && isChosen(seen)) {
       force(seen);
     } else if (recovery.holdsAfterReset(seen)) {

@@ -9,6 +9,7 @@ import org.rale.agentkeys.AgentSiteView;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Key;
 import org.rale.agentkeys.KnownServer;
+import org.rale.agentkeys.LostData;
 import org.rale.agentkeys.Pairing;
 import org.rale.agentkeys.Position;
 import org.rale.agentkeys.Problem;
@@ -148,7 +149,7 @@ final class SiteElection {
       out.report(
           ProblemCode.NO_CLONE_SOURCE,
           "the site was promoted, but this server has no usable data",
-          "start a server that has the data");
+          LostData.hint(seen.cluster(), seen.node()));
     } else if (server instanceof Server.Stopped) {
       recovery.start(seen, null);
     } else if (server instanceof Server.Standby standby) {

@@ -8,6 +8,8 @@ import org.rale.agentkeys.Address;
 import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Key;
+import org.rale.agentkeys.LostData;
+import org.rale.agentkeys.Phrases;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.Text;
@@ -105,7 +107,10 @@ record ClusterWaiter(
     return state.has(Key.SYSTEM) || founder.revision() == 0
         ? Failure.failed(
             "there is no primary to clone",
-            "See rale-pg list on a server that has the data, then run this again.")
+            state.has(Key.SYSTEM)
+                ? Phrases.sentence(LostData.hint(state, draft.get("node")))
+                    + " Then run this again."
+                : "See rale-pg list on a server that has the data, then run this again.")
         : Failure.failed(
             founder.node() + " has not provided the database",
             "Run rale-pg setup there again. If that machine is gone, run ralectrl DELETE %s, and then this command."

@@ -12,6 +12,7 @@ import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Cutover;
 import org.rale.agentkeys.Key;
 import org.rale.agentkeys.KnownServer;
+import org.rale.agentkeys.LostData;
 import org.rale.agentkeys.OtherSite;
 import org.rale.agentkeys.Phrases;
 import org.rale.agentkeys.Position;
@@ -367,7 +368,9 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
             new Refusal(
                 false,
                 "no server of this site could be promoted",
-                "Start a server that has the data and may lead. See rale-pg list."));
+                LostData.withoutMissing(cluster).isPresent()
+                    ? Phrases.sentence(LostData.hint(cluster, ""))
+                    : "Start a server that has the data and may lead. See rale-pg list."));
   }
 
   public DrillSwitch drills() {
