@@ -293,6 +293,14 @@ public record AgentReport(
     return agent.warnings().stream().filter(each -> each.code().impairsPrimary()).toList();
   }
 
+  /** Returns the warning that it does not listen on an address, unless it accepts that. */
+  public Optional<Problem> missingAddress() {
+    return agent.warnings().stream()
+        .filter(each -> each.code() == ProblemCode.LISTEN_ADDRESS_MISSING)
+        .filter(each -> !agent.inventory().accepts(each.code().word()))
+        .findFirst();
+  }
+
   /** Returns whether it comes last among equal standbys; see {@link ProblemCode#isDamage}. */
   public boolean isDamaged() {
     return agent.warnings().stream().anyMatch(each -> each.code().isDamage());

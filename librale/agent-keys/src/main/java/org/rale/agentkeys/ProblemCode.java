@@ -200,6 +200,8 @@ public enum ProblemCode {
   CONNECTION_REFUSED,
   /** Open sessions work, but new ones cannot connect. */
   NEW_SESSIONS_FAIL(Severity.CRITICAL),
+  /** PostgreSQL has no socket for an item of {@code listen_addresses}. */
+  LISTEN_ADDRESS_MISSING(Severity.CRITICAL),
   /** All connection slots for ordinary users are in use. */
   CONNECTION_LIMIT_REACHED,
   /** Transaction or multixact IDs are running out, and autovacuum has not freed them. */
@@ -332,6 +334,7 @@ public enum ProblemCode {
           BAD_PAGES,
           COLLATION_CHANGED,
           HOOK_FAILED,
+          LISTEN_ADDRESS_MISSING,
           VIRTUAL_ADDRESS_MISSING,
           SLOT_STALLED,
           SLOT_RETAINS_WAL,

@@ -10,17 +10,21 @@ import java.net.UnknownHostException;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.UnsupportedAddressTypeException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.PrimaryChange;
 import org.rale.client.output.ExitCode;
 import org.rale.client.output.Failure;
 import org.rale.pg.config.Settings;
+import org.rale.pg.host.Sockets;
 import org.rale.pg.rules.RoleStatus;
 import org.rale.request.ErrorCode;
 import org.slf4j.Logger;
@@ -31,13 +35,16 @@ public final class HealthPort implements AutoCloseable {
   static final long MAX_AGE_MS = 5000;
 
   private static final long REQUEST_TIMEOUT_MS = 5000;
+  private static final long LATE_ADDRESS_MS = 1000;
   private static final int BACKLOG = 512;
 
   private final LongSupplier clock;
   private final BooleanSupplier frozen;
   private final Logger log;
+  private final Predicate<InetAddress> hasAddress;
   private volatile @Nullable Published published;
-  private @Nullable Listener listener;
+  private final List<Listener> listeners = new ArrayList<>();
+  private @Nullable Thread lateBinder;
   private int port;
   private boolean closed;
 
@@ -48,6 +55,12 @@ public final class HealthPort implements AutoCloseable {
    * @param frozen whether the guard has frozen PostgreSQL; asked for each check of a primary
    */
   public HealthPort(LongSupplier clock, BooleanSupplier frozen, Logger log) {
+    this(clock, frozen, log, address -> Sockets.canBind(address, 0));
+  }
+
+  HealthPort(
+      LongSupplier clock, BooleanSupplier frozen, Logger log, Predicate<InetAddress> hasAddress) {
+    this.hasAddress = hasAddress;
     this.clock = clock;
     this.frozen = frozen;
     this.log = log;
@@ -67,13 +80,13 @@ public final class HealthPort implements AutoCloseable {
 
   /**
    * Opens, moves or closes the port as the settings say. As in PostgreSQL, it is enough that one of
-   * listen_addresses can be bound.
+   * listen_addresses can be bound. An address that the machine does not have yet is bound later.
    *
    * @throws Failure with exit code 1 if http_port is set and can't be bound; the former port stays
    */
   public synchronized void configure(Settings settings) throws Failure {
     int wanted = settings.httpPort().number();
-    if (closed || wanted == port) {
+    if (closed || (wanted == port && (port != 0 || lateBinder == null))) {
       return;
     }
     if (wanted == 0) {
@@ -81,7 +94,15 @@ public final class HealthPort implements AutoCloseable {
       return;
     }
     List<String> problems = new ArrayList<>();
-    List<ServerSocketChannel> sockets = bind(settings.listenAddresses(), wanted, problems);
+    Set<InetSocketAddress> addresses = addresses(settings.listenAddresses(), wanted, problems);
+    boolean hasUnknownName = !problems.isEmpty() && !settings.listenAddresses().isEmpty();
+    Set<InetSocketAddress> present = present(addresses);
+    boolean awaitsAddress = hasUnknownName || present.size() < addresses.size();
+    addresses.stream()
+        .filter(each -> !present.contains(each))
+        .forEach(
+            each -> problems.add(each.getHostString() + ": not an address of this machine yet"));
+    List<ServerSocketChannel> sockets = bind(present, problems);
     Listener next = null;
     try {
       if (!sockets.isEmpty()) {
@@ -98,17 +119,65 @@ public final class HealthPort implements AutoCloseable {
               + " ("
               + String.join("; ", problems)
               + "): check listen_addresses, or set http_port to a free port, or to 0 for none";
-      if (next == null && settings.httpPort().explicit()) {
+      if (next == null && settings.httpPort().explicit() && !(awaitsAddress && present.isEmpty())) {
         throw Failure.of(ExitCode.FAILED, ErrorCode.BAD_REQUEST, message, List.of(), null);
       }
       log.warn(message);
     }
     stopListening();
     if (next != null) {
-      listener = next;
+      listeners.add(next);
       port = wanted;
       log.info("listening for health checks on port " + port);
     }
+    if (awaitsAddress) {
+      lateBinder =
+          Thread.ofPlatform()
+              .daemon()
+              .name("health-addresses")
+              .start(() -> bindLateAddresses(settings, new HashSet<>(present)));
+    }
+  }
+
+  /** Runs until it is interrupted. It holds no lock while it looks up names. */
+  private void bindLateAddresses(Settings settings, Set<InetSocketAddress> tried) {
+    int wanted = settings.httpPort().number();
+    try {
+      while (true) {
+        Thread.sleep(LATE_ADDRESS_MS);
+        Set<InetSocketAddress> late =
+            addresses(settings.listenAddresses(), wanted, new ArrayList<>());
+        late = late.stream().filter(each -> !tried.contains(each)).collect(Collectors.toSet());
+        addSockets(present(late), settings, tried);
+      }
+    } catch (InterruptedException e) {
+      // The port was moved or closed.
+    }
+  }
+
+  private synchronized void addSockets(
+      Set<InetSocketAddress> addresses, Settings settings, Set<InetSocketAddress> tried) {
+    if (!Thread.currentThread().equals(lateBinder)) {
+      return;
+    }
+    tried.addAll(addresses);
+    List<ServerSocketChannel> sockets = bind(addresses, new ArrayList<>());
+    try {
+      if (!sockets.isEmpty()) {
+        listeners.add(listen(sockets, settings));
+        port = settings.httpPort().number();
+        log.info("listening for health checks on an address that has just become available");
+      }
+    } catch (IOException e) {
+      sockets.forEach(Listener::discard);
+      tried.removeAll(addresses);
+    }
+  }
+
+  private Set<InetSocketAddress> present(Set<InetSocketAddress> addresses) {
+    return addresses.stream()
+        .filter(each -> each.isUnresolved() || hasAddress.test(each.getAddress()))
+        .collect(Collectors.toSet());
   }
 
   /**
@@ -144,9 +213,10 @@ public final class HealthPort implements AutoCloseable {
     return new Checks(settings.cluster(), settings.node(), roleStatus, alive, view);
   }
 
-  private static List<ServerSocketChannel> bind(String hosts, int port, List<String> problems) {
+  private static List<ServerSocketChannel> bind(
+      Set<InetSocketAddress> addresses, List<String> problems) {
     List<ServerSocketChannel> sockets = new ArrayList<>();
-    for (InetSocketAddress address : addresses(hosts, port, problems)) {
+    for (InetSocketAddress address : addresses) {
       ServerSocketChannel socket = null;
       try {
         socket =
@@ -155,7 +225,9 @@ public final class HealthPort implements AutoCloseable {
                 : ServerSocketChannel.open();
         socket.setOption(StandardSocketOptions.SO_REUSEADDR, true);
         sockets.add(
-            socket.bind(address.isUnresolved() ? new InetSocketAddress(port) : address, BACKLOG));
+            socket.bind(
+                address.isUnresolved() ? new InetSocketAddress(address.getPort()) : address,
+                BACKLOG));
       } catch (IOException | UnsupportedAddressTypeException e) {
         problems.add(address.getHostString() + ": " + e.getMessage());
         if (socket != null) {
@@ -198,10 +270,12 @@ public final class HealthPort implements AutoCloseable {
   }
 
   private void stopListening() {
-    if (listener != null) {
-      listener.close();
+    if (lateBinder != null) {
+      lateBinder.interrupt();
     }
-    listener = null;
+    lateBinder = null;
+    listeners.forEach(Listener::close);
+    listeners.clear();
     port = 0;
   }
 }

@@ -2,10 +2,12 @@ package org.rale.pg.rules;
 
 import java.util.List;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.Cutover;
 import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.pg.rules.cycle.JobSlot;
 import org.rale.pg.rules.cycle.Observation;
@@ -15,6 +17,7 @@ import org.rale.pg.rules.cycle.Transitions;
 import org.rale.pg.rules.failover.FastFailover;
 import org.rale.pg.rules.failover.LockContest;
 import org.rale.pg.rules.health.DiskHealth;
+import org.rale.pg.rules.health.ListenHealth;
 import org.rale.pg.rules.health.Poolers;
 import org.rale.pg.rules.health.ServerHealth;
 import org.rale.pg.rules.health.SessionHealth;
@@ -101,6 +104,7 @@ final class Roles {
   private final RosterKeeper roster;
   private final Sites sites;
   private final Publisher publisher;
+  private final ListenHealth addresses;
   private final SessionHealth sessions;
   private final StateMachine<AgentRole> role;
   private boolean stopRequested;
@@ -126,7 +130,8 @@ final class Roles {
     roster = parts.roster;
     sites = parts.sites;
     publisher = new Publisher(parts);
-    sessions = new SessionHealth(parts.out, parts.jobs, parts.health, parts.shutdown);
+    addresses = new ListenHealth(out);
+    sessions = new SessionHealth(out, jobs, health, shutdown, addresses);
     role = new StateMachine<>(out, TRANSITIONS, new Joining(parts));
   }
 
@@ -187,6 +192,7 @@ final class Roles {
 
   private void observe(Observation seen, boolean storeUnreachable) {
     disk.observe(seen);
+    addresses.observe(seen);
     if (!seen.fresh() || !(seen.server() instanceof Server.Primary)) {
       witnesses.dismiss();
     }
@@ -236,7 +242,9 @@ final class Roles {
     boolean urgent = SessionHealth.commitsWait(seen) && !out.hasWrite() && !shutdown.isUnderWay();
     boolean mayPublish = seen.fresh() && seen.namesake() == null && !shortLease.isChallenged(seen);
     if (mayPublish && (urgent || !out.hasActed())) {
-      publisher.step(seen, stateName(), revoked(seen), role.get().warnings());
+      List<Problem> warnings =
+          Stream.concat(addresses.warning().stream(), role.get().warnings().stream()).toList();
+      publisher.step(seen, stateName(), revoked(seen), warnings);
     }
   }
 

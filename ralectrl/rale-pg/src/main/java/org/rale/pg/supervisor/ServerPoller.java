@@ -56,6 +56,7 @@ final class ServerPoller {
   private final ReinitRequest reinitRequest;
   private final Reload reload;
   private final UnloggedSurvey unlogged;
+  private final ListenWatch listenWatch;
   private @Nullable SqlMaintenance sqlMaintenance;
   private @Nullable SessionProbe sessionProbe;
   private Observer.@Nullable Observation last;
@@ -94,6 +95,7 @@ final class ServerPoller {
     this.reload = new Reload(host, configuration, background, inputs);
     this.unlogged =
         new UnloggedSurvey(host, background, () -> inputs.accept(new AgentInput.ServerChanged()));
+    this.listenWatch = new ListenWatch(host, background);
     this.backgroundMaintenance =
         new BackgroundMaintenance(host, log, replacement, configuration, background);
   }
@@ -180,6 +182,9 @@ final class ServerPoller {
 
     SessionState sessions =
         sessionProbe == null ? SessionState.UNTROUBLED : sessionProbe.poll(last.server());
+    if (monitor != null) {
+      sessions = sessions.with(listenWatch.poll(monitor.postmaster(), last.server()));
+    }
     Staging.Plan superseding = new Staging(host).awaitingClone(cluster);
     Consent consent = consent(last.data(), superseding, cluster);
     Report report =
@@ -332,6 +337,8 @@ final class ServerPoller {
       starter.start(start, fencesSeen);
     } else if (command instanceof Command.Resume resume) {
       starter.resume(resume, fencesSeen);
+    } else if (command instanceof Command.NoteRebind rebind) {
+      listenWatch.noteRebind(rebind.items());
     } else if (command instanceof Command.UseArchive use) {
       archive.use(use.use());
     } else if (command instanceof Command.ScanArchive scan) {

@@ -15,17 +15,20 @@ import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.rale.client.output.Failure;
 import org.rale.pg.config.Settings;
+import org.rale.pg.host.Sockets;
 import org.rale.process.Until;
 import org.slf4j.event.Level;
 import org.slf4j.event.SubstituteLoggingEvent;
@@ -38,9 +41,14 @@ class HealthPortTest {
   @TempDir Path home;
   private final AtomicLong now = new AtomicLong();
   private final AtomicBoolean frozen = new AtomicBoolean();
-  private final Deque<SubstituteLoggingEvent> log = new ArrayDeque<>();
+  private final Deque<SubstituteLoggingEvent> log = new ConcurrentLinkedDeque<>();
+  private final AtomicBoolean hasAddress = new AtomicBoolean(true);
   private final HealthPort health =
-      new HealthPort(now::get, frozen::get, new SubstituteLogger("test", log, false));
+      new HealthPort(
+          now::get,
+          frozen::get,
+          new SubstituteLogger("test", log, false),
+          address -> !address.equals(LOOPBACK) || hasAddress.get());
   private final List<Closeable> opened = new ArrayList<>();
   private int port;
 
@@ -166,6 +174,23 @@ class HealthPortTest {
       assertThat(log.getLast().getLevel()).isEqualTo(Level.WARN);
       assertThat(log.getLast().getMessage()).startsWith("could not listen");
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"127.0.0.1", "127.0.3.8, 127.0.0.1"})
+  void lateAddressIsBoundWhenItComesAndFreedWithTheOthers(String list) throws Exception {
+    try (ServerSocket free = new ServerSocket(0, 1, LOOPBACK)) {
+      port = free.getLocalPort();
+    }
+    hasAddress.set(false);
+    health.configure(settings("http_port = %d\nlisten_addresses = %s".formatted(port, list)));
+    assertThat(Sockets.canBind(LOOPBACK, port)).isTrue();
+
+    hasAddress.set(true);
+    Until.holds("the port is bound", () -> !Sockets.canBind(LOOPBACK, port));
+    assertThat(get("/patroni")).isEqualTo("200");
+    health.configure(settings("http_port = 0"));
+    assertThat(Sockets.canBind(LOOPBACK, port)).isTrue();
   }
 
   @Test

@@ -120,6 +120,9 @@ enum Fault {
   /** A client keeps its connection, so that PAUSE does not end. */
   POOLER_BUSY(Trouble.POOLER_BUSY),
   POOLER_CUT(Trouble.POOLER_CUT),
+  /** The machine reboots, and gets the applications' address only later. */
+  ADDRESS_LATE,
+  BIND_FAILS(Trouble.BIND_FAILS),
   /** See {@link Resets}. */
   WAL_RESET;
 

@@ -227,6 +227,10 @@ final class Faults {
         machine.suffer(Trouble.NEW_LIBRARIES, forMs + 2 * world.plan.ttlMs());
         machine.losePower(500);
       }
+      case ADDRESS_LATE -> {
+        machine.suffer(Trouble.ADDRESS_ABSENT, forMs + 2000);
+        machine.losePower(500);
+      }
       case SNAPSHOT_RESTORED -> restoreSnapshot(machine, forMs);
       case DISK_WIPED, DATA_DAMAGED -> destroyData(machine, fault == Fault.DISK_WIPED, forMs);
       case WAL_RESET -> resetWal(machine, forMs);

@@ -27,6 +27,7 @@ final class Machine {
   private static final long UNANSWERED_MS = 1500;
 
   final World world;
+  final Addresses addresses;
   final int index;
   final String name;
 
@@ -146,6 +147,7 @@ final class Machine {
     retention =
         List.of(ArchiveRetention.ALL, ArchiveRetention.LATEST, ArchiveRetention.NONE)
             .get((int) ((world.plan.seed() / 7 + index) % 3));
+    addresses = new Addresses(this);
     wantsFast = world.plan.isFast(index);
     configured = world.plan.policy(name, world.plan.mode(), true, wantsFast);
     policy = configured;

@@ -102,6 +102,10 @@ record Plan(
       faults.addAll(Collections.nCopies(1 + faults.size() / 4, Fault.LIBRARIES_UPGRADED));
       faults.addAll(List.of(Fault.POWER_LOST, Fault.AGENT_RESTARTED, Fault.ISOLATION));
     }
+    if (seed % 29 < 3) {
+      faults.addAll(Collections.nCopies(1 + faults.size() / 3, Fault.ADDRESS_LATE));
+      faults.add(Fault.BIND_FAILS);
+    }
     if (seed % 5 == 1) {
       faults.addAll(
           List.of(

@@ -119,6 +119,8 @@ final class Polls {
       world.saw(Seen.RELOADED);
       agent.deliver(
           new AgentInput.Reloaded(machine.policy, new Answer(Answer.Outcome.DONE, "reloaded")));
+    } else if (command instanceof Command.NoteRebind) {
+      machine.addresses.restarts();
     } else if (command instanceof Command.ScanArchive scan) {
       scanFrom = scan.from();
       world.scannedAt = world.now();
@@ -247,6 +249,7 @@ final class Polls {
     machine.relieve(Trouble.SHARED_MEMORY_REMOVED);
     machine.guard = new Guard(machine);
     machine.postgres = new Postgres(machine, source, syncNames);
+    machine.addresses.started();
     machine.postgres.confined = confinement.drill();
     machine.confinement = confinement;
     if (resume && machine.disk.damaged) {
@@ -309,12 +312,12 @@ final class Polls {
             machine.has(Trouble.REMOTE_APPLY),
             new KeptSlots(List.of(), false, true, machine.retention),
             machine.crowding,
-            machine.inventory,
+            machine.addresses.addTo(machine.inventory),
             NearMisses.NONE);
     return new Report(
         server,
         data,
-        sessions(server),
+        sessions(server).with(machine.addresses.look()),
         machine.reinit || (machine.disk != null && machine.disk.overwritten),
         machine.world.overwrites.consent(machine),
         scanning,

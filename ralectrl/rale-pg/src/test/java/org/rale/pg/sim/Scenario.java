@@ -223,6 +223,11 @@ final class Scenario {
       case "stray-files" -> machine.createsFiles = true;
       case "foreign-mark" ->
           machine.mark = SiteMark.parse("role=following number=2 pairing=other side=second");
+      case "listens-on" -> {
+        machine.addresses.item = words.get(0);
+        machine.addresses.isOnlyOne = words.contains("alone");
+        machine.addresses.isReported = !words.contains("unreported");
+      }
       case "half-full" -> machine.halfFull = true;
       case "bar-witness" -> machine.barsWitness = true;
       case "failover-slots" ->

@@ -88,6 +88,7 @@ final class ScenarioConditions {
     Postgres before = machine.postgres;
     return switch (verb) {
       case "runs" -> () -> machine.postgres != null;
+      case "listens" -> machine.addresses::isServed;
       case "uninterrupted" -> () -> before != null && machine.postgres == before;
       case "crashed" ->
           () -> machine.postgres == null && machine.disk.ending == Server.Ending.CRASHED;

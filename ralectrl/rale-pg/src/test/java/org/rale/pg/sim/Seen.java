@@ -35,6 +35,7 @@ enum Seen implements Coverage.Situation {
   AGENT_EXITED("agents stopped in order"),
   POLL_HUNG("polls that hung"),
   READERS_ENDED("readers ended because they blocked replay"),
+  RESTARTED_FOR_ADDRESS("a server was restarted for a late address"),
   RESTORED("segments restored from the archive"),
   CASCADED("standbys that streamed from a standby"),
   FOREIGN_HISTORY("foreign history files in the archive"),

@@ -72,6 +72,7 @@ final class Simulation {
     DataAtRisk.plan(world);
     world.await(world.plan.faultyMs(), () -> false);
     heal(world);
+    Addresses.settle(world, trials);
     trials.maintain();
     trials.loseThePrimary();
   }

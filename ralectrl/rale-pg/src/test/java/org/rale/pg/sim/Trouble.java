@@ -75,6 +75,10 @@ enum Trouble {
   CALLS_REFUSED,
   /** The next start of PostgreSQL sorts text differently. */
   NEW_LIBRARIES,
+  /** The machine lacks the address of its {@link Addresses}. */
+  ADDRESS_ABSENT,
+  /** It has that address, but PostgreSQL fails to bind it. */
+  BIND_FAILS,
   POOLER_BUSY,
   POOLER_CUT,
   /** No process runs, but the clock does. */

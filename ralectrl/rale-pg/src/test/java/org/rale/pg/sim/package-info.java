@@ -54,6 +54,8 @@
  *       the last primary. A standby that is cut off for longer than {@code ttl} claims neither to
  *       be synchronous nor to know its lag.
  *   <li>{@code Resets}: a server whose WAL was reset is started only after a forced failover to it.
+ *   <li>{@code Addresses}: a server that has started without an address is restarted once when that
+ *       has come, unless it is a primary that clients reach, or the mode is {@code strict}.
  *   <li>{@code Timelines}: agents never give one number to two histories.
  *   <li>{@code Contracts}: an agent has one exchange, poll and job at a time, does not spin, and
  *       aborts no promotion that is making progress.

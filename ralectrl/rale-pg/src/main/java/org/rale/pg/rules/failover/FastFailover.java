@@ -333,13 +333,16 @@ public final class FastFailover {
         other.revoked() == challenge.revision() && !Criterion.REPLAY.prefers(self, other);
     boolean worthWaiting = ready || Criterion.PRIORITY.prefers(other, self);
     Criterion damage = worthWaiting ? Criterion.UNDAMAGED : Criterion.NONE;
-    return Criterion.UNIMPAIRED.then(damage).then(Criterion.PRIORITY).prefers(other, self);
+    return Criterion.unimpaired(seen.cluster())
+        .then(damage)
+        .then(Criterion.PRIORITY)
+        .prefers(other, self);
   }
 
   private static boolean yieldsToQuicker(
       Observation seen, Server.Standby standby, Detached detached) {
     return seen.since(detached.since()) < ReplayLag.YIELD_MS
-        && ReplayLag.hasQuickerRival(seen, standby, Criterion.UNIMPAIRED);
+        && ReplayLag.hasQuickerRival(seen, standby, Criterion.unimpaired(seen.cluster()));
   }
 
   private boolean suspectsPrimary(Observation seen) {

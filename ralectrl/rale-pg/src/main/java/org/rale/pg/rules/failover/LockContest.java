@@ -157,7 +157,7 @@ public final class LockContest {
 
   private static boolean winsTie(Observation seen, AgentReport rival) {
     AgentReport self = seen.cluster().member(seen.node());
-    return self == null || Criterion.AMONG_EQUALS.prefers(rival, self);
+    return self == null || Criterion.amongEquals(seen.cluster()).prefers(rival, self);
   }
 
   public void acquire(Observation seen) {

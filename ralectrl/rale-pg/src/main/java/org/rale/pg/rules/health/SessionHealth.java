@@ -32,6 +32,7 @@ public final class SessionHealth {
   private final JobSlot jobs;
   private final ServerHealth health;
   private final Shutdown shutdown;
+  private final ListenHealth addresses;
 
   private long promptedAt = LONG_AGO;
   private long triedAt = LONG_AGO;
@@ -41,11 +42,13 @@ public final class SessionHealth {
 
   private @Nullable ProblemCode logged;
 
-  public SessionHealth(Outbox out, JobSlot jobs, ServerHealth health, Shutdown shutdown) {
+  public SessionHealth(
+      Outbox out, JobSlot jobs, ServerHealth health, Shutdown shutdown, ListenHealth addresses) {
     this.out = out;
     this.jobs = jobs;
     this.health = health;
     this.shutdown = shutdown;
+    this.addresses = addresses;
   }
 
   public static boolean commitsWait(Observation seen) {
@@ -104,8 +107,13 @@ public final class SessionHealth {
   public void repair(Observation seen) {
     boolean tested = restartable == health.starts();
     restartable = 0;
-    if (needsRestart(seen)) {
-      if (tested) {
+    List<String> late = addresses.toRebind(seen);
+    if (needsRestart(seen) || !late.isEmpty()) {
+      if (tested && !late.isEmpty()) {
+        out.command(new Command.NoteRebind(late));
+        shutdown.begin(
+            seen, "restarting PostgreSQL, so that it listens on " + String.join(", ", late));
+      } else if (tested) {
         shutdown.begin(seen, "restarting PostgreSQL, because its shared memory was removed");
       } else if (jobs.isFree() && seen.since(triedAt) >= RESTART_AGAIN_MS) {
         int start = health.starts();

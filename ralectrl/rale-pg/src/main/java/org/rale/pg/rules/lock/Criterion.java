@@ -6,6 +6,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;
 import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.DiskState;
 import org.rale.pg.rules.model.Policy;
 
@@ -35,9 +36,25 @@ public interface Criterion {
         return preferring(server -> !isBehind(server.replayed(), furthest)).best(servers);
       };
 
-  /** Leaves exactly one of several servers that have the same WAL. */
+  /** The part of {@link #amongEquals} that every release has. */
   Criterion AMONG_EQUALS =
       FIT.then(UNIMPAIRED).then(REPLAY).then(UNDAMAGED).then(PRIORITY).then(NAME);
+
+  /** Like {@link #UNIMPAIRED}, and a server that lacks one of its addresses comes last of all. */
+  static Criterion unimpaired(ClusterState cluster) {
+    // BESIDE-0.9: its agents ignore that, and agents that rank differently wait for each other.
+    boolean mixed =
+        cluster.members().stream()
+            .anyMatch(member -> member.mayLead() && member.traits().release().startsWith("0.9."));
+    return mixed
+        ? UNIMPAIRED
+        : preferring(server -> server.missingAddress().isEmpty()).then(UNIMPAIRED);
+  }
+
+  /** Leaves exactly one of several servers that have the same WAL. */
+  static Criterion amongEquals(ClusterState cluster) {
+    return FIT.then(unimpaired(cluster)).then(AMONG_EQUALS);
+  }
 
   static boolean isBehind(long replayed, long otherReplayed) {
     return otherReplayed - replayed >= SIGNIFICANT_LAG;

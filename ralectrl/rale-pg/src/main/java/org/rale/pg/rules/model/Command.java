@@ -1,5 +1,6 @@
 package org.rale.pg.rules.model;
 
+import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.Address;
@@ -62,6 +63,9 @@ public sealed interface Command {
 
   /** Ends all WAL senders but those to these servers, because a shutdown waits for each. */
   record EndSenders(Set<String> except) implements Command {}
+
+  /** Records that a restart follows for these items of listen_addresses, so that it is the last. */
+  record NoteRebind(List<String> items) implements Command {}
 
   /** Writes a WAL record on the primary, to which each standby replies. */
   record PromptStandbys() implements Command {}

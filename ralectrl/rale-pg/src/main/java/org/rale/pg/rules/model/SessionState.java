@@ -6,8 +6,17 @@ package org.rale.pg.rules.model;
  * @param commitWaitMs the longest time for which one commit has been seen waiting in SyncRep
  * @param loginError why logins fail; empty if they don't
  */
-public record SessionState(long commitWaitMs, Logins logins, String loginError) {
+public record SessionState(
+    long commitWaitMs, Logins logins, String loginError, Listening listening) {
   public static final SessionState UNTROUBLED = new SessionState(0, Logins.WORK, "");
+
+  public SessionState(long commitWaitMs, Logins logins, String loginError) {
+    this(commitWaitMs, logins, loginError, Listening.COMPLETE);
+  }
+
+  public SessionState with(Listening other) {
+    return new SessionState(commitWaitMs, logins, loginError, other);
+  }
 
   /** Whether new sessions can begin. */
   public enum Logins {

@@ -82,7 +82,7 @@ public final class SwitchoverChecks {
                 ? Criterion.NONE
                 : Criterion.otherZone(seen.policy()))
         .then(Criterion.preferring(member -> member.isFit() && member.isHotStandby()))
-        .then(Criterion.UNIMPAIRED)
+        .then(Criterion.unimpaired(seen.cluster()))
         .then(
             Criterion.UNDAMAGED.onlyIfOneIs(
                 member -> !member.isDamaged() && isPrompt(seen, member)))
@@ -188,6 +188,11 @@ public final class SwitchoverChecks {
     AgentReport self = seen.cluster().member(seen.node());
     if (self != null) {
       impairments.removeAll(self.impairments());
+    }
+    boolean accepted =
+        seen.report().notes().inventory().accepts(ProblemCode.LISTEN_ADDRESS_MISSING.word());
+    if (!accepted && (self == null || self.missingAddress().isEmpty())) {
+      target.missingAddress().ifPresent(impairments::add);
     }
     return impairments.isEmpty() ? null : impairments.get(0);
   }

@@ -18,9 +18,10 @@ import org.rale.pg.rules.model.Server;
 /**
  * Chooses the standbys that a primary's commits should wait for.
  *
- * <p>A standby that has an unusable database, lacks a library or a tablespace, or awaits a clone is
- * chosen last. A standby that sorts text differently is chosen only if no other can be, or if a
- * zone requires it. One that admits no sessions is chosen only if no other admits any.
+ * <p>A standby that has an unusable database, lacks a library, a tablespace or an address, or
+ * awaits a clone is chosen last. A standby that sorts text differently is chosen only if no other
+ * can be, or if a zone requires it. One that admits no sessions is chosen only if no other admits
+ * any.
  */
 public final class StandbyChoice {
   private StandbyChoice() {}
@@ -126,7 +127,9 @@ public final class StandbyChoice {
             .toList();
     // Bad pages don't count: the standby's WAL is as good a copy as any.
     Criterion health =
-        standbys.contains(target) ? Criterion.NONE : Criterion.UNBARRED.then(Criterion.UNIMPAIRED);
+        standbys.contains(target)
+            ? Criterion.NONE
+            : Criterion.UNBARRED.then(Criterion.unimpaired(seen.cluster()));
     if (fast && !prompt.isEmpty()) {
       return Quorum.of(health.best(prompt).stream().map(AgentReport::name).toList());
     }
