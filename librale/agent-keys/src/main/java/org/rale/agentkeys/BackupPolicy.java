@@ -59,6 +59,10 @@ public record BackupPolicy(
     return new BackupPolicy(location, path, stanza, dailyAt, other);
   }
 
+  public BackupPolicy withStanza(String other) {
+    return new BackupPolicy(location, path, other, dailyAt, keep);
+  }
+
   public String encode() {
     return "version=1 location=%s path=%s stanza=%s at=%s keep=%s"
         .formatted(Text.word(location), path, stanza, dailyAt == null ? "never" : dailyAt, keep);

@@ -114,6 +114,7 @@ public sealed interface TypedOrder {
    * @param timeline 0 leaves the choice to the agent
    * @param label of the backup; empty leaves that choice to the agent too
    * @param force accepts a result in which a database does not open
+   * @param guessesStanza whether neither the store nor the administrator has named the stanza
    */
   record CheckRestore(
       String leader,
@@ -123,7 +124,8 @@ public sealed interface TypedOrder {
       String label,
       boolean keepSettings,
       boolean force,
-      Optional<InPlace> inPlace)
+      Optional<InPlace> inPlace,
+      boolean guessesStanza)
       implements TypedOrder {
     @Override
     public Order toOrder(String id, List<String> servers) {
@@ -136,6 +138,9 @@ public sealed interface TypedOrder {
       }
       if (force) {
         arguments.put("force", "true");
+      }
+      if (guessesStanza) {
+        arguments.put("guesses-stanza", "true");
       }
       inPlace.ifPresent(terms ->
           arguments.putAll(
@@ -151,7 +156,8 @@ public sealed interface TypedOrder {
     }
 
     public CheckRestore along(long chosen) {
-      return new CheckRestore(leader, policy, time, chosen, label, keepSettings, force, inPlace);
+      return new CheckRestore(
+          leader, policy, time, chosen, label, keepSettings, force, inPlace, guessesStanza);
     }
 
     /** Drops the promise of {@link InPlace#archive}. */
@@ -164,7 +170,8 @@ public sealed interface TypedOrder {
           label,
           keepSettings,
           force,
-          inPlace.map(terms -> new InPlace(Optional.empty(), terms.alone())));
+          inPlace.map(terms -> new InPlace(Optional.empty(), terms.alone())),
+          guessesStanza);
     }
   }
 
@@ -262,7 +269,8 @@ public sealed interface TypedOrder {
         flag(order, "force"),
         flag(order, "in-place")
             ? Optional.of(new InPlace(optionalPolicy(order, "archive"), flag(order, "alone")))
-            : Optional.empty());
+            : Optional.empty(),
+        flag(order, "guesses-stanza"));
   }
 
   private static long toMicros(Instant time) {

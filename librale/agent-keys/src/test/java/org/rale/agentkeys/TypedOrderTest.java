@@ -33,7 +33,8 @@ final class TypedOrderTest {
             "",
             true,
             false,
-            Optional.empty());
+            Optional.empty(),
+            false);
     var upgrade = new TypedOrder.CheckUpgrade("pg1", Optional.of(POLICY), "18", false);
 
     assertStored(new TypedOrder.CheckRepository(POLICY), "CHECK_REPOSITORY");
@@ -52,11 +53,11 @@ final class TypedOrderTest {
     assertStored(restore, "CHECK_RESTORE " + RESTORE);
     assertStored(
         new TypedOrder.CheckRestore(
-            "pg1", POLICY, Optional.empty(), 0, "", false, false, Optional.empty()),
-        "CHECK_RESTORE leader=pg1 timeline=0 keep-settings=false");
+            "pg1", POLICY, Optional.empty(), 0, "", false, false, Optional.empty(), true),
+        "CHECK_RESTORE leader=pg1 timeline=0 keep-settings=false guesses-stanza=true");
     assertStored(
         new TypedOrder.CheckRestore(
-            "pg1", POLICY, Optional.empty(), 0, "1F", false, true, Optional.empty()),
+            "pg1", POLICY, Optional.empty(), 0, "1F", false, true, Optional.empty(), false),
         "CHECK_RESTORE leader=pg1 timeline=0 backup=1F force=true keep-settings=false");
     assertStored(
         new TypedOrder.PrepareRestore(restore.along(2), 5),
@@ -124,7 +125,8 @@ final class TypedOrderTest {
             "",
             false,
             false,
-            Optional.of(new TypedOrder.InPlace(Optional.of(POLICY.withKeep(9)), true)));
+            Optional.of(new TypedOrder.InPlace(Optional.of(POLICY.withKeep(9)), true)),
+            false);
     for (TypedOrder order :
         List.of(
             restore,

@@ -134,6 +134,10 @@ public final class ArchivedWal {
     return timelines;
   }
 
+  boolean isEmpty() {
+    return segments.isEmpty() && histories.isEmpty();
+  }
+
   boolean hasHistory(long timeline) {
     return histories.contains(timeline);
   }

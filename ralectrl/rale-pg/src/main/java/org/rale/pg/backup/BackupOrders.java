@@ -5,14 +5,12 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import org.rale.agentkeys.BackupPolicy;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.TypedOrder;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
-import org.rale.pg.host.TimelineHistory;
 import org.rale.pg.managers.ServerConfiguration;
 import org.rale.pg.server.configuration.ArchiveCommand;
 import org.rale.pg.server.session.SqlSession;
@@ -46,7 +44,14 @@ public final class BackupOrders {
           path + " names a repository host, which takes the backups itself",
           "see \"Backups by hand\" in operate/BACKUP.md");
     }
-    Catalog catalog = Repository.of(tools, policy).catalog();
+    Catalog catalog;
+    try {
+      catalog = Repository.of(tools, policy).catalog();
+    } catch (OperationException e) {
+      // Without its section, a stanza is sought in pgBackRest's default directory.
+      StanzaOwner.requireSection(run, policy);
+      throw e;
+    }
     ServerConfiguration files = ServerConfiguration.ofData(host.data().path());
     String command = files.unescaped("archive_command");
     boolean inUse = List.of(command.split(" ")).containsAll(policy.options());
@@ -75,8 +80,9 @@ public final class BackupOrders {
         !command.isEmpty()
             && !policy.sharesRepositoryWith(ArchiveCommand.shared(command))
             && !command.matches("(/usr)?(/bin/)?true"));
-    if (!inUse && !catalog.backups().isEmpty() && run.isLocal(cluster.holder())) {
-      findOriginal(policy).ifPresent(branch -> run.found("original", branch));
+    boolean archives = inUse && files.value("archive_mode").matches("on|always");
+    if (!archives && (run.isLocal(cluster.holder()) || cluster.site().state().follows())) {
+      StanzaOwner.check(run, policy);
     }
     run.found("timeout", !files.value("archive_timeout").isEmpty());
     run.found("backups", catalog.ends().size());
@@ -86,29 +92,6 @@ public final class BackupOrders {
             "%s gets the WAL, but its backups are yours to schedule: %s"
                 .formatted(other.name(), other.backupHint()));
       }
-    }
-  }
-
-  /**
-   * Describes the branch that another cluster has written since this database was restored. An
-   * original that is idle, or has yet to archive its latest commits, leaves no such evidence.
-   */
-  private Optional<String> findOriginal(BackupPolicy policy)
-      throws IOException, OperationException {
-    String history = TimelineHistory.fileName(cluster.position().timeline());
-    List<TimelineHistory.Restore> restores =
-        TimelineHistory.restores(Disk.read(host.data().file("pg_wal").resolve(history)));
-    if (restores.isEmpty()) {
-      return Optional.empty();
-    }
-    Stanza stanza = new Stanza(tools, policy, run::warn);
-    Catalog catalog = stanza.catalog();
-    Catalog.Database database = catalog.current().orElseThrow();
-    try (WalDump events = new WalDump(tools, stanza, database)) {
-      Branches branches =
-          new Branches(new ArchivedWal(stanza, catalog, database), events, Optional.empty());
-      Optional<Lineage> original = branches.continuedAfter(restores.get(restores.size() - 1));
-      return original.isEmpty() ? Optional.empty() : Optional.of(branches.describe(original.get()));
     }
   }
 

@@ -16,6 +16,7 @@ import org.rale.agentkeys.Site;
 import org.rale.agentkeys.TypedOrder;
 import org.rale.pg.backup.BackupRecovery.Copy;
 import org.rale.pg.backup.BackupRecovery.Place;
+import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.server.data.FreeSpace;
@@ -88,6 +89,9 @@ public final class Restore implements AutoCloseable {
   /** Chooses the history and the backup, and checks that this server has room for it. */
   public static void check(OrderContext run, TypedOrder.CheckRestore order)
       throws IOException, OperationException {
+    if (order.guessesStanza()) {
+      Stanzas.requireOnlyChoice(run, order.policy());
+    }
     try (Restore restore = of(run, order)) {
       restore.requireRoom(
           run.isLocal(order.leader())
@@ -192,6 +196,7 @@ public final class Restore implements AutoCloseable {
     } else {
       requireRoom(likelyBackups(), order.checked());
     }
+    Disk.replace(staging.file(StanzaOwner.RESTORED_BY), StanzaOwner.local(host, run.cluster()));
     staging.complete(
         new Staging.Plan(
             run.id(), Cutover.Kind.RESTORE, host.programs(), former, ownSettings, inPlace));

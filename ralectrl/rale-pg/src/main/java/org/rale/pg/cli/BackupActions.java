@@ -116,6 +116,9 @@ record BackupActions(
                         : "Archive")
                     + " the WAL in the stanza %s of %s."
                         .formatted(policy.stanza(), policy.path())));
+    if (checks.stream().anyMatch(each -> !each.text("original").isEmpty())) {
+      plan.add("TAKE OVER the stanza of another cluster, which must never archive there again.");
+    }
     // A server that is being cloned reports no settings, and starts with the new ones anyway.
     boolean archives =
         running.values().stream()
@@ -190,11 +193,15 @@ record BackupActions(
   static void requireNoOtherUse(Collection<Order.Reply> checks) throws Failure {
     for (Order.Reply check : checks) {
       if (!check.text("original").isEmpty()) {
+        boolean idle = check.text("idle").equals("true");
         throw Failure.failed(
-                "another cluster has archived commits in this stanza since this database was"
-                    + " restored",
-                "Choose another --stanza. If that cluster is permanently stopped, and you do not"
-                    + " need those commits, add --force.")
+                idle
+                    ? "the stanza belongs to another cluster, which may still run even if it is"
+                        + " silent"
+                    : "another cluster has archived commits in this stanza since this database was"
+                        + " restored",
+                "For a copy, choose an unused --stanza. To confirm that the other cluster is"
+                    + " permanently gone, and take over its backups, add --force.")
             .with(List.of("The archive has " + check.text("original") + "."));
       }
     }

@@ -76,8 +76,8 @@ final class BackupCommand extends OperationCommand {
             CommonOptions.BIN_DIRECTORY,
             Option.text("NODE", "For verify: the server that does the work (a standby).", "--node"),
             Option.flag(
-                "For enable: replace another archive_command, or take over another cluster's"
-                    + " stanza.",
+                "For enable: replace another archive_command, or take over the stanza of a cluster"
+                    + " that is gone.",
                 "--force")));
   }
 

@@ -22,6 +22,7 @@ import org.rale.client.output.ShutdownAction;
 import org.rale.pg.backup.OrderContext;
 import org.rale.pg.backup.SideCopy;
 import org.rale.pg.backup.SideCopy.Purpose;
+import org.rale.pg.backup.Stanzas;
 import org.rale.pg.config.Settings;
 import org.rale.pg.config.SettingsFile;
 import org.rale.pg.host.Host;
@@ -102,6 +103,9 @@ final class CopyDialog {
             : host;
     OrderContext run =
         new OrderContext(new Tools(host, new Runner(host)), source.state(), progress -> {});
+    if (purpose == Purpose.OPEN && source.guessesStanza()) {
+      Stanzas.requireOnlyChoice(run, policy);
+    }
     try (SideCopy copy = new SideCopy(run, server, policy, time, label, timeline)) {
       if (source.archivesTo(policy)) {
         copy.completeArchive(() -> source.archiveLatestWal(policy));

@@ -113,6 +113,10 @@ final class CopySource implements AutoCloseable {
         server());
   }
 
+  boolean guessesStanza() throws Failure {
+    return dialog.guessesStanza(stored);
+  }
+
   boolean archivesTo(BackupPolicy policy) {
     return state.hasPrimary() && stored != null && stored.options().equals(policy.options());
   }

@@ -139,7 +139,8 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
             dialog.arguments.has(RestoreCommand.FORCE),
             dialog.arguments.has(CommonOptions.IN_PLACE)
                 ? Optional.of(CutoverControl.termsInPlace(state, stored))
-                : Optional.empty());
+                : Optional.empty(),
+            dialog.guessesStanza(stored));
     RestoreFindings found = RestoreFindings.of(check(restore, servers), leader);
     CutoverPlan plan = CutoverPlan.of(restore, found, state, stored != null);
     dialog
@@ -168,8 +169,8 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
     }
     if (!found.system().equals(state.system())) {
       dialog.warn(
-          "backups are not enabled here: run rale-pg backup enable, with a new --stanza if the"
-              + " original cluster still runs");
+          "backups are not enabled here: run rale-pg backup enable with an unused --stanza or, if"
+              + " the original cluster is permanently gone, with --force");
     }
   }
 

@@ -195,6 +195,11 @@ final class Dialog {
         || !policy(stored, stored.stanza()).path().equals(stored.path());
   }
 
+  /** Returns whether {@link #policy} takes the cluster's name for the stanza. */
+  boolean guessesStanza(@Nullable BackupPolicy stored) throws Failure {
+    return !arguments.has(CommonOptions.STANZA) && (stored == null || namesStanza(stored));
+  }
+
   Failure usage(String message) {
     return arguments.usage(message);
   }

@@ -26,6 +26,10 @@ public final class TimelineHistory {
           "(?m)^# rale-pg restore 1: left timeline (\\d{1,10}) at (\\d{1,15})(?: before"
               + " (\\d{1,18}))?");
 
+  private static final Pattern CLUSTER =
+      Pattern.compile(
+          "(?m)^# rale-pg (?:cluster 1:|restore 1: left timeline \\d{1,10} at) (\\d{1,20})");
+
   /**
    * The timeline that was in use until a restore. PostgreSQL copies the comment into all later
    * files, so it reaches the archive.
@@ -58,6 +62,24 @@ public final class TimelineHistory {
                 Instant.ofEpochMilli(Long.parseLong(found.group(2))),
                 found.group(3) == null ? 0 : Long.parseLong(found.group(3))))
         .toList();
+  }
+
+  /**
+   * Identifies the cluster that has written this timeline. A cluster is known by the system
+   * identifier of its first database, and keeps that through every restore. A restore that names no
+   * cluster, like those of release 0.9, counts as the beginning of a new one.
+   */
+  public static String cluster(String text, String system) {
+    return CLUSTER
+        .matcher(text)
+        .results()
+        .map(found -> found.group(1))
+        .reduce(system, (earlier, later) -> later);
+  }
+
+  /** Returns the line after {@link Restore#comment}; empty if the cluster is unknown. */
+  public static String clusterComment(String cluster) {
+    return cluster.matches("\\d{1,20}") ? "# rale-pg cluster 1: " + cluster + "\n" : "";
   }
 
   /**

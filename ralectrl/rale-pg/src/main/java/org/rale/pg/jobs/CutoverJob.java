@@ -14,6 +14,7 @@ import org.rale.agentkeys.Position;
 import org.rale.agentkeys.TaskProgress;
 import org.rale.pg.backup.InPlaceRestore;
 import org.rale.pg.backup.OrderContext;
+import org.rale.pg.backup.StanzaOwner;
 import org.rale.pg.config.ProgramsFile;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.host.ControlFile;
@@ -145,7 +146,8 @@ final class CutoverJob {
                       formerTimeline,
                       Instant.now(),
                       former.isEmpty() ? 0 : formerEnd(plan, former.get(), next.control()))
-                  .comment());
+                  .comment()
+              + TimelineHistory.clusterComment(Disk.read(staging.file(StanzaOwner.RESTORED_BY))));
     }
     ControlFile control = next.control();
     if (control.state() != ControlFile.State.SHUT_DOWN) {

@@ -193,45 +193,6 @@ final class RestoreJobIT {
   }
 
   @Test
-  void copyFindsTheOriginalOnlyByACommitAfterTheRestore(TestCluster cluster) throws Exception {
-    backUp(cluster, Layout.PLAIN);
-    String target = TestRepository.now();
-    primary.insert("after the target");
-    repository.archiveWal();
-    TestServer copy = cluster.another().add(Installation.CURRENT);
-    copy.complete(new Job.Initdb());
-    copy.resume();
-    copy.complete(Order.Task.PREPARE_RESTORE, repository.argument(), target, "reserved=2");
-    copy.cutOver();
-    copy.stop();
-    copy.poll(new Command.Start(null, ""));
-    copy.await("it is in recovery", () -> copy.poll().server() instanceof Server.Standby);
-    copy.promote(3);
-    assertThat(copy.complete(Order.Task.CHECK_REPOSITORY, repository.argument()).facts())
-        .doesNotContainKey("original");
-
-    primary.insert("after the restore");
-    repository.archiveWal();
-
-    assertThat(copy.complete(Order.Task.CHECK_REPOSITORY, repository.argument()).text("original"))
-        .startsWith("timeline 1 ");
-  }
-
-  @Test
-  void restoredClusterDoesNotTakeItsOwnCommitsForThoseOfAnOriginal(TestCluster cluster)
-      throws Exception {
-    backUp(cluster, Layout.PLAIN);
-    primary.complete(Order.Task.PREPARE_RESTORE, repository.argument(), "reserved=2");
-    primary.cutOver();
-    primary.insert("after the restore");
-    repository.archiveWal();
-    primary.configure("archive_command = ''");
-
-    assertThat(primary.complete(Order.Task.CHECK_REPOSITORY, repository.argument()).facts())
-        .doesNotContainKey("original");
-  }
-
-  @Test
   void onlyTheClusterThatArchivesToTheRepositoryKeepsItsSubscriptionsEnabled(TestCluster cluster)
       throws Exception {
     backUp(cluster, Layout.PLAIN);

@@ -10,6 +10,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.rale.agentkeys.BackupHold;
 import org.rale.agentkeys.BackupPolicy;
 import org.rale.agentkeys.Order;
 import org.rale.agentkeys.Problem;
@@ -45,6 +46,28 @@ final class BackupActionsTest {
     assertThatThrownBy(() -> BackupActions.requireNoOtherUse(List.of(standby, primary)))
         .isInstanceOfSatisfying(
             Failure.class, e -> assertThat(e.hint()).contains("--stanza", "--force"));
+  }
+
+  @Test
+  void stanzaIsAGuessUnlessTheStoreOrTheCommandNamesIt() throws Failure {
+    BackupPolicy stored = BackupPolicy.parse("version=1 path=/backup stanza=next");
+
+    assertThat(dialog("--repository", "/backup").guessesStanza(null)).isTrue();
+    assertThat(dialog("--repository", "/other").guessesStanza(stored)).isTrue();
+    assertThat(dialog("--repository", "/backup").guessesStanza(stored)).isFalse();
+    assertThat(dialog("--stanza", "main").guessesStanza(null)).isFalse();
+  }
+
+  @Test
+  void stanzaThatTheClusterHasLeftIsUsedOnlyIfItIsNamed() throws Failure {
+    BackupPolicy stored = BackupPolicy.parse("version=1 path=/backup stanza=former");
+    var moved = new StoredPolicy(stored, BackupHold.MOVED);
+
+    assertThatThrownBy(() -> moved.requireCurrentStanza(dialog("--repository", "/backup")))
+        .isInstanceOfSatisfying(Failure.class, e -> assertThat(e.text()).contains("former"));
+    moved.requireCurrentStanza(dialog("--stanza", "former"));
+    moved.requireCurrentStanza(dialog("--repository", "/other"));
+    new StoredPolicy(stored, BackupHold.DIFFERS).requireCurrentStanza(dialog("--keep", "3"));
   }
 
   private static Dialog dialog(String option, String value) {

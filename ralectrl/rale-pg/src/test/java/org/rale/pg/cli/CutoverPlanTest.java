@@ -143,7 +143,8 @@ final class CutoverPlanTest {
             false,
             terms.equals("beside")
                 ? Optional.empty()
-                : Optional.of(new TypedOrder.InPlace(Optional.of(POLICY), terms.equals("alone"))));
+                : Optional.of(new TypedOrder.InPlace(Optional.of(POLICY), terms.equals("alone"))),
+            false);
     return CutoverPlan.of(
         order,
         RestoreFindings.of(replies(RESTORE + facts, "slots=client"), "pg1"),
