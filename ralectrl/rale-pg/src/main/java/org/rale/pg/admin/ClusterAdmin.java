@@ -257,7 +257,7 @@ public final class ClusterAdmin implements AutoCloseable {
   }
 
   /** Returns the state after the next change, or after a second without one. */
-  ClusterState next() throws Failure, InterruptedException {
+  public ClusterState next() throws Failure, InterruptedException {
     if (watch == null) {
       watch = new StoreWatch(() -> channel, settings.cluster());
     }

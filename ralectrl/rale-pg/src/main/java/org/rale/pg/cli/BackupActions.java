@@ -40,11 +40,9 @@ record BackupActions(
     if (!action.equals("take") && !action.equals("disable")) {
       found.requireCurrentStanza(dialog);
     }
-    if (stored == null && action.equals("disable") && hasLostSchedule()) {
-      dialog.warn(
-          "if the store was rebuilt, archiving goes on until you remove archive_mode from each"
-              + " postgresql.conf");
-      disable("The repository");
+    BackupDisabling disabling = new BackupDisabling(this, dialog, admin);
+    if (stored == null && action.equals("disable") && (held || disabling.hasLostPolicy())) {
+      disabling.run("");
       return;
     }
     BackupPolicy policy = dialog.policy(stored, settings.cluster());
@@ -57,15 +55,9 @@ record BackupActions(
       case "expire" -> expire(policy, held);
       case "take" -> take(policy, found.hold());
       case "verify" -> verify(policy);
-      case "disable" -> disable("The repository of " + policy.path());
+      case "disable" -> disabling.run(policy.path());
       default -> new BackupList(dialog, settings.ofServer()).print(policy, admin.state());
     }
-  }
-
-  private boolean hasLostSchedule() throws Failure {
-    return admin.state().members().stream()
-        .flatMap(each -> each.agent().warnings().stream())
-        .anyMatch(each -> each.code() == ProblemCode.BACKUP_NOT_SCHEDULED);
   }
 
   /**
@@ -324,23 +316,8 @@ record BackupActions(
     }
   }
 
-  private void disable(String repository) throws Failure, InterruptedException {
-    if (dialog.agree(
-        "Disable backups?",
-        List.of(
-            "Stop archiving WAL and taking backups. " + repository + " stays as it is.",
-            "Restart each server, the primary last."))) {
-      configure(
-          List.of("reset", "archive_mode", "archive_command", "restore_command"),
-          /* restart= */ true);
-      admin.disableBackups();
-      dialog.say("Backups are disabled.");
-    }
-  }
-
   /** Runs rale-pg config, whose output counts as progress here. */
-  private void configure(List<String> operands, boolean restart)
-      throws Failure, InterruptedException {
+  void configure(List<String> operands, boolean restart) throws Failure, InterruptedException {
     Terminal terminal = dialog.terminal;
     ParsedCommand arguments =
         new ParsedCommand(

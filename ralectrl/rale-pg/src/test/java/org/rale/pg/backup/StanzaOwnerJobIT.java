@@ -108,7 +108,7 @@ final class StanzaOwnerJobIT {
     String missing = "policy=" + main.withStanza("other").encode();
     assertThat(copy.refusal(Order.Task.CHECK_RESTORE, missing, guess))
         .contains("no backup in the stanza other, but has some in copy");
-    copy.complete(Order.Task.CHECK_RESTORE, repository.argument());
+    copy.complete(Order.Task.CHECK_RESTORE, own.argument());
   }
 
   private static TestServer bareMachine(TestCluster cluster) throws Exception {
