@@ -1,6 +1,8 @@
 package org.rale.pg.clients;
 
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.stream.Collectors;
@@ -31,8 +33,9 @@ public final class Proxies {
           maxconn 1000
           # HAProxy takes every server for healthy until its first check, so begin all checks at once.
           max-spread-checks 10
-          stats socket /run/haproxy/admin.sock mode 600 level admin
-
+          user haproxy
+          group haproxy
+      %10$s
       defaults
           mode tcp
           # A long query is silent, so only keepalives end an abandoned session.
@@ -46,6 +49,8 @@ public final class Proxies {
           # A check has "inter" to connect, and then this long for the answer. Raise "inter" and "timeout connect"
           # if a round trip to a server can take more than 50 ms.
           timeout check 1s
+          # A lost machine's name may be gone too, and must not keep HAProxy from starting.
+          default-server init-addr libc,none
 
       listen primary
           bind %4$s:%1$d
@@ -65,6 +70,19 @@ public final class Proxies {
           http-check expect status 200
           default-server %7$s rise 1 on-marked-down shutdown-sessions
       %9$s
+      """;
+
+  private static final String RESOLVERS =
+      """
+
+      # HAProxy looks up a server's name only when it starts. So each has a backup, "dns.NAME", that follows the DNS, and
+      # finds a server whose name was unknown then. That lookup ignores /etc/hosts and search domains.
+      resolvers system
+          parse-resolv-conf
+          hold nx 1d
+          hold other 1d
+          hold refused 1d
+          hold timeout 1d
       """;
 
   private static final String LOGINS =
@@ -168,20 +186,28 @@ public final class Proxies {
         extra == 0 ? "inter 1s fall 3" : "inter 1s " + patientChecks(extra + 2, 2000),
         1 + extra,
         // Reads cross the line between the sites only if no standby is left at this one.
-        serverLines(servers, " backup"));
+        serverLines(servers, " backup"),
+        servers.all().stream().anyMatch(Proxies::hasName) ? RESOLVERS : "");
   }
 
   /** HAProxy takes the last colon for that of the port, also in an IPv6 address. */
   private static String serverLines(Servers servers, String ifRemote) {
-    return servers.all().stream()
-        .map(server ->
-            "    server %s %s check port %d%s"
-                .formatted(
-                    server.name(),
-                    server.address(),
-                    server.healthPort(),
-                    servers.remote().contains(server) ? ifRemote : ""))
-        .collect(Collectors.joining("\n"));
+    List<String> lines = new ArrayList<>();
+    for (Servers.Server server : servers.all()) {
+      String role = servers.remote().contains(server) ? ifRemote : "";
+      String check = " check port " + server.healthPort();
+      lines.add("    server %s %s%s%s".formatted(server.name(), server.address(), check, role));
+      if (hasName(server)) {
+        lines.add(
+            "    server dns.%s %s backup init-addr none resolvers system resolve-prefer ipv4 resolve-opts allow-dup-ip%s"
+                .formatted(server.name(), server.address(), check));
+      }
+    }
+    return String.join("\n", lines);
+  }
+
+  private static boolean hasName(Servers.Server server) {
+    return !server.address().host().matches("[0-9.]+|.*:.*");
   }
 
   /**

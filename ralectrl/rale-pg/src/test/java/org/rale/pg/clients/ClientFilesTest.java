@@ -179,6 +179,21 @@ class ClientFilesTest {
   }
 
   @Test
+  void haproxyDropsRootAndNeedsNeitherADirectoryNorEveryName() throws Exception {
+    Servers servers = servers(Map.of("server/pg2", "conn=db2.example.com:5432"));
+
+    assertThat(Proxies.haproxy(servers, HAPROXY))
+        .containsSubsequence(
+            "user haproxy\n",
+            "resolvers system\n",
+            "default-server init-addr libc,none\n",
+            "server pg2 db2.example.com:5432 check port 8008\n",
+            "server dns.pg2 db2.example.com:5432 backup init-addr none resolvers system",
+            "server no.server")
+        .doesNotContain("/run/", "dns.pg1");
+  }
+
+  @Test
   void poolerInSessionModeGetsItsLoginsButIsNotPaused() throws Exception {
     String file = Proxies.pgbouncer(servers(Map.of()), local(), PGBOUNCER, HAPROXY, SESSION);
     assertThat(file)

@@ -17,7 +17,7 @@ public record ClientFile(String text) {
   public static ClientFile print(Server server, String... arguments) {
     String text = server.ralePg(Machine.concat(List.of("client-config"), arguments)).require();
     return new ClientFile(
-        text.replaceAll("/run/haproxy|/etc/pgbouncer|/var/log/postgresql", Machine.HOME)
+        text.replaceAll("/etc/pgbouncer|/var/log/postgresql", Machine.HOME)
                 .replace("/etc/rale/raled.conf", Machine.RALED_CONF)
                 .replace("$ ralectrl ", "$ ralectrl --config " + Machine.RALED_CONF + " ")
             + "\n");

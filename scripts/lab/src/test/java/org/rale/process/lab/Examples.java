@@ -32,7 +32,7 @@ public final class Examples {
     String text =
         unchecked(() -> Files.readString(file))
             .replace("/var/log/postgresql", client.logs())
-            .replaceAll("/run/haproxy|/etc/pgbouncer", Machine.HOME);
+            .replace("/etc/pgbouncer", Machine.HOME);
     return cluster.spec().servers() == 3
         ? text
         : text.replaceAll(" *server pg3 .*\n|,10\\.0\\.0\\.3(:5432)?|(?m),5432$", "");
@@ -57,7 +57,9 @@ public final class Examples {
   private Job start(String connection, String file, String... command) {
     String copy = Machine.HOME + "/" + file;
     client.write(copy, text(file));
-    Job proxy = client.start(Machine.concat(List.of(command), copy));
+    String[] words = Machine.concat(List.of(command), copy);
+    // As under its unit, HAProxy begins as root, and the file changes the user.
+    Job proxy = command[0].equals("haproxy") ? client.startAsRoot(words) : client.start(words);
     Until.holds(
         command[0] + " leads to the primary",
         () -> {

@@ -266,7 +266,7 @@ class ApplicationsIT {
 
   private static void startHaproxy(Server printer, Machine machine) {
     ClientFile file = ClientFile.print(printer, "haproxy", "--listen", "127.0.0.1:5000");
-    machine.start("haproxy", "-db", "-f", file.install(machine, "ha.cfg"));
+    machine.startAsRoot("haproxy", "-db", "-f", file.install(machine, "ha.cfg"));
   }
 
   /** Starts HAProxy and PgBouncer on the client's machine, and returns libpq's string for each. */
