@@ -134,33 +134,38 @@ public record SharedConfiguration(
 
   /** Returns why this version must not be written into the files, if there is a reason. */
   public Optional<String> fault() {
-    return faultOfLines()
-        .or(own()::faultOfLines)
-        .or(() ->
-            Bytes.utf8(encode()).length() > MAX_BYTES
-                ? Optional.of("the configuration is larger than " + Text.size(MAX_BYTES))
-                : Optional.empty());
+    return faults().stream().findFirst();
   }
 
-  private Optional<String> faultOfLines() {
+  /** Like {@link #fault}, with all reasons. */
+  public List<String> faults() {
+    List<String> faults = faultsOfLines();
+    faults.addAll(own().faultsOfLines());
+    if (Bytes.utf8(encode()).length() > MAX_BYTES) {
+      faults.add("the configuration is larger than " + Text.size(MAX_BYTES));
+    }
+    return faults;
+  }
+
+  private List<String> faultsOfLines() {
+    List<String> faults = new ArrayList<>();
     for (Map.Entry<String, String> setting : settings.entrySet()) {
       String name = Text.printable(setting.getKey(), 80);
       if (!setting.getKey().matches(NAME)) {
-        return Optional.of('"' + name + "\" is not the name of a setting");
+        faults.add('"' + name + "\" is not the name of a setting");
       } else if (!isShareable(name)) {
-        return Optional.of(
+        faults.add(
             name + " can't be shared, because rale-pg controls it or it describes one server");
       } else if (setting.getValue().matches(HAS_CONTROL)) {
-        return Optional.of("the value of " + name + " contains a control character");
+        faults.add("the value of " + name + " contains a control character");
       }
     }
     for (String rule : rules) {
       if (rule.matches(HAS_CONTROL) || rule.endsWith("\\") || rule.strip().startsWith("#")) {
-        return Optional.of(
-            '"' + Text.printable(rule, 200) + "\" is not an access rule on one line");
+        faults.add('"' + Text.printable(rule, 200) + "\" is not an access rule on one line");
       }
     }
-    return Optional.empty();
+    return faults;
   }
 
   /** Returns whether any value or rule contains an encrypted text. */

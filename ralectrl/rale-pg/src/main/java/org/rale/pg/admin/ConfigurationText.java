@@ -30,6 +30,7 @@ public final class ConfigurationText {
   private static final String OWN_SETTINGS = "[postgresql.conf of this site]";
   private static final String OWN_RULES = "[pg_hba.conf of this site]";
   private static final List<String> SECTIONS = List.of(SETTINGS, RULES, OWN_SETTINGS, OWN_RULES);
+  private static final int MAX_PROBLEMS = 50;
 
   private ConfigurationText() {}
 
@@ -72,6 +73,7 @@ public final class ConfigurationText {
     Map<String, Map<String, String>> settings = new HashMap<>();
     Map<String, StringBuilder> rules = new HashMap<>();
     String section = SETTINGS;
+    List<String> malformed = new ArrayList<>();
     int number = 0;
     for (String raw : EditorText.withoutMarks(text).lines().toList()) {
       String line = raw.strip();
@@ -91,38 +93,62 @@ public final class ConfigurationText {
             .computeIfAbsent(section, _ -> new TreeMap<>())
             .put(setting.name(), setting.value());
       } else if (!line.isEmpty() && !line.startsWith("#")) {
-        throw Failure.usage(
-            source + ":" + number + ": expected NAME = VALUE",
-            "Put a value with blanks in single quotes, and access rules below a line "
-                + RULES
-                + ".");
+        malformed.add(source + ":" + number + ": expected NAME = VALUE");
       }
     }
-    if (settings.isEmpty() && rules.isEmpty()) {
+    if (settings.isEmpty() && rules.isEmpty() && malformed.isEmpty()) {
       throw Failure.usage(
           source + " contains neither settings nor access rules",
           "To remove all settings, write only " + SETTINGS + ".");
     }
     SiteOverrides own = base.overrides();
-    return base.with(
+    SharedConfiguration parsed = base.with(
             settings.getOrDefault(SETTINGS, base.settings()),
             rulesOr(rules.get(RULES), base.rules()))
         .with(
             own.with(
                 settings.getOrDefault(OWN_SETTINGS, own.settings()),
                 rulesOr(rules.get(OWN_RULES), own.rules())));
+    if (!malformed.isEmpty()) {
+      malformed.addAll(parsed.faults());
+      throw refusal(
+          malformed,
+          "Put a value with blanks in single quotes, and access rules below a line " + RULES + ".");
+    }
+    return parsed;
+  }
+
+  /** Fails with everything that keeps a version from being stored. */
+  public static void requireStorable(SharedConfiguration version) throws Failure {
+    if (!version.faults().isEmpty()) {
+      throw refusal(
+          version.faults(), "Leave it out. reference/POSTGRESQL.md says where such settings belong.");
+    }
+  }
+
+  private static Failure refusal(List<String> problems, String hint) {
+    List<String> more = new ArrayList<>(problems.stream().skip(1).limit(MAX_PROBLEMS - 1).toList());
+    if (problems.size() > MAX_PROBLEMS) {
+      more.add("and %d more".formatted(problems.size() - MAX_PROBLEMS));
+    }
+    return Failure.usage(problems.getFirst(), hint).with(more);
   }
 
   private static List<String> rulesOr(@Nullable StringBuilder text, List<String> otherwise) {
     return text == null ? otherwise : SharedBlock.rules(text.toString());
   }
 
-  /** Returns the value of an argument NAME=VALUE, which may have quotes as in a file. */
-  public static String value(String text) {
-    String value = text.strip();
-    return value.length() >= 2 && value.startsWith("'") && value.endsWith("'")
-        ? SettingLine.unescape(value.substring(1, value.length() - 1))
-        : value;
+  /**
+   * Returns the value of an argument NAME=VALUE, which may have quotes as in a file. Its blanks
+   * count, except for those after the sign of {@code NAME = VALUE}.
+   */
+  public static String value(String argument) {
+    String[] pair = argument.split("=", 2);
+    String bare = pair[1].strip();
+    if (bare.length() >= 2 && bare.startsWith("'") && bare.endsWith("'")) {
+      return SettingLine.unescape(bare.substring(1, bare.length() - 1));
+    }
+    return pair[0].equals(pair[0].stripTrailing()) ? pair[1] : pair[1].stripLeading();
   }
 
   /** Returns what the local server's files have, apart from what can't be shared. */

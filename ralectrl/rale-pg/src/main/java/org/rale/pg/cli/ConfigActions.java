@@ -211,11 +211,7 @@ final class ConfigActions {
             Text.isName(user)
                 ? user + (settings.node().isEmpty() ? "" : "@" + settings.node())
                 : "unknown");
-    Optional<String> fault = next.fault();
-    if (fault.isPresent()) {
-      throw Failure.usage(
-          fault.get(), "Leave it out. reference/POSTGRESQL.md says where such settings belong.");
-    }
+    ConfigurationText.requireStorable(next);
     boolean unites = action.equals("unite");
     if (!unites) {
       sites.check(present, next);
@@ -338,7 +334,7 @@ final class ConfigActions {
         for (String word : operands) {
           String[] pair = word.split("=", 2);
           String name = pair[0].strip().toLowerCase(Locale.ROOT);
-          placeOf.apply(name).put(name, ConfigurationText.value(pair[1]));
+          placeOf.apply(name).put(name, ConfigurationText.value(word));
         }
       }
       case "reset" -> {
@@ -381,8 +377,8 @@ final class ConfigActions {
     if (!differing.isEmpty() && !arguments.force()) {
       throw Failure.failed(
           "the servers differ in " + String.join(", ", differing),
-          "See rale-pg status. Make them the same, or use --force to give them all this server's"
-              + " values.");
+          "See rale-pg status, and make them the same. An import does not end a difference that"
+              + " comes from ALTER SYSTEM, or from a setting that only another server has.");
     }
   }
 

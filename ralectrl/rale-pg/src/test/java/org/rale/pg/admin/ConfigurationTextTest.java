@@ -33,6 +33,28 @@ class ConfigurationTextTest {
   }
 
   @Test
+  void argumentKeepsItsBlanksButForThoseAfterASpacedSign() {
+    assertThat(ConfigurationText.value("a=%m [%p] ")).isEqualTo("%m [%p] ");
+    assertThat(ConfigurationText.value("a= x=y")).isEqualTo(" x=y");
+    assertThat(ConfigurationText.value("a = on")).isEqualTo("on");
+    assertThat(ConfigurationText.value("a = %m ")).isEqualTo("%m ");
+    assertThat(ConfigurationText.value("a= 'it''s ' ")).isEqualTo("it's ");
+  }
+
+  @Test
+  void allProblemsOfAFileAreNamedAtOnce() throws Failure {
+    assertThatThrownBy(() -> parse("a = b c\nport = 1\nwork_mem\n"))
+        .isInstanceOfSatisfying(
+            Failure.class, e -> assertThat(e.sentence()).contains("f:1:", "f:3:", "port can't"));
+    assertThatThrownBy(() -> ConfigurationText.requireStorable(parse("port = 1\nhba_file = x\n")))
+        .isInstanceOfSatisfying(
+            Failure.class, e -> assertThat(e.sentence()).contains("port can't", "hba_file can't"));
+    assertThatThrownBy(() -> parse("wrong\n".repeat(60)))
+        .isInstanceOfSatisfying(
+            Failure.class, e -> assertThat(e.details()).hasSize(50).endsWith("and 10 more"));
+  }
+
+  @Test
   void commentsInAServersFilesMayHoldAnyBytes(@TempDir Path data) throws Exception {
     assertThat(Files.createFile(data.resolve("postgres")).toFile().setExecutable(true)).isTrue();
     String places = "data_directory = %1$s\nbin_directory = %1$s\n".formatted(data);

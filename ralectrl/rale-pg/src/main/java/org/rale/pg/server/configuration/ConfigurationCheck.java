@@ -29,6 +29,9 @@ import org.rale.pg.server.session.SessionSettings;
 public final class ConfigurationCheck {
   private static final int LIMIT_SECONDS = 60;
 
+  /** PostgreSQL names each faulty line of a file before it gives up. */
+  private static final int MAX_MESSAGES = 20;
+
   /** Only the owner can reach it, and it fits into a socket's address however long DATA is. */
   private static final String SOCKET_DIRECTORY = "/proc/self/cwd";
 
@@ -284,7 +287,7 @@ public final class ConfigurationCheck {
             .map(line -> line.replaceFirst("^.*?[A-Z]+:  ", "").strip())
             .filter(line -> !line.isEmpty() && !ROUTINE.matcher(line).lookingAt())
             .toList();
-    return String.join("; ", messages.subList(Math.max(0, messages.size() - 3), messages.size()))
+    return String.join("; ", messages.subList(Math.max(0, messages.size() - MAX_MESSAGES), messages.size()))
         .replace(directory.toString(), host.data().path().toString());
   }
 }

@@ -1,10 +1,17 @@
 package org.rale.pg.server.configuration;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.rale.agentkeys.SettingLine;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
@@ -16,6 +23,12 @@ import org.rale.pg.managers.ServerConfiguration;
  * meanwhile, so that relative paths in them mean the same.
  */
 final class Proposal implements AutoCloseable {
+  private static final String NO_START = "PostgreSQL would not start: ";
+
+  /** It only adds to an explanation, so another language does no harm. */
+  private static final Pattern UNKNOWN_NAME =
+      Pattern.compile("unrecognized configuration parameter \"([^\"]+)\"");
+
   private final Host host;
   private final ScratchCluster scratch;
   private final Path settingsFile;
@@ -36,7 +49,7 @@ final class Proposal implements AutoCloseable {
       throws IOException, OperationException {
     return trialOf(settings, rules)
         .run(ConfigurationCheck.Goal.START)
-        .map(failure -> "PostgreSQL would not start: " + failure.reason());
+        .map(failure -> NO_START + failure.reason());
   }
 
   /** Like {@link #whyNoStart}, or else why writes would stop that are possible at present. */
@@ -47,12 +60,49 @@ final class Proposal implements AutoCloseable {
     if (failure.isEmpty()) {
       return Optional.empty();
     }
-    Optional<String> noStart = whyNoStart(settings, rules);
+    Optional<String> noStart = allReasons(settings, rules);
     ConfigurationCheck present =
         new ConfigurationCheck(scratch, ServerConfiguration.ofData(host.data().path()));
     return noStart.isPresent() || present.run(ConfigurationCheck.Goal.WRITES).isPresent()
         ? noStart
         : Optional.of("writes would stop: " + failure.get().reason());
+  }
+
+  /**
+   * Like {@link #whyNoStart}. PostgreSQL looks at the values only if it knows all names, and at the
+   * rules only if it accepts the settings, so further trials leave out what it has objected to.
+   */
+  private Optional<String> allReasons(byte[] settings, byte[] rules)
+      throws IOException, OperationException {
+    Optional<ConfigurationCheck.Failure> first =
+        trialOf(settings, rules).run(ConfigurationCheck.Goal.START);
+    if (first.isEmpty()) {
+      return Optional.empty();
+    }
+    List<ConfigurationCheck.Failure> failures = new ArrayList<>(List.of(first.get()));
+    String unknown =
+        UNKNOWN_NAME
+            .matcher(first.get().reason())
+            .results()
+            .map(found -> Pattern.quote(found.group(1)))
+            .collect(Collectors.joining("|"));
+    if (!unknown.isEmpty()) {
+      String rest = SettingLine.disable(new String(settings, ISO_8859_1), unknown);
+      trialOf(rest.getBytes(ISO_8859_1), rules)
+          .run(ConfigurationCheck.Goal.START)
+          .ifPresent(failures::add);
+    }
+    if (failures.getLast().part() == Part.SETTINGS) {
+      trialOf(Files.readAllBytes(host.data().file("postgresql.conf")), rules)
+          .run(ConfigurationCheck.Goal.START)
+          .filter(failure -> failure.part() == Part.ACCESS_RULES)
+          .ifPresent(failures::add);
+    }
+    return Optional.of(
+        failures.stream()
+            .flatMap(failure -> Stream.of(failure.reason().split("; ")))
+            .distinct()
+            .collect(Collectors.joining("; ", NO_START, "")));
   }
 
   private ConfigurationCheck trialOf(byte[] settings, byte[] rules) throws IOException {
