@@ -106,7 +106,7 @@ public final class Disk {
           content,
           Files.exists(file)
               ? Files.getPosixFilePermissions(file)
-              : PosixFilePermissions.fromString("rw-------"),
+              : PosixFilePermissions.fromString(GroupAccess.covers(file) ? "rw-r-----" : "rw-------"),
           null);
       DiskStep.announce(DiskStep.Kind.SYNC, next);
       if (!Files.isWritable(next)) {
@@ -132,6 +132,7 @@ public final class Disk {
   public static void mark(Path file) throws IOException {
     DiskStep.announce(DiskStep.Kind.CREATE, file);
     FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE).close();
+    GroupAccess.extendTo(file);
     sync(parent(file));
   }
 
@@ -165,13 +166,14 @@ public final class Disk {
     }
   }
 
-  /** Creates a directory with its parents, and lets only the owner use it. */
+  /** Creates a directory with its parents, and lets only the owner use it, but for {@link GroupAccess}. */
   public static void createPrivate(Path directory) throws IOException {
     if (!Files.isDirectory(directory)) {
       DiskStep.announce(DiskStep.Kind.CREATE, directory);
       Files.createDirectories(directory);
     }
     Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx------"));
+    GroupAccess.extendTo(directory);
   }
 
   /**

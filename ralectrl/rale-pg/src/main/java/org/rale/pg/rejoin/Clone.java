@@ -24,6 +24,7 @@ import org.rale.pg.host.AutoConf;
 import org.rale.pg.host.DataDirectory;
 import org.rale.pg.host.DataLayout;
 import org.rale.pg.host.Disk;
+import org.rale.pg.host.GroupAccess;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Processes;
@@ -250,6 +251,11 @@ public final class Clone {
     if (!source.isClonedByCommand() || !tryCommand(target, primary)) {
       baseBackup(target);
     }
+    if (!own.areSaved()) {
+      // The fetched files take their permissions from the directory.
+      GroupAccess.restoreIn(new DataLayout(target));
+      SkippedFiles.fetch(host, source, target);
+    }
     if (source.isAtOtherSite()) {
       CopiedSiteSettings.adapt(host, runner, target, SiteUnion.exists(cluster));
       Disk.delete(target.resolve(UnarchivedWal.DIRECTORY));
@@ -367,6 +373,7 @@ public final class Clone {
       replacement.claim(location);
     }
     locations.move(outside);
+    GroupAccess.restoreIn(copy);
     if (keptKey.isPresent()) {
       Disk.replace(copy.directory().resolve(SecretCipher.KEPT_KEY), keptKey.get().export());
     }

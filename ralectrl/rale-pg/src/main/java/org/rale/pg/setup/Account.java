@@ -163,9 +163,13 @@ record Account(String name, String group, String home) {
    * @param secret whether only the owner may read it
    */
   void write(Path file, String text, boolean secret) throws Failure {
+    write(file, text, secret ? "077" : "022");
+  }
+
+  void write(Path file, String text, String umask) throws Failure {
     String next = file + ".new";
     String create = "rm -f \"$1\" && umask \"$2\" && dd of=\"$1\" conv=excl,fsync status=none";
-    requirePiped(text, "sh", "-c", create, "sh", next, secret ? "077" : "022");
+    requirePiped(text, "sh", "-c", create, "sh", next, umask);
     // In a step of its own, because the first one also succeeds if this process dies meanwhile.
     String rename = "mv -T \"$1\" \"$2\" && sync \"${2%/*}/\"";
     require("sh", "-c", rename, "sh", next, file.toString());

@@ -77,8 +77,34 @@ record DatabaseAdoption(Database database) {
               .formatted(postgres.name(), parent),
           "Move the data into a subdirectory, or change the owner of " + parent + ".");
     }
+    checkPlaces();
     if (database.isRunning()) {
       checkLogin();
+    }
+  }
+
+  /** Finds the places outside the data directory that are named in files which stay as they are. */
+  private void checkPlaces() throws Failure {
+    Path data = database.data();
+    Path source = database.configuration();
+    for (Path file : database.files().files()) {
+      boolean rewritten =
+          source.equals(data)
+              ? file.equals(source.resolve("postgresql.conf"))
+              : file.startsWith(source) && !file.startsWith(data);
+      for (SettingLine line : SettingLine.in(rewritten ? "" : database.postgres().readIfPresent(file))) {
+        if (line.name().matches("(hba|ident)_file") && line.value().startsWith("/")) {
+          Path place = Path.of(line.value());
+          boolean replaced =
+              Disk.name(place).matches("pg_(hba|ident)\\.conf")
+                  && Disk.real(Disk.parent(place)).equals(data);
+          if (!replaced && !Disk.real(place).startsWith(data)) {
+            throw refusal(
+                "%s is %s, which the other servers lack".formatted(line.name(), place),
+                "Move that setting from %s to %s/postgresql.conf.".formatted(file, source));
+          }
+        }
+      }
     }
   }
 
@@ -157,21 +183,24 @@ record DatabaseAdoption(Database database) {
       // include_dir fails without its directory, even if that is empty.
       for (String directory : below(source, "d")) {
         Path copy = data.resolve(directory);
-        postgres.change(copy, "mkdir", "-p", "-m", "700", copy.toString());
+        postgres.change(copy, "mkdir", "-p", "-m", isForGroup(data) ? "750" : "700", copy.toString());
       }
       for (String file : below(source, "f")) {
         if (!NOT_COPIED.contains(file)) {
           String text = postgres.read(source.resolve(file));
           put(
               data.resolve(file),
+              source.resolve(file),
               file.endsWith(".conf") ? relocated(text, source.resolve(file)) : text,
               listener);
         }
       }
     }
-    String rules = postgres.read(Path.of(database.setting("hba_file")));
+    Path hba = Path.of(database.setting("hba_file"));
+    String rules = postgres.read(hba);
     put(
         data.resolve("pg_hba.conf"),
+        hba,
         rules.contains(replicationRules) ? rules : replicationRules + "\n" + rules,
         listener);
     List<String> hidden =
@@ -180,10 +209,8 @@ record DatabaseAdoption(Database database) {
                 AccessRule.in(postgres.read(data.resolve("pg_hba.conf"))), replicationUser));
     hidden.removeAll(HiddenRules.among(AccessRule.in(rules), replicationUser));
     hidden.forEach(listener::warn);
-    put(
-        data.resolve("pg_ident.conf"),
-        postgres.readIfPresent(Path.of(database.setting("ident_file"))),
-        listener);
+    Path ident = Path.of(database.setting("ident_file"));
+    put(data.resolve("pg_ident.conf"), ident, postgres.readIfPresent(ident), listener);
     Path main = source.resolve("postgresql.conf");
     String settings = relocated(postgres.read(main), main);
     if (Program.PATRONI.hasUsed(data)) {
@@ -191,7 +218,7 @@ record DatabaseAdoption(Database database) {
     }
     String keep = "\nwal_keep_size = '" + WAL_KEEP_SIZE + "'\n";
     boolean lacksIt = database.setting("wal_keep_size").equals("0") && !settings.contains(keep);
-    put(data.resolve("postgresql.conf"), lacksIt ? settings + keep : settings, listener);
+    put(data.resolve("postgresql.conf"), main, lacksIt ? settings + keep : settings, listener);
 
     Database moved = database.adopted();
     for (String name : List.of("data_directory", "hba_file", "ident_file")) {
@@ -266,18 +293,40 @@ record DatabaseAdoption(Database database) {
     return SettingLine.disable(configuration, PLACES);
   }
 
-  /** A file that is there already is kept as NAME.~1~, NAME.~2~ and so on. */
-  private void put(Path file, String text, SetupListener listener) throws Failure {
+  /** Returns whether the group may read a file or directory, or what it links to. */
+  private boolean isForGroup(Path path) throws Failure {
+    return database.postgres().run("stat", "-L", "-c", "%A", path.toString()).out().matches("(?s).{4}r.*");
+  }
+
+  /**
+   * A file that is there already is kept as NAME.~1~, NAME.~2~ and so on. A link is replaced, since
+   * the agent edits these files, and the other servers lack its target.
+   */
+  private void put(Path file, Path original, String text, SetupListener listener) throws Failure {
     Account postgres = database.postgres();
     boolean exists = Disk.exists(file);
-    if (exists && postgres.read(file).equals(text)) {
+    boolean linked = Files.isSymbolicLink(file);
+    if (exists && !linked && postgres.read(file).equals(text)) {
       return;
     }
-    if (exists) {
-      postgres.require("cp", "--force", "--backup=numbered", file.toString(), file.toString());
+    // PostgreSQL refuses a key of its own user that the group can read.
+    boolean forGroup =
+        isForGroup(database.data())
+            && (isForGroup(original) || !Files.exists(original))
+            && !text.contains("PRIVATE KEY");
+    Path target = Disk.real(file);
+    if (exists && !linked) {
+      postgres.require(
+          "cp", "--force", "--preserve=mode", "--backup=numbered", file.toString(), file.toString());
       postgres.require("sh", "-c", "sync \"$1\".~*~ \"${1%/*}/\"", "sh", file.toString());
     }
-    postgres.write(file, text, /* secret= */ true);
-    listener.changed(exists ? "changed " + file + ", and kept a numbered copy" : "wrote " + file);
+    postgres.write(file, text, forGroup ? "027" : "077");
+    if (linked) {
+      listener.warn(
+          "%s was a link, and is now a file of its own: PostgreSQL no longer reads %s"
+              .formatted(file, target));
+    }
+    listener.changed(
+        exists && !linked ? "changed " + file + ", and kept a numbered copy" : "wrote " + file);
   }
 }

@@ -28,6 +28,7 @@ import org.rale.pg.backup.Repository;
 import org.rale.pg.host.AutoConf;
 import org.rale.pg.host.DataLayout;
 import org.rale.pg.host.Disk;
+import org.rale.pg.host.GroupAccess;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Runner;
@@ -298,6 +299,9 @@ public final class Upgrade {
     }
     if (!old.icuRules().isEmpty()) {
       command.add("--icu-rules=" + old.icuRules());
+    }
+    if (GroupAccess.isAllowedIn(host.data().path())) {
+      command.add("--allow-group-access");
     }
     if (old.checksums()) {
       command.add("--data-checksums");

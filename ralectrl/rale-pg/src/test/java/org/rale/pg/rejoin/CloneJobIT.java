@@ -34,6 +34,30 @@ import org.rale.pg.supervisor.TestServer;
 
 @JobTests
 final class CloneJobIT {
+  @Test
+  void newStandbyGetsTheContentsOfLinkedConfigurationFiles(TestCluster cluster) throws Exception {
+    TestServer primary = cluster.primary(Layout.PLAIN);
+    Path etc = cluster.shared("etc");
+    Path data = primary.data().path();
+    primary.configure(
+        "include_dir 'tuning'", "include_if_exists 'absent'", "include_if_exists '../outside'");
+    Files.writeString(data.resolveSibling("outside"), "");
+    Path tuning = Files.createDirectory(data.resolve("tuning"));
+    Files.writeString(tuning.resolve("a.conf"), "include 'it''s more'\n");
+    Files.writeString(tuning.resolve("it's more"), "work_mem = 7MB\n");
+    for (String name : List.of("postgresql.conf", "pg_hba.conf", "tuning")) {
+      Files.createSymbolicLink(data.resolve(name), Files.move(data.resolve(name), etc.resolve(name)));
+    }
+    Files.writeString(etc.resolve("tuning/ignored.txt"), "");
+
+    TestServer standby = cluster.standbyOf(primary);
+
+    assertThat(standby.value("show work_mem")).isEqualTo("7MB");
+    assertThat(standby.data().file("pg_hba.conf")).hasSameBinaryContentAs(etc.resolve("pg_hba.conf"));
+    assertThat(standby.data().file("tuning/ignored.txt")).doesNotExist();
+    assertThat(standby.data().path().resolveSibling("outside")).doesNotExist();
+  }
+
   @ParameterizedTest
   @CsvSource({
     "PLAIN, BESIDE",

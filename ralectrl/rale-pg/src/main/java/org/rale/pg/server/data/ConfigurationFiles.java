@@ -70,13 +70,18 @@ public final class ConfigurationFiles {
     }
   }
 
+  /** A relative link may lead nowhere while it is saved, and works again when it is put back. */
+  public boolean areSaved() {
+    return Disk.exists(saved.resolve("postgresql.conf"));
+  }
+
   /**
    * Puts them into a directory.
    *
    * @param byCommand whether clone_command may have set a restore_command there, which is kept
    */
   public void restore(Path directory, boolean byCommand) throws IOException {
-    if (!Files.exists(saved.resolve("postgresql.conf"))) {
+    if (!areSaved()) {
       return;
     }
     AutoConf autoConf = new AutoConf(directory);
@@ -98,7 +103,7 @@ public final class ConfigurationFiles {
    */
   public void restoreAfterUpgrade(Path directory, boolean byCommand, Runner runner)
       throws IOException {
-    if (!Files.exists(saved.resolve("postgresql.conf"))) {
+    if (!areSaved()) {
       return;
     }
     // PostgreSQL prints this setting without a look at the data, so the files are enough.

@@ -39,6 +39,7 @@ public final class Source {
   public static final String CLONE_LABEL = "rale-pg clone";
 
   private static final int DOWNLOAD_SECONDS = 600;
+  private static final long MAX_FILE_BYTES = 16 << 20;
   private static final long BACKUP_SILENCE_MS = 120_000;
 
   /** Tells rows from warnings in psql's output. */
@@ -296,7 +297,34 @@ public final class Source {
         : "";
   }
 
-  private boolean mayReadFiles() throws IOException, OperationException {
+  /** Returns a file of the data directory, through any link; nothing if there is none. */
+  public Optional<byte[]> wholeFile(String name) throws IOException, OperationException {
+    Path sent = host.state("fetched");
+    String file = SqlSession.literal(name);
+    long size =
+        Text.number(value("(select size from pg_stat_file(%s, true) where not isdir)".formatted(file)));
+    if (size < 0) {
+      return Optional.empty();
+    } else if (size > MAX_FILE_BYTES) {
+      throw new OperationException("the primary's " + name + " is too large", "shorten it");
+    }
+    try {
+      download(name, size, sent);
+      if (runner.cancelled()) {
+        throw new OperationException("it was cancelled");
+      }
+      return Optional.of(Files.readAllBytes(sent));
+    } finally {
+      Disk.deleteEntry(sent);
+    }
+  }
+
+  /** Returns the names in a directory below the data directory; none if it does not exist. */
+  public List<String> list(String directory) throws IOException, OperationException {
+    return values("f", "from pg_ls_dir(" + SqlSession.literal(directory) + ", true, false) f");
+  }
+
+  public boolean mayReadFiles() throws IOException, OperationException {
     String function = "pg_read_binary_file(text, bigint, bigint, boolean)";
     return value("has_function_privilege('" + function + "', 'execute')::int").equals("1");
   }
@@ -394,7 +422,7 @@ public final class Source {
     }
   }
 
-  /** Copies so many bytes, a multiple of 1 MB, of a file below the data directory. */
+  /** Copies so many bytes, rounded up to a multiple of 1 MB, of a file below the data directory. */
   public void download(String file, long bytes, Path target)
       throws IOException, OperationException {
     String sql =
