@@ -18,9 +18,10 @@ import org.jspecify.annotations.Nullable;
  * @param dailyAt in UTC; null if backups are taken only on request
  * @param keep how many full backups are kept; 0 leaves that to pgBackRest's configuration, whose
  *     default is all
+ * @param reading whether each new full backup is read against its checksums
  */
 public record BackupPolicy(
-    Location location, String path, String stanza, @Nullable LocalTime dailyAt, long keep) {
+    Location location, String path, String stanza, @Nullable LocalTime dailyAt, long keep, Reading reading) {
   /** The key below {@code pg-config/CLUSTER/}. */
   public static final String PATH = "backup";
 
@@ -31,6 +32,20 @@ public record BackupPolicy(
   public enum Location {
     DIRECTORY,
     CONFIGURATION
+  }
+
+  /** Whether new full backups are read. */
+  public enum Reading {
+    /** Unless pgBackRest would have to download the whole repository for that. */
+    AUTO,
+    YES,
+    NO
+  }
+
+  /** Makes a policy that leaves the reading to the agent. */
+  public BackupPolicy(
+      Location location, String path, String stanza, @Nullable LocalTime dailyAt, long keep) {
+    this(location, path, stanza, dailyAt, keep, Reading.AUTO);
   }
 
   /** Returns whether a path is absolute, and needs no quoting in a setting or in a shell. */
@@ -52,11 +67,12 @@ public record BackupPolicy(
         path,
         stanza,
         at.matches("([01][0-9]|2[0-3]):[0-5][0-9]") ? LocalTime.parse(at) : null,
-        Math.max(0, Text.number(fields.getOrDefault("keep", ""))));
+        Math.max(0, Text.number(fields.getOrDefault("keep", ""))),
+        Text.constant(fields.getOrDefault("read", ""), Reading.AUTO));
   }
 
   public BackupPolicy withKeep(long other) {
-    return new BackupPolicy(location, path, stanza, dailyAt, other);
+    return new BackupPolicy(location, path, stanza, dailyAt, other, reading);
   }
 
   public BackupPolicy withStanza(String other) {
@@ -65,7 +81,8 @@ public record BackupPolicy(
 
   public String encode() {
     return "version=1 location=%s path=%s stanza=%s at=%s keep=%s"
-        .formatted(Text.word(location), path, stanza, dailyAt == null ? "never" : dailyAt, keep);
+        .formatted(Text.word(location), path, stanza, dailyAt == null ? "never" : dailyAt, keep)
+        + (reading == Reading.AUTO ? "" : " read=" + Text.word(reading));
   }
 
   /** Returns the options by which pgBackRest finds the stanza. */

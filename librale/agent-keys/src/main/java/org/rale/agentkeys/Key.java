@@ -76,6 +76,10 @@ public enum Key {
   LAST_BACKUP("last-backup"),
   /** When the last backup ended that followed a gap in the archive, in epoch seconds. */
   GAP_BACKUP("gap-backup"),
+  /** The {@link BackupWarnings}, while there are any. */
+  BACKUP_WARNINGS("backup-warnings"),
+  /** The {@link RestoredBackups}. No decision depends on it. */
+  RESTORED_BACKUPS("restored-backups"),
   /** The {@link BackupHold}, from a restore of the store until a retention is chosen. */
   BACKUP_HOLD("backup-hold"),
 

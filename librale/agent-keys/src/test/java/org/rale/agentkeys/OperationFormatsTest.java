@@ -68,6 +68,30 @@ final class OperationFormatsTest {
   }
 
   @Test
+  void backupPolicyNamesTheReadingOnlyIfThatWasChosen() {
+    assertThat(BackupPolicy.parse(POLICY).reading()).isEqualTo(BackupPolicy.Reading.AUTO);
+    assertThat(BackupPolicy.parse(POLICY + " read=no").withKeep(9).encode()).endsWith("9 read=no");
+  }
+
+  @Test
+  void restoresOfTheLatestBackupsAreRemembered() {
+    ClusterState state = States.healthy();
+    for (int number = 100; number <= 200; number++) {
+      Instant now = Instant.ofEpochSecond(number);
+      state = States.after(RestoredBackups.record(state, "20270101-000" + number + "F", now));
+    }
+    state = States.after(RestoredBackups.record(state, "no label", Instant.EPOCH));
+
+    assertThat(RestoredBackups.when(state, "20270101-000100F")).isEmpty();
+    assertThat(RestoredBackups.when(state, "20270101-000101F"))
+        .contains(Instant.ofEpochSecond(101));
+    assertThat(
+            RestoredBackups.when(
+                States.of("restored-backups=version=2 20270101-000101F=5"), "20270101-000101F"))
+        .isEmpty();
+  }
+
+  @Test
   void backupPolicyWithShellSyntaxIsIgnored() {
     assertThat(BackupPolicy.parse(POLICY.replace("backup", "$(id)"))).isNull();
     assertThat(BackupPolicy.parse(POLICY.replace("main", "a;b"))).isNull();

@@ -1,5 +1,6 @@
 package org.rale.agentkeys.diagnosis;
 
+import org.rale.agentkeys.BackupWarnings;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -76,6 +77,7 @@ public record Diagnosis(
         problems.add(problem.about(member.name()).withSeverity(severity));
       }
     }
+    problems.addAll(BackupWarnings.unreported(state));
     for (String server : state.missing()) {
       problems.add(
           Problem.of(

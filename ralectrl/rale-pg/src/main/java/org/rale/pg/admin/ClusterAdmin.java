@@ -1,5 +1,7 @@
 package org.rale.pg.admin;
 
+import java.time.Instant;
+import org.rale.agentkeys.RestoredBackups;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -217,7 +219,12 @@ public final class ClusterAdmin implements AutoCloseable {
   /** Stops the scheduled backups, and the reports on them. */
   public void disableBackups() throws Failure {
     configuration().setBackupPolicy(null);
-    write(Update.NONE.put(Key.LAST_BACKUP, 0).delete(Key.ARCHIVE_BACKLOG).delete(Key.BACKUP_HOLD));
+    write(Update.NONE.put(Key.LAST_BACKUP, 0).delete(Key.ARCHIVE_BACKLOG).delete(Key.BACKUP_HOLD).delete(Key.BACKUP_WARNINGS));
+  }
+
+  /** Notes that a backup was restored, and that its database could be opened. */
+  public void recordRestore(String backup) throws Failure {
+    write(RestoredBackups.record(state(), backup, Instant.now()));
   }
 
   /**

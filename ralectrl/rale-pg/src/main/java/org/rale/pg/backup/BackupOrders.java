@@ -170,6 +170,7 @@ public final class BackupOrders {
         backupRun(policy)
             .take(
                 full ? BackupRun.Occasion.REQUEST_FOR_FULL : BackupRun.Occasion.REQUEST,
+                Optional.empty(),
                 run::progress);
     run.found("backup", backup.label());
     run.found("ended", backup.ended().getEpochSecond());

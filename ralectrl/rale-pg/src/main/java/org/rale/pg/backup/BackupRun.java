@@ -2,13 +2,11 @@ package org.rale.pg.backup;
 
 import java.io.IOException;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.rale.agentkeys.BackupHold;
 import org.rale.agentkeys.BackupPolicy;
@@ -18,7 +16,6 @@ import org.rale.agentkeys.TypedOrder.PlanExpiry.After;
 import org.rale.agentkeys.diagnosis.SiteSummary;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
-import org.rale.pg.host.Processes;
 
 /**
  * Takes a backup, and deletes those that have expired. The orders and the timer both use it.
@@ -36,7 +33,10 @@ record BackupRun(
   private static final String ON_PROBATION =
       "the other site has not been demoted, so this site's writes may yet be given up";
 
-  private static final ReentrantLock TAKING = new ReentrantLock();
+  /** A backup up to this size is read at once, if that is quick. The timer reads all others. */
+  private static final long SMALL_BYTES = 1L << 30;
+
+  private static final long QUICK_SECONDS = 10;
 
   /** Why a backup is taken. */
   enum Occasion {
@@ -47,7 +47,11 @@ record BackupRun(
     /** In addition to the schedule, after a gap in the archive. It makes nothing expire (B-03). */
     ARCHIVE_GAP,
     REQUEST,
-    REQUEST_FOR_FULL
+    REQUEST_FOR_FULL;
+
+    boolean isRequested() {
+      return this == REQUEST || this == REQUEST_FOR_FULL;
+    }
   }
 
   /** Returns the retention in force and what it will delete, as sentences. It changes nothing. */
@@ -63,7 +67,9 @@ record BackupRun(
     BackupSeries series =
         series(catalog)
             .after(upgraded ? After.UPGRADE : after, BackupSchedule.isFullDue(catalog, now), now);
-    List<String> expired = retention.allowingFor(series, now).expired(series, now);
+    int brokenKept = after == After.NO_BACKUP ? 0 : Expiry.BROKEN_KEPT;
+    List<String> expired =
+        Expiry.of(retention, series, new Soundness(catalog).broken(), brokenKept, now).deleted();
     if (after == After.NO_BACKUP) {
       return List.of(retention.describe(), "Delete " + names(expired) + ".");
     } else if (!retention.automatic()) {
@@ -84,40 +90,52 @@ record BackupRun(
 
   /** Waits for the end of any backup that this agent is taking. */
   static void awaitOthers(Repository repository) throws IOException, OperationException {
-    lock(repository);
-    TAKING.unlock();
-  }
-
-  private static void lock(Repository repository) throws IOException, OperationException {
-    while (!Processes.await(1000, 200, TAKING::tryLock)) {
-      repository.requireNotCancelled();
-    }
+    BackupLock.acquire(repository, progress -> {});
+    BackupLock.release();
   }
 
   /**
    * Backs up the primary: in full once a week, and otherwise what differs from the last full
    * backup. Nothing is deleted before the result is known.
+   *
+   * @param loss what the agent has found before a backup of its own
    */
-  Catalog.Backup take(Occasion occasion, Consumer<String> progress)
+  Catalog.Backup take(Occasion occasion, Optional<BackupLoss> loss, Consumer<String> progress)
       throws IOException, OperationException {
-    // pgBackRest would refuse a second backup, and check advises one just while the agent makes up
-    // for it.
-    if (!TAKING.tryLock()) {
-      progress.accept("waiting for the agent's own backup");
-      lock(repository);
-    }
+    BackupLock.acquire(repository, progress);
     try {
-      return takeAlone(occasion, progress);
+      // A retention that is not understood fails before the work is done.
+      Retention retention = repository.retention(policy.keep());
+      Catalog.Backup backup = backUp(occasion, loss, progress);
+      examine(backup, progress);
+      expireAfter(backup, occasion, retention);
+      return backup;
     } finally {
-      TAKING.unlock();
+      BackupLock.release();
     }
   }
 
-  private Catalog.Backup takeAlone(Occasion occasion, Consumer<String> progress)
+  private Catalog.Backup backUp(
+      Occasion occasion, Optional<BackupLoss> loss, Consumer<String> progress)
       throws IOException, OperationException {
-    Retention retention = repository.retention(policy.keep());
+    boolean full =
+        isFull(occasion, repository.catalog()) || !new BackupAudit(repository, warn).hasSoundBase();
     Catalog before = repository.catalog();
-    repository.backUp(isFull(occasion, before), annotations(occasion), progress, warn);
+    Soundness soundness = new Soundness(before);
+    Map<String, String> notes = new TreeMap<>();
+    notes.put(
+        Soundness.KEEP,
+        occasion == Occasion.ARCHIVE_GAP ? Soundness.NO_EXPIRY : Long.toString(policy.keep()));
+    if (!occasion.isRequested()) {
+      if (occasion != Occasion.SITE_PROMOTED && soundness.holdsBack(Instant.now())) {
+        throw new OperationException("each new full backup is damaged in the repository");
+      }
+      loss.or(() -> soundness.base().filter(soundness::isBroken).map(label -> BackupLoss.DAMAGED))
+          .ifPresent(found -> notes.put(Soundness.REPLACES, found.word()));
+    }
+    Map<String, String> annotations = annotations(occasion);
+    annotations.putAll(notes);
+    repository.backUp(full, annotations, progress, warn);
     Catalog catalog = repository.catalog();
     Catalog.Backup backup =
         catalog.backups().stream()
@@ -127,6 +145,57 @@ record BackupRun(
                 new OperationException(
                     "the repository does not list the new backup",
                     "rale-pg needs pgBackRest 2.38 or later"));
+    if (!new Soundness(catalog).isOwn(backup.label())) {
+      new BackupNotes(repository).put(backup.label(), notes);
+    }
+    return backup;
+  }
+
+  private void examine(Catalog.Backup backup, Consumer<String> progress)
+      throws IOException, OperationException {
+    progress.accept("checking the backups");
+    BackupAudit audit = new BackupAudit(repository, warn);
+    audit.checkOthers(repository.catalog(), backup);
+    if (backup.bytes() <= SMALL_BYTES && isReading() && new Soundness(repository.catalog()).awaited().contains(backup.label())) {
+      try {
+        audit.read(backup.label(), QUICK_SECONDS);
+      } catch (OperationException e) {
+        repository.requireNotCancelled();
+        host.log().debug("the backup %s is read later: %s".formatted(backup.label(), e.text()));
+      }
+    }
+  }
+
+  private boolean isReading() throws IOException, OperationException {
+    return BackupAudit.whyUnread(repository, policy).isEmpty();
+  }
+
+  /**
+   * Completes the expiry that the latest backup has left until a full one was read. A number of
+   * backups that was chosen since then applies only after the next backup, as its plan has said.
+   */
+  void expireAfterReading() throws IOException, OperationException {
+    BackupLock.acquire(repository, progress -> {});
+    try {
+      Catalog catalog = repository.catalog();
+      Optional<Catalog.Backup> latest =
+          catalog.backups().stream()
+              .reduce((earlier, later) -> later)
+              .filter(each ->
+                  catalog
+                      .annotation(each.label(), Soundness.KEEP)
+                      .equals(Long.toString(policy.keep())));
+      if (latest.isPresent()) {
+        expireAfter(latest.get(), Occasion.SCHEDULE, repository.retention(policy.keep()));
+      }
+    } finally {
+      BackupLock.release();
+    }
+  }
+
+  private void expireAfter(Catalog.Backup backup, Occasion occasion, Retention retention)
+      throws IOException, OperationException {
+    Catalog catalog = repository.catalog();
     Optional<String> sound = Optional.empty();
     if (backup.damaged()) {
       Lineage lineage = BackupTimer.lineage(host, repository, catalog, backup.end().timeline());
@@ -134,36 +203,27 @@ record BackupRun(
       warn.accept(BackupSchedule.damage(backup, catalog, lineage).text());
     }
     if (!retention.automatic()) {
-      return backup;
+      return;
     } else if (isHeld()) {
       warn.accept(BackupHold.CONSEQUENCE + ": see rale-pg check");
-      return backup;
+      return;
     }
     if (occasion == Occasion.ARCHIVE_GAP) {
-      return backup;
+      return;
     } else if (isOnProbation(catalog)) {
       warn.accept("no backup expires, because " + ON_PROBATION + ": see operate/BACKUP.md");
-      return backup;
+      return;
     }
-    boolean unattended = occasion == Occasion.SCHEDULE || occasion == Occasion.SITE_PROMOTED;
-    if (unattended && BackupSchedule.hasLeapt(catalog, Instant.now())) {
+    if (!occasion.isRequested() && BackupSchedule.hasLeapt(catalog, Instant.now())) {
       warn.accept(
           "no backup expires today, because backups were missed or the clock has jumped ahead:"
               + " check the clock; to make room now, run rale-pg backup expire");
-      return backup;
+      return;
     }
-    BackupSeries series = series(catalog);
-    Retention raised = retention.allowingFor(series, Instant.now());
-    if (backup.damaged()) {
-      expire(raised, series, sound);
-    } else if (repository.tryExpire(raised)) {
-      logDeleted(raised.expired(series, Instant.now()));
-    } else {
-      warn.accept(
-          "pgBackRest has deleted nothing, because the oldest backup to keep is damaged: wait for"
-              + " that to expire too, or run rale-pg backup expire");
-    }
-    return backup;
+    apply(
+        Expiry.afterBackup(
+            retention, series(catalog), new Soundness(catalog), isReading(), sound, Instant.now()),
+        backup.damaged());
   }
 
   private Map<String, String> annotations(Occasion occasion) {
@@ -202,26 +262,12 @@ record BackupRun(
         : Set.of();
   }
 
-  private boolean isFull(Occasion occasion, Catalog catalog) throws IOException {
+  private static boolean isFull(Occasion occasion, Catalog catalog) {
     return switch (occasion) {
       case REQUEST_FOR_FULL, SITE_PROMOTED -> true;
       case REQUEST, SCHEDULE -> BackupSchedule.isFullDue(catalog, Instant.now());
-      case ARCHIVE_GAP ->
-          BackupSchedule.isFullByLabel(catalog, Instant.now()).orElse(!hasReadableFull(catalog));
+      case ARCHIVE_GAP -> BackupSchedule.isFullByLabel(catalog, Instant.now()).orElse(false);
     };
-  }
-
-  /** The catalog goes on listing a backup whose files are gone. */
-  private boolean hasReadableFull(Catalog catalog) throws IOException {
-    Optional<Catalog.Backup> full = catalog.currentFullBackups().reduce((earlier, later) -> later);
-    try {
-      if (full.isPresent()) {
-        repository.tablespaces(full.get());
-      }
-      return full.isPresent();
-    } catch (OperationException e) {
-      return false;
-    }
   }
 
   /** Applies the retention, even to the last sound backup and to the ways back. */
@@ -229,11 +275,20 @@ record BackupRun(
     if (isHeld()) {
       throw new OperationException(BackupHold.CONSEQUENCE, "see rale-pg check");
     }
-    BackupSeries series = series(repository.catalog()).sparingNone();
-    expire(
-        repository.retention(policy.keep()).allowingFor(series, Instant.now()),
-        series,
-        Optional.empty());
+    BackupLock.acquire(repository, progress -> {});
+    try {
+      Catalog catalog = repository.catalog();
+      apply(
+          Expiry.of(
+              repository.retention(policy.keep()),
+              series(catalog).sparingNone(),
+              new Soundness(catalog).broken(),
+              /* brokenKept= */ 0,
+              Instant.now()),
+          /* despiteCorruptPages= */ true);
+    } finally {
+      BackupLock.release();
+    }
   }
 
   private BackupSeries series(Catalog catalog) throws IOException {
@@ -243,21 +298,22 @@ record BackupRun(
         .notCounting(bothWrite() ? onProbation(catalog) : Set.of());
   }
 
-  private void expire(Retention retention, BackupSeries series, Optional<String> spared)
+  private void apply(Expiry expiry, boolean despiteCorruptPages)
       throws IOException, OperationException {
-    List<String> expired = new ArrayList<>(retention.expired(series, Instant.now()));
-    if (spared.isEmpty()) {
-      repository.expire(retention);
-    } else {
-      expired.removeIf(label -> Retention.mayNeed(spared.get(), label));
-      // A backup takes its dependents with it, so they go first.
-      for (int index = expired.size() - 1; index >= 0; index--) {
-        repository.delete(expired.get(index));
-      }
-      // It removes the files that an interrupted expiry has left.
-      repository.expire(Retention.EVERYTHING);
+    // A backup takes its dependents with it, so they go first.
+    for (String label : expiry.singly().reversed()) {
+      repository.delete(label);
     }
-    logDeleted(expired);
+    if (despiteCorruptPages) {
+      repository.expire(expiry.retention());
+    } else if (!repository.tryExpire(expiry.retention())) {
+      logDeleted(expiry.singly());
+      warn.accept(
+          "pgBackRest lets nothing expire, because the oldest backup to keep is damaged: wait for"
+              + " that to expire too, or run rale-pg backup expire");
+      return;
+    }
+    logDeleted(expiry.deleted());
   }
 
   private void logDeleted(List<String> expired) {

@@ -82,6 +82,10 @@ final class BackupSchedule {
       return new Findings(last, all, backingUp ? RETRY : LOOK_SOON);
     }
 
+    Findings with(Optional<Problem> more) {
+      return new Findings(last, Stream.concat(found.stream(), more.stream()).toList(), pause);
+    }
+
     /** A backup that is misdated from the start leaves another one due, and so would the next. */
     Findings after(Catalog.Backup taken, Instant now) {
       return taken.isMisdated(now) ? new Findings(last, found, RETRY) : this;
@@ -129,9 +133,10 @@ final class BackupSchedule {
             .isEmpty();
   }
 
-  /** Returns whether the next backup is a full one, as it is once a week. */
+  /** Returns whether the next backup is a full one, as it is once a week and after damage. */
   static boolean isFullDue(Catalog catalog, Instant now) {
-    return isFullByLabel(catalog, now).orElseGet(() -> isWeekOver(catalog, now));
+    Soundness soundness = new Soundness(catalog);
+    return soundness.base().filter(soundness::isBroken).isPresent() || isFullByLabel(catalog, now).orElseGet(() -> isWeekOver(catalog, now));
   }
 
   /**

@@ -101,6 +101,13 @@ record BackupSeries(
     return new BackupSeries(ends, more, waysBack);
   }
 
+  /** Returns the series after these backups have been deleted. */
+  BackupSeries without(List<String> labels) {
+    NavigableMap<String, Instant> rest = new TreeMap<>(ends);
+    labels.forEach(rest::remove);
+    return new BackupSeries(rest, uncounted, waysBack);
+  }
+
   /** Returns the series in which no backup counts that is dated in the future. */
   BackupSeries asOf(Instant now) {
     return notCounting(

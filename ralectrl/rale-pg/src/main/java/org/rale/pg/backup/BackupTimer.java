@@ -1,5 +1,7 @@
 package org.rale.pg.backup;
 
+import org.rale.agentkeys.Key;
+import org.rale.agentkeys.BackupWarnings;
 import java.io.File;
 import java.io.IOException;
 import java.time.Duration;
@@ -41,7 +43,10 @@ public final class BackupTimer {
   private final Host host;
   private final Executor background;
   private final ArchiverWatch archiver = new ArchiverWatch();
+  private final BackupReader reader;
   private volatile @Nullable Runner running;
+  private volatile boolean expiryDue;
+  private volatile boolean hasVanished;
   private volatile Look last = new Look(Findings.NONE);
   private volatile Instant gapBackupEnded = Instant.EPOCH;
   private List<Object> circumstances = List.of();
@@ -63,11 +68,16 @@ public final class BackupTimer {
    *
    * @param hasGap see {@link GapBackups#isNeeded}
    */
-  private record Survey(Catalog catalog, Lineage lineage, boolean hasGap, Findings findings) {}
+  private record Survey(
+      Catalog catalog, Lineage lineage, boolean hasGap, Optional<BackupLoss> loss, Findings findings) {}
 
+  /**
+   * @param background must be able to run two tasks at once, a look and a reading
+   */
   public BackupTimer(Host host, Executor background) {
     this.host = host;
     this.background = background;
+    reader = new BackupReader(host, background);
   }
 
   /** Begins a look at the repository if one is due, and returns what is wrong with the backups. */
@@ -84,6 +94,10 @@ public final class BackupTimer {
         lostUntil.isPresent()
             && !lostUntil.equals(lostAtLook)
             && (lostUntil.getAsLong() > 0 || found.has(ProblemCode.ARCHIVE_GAP));
+    if (running == null && reader.takeResult()) {
+      expiryDue = true;
+      circumstances = List.of();
+    }
     if (running == null
         && (found.next().isOver() || !present.equals(circumstances) || searchEnded)) {
       circumstances = present;
@@ -102,9 +116,13 @@ public final class BackupTimer {
     return found.findings().problems(policy, now);
   }
 
-  /** Returns when the latest backup ended, if there is known to be one. */
+  /**
+   * Returns when the latest backup ended, if there is known to be one. While a later one has
+   * vanished it returns nothing, because the store's record is the only evidence of that.
+   */
   public Optional<Instant> lastBackup() {
-    return Optional.ofNullable(last.findings().last()).filter(Instant.EPOCH::isBefore);
+    return Optional.ofNullable(last.findings().last())
+        .filter(ended -> Instant.EPOCH.isBefore(ended) && !hasVanished);
   }
 
   /** Returns when a backup after a gap ended, if that is too recent for another. */
@@ -120,6 +138,7 @@ public final class BackupTimer {
   /** Makes the next step look again. The findings stand until then. */
   public void lookAgain() {
     circumstances = List.of();
+    reader.retry();
   }
 
   /** Like {@link #lookAgain}, but drops the findings. A backup that is under way goes on. */
@@ -133,6 +152,8 @@ public final class BackupTimer {
     if (runner != null) {
       runner.cancel();
     }
+    reader.cancel();
+    expiryDue = false;
     forget();
   }
 
@@ -151,18 +172,23 @@ public final class BackupTimer {
     try {
       Survey survey = survey(repository, cluster);
       Optional<BackupRun.Occasion> due = occasion(repository, policy, cluster, survey, needed);
+      BackupRun run = new BackupRun(host, repository, policy, cluster, host.log()::warn);
+      boolean expiring = expiryDue;
+      expiryDue = false;
       if (due.isPresent()) {
         backingUp = true;
-        showMeanwhile(survey);
-        BackupRun run = new BackupRun(host, repository, policy, cluster, host.log()::warn);
-        Catalog.Backup taken = run.take(due.get(), progress -> {});
+        showMeanwhile(survey, cluster);
+        Catalog.Backup taken = run.take(due.get(), survey.loss(), progress -> {});
         if (due.get() == BackupRun.Occasion.ARCHIVE_GAP) {
           gapBackupEnded = taken.ended();
         }
         host.log().info("took the backup " + taken.label());
-        return survey(repository, cluster).findings().after(taken, Instant.now());
+        return read(repository, policy, survey(repository, cluster)).after(taken, Instant.now());
+      } else if (expiring) {
+        run.expireAfterReading();
+        return read(repository, policy, survey(repository, cluster));
       }
-      return survey.findings();
+      return read(repository, policy, survey);
     } catch (IOException e) {
       return last.findings().afterFailure(OperationException.of(e).text(), backingUp);
     } catch (OperationException e) {
@@ -170,9 +196,18 @@ public final class BackupTimer {
     }
   }
 
-  /** A failure stands until a backup has succeeded. */
-  private void showMeanwhile(Survey survey) {
-    if (!last.has(ProblemCode.BACKUP_FAILED)) {
+  /** Has the backups read that await it, and returns all findings. */
+  private Findings read(Repository repository, BackupPolicy policy, Survey survey)
+      throws IOException, OperationException {
+    return survey.findings().with(reader.step(repository, policy, survey.catalog()));
+  }
+
+  /** A failure stands until a backup has succeeded, also that of an earlier primary. */
+  private void showMeanwhile(Survey survey, ClusterState cluster) {
+    if (last.findings().equals(Findings.NONE)) {
+      Optional<Problem> failure = BackupWarnings.stored(cluster, ProblemCode.BACKUP_FAILED);
+      last = new Look(survey.findings().with(failure));
+    } else if (!last.has(ProblemCode.BACKUP_FAILED)) {
       last = new Look(survey.findings());
     }
   }
@@ -185,9 +220,13 @@ public final class BackupTimer {
       Survey survey,
       Instant needed)
       throws IOException, OperationException {
+    Soundness soundness = new Soundness(survey.catalog());
     if (SiteBackups.isNeeded(cluster.site(), survey.lineage())) {
       return Optional.of(BackupRun.Occasion.SITE_PROMOTED);
-    } else if (BackupSchedule.isDue(policy, survey.lineage(), needed, Instant.now())) {
+    } else if (soundness.holdsBack(Instant.now())) {
+      return Optional.empty();
+    } else if (BackupSchedule.isDue(policy, survey.lineage(), needed, Instant.now())
+        || (policy.dailyAt() != null && soundness.needsReplacement())) {
       return Optional.of(BackupRun.Occasion.SCHEDULE);
     }
     Instant recorded = GapBackups.recorded(cluster);
@@ -197,7 +236,7 @@ public final class BackupTimer {
     if (recent.isPresent() || !survey.hasGap()) {
       return Optional.empty();
     }
-    showMeanwhile(survey);
+    showMeanwhile(survey, cluster);
     if (!archives(repository)) {
       return Optional.empty();
     }
@@ -241,6 +280,18 @@ public final class BackupTimer {
         SiteBackups.isNeeded(cluster.site(), lineage)
             ? List.of(SiteBackups.NEEDED)
             : faults(repository, catalog, lineage));
+    Optional<BackupLoss> loss =
+        SiteBackups.isNeeded(cluster.site(), lineage)
+            ? Optional.empty()
+            : BackupLoss.find(
+                catalog,
+                lineage,
+                cluster.get(Key.LAST_BACKUP).number(),
+                beginOf(timeline),
+                Instant.now());
+    hasVanished = loss.equals(Optional.of(BackupLoss.VANISHED));
+    found.addAll(BackupLoss.report(catalog, loss, Instant.now()));
+    inheritedDamage(repository, cluster, lineage, found).ifPresent(found::add);
     Duration took = Duration.ofNanos(System.nanoTime() - began);
     // A fault of another repository must not stop the backups into the first.
     String subject = "another repository";
@@ -262,7 +313,29 @@ public final class BackupTimer {
         catalog,
         lineage,
         GapBackups.isNeeded(lineage, archiver.archived(), lostUntil),
+        loss,
         Findings.of(lineage, found, took, Instant.now()));
+  }
+
+  private Instant beginOf(long timeline) {
+    File history = host.data().file("pg_wal").resolve(TimelineHistory.fileName(timeline)).toFile();
+    return history.exists() ? Instant.ofEpochMilli(history.lastModified()) : Instant.MAX;
+  }
+
+  /**
+   * Returns the damage that an earlier primary has reported, if pgBackRest could not record it. It
+   * stands until this primary has examined the repository for a backup of its own.
+   */
+  private static Optional<Problem> inheritedDamage(
+      Repository repository, ClusterState cluster, Lineage lineage, List<Problem> found)
+      throws IOException {
+    Optional<Problem> stored =
+        BackupWarnings.stored(cluster, ProblemCode.BACKUP_DAMAGED)
+            .filter(each -> found.stream().noneMatch(own -> own.code() == each.code()))
+            .filter(each ->
+                lineage.backups().stream()
+                    .allMatch(backup -> backup.end().timeline() < lineage.timeline()));
+    return stored.isEmpty() || repository.canAnnotate() ? Optional.empty() : stored;
   }
 
   /** The administrator takes the backups there, and decides what is kept. */
@@ -304,7 +377,7 @@ public final class BackupTimer {
       try {
         // The catalog goes on listing a backup whose files are gone. This reads the manifests of
         // the latest and of its full backup.
-        if (latest.startsWith(backup.label())) {
+        if (latest.startsWith(backup.label()) && !new Soundness(catalog).isBroken(latest)) {
           repository.tablespaces(backup);
         }
       } catch (OperationException e) {

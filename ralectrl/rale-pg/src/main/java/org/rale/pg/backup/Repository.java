@@ -30,8 +30,8 @@ public final class Repository implements ArchivedWal.Reader {
    */
   public static final String FAILS_ON_BAD_PAGES = "PGBACKREST_CHECKSUM_PAGE_ERROR";
 
-  private static final long QUERY_SECONDS = 120;
-  private static final long UNLIMITED = 0;
+  static final long QUERY_SECONDS = 120;
+  static final long UNLIMITED = 0;
   private static final int NOT_FOUND = 127;
   private static final int CONFIGURATION_ERROR = 27;
   private static final int LOCK_HELD = 50;
@@ -45,6 +45,7 @@ public final class Repository implements ArchivedWal.Reader {
   private static final String ZSTD = "--compress-type=zst";
 
   private static final Pattern PERCENT = Pattern.compile(", (100|\\d{1,2})(\\.\\d+)?%\\)");
+  private static final Pattern RELEASE = Pattern.compile(" (\\d{1,3})\\.(\\d{1,3})");
   private static final Pattern WARNING = Pattern.compile("WARN: (.*)");
 
   private final Tools tools;
@@ -90,6 +91,25 @@ public final class Repository implements ArchivedWal.Reader {
     return tools.host().version();
   }
 
+  Host host() {
+    return tools.host();
+  }
+
+  /** Returns the options by which pgBackRest finds the stanza. */
+  String identity() {
+    return String.join(" ", base.subList(1, base.size()));
+  }
+
+  /** Returns the release of pgBackRest, such as 255 for 2.55.1. */
+  int release() throws IOException, OperationException {
+    Runner.Output output = attempt(QUERY_SECONDS, List.of(base.getFirst(), "version"), line -> {});
+    Matcher release = RELEASE.matcher(output.last());
+    if (!output.succeeded() || !release.find()) {
+      throw failure("version", output);
+    }
+    return 100 * Integer.parseInt(release.group(1)) + Integer.parseInt(release.group(2));
+  }
+
   boolean isFirst() {
     return number == 1;
   }
@@ -119,8 +139,10 @@ public final class Repository implements ArchivedWal.Reader {
   }
 
   public Catalog catalog() throws IOException, OperationException {
-    return Catalog.parse(
-        run(QUERY_SECONDS, "info", List.of(repo(), "--output=json"), line -> {}).last());
+    Catalog catalog =
+        Catalog.parse(
+            run(QUERY_SECONDS, "info", List.of(repo(), "--output=json"), line -> {}).last());
+    return isFirst() ? new BackupNotes(this).addTo(catalog) : catalog;
   }
 
   /** Returns the original locations of a backup's tablespaces, by OID. */
@@ -233,7 +255,7 @@ public final class Repository implements ArchivedWal.Reader {
     return "archive/" + stanza() + "/" + database.version() + "-" + database.id();
   }
 
-  private String stanza() {
+  String stanza() {
     return base.stream()
         .filter(option -> option.startsWith("--stanza="))
         .findFirst()
@@ -259,13 +281,20 @@ public final class Repository implements ArchivedWal.Reader {
   }
 
   /**
-   * Returns the retention in force. Only pgBackRest knows what its files, sections and variables
-   * come to, and it shows all of that only when a command begins. This one gets no further, since
-   * it has neither a lock nor a database.
+   * Returns the retention in force.
    *
    * @param keep see {@link BackupPolicy#keep}
    */
   Retention retention(long keep) throws IOException, OperationException {
+    return Retention.parse(optionsInForce(), keep);
+  }
+
+  /**
+   * Returns the options of a backup, as one line. Only pgBackRest knows what its files, sections
+   * and variables come to, and it shows all of that only when a command begins. This one gets no
+   * further, since it has neither a lock nor a database.
+   */
+  String optionsInForce() throws IOException, OperationException {
     List<String> options =
         List.of(
             repo(),
@@ -275,12 +304,10 @@ public final class Repository implements ArchivedWal.Reader {
             "--log-level-file=off",
             "--log-level-console=info");
     Runner.Output output = attempt(QUERY_SECONDS, "backup", options, line -> {});
-    String logged =
-        output.lines().stream()
-            .filter(line -> line.contains(" --lock-path=/dev/null "))
-            .findFirst()
-            .orElseThrow(() -> failure("backup", output));
-    return Retention.parse(logged, keep);
+    return output.lines().stream()
+        .filter(line -> line.contains(" --lock-path=/dev/null "))
+        .findFirst()
+        .orElseThrow(() -> failure("backup", output));
   }
 
   /** Returns whether pgBackRest can store annotations, as it does from release 2.41 on. */
@@ -291,7 +318,13 @@ public final class Repository implements ArchivedWal.Reader {
   /** Takes the backup by which a restore or an upgrade can be undone; see {@link BackupSeries}. */
   public void takeWayBack(boolean full, Consumer<String> progress, Consumer<String> warn)
       throws IOException, OperationException {
-    backUp(full, BackupSeries.WAY_BACK, progress, warn);
+    BackupLock.acquire(this, progress);
+    try {
+      boolean unfit = !full && !new BackupAudit(this, warn).hasSoundBase();
+      backUp(full || unfit, BackupSeries.WAY_BACK, progress, warn);
+    } finally {
+      BackupLock.release();
+    }
   }
 
   /**
@@ -365,9 +398,12 @@ public final class Repository implements ArchivedWal.Reader {
   }
 
   private Repository acceptingDamage() {
-    List<String> words = new ArrayList<>(List.of("env", FAILS_ON_BAD_PAGES + "=n"));
-    words.addAll(base);
-    return new Repository(tools, words, number);
+    return through("env", FAILS_ON_BAD_PAGES + "=n");
+  }
+
+  /** Returns the same repository, with each command as the arguments of another program. */
+  Repository through(String... program) {
+    return new Repository(tools, Stream.concat(Stream.of(program), base.stream()).toList(), number);
   }
 
   private List<String> expiry(Retention retention, String... more) {
@@ -450,13 +486,18 @@ public final class Repository implements ArchivedWal.Reader {
     return options;
   }
 
-  private List<String> ownFiles() {
-    List<String> options = new ArrayList<>();
+  List<String> ownFiles() {
+    List<String> options = ownLog();
     if (base.contains("--no-config")) {
-      options.addAll(
-          List.of("--log-level-file=off", "--lock-path=" + tools.host().state("pgbackrest")));
+      options.add("--lock-path=" + tools.host().state("pgbackrest"));
     }
     return options;
+  }
+
+  /** Like {@link #ownFiles}, for a command that takes no lock. */
+  List<String> ownLog() {
+    return new ArrayList<>(
+        base.contains("--no-config") ? List.of("--log-level-file=off") : List.of());
   }
 
   private List<String> connection() {
@@ -489,7 +530,8 @@ public final class Repository implements ArchivedWal.Reader {
     return output;
   }
 
-  private Runner.Output attempt(
+  /** Runs a command, and leaves it to the caller to judge its exit code. */
+  Runner.Output attempt(
       long limitSeconds, String command, List<String> options, Consumer<String> reader)
       throws IOException {
     List<String> words = new ArrayList<>(base);

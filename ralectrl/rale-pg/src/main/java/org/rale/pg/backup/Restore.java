@@ -283,6 +283,12 @@ public final class Restore implements AutoCloseable {
       run.warn(
           "the backup " + backup.label() + " has corrupt pages, and so will the restored database");
     }
+    new Soundness(stanza.catalog())
+        .damage(backup.label())
+        .ifPresent(reason ->
+            run.warn(
+                "the backup %s was found damaged in the repository (%s), so its restore may fail"
+                    .formatted(backup.label(), reason)));
   }
 
   /** Checks the room for the first backup whose manifest can be read. */

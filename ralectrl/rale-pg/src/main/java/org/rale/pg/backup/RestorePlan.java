@@ -358,7 +358,10 @@ record RestorePlan(
     List<Catalog.Backup> backups =
         new ArrayList<>(period.equivalents(latest).stream().filter(target::admits).toList());
     Collections.reverse(backups);
-    backups.sort(Comparator.comparing(Catalog.Backup::damaged));
+    Soundness soundness = new Soundness(branches.archive.catalog());
+    backups.sort(
+        Comparator.comparing((Catalog.Backup each) -> soundness.isBroken(each.label()))
+            .thenComparing(Catalog.Backup::damaged));
     if (last.last().isEmpty()) {
       last = branches.events.lastCommit(lineage, backups.get(0).begin(), latest.begin());
     }

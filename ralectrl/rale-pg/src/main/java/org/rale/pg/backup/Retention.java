@@ -64,6 +64,11 @@ record Retention(Map<String, String> settings, boolean automatic) {
     };
   }
 
+  /** Returns the retention that keeps all backups, and the continuous WAL of the latest. */
+  static Retention withWalOf(long fullBackups) {
+    return new Retention(Map.of("full", FOREVER, "archive", Long.toString(fullBackups)), true);
+  }
+
   /** Returns the options for exactly this retention, whatever a section for expire says. */
   List<String> options() {
     return NAMES.stream()
@@ -147,19 +152,19 @@ record Retention(Map<String, String> settings, boolean automatic) {
   }
 
   /**
-   * Returns the label of the last backup without corrupt pages. One that leads to the present
+   * Returns the label of the last backup without any known damage. One that leads to the present
    * database is preferred to one that a restore or an upgrade has left behind.
    */
   static Optional<String> lastSound(Catalog catalog, Lineage lineage) {
     return Stream.concat(
             catalog.ends().keySet().stream(), lineage.backups().stream().map(Catalog.Backup::label))
-        .filter(label -> !catalog.isDamaged(label))
+        .filter(label -> !catalog.isDamaged(label) && !new Soundness(catalog).isBroken(label))
         .reduce((earlier, later) -> later);
   }
 
   /** Returns whether a backup may need another. Its label begins with that of its full backup. */
   static boolean mayNeed(String label, String other) {
-    return other.startsWith(label.split("_", 2)[0]) && other.compareTo(label) <= 0;
+    return other.startsWith(Soundness.fullOf(label)) && other.compareTo(label) <= 0;
   }
 
   /** Applies a limit to labels that begin with the latest. The result is empty if all are kept. */

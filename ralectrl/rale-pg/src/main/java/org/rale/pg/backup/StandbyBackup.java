@@ -88,6 +88,7 @@ public final class StandbyBackup {
       for (int index = lineage.backups().size() - 1; index >= 0 && backup == null; index--) {
         Catalog.Backup each = lineage.backups().get(index);
         if (!each.damaged()
+            && !new Soundness(catalog).isBroken(each.label())
             && allowed.test(each.label())
             && (hasLabel(each, origin) || isOfPrimary(each, stanza.holding(each), primary))) {
           backup = each;

@@ -402,6 +402,7 @@ record BackupActions(
           .field("server", server)
           .field("timeline", reply.number("timeline"))
           .field("lsn", reply.text("lsn"));
+      admin.recordRestore(reply.text("backup"));
       dialog.say(RestoreOutput.verified(reply));
       RestoreOutput.reportLastCommit(dialog, reply);
     }

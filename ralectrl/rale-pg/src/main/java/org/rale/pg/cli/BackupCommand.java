@@ -25,6 +25,11 @@ final class BackupCommand extends OperationCommand {
           "NUMBER",
           "For enable: the full backups to keep (2 in a new directory; see the plan).",
           "--keep");
+  static final Option READ =
+      Option.text(
+          "yes|no|auto",
+          "For enable: whether each new full backup is read back (auto).",
+          "--read");
   static final Option FULL =
       Option.flag("For take: copy everything, even if a recent full backup exists.", "--full");
 
@@ -43,6 +48,8 @@ final class BackupCommand extends OperationCommand {
           "--at",
           List.of("enable"),
           "--keep",
+          List.of("enable"),
+          "--read",
           List.of("enable"),
           "--force",
           List.of("enable"),
@@ -71,6 +78,7 @@ final class BackupCommand extends OperationCommand {
             STANZA,
             AT,
             KEEP,
+            READ,
             FULL,
             CommonOptions.INTO,
             CommonOptions.BIN_DIRECTORY,

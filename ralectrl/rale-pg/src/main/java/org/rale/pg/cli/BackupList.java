@@ -1,5 +1,10 @@
 package org.rale.pg.cli;
 
+import org.rale.pg.backup.Repository;
+import org.rale.pg.backup.BackupAudit;
+import org.rale.pg.backup.Soundness;
+import org.rale.agentkeys.RestoredBackups;
+import java.util.stream.Stream;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -35,7 +40,7 @@ import org.slf4j.helpers.NOPLogger;
  * has the agents busy.
  */
 record BackupList(Dialog dialog, Settings settings) {
-  private static final Columns COLUMNS = Columns.fixed("  ", -35, -4, -23, 8, 8, 0);
+  private static final Columns COLUMNS = Columns.fixed("  ", -35, -4, -23, 8, 8, -7, 0);
 
   /** The process becomes the owner of the data directory. */
   void print(BackupPolicy policy, ClusterState state) throws Failure {
@@ -53,7 +58,7 @@ record BackupList(Dialog dialog, Settings settings) {
       if (catalog.databases().isEmpty()
           && state.site().state().shown().follows()
           && !dialog.namesRepository()) {
-        printBackups(List.of(), Set.of());
+        printBackups(catalog, Set.of(), state);
         dialog.json.strings("ranges", List.of()).strings("gaps", List.of());
         dialog.say("The repository has no stanza yet. Backups begin when this site is promoted.");
         return;
@@ -68,7 +73,10 @@ record BackupList(Dialog dialog, Settings settings) {
                           + " --stanza."));
       ArchivedWal archive = new ArchivedWal(stanza, catalog, database);
 
-      printBackups(catalog.backups(), GivenUp.in(policy, host, state).backups(catalog));
+      printBackups(catalog, GivenUp.in(policy, host, state).backups(catalog), state);
+      if (!dialog.namesRepository()) {
+        printReading(Repository.of(new Tools(host, new Runner(host)), policy), policy);
+      }
       try (WalDump events = new WalDump(new Tools(host, new Runner(host)), stanza, database)) {
         printBranches(Branches.of(archive, events, policy, host, state));
       }
@@ -79,10 +87,21 @@ record BackupList(Dialog dialog, Settings settings) {
     }
   }
 
-  private void printBackups(List<Catalog.Backup> backups, Set<String> givenUp) {
-    dialog.say(COLUMNS.row("backup", "type", "ended", "size", "timeline", "version"));
+  private void printReading(Repository repository, BackupPolicy policy)
+      throws IOException, OperationException {
+    Optional<String> reason = BackupAudit.whyUnread(repository, policy);
+    dialog.json.field("reads_backups", reason.isEmpty());
+    reason.ifPresent(why -> dialog.say("New backups are not read back, because " + why + "."));
+  }
+
+  private void printBackups(Catalog catalog, Set<String> givenUp, ClusterState state) {
+    dialog.say(COLUMNS.row("backup", "type", "ended", "size", "timeline", "version", "proof"));
     JsonLine json = dialog.json.name("backups").open('[');
-    for (Catalog.Backup backup : backups) {
+    Soundness soundness = new Soundness(catalog);
+    for (Catalog.Backup backup : catalog.backups()) {
+      Optional<Instant> read = soundness.read(backup.label());
+      Optional<Instant> restored = RestoredBackups.when(state, backup.label());
+      Optional<String> damage = soundness.damage(backup.label());
       dialog.say(
           COLUMNS.row(
               backup.label(),
@@ -90,7 +109,9 @@ record BackupList(Dialog dialog, Settings settings) {
               RestoreTarget.format(backup.ended()),
               Text.size(backup.bytes()),
               Long.toString(backup.end().timeline()),
-              backup.database().version()
+              backup.database().version(),
+              proof(read, restored)
+                  + damage.map(reason -> "  damaged: " + reason).orElse("")
                   + (givenUp.contains(backup.label()) ? "  history given up" : "")
                   + (backup.damaged() ? "  damaged: corrupt pages" : "")
                   + (backup.isMisdated(Instant.now()) ? "  dated in the future" : "")));
@@ -101,11 +122,22 @@ record BackupList(Dialog dialog, Settings settings) {
           .field("bytes", backup.bytes())
           .field("timeline", backup.end().timeline())
           .field("version", backup.database().version())
-          .field("damaged", backup.damaged())
-          .field("given_up", givenUp.contains(backup.label()))
-          .close('}');
+          .field("damaged", backup.damaged() || damage.isPresent())
+          .field("given_up", givenUp.contains(backup.label()));
+      damage.ifPresent(reason -> json.field("damage", reason));
+      read.ifPresent(time -> json.field("read", time.toString()));
+      restored.ifPresent(time -> json.field("restored", time.toString()));
+      json.close('}');
     }
     json.close(']');
+  }
+
+  private static String proof(Optional<Instant> read, Optional<Instant> restored) {
+    return Stream.concat(
+            read.stream().map(time -> "read " + RestoreTarget.format(time)),
+            restored.stream().map(time -> "restored " + RestoreTarget.format(time)))
+        .reduce((first, second) -> first + ", " + second)
+        .orElse("none");
   }
 
   private void printBranches(Branches branches) throws IOException, OperationException {

@@ -166,6 +166,8 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
       Cutover cutover = plan.toCutover(orders.id, state, repetition.fingerprint());
       control.begin(state, cutover, reserved);
       complete(orders, cutover);
+      admin.recordRestore(
+          plan.method() == Cutover.Method.BESIDE ? prepared.text("backup") : found.backup());
     }
     if (!found.system().equals(state.system())) {
       dialog.warn(

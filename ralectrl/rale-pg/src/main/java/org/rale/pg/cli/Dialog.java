@@ -1,5 +1,6 @@
 package org.rale.pg.cli;
 
+import java.util.Locale;
 import java.io.PrintStream;
 import java.time.LocalTime;
 import java.util.ArrayList;
@@ -171,17 +172,21 @@ final class Dialog {
     String stanza = value(CommonOptions.STANZA, base.stanza());
     String at =
         value(BackupCommand.AT, base.dailyAt() == null ? "never" : base.dailyAt().toString());
+    String reading = value(BackupCommand.READ, base.reading().name()).toUpperCase(Locale.ROOT);
     if (!Text.isName(stanza)) {
       throw usage("--stanza needs a name of letters, digits, _ and -");
     } else if (!at.matches("(?i)never|([01]?[0-9]|2[0-3]):[0-5][0-9]")) {
       throw usage("--at needs a time of day in UTC, such as 02:00, or never");
+    } else if (!reading.matches("AUTO|YES|NO")) {
+      throw usage("--read needs yes, no or auto");
     }
     return new BackupPolicy(
         base.location(),
         base.path(),
         stanza,
         at.contains(":") ? LocalTime.parse(at.length() == 4 ? "0" + at : at) : null,
-        arguments.has(BackupCommand.KEEP) ? number(BackupCommand.KEEP) : base.keep());
+        arguments.has(BackupCommand.KEEP) ? number(BackupCommand.KEEP) : base.keep(),
+ BackupPolicy.Reading.valueOf(reading));
   }
 
   boolean namesRepository() {

@@ -1,5 +1,6 @@
 package org.rale.pg.loop;
 
+import org.rale.agentkeys.BackupWarnings;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
@@ -62,7 +63,7 @@ final class OrderWatcher {
     this.worker = worker;
     staging = new Staging(host);
     schedule = new KnownSchedule(host);
-    timer = new BackupTimer(host, executor("backup"));
+    timer = new BackupTimer(host, task -> Thread.ofPlatform().name("backup").daemon().start(task));
   }
 
   private static Executor executor(String name) {
@@ -192,22 +193,32 @@ final class OrderWatcher {
     found.stream().filter(this::isNew).forEach(each -> host.log().warn(each.text()));
     warnings = found;
     record(Key.GAP_BACKUP, timer.recentGapBackup(), cluster, keys);
-    record(Key.LAST_BACKUP, timer.lastBackup(), cluster, keys);
+    long last = record(Key.LAST_BACKUP, timer.lastBackup(), cluster, keys);
+    String stored = found.isEmpty() ? "" : BackupWarnings.encode(found, last);
+    if (!timer.isUninformed() && !stored.equals(cluster.get(Key.BACKUP_WARNINGS).value())) {
+      Update update = Update.NONE.ifUnchanged(cluster, Key.PRIMARY);
+      keys.write(
+          found.isEmpty()
+              ? update.delete(Key.BACKUP_WARNINGS)
+              : update.put(Key.BACKUP_WARNINGS, stored));
+    }
   }
 
-  private static void record(
+  /** Returns the number that the key is to have. */
+  private static long record(
       Key key, Optional<Instant> ended, ClusterState cluster, ClusterStore keys) throws Failure {
     long recorded = cluster.get(key).number();
     long last = ended.map(Instant::getEpochSecond).orElse(recorded);
     if (last != recorded) {
       keys.write(Update.NONE.ifUnchanged(cluster, Key.PRIMARY, key).put(key, last));
     }
+    return last;
   }
 
-  /** The report of damage has a size that keeps growing. */
+  /** The report of corrupt pages has a size that keeps growing. */
   private boolean isNew(Problem problem) {
     return problem.code() == ProblemCode.BACKUP_DAMAGED
-        ? warnings.stream().noneMatch(each -> each.code() == problem.code())
+        ? warnings.stream().noneMatch(each -> each.hint().equals(problem.hint()))
         : !warnings.contains(problem);
   }
 

@@ -40,6 +40,9 @@ final class BackupOutputFuzzTest {
             "P00   WARN: unable to check pg1: unexpected control version = 1800",
             "ERROR: [029]: missing '=' in key/value at line 4: a",
             "pg_tblspc/5={\"path\":\"/t\",\"tablespace-id\":\"5\",\"type\":\"link\"}",
+            "pg_data/a={\"bni\":1,\"bno\":5,\"repo-size\":3,\"size\":9}",
+            ",\"pg_data/a.gz\":{\"type\":\"file\",\"size\":12,\"time\":1",
+            "  missing: 1, checksum invalid: 0, size invalid: 2, other: 0",
             "1F={" + OF_PRIMARY + "}")
         .map(text -> text.getBytes(UTF_8));
   }
@@ -50,6 +53,12 @@ final class BackupOutputFuzzTest {
     String line = new String(input, UTF_8);
     checkLog(line);
     checkTarget(line);
+    new VerifyLog().add(line);
+    StoredFiles files = new StoredFiles();
+    files.list(line);
+    files.endListing();
+    List.of("[target:file]", line).forEach(files::expect);
+    assertThat(files.damage()).as("without the manifest's last line").isPresent();
     if (!StandbyBackup.mayBeOfStandby("1F", List.of(line))) {
       assertThat(line).startsWith("1F=").contains(OF_PRIMARY);
     }

@@ -55,6 +55,9 @@ final class Life {
   /** The labels of the backups that were taken, and have not been seen to expire. */
   private final NavigableSet<String> unexpired = new TreeSet<>();
 
+  /** The full backups whose damage must be known after the next backup. */
+  private final Set<String> harmed = new TreeSet<>();
+
   private TestRepository repository;
   private Set<String> contents = new TreeSet<>();
   private long timeline = 1;
@@ -147,7 +150,7 @@ final class Life {
   void judgeExpiry() {
     String oldestKept =
         unexpired.descendingSet().stream()
-            .filter(label -> label.endsWith("F"))
+            .filter(label -> label.endsWith("F") && !harmed.contains(label))
             .skip(chosen.getLast().keep() - 1)
             .findFirst()
             .orElse("");
@@ -156,8 +159,49 @@ final class Life {
         unexpired.stream().filter(label -> Files.notExists(backups.resolve(label))).toList();
     assertThat(expired)
         .as("the expired backups, with --keep %d", chosen.getLast().keep())
-        .allMatch(label -> label.compareTo(oldestKept) < 0);
+        .allMatch(label -> label.compareTo(oldestKept) < 0 || harmed.contains(Soundness.fullOf(label)));
     expired.forEach(unexpired::remove);
+  }
+
+  /** Fails if a new backup has left damage unnoticed, is built on it, or has seen some in vain. */
+  private void judgeFindings(String taken) throws Exception {
+    Soundness soundness = trial().soundness();
+    assertThat(harmed).doesNotContain(Soundness.fullOf(taken));
+    assertThat(soundness.fulls().limit(10).filter(harmed::contains)).allMatch(soundness::isBroken);
+    // A harmed segment may be one that a backup needs.
+    assertThat(soundness.fulls().filter(soundness::isBroken))
+        .allMatch(label ->
+            harmed.contains(label) || soundness.damage(label).orElseThrow().contains("WAL segment"));
+  }
+
+  private DamageTrial trial() {
+    return new DamageTrial(repository, Path.of(repository.policy().path()));
+  }
+
+  /** Removes, shortens or garbles any file of any full backup. Only a reading finds the last. */
+  void harmFullBackup() throws Exception {
+    DamageTrial trial = trial();
+    String label = any(trial.soundness().fulls().toList());
+    List<Path> files = trial.files(label);
+    if (harmed.contains(label)) {
+      return;
+    }
+    Path file = any(files);
+    String harm = any(List.of("removed", "shortened", "garbled"));
+    story.add("%s %s of %s".formatted(harm, trial.directory(label).relativize(file), label));
+    repository.backups().stream()
+        .filter(each -> each.label().startsWith(label))
+        .forEach(each -> ledger.damaged.add(directory(each)));
+    harmed.add(label);
+    switch (harm) {
+      case "removed" -> Files.delete(file);
+      case "shortened" -> DamageTrial.shorten(file);
+      default -> {
+        DamageTrial.garble(file);
+        new BackupAudit(trial.repository(), story::add).read(label, Repository.UNLIMITED);
+        assertThat(trial.soundness().damage(label)).as("what the reading has found").isPresent();
+      }
+    }
   }
 
   void backUp(boolean full) throws Exception {
@@ -179,6 +223,7 @@ final class Life {
   private Catalog.Backup takeBackup(boolean full) throws Exception {
     Order.Reply reply =
         primary().complete(Order.Task.TAKE_BACKUP, repository.argument(), "full=" + full);
+    judgeFindings(reply.text("backup"));
     Until.holds(
         "the backup's last second is over",
         () -> Instant.now().getEpochSecond() >= reply.number("ended"));
@@ -303,6 +348,9 @@ final class Life {
       Files.writeString(file, "damaged");
     }
     ledger.damaged.add(backup);
+    if (Disk.name(backup).endsWith("F")) {
+      harmed.add(Disk.name(backup));
+    }
     story.add("damaged " + Disk.name(backup));
   }
 

@@ -92,7 +92,7 @@ final class RandomLifeJobIT {
   }
 
   private void step() throws Exception {
-    switch (random.nextInt(19)) {
+    switch (random.nextInt(21)) {
       case 0, 1 -> life.createOrDrop("table");
       case 2, 3, 4 -> life.createOrDrop("database");
       case 5, 6, 7 -> life.backUp(random.nextBoolean());
@@ -110,6 +110,10 @@ final class RandomLifeJobIT {
         }
         life.restoreStore();
         life.backUp(true);
+      }
+      case 16, 17 -> {
+        life.harmFullBackup();
+        life.backUp(random.nextInt(4) == 0);
       }
       default -> life.insert();
     }

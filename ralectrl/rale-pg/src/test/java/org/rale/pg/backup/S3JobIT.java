@@ -1,5 +1,8 @@
 package org.rale.pg.backup;
 
+import org.rale.agentkeys.BackupPolicy;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -7,7 +10,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.rale.agentkeys.Order;
 import org.rale.pg.host.Disk;
 import org.rale.pg.supervisor.JobTests;
@@ -21,8 +23,9 @@ import org.rale.process.Until;
 @JobTests
 @Tag("s3")
 final class S3JobIT {
-  @Test
-  void encryptedBucketIsBackedUpToVerifiedAndRestored(TestCluster cluster) throws Exception {
+  @ParameterizedTest(name = "repo1-bundle={0}")
+  @ValueSource(strings = {"y", "n"})
+  void encryptedBucketIsBackedUpToVerifiedAndRestored(String bundle, TestCluster cluster) throws Exception {
     Path home = cluster.shared("s3");
     Path bucket = Files.createDirectories(home.resolve("root/bucket"));
     try (Ports ports = new Ports()) {
@@ -51,7 +54,12 @@ final class S3JobIT {
                 "repo1-cipher-type=aes-256-cbc",
                 "repo1-cipher-pass=test-phrase",
                 "repo1-retention-full=1",
-                "repo1-bundle=y");
+                "repo1-bundle=" + bundle);
+        DamageTrial trial = new DamageTrial(repository, bucket.resolve("rale"));
+        assertThat(BackupAudit.whyUnread(trial.repository(), repository.policy()).isEmpty())
+            .as("whether backups are read by default")
+            .isEqualTo(trial.repository().release() >= 255);
+        trial.with(2, BackupPolicy.Reading.YES).run();
         backUpAndRestore(cluster, repository);
         Path info = bucket.resolve("rale/backup/" + repository.policy().stanza() + "/backup.info");
         assertThat(Files.readString(info, StandardCharsets.ISO_8859_1)).startsWith("Salted__");
@@ -93,7 +101,7 @@ final class S3JobIT {
         """
         openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=localhost -keyout key -out cert &&
           exec setpriv --pdeathsig KILL "$0" serve s3 root --addr "127.0.0.1:$1" \\
-            --cert cert --key key --auth-key test-key,test-secret
+            --cert cert --key key --auth-key test-key,test-secret --dir-cache-time 0s
         """;
     return new ProcessBuilder(
             "sh", "-c", script, System.getProperty("rale.jobs.rclone"), Integer.toString(port))
