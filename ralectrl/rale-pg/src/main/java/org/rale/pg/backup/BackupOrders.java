@@ -55,11 +55,14 @@ public final class BackupOrders {
     ServerConfiguration files = ServerConfiguration.ofData(host.data().path());
     String command = files.unescaped("archive_command");
     boolean inUse = List.of(command.split(" ")).containsAll(policy.options());
-    if (!catalog.databases().isEmpty() && !catalog.belongsTo(cluster.system())) {
+    // The hint has this server's paths, so a standby leaves the refusal to its primary.
+    if (!catalog.databases().isEmpty()
+        && !catalog.belongsTo(cluster.system())
+        && (!cluster.hasPrimary() || run.isLocal(cluster.holder()))) {
       throw new OperationException(
           "the stanza %s has the backups of another database".formatted(policy.stanza()),
-          "choose another with --stanza or, after a pg_upgrade by hand, run pgbackrest"
-              + " stanza-upgrade");
+          "choose another with --stanza or, after a pg_upgrade by hand, run there as root "
+              + Repository.of(tools, policy).printed().upgradeStanza(host));
     }
     // A following site has created no stanza that lacks a backup.
     boolean begunElsewhere =
