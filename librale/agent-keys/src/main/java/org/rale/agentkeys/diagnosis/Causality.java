@@ -125,7 +125,9 @@ record Causality(ClusterState state, List<Problem> problems, StoreNodes store) {
           byPrecedence(
               each -> names(effect, each.subject()), STANDBY_LAGGING, REPLAY_NEEDS_RESTART);
       case SWITCHOVER_TARGET_NOT_READY ->
-          first(each -> each.code().impairsPrimary() && names(effect, each.subject()));
+          first(each ->
+              (each.code().impairsPrimary() || each.code() == ProblemCode.LISTEN_ADDRESS_MISSING)
+                  && names(effect, each.subject()));
       case STANDBY_STALLED -> standbyOutage(name -> names(effect, name));
       case ARCHIVE_FAILING, ARCHIVE_LAGGING, RESTORE_COMMAND_HANGS -> on(server, ARCHIVE_UNUSABLE);
       case BACKUP_FAILED, SWITCHOVER_ARCHIVE_PENDING ->

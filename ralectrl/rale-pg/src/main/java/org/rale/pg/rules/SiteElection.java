@@ -208,7 +208,8 @@ final class SiteElection {
       }
       return;
     }
-    AgentReport best = Criterion.highest(BY_WAL).then(Criterion.AMONG_EQUALS).best(reported).get(0);
+    AgentReport best =
+        Criterion.highest(BY_WAL).then(Criterion.amongEquals(seen.cluster())).best(reported).get(0);
     Optional<AgentReport> awaited =
         candidates.stream().filter(member -> isAwaited(seen, member, best)).findFirst();
     if (awaited.isPresent() && awaited.get().name().equals(seen.node())) {
