@@ -21,7 +21,12 @@ import org.jspecify.annotations.Nullable;
  * @param reading whether each new full backup is read against its checksums
  */
 public record BackupPolicy(
-    Location location, String path, String stanza, @Nullable LocalTime dailyAt, long keep, Reading reading) {
+    Location location,
+    String path,
+    String stanza,
+    @Nullable LocalTime dailyAt,
+    long keep,
+    Reading reading) {
   /** The key below {@code pg-config/CLUSTER/}. */
   public static final String PATH = "backup";
 
@@ -81,7 +86,7 @@ public record BackupPolicy(
 
   public String encode() {
     return "version=1 location=%s path=%s stanza=%s at=%s keep=%s"
-        .formatted(Text.word(location), path, stanza, dailyAt == null ? "never" : dailyAt, keep)
+            .formatted(Text.word(location), path, stanza, dailyAt == null ? "never" : dailyAt, keep)
         + (reading == Reading.AUTO ? "" : " read=" + Text.word(reading));
   }
 

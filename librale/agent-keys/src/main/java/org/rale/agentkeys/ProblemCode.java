@@ -154,7 +154,9 @@ public enum ProblemCode {
   RESTORE_NOT_UNDONE,
   BACKUP_FAILED,
   BACKUP_OVERDUE,
-  /** The last backup has corrupt pages, or the repository has lost a backup or some of its files. */
+  /**
+   * The last backup has corrupt pages, or the repository has lost a backup or some of its files.
+   */
   BACKUP_DAMAGED,
   /** A backup is dated in the future. */
   BACKUP_MISDATED,

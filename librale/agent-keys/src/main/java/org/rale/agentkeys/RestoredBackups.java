@@ -22,7 +22,9 @@ public final class RestoredBackups {
     return Optional.ofNullable(stored(state).get(label)).map(Instant::ofEpochSecond);
   }
 
-  /** Returns the update that records a restore. It has no condition, since nothing depends on it. */
+  /**
+   * Returns the update that records a restore. It has no condition, since nothing depends on it.
+   */
   public static Update record(ClusterState state, String label, Instant now) {
     NavigableMap<String, Long> times = stored(state);
     if (label.matches(LABEL)) {
@@ -40,7 +42,9 @@ public final class RestoredBackups {
     Map<String, String> fields = Text.fields(state.get(Key.RESTORED_BACKUPS).value());
     NavigableMap<String, Long> times = new TreeMap<>();
     fields.forEach((label, seconds) -> {
-      if ("1".equals(fields.get("version")) && label.matches(LABEL) && seconds.matches("\\d{1,11}")) {
+      if ("1".equals(fields.get("version"))
+          && label.matches(LABEL)
+          && seconds.matches("\\d{1,11}")) {
         times.put(label, Text.number(seconds));
       }
     });

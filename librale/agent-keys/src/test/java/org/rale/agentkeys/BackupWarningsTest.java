@@ -12,7 +12,8 @@ import org.rale.agentkeys.diagnosis.Diagnosis;
 final class BackupWarningsTest {
   private static final Problem FAILED =
       Problem.of(ProblemCode.BACKUP_FAILED, "backups fail (\"/a\" is full)", "make room");
-  private static final String STORED = "backup-warnings=" + BackupWarnings.encode(List.of(FAILED), 5);
+  private static final String STORED =
+      "backup-warnings=" + BackupWarnings.encode(List.of(FAILED), 5);
 
   @Test
   void b04WarningOutlastsAFailover() {
@@ -22,7 +23,8 @@ final class BackupWarningsTest {
 
   @Test
   void valueOfVersion1IsRead() {
-    String kept = "backup-warnings=version=1 last=0 code0=archive_gap message0=a~b hint0=c code1=new";
+    String kept =
+        "backup-warnings=version=1 last=0 code0=archive_gap message0=a~b hint0=c code1=new";
 
     assertThat(BackupWarnings.unreported(States.healthy(kept)))
         .containsExactly(Problem.of(ProblemCode.ARCHIVE_GAP, "a b", "c").about("pg1"));
@@ -32,7 +34,8 @@ final class BackupWarningsTest {
   @ParameterizedTest
   @ValueSource(strings = {"last-backup=6", "last-backup=0", "primary", "node/pg1=state=replica"})
   void warningEndsWithABackupAndNeedsAPrimary(String change) {
-    assertThat(BackupWarnings.unreported(States.healthy(STORED, "last-backup=5", change))).isEmpty();
+    assertThat(BackupWarnings.unreported(States.healthy(STORED, "last-backup=5", change)))
+        .isEmpty();
   }
 
   @ParameterizedTest

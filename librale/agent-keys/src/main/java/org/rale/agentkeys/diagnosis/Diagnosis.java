@@ -1,6 +1,5 @@
 package org.rale.agentkeys.diagnosis;
 
-import org.rale.agentkeys.BackupWarnings;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -13,6 +12,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.Age;
 import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.BackupWarnings;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Cutover;
 import org.rale.agentkeys.Inventory;

@@ -1,8 +1,7 @@
 package org.rale.pg.admin;
 
-import java.time.Instant;
-import org.rale.agentkeys.RestoredBackups;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -20,6 +19,7 @@ import org.rale.agentkeys.KnownServer;
 import org.rale.agentkeys.PrimaryChange;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.RestoredBackups;
 import org.rale.agentkeys.Severity;
 import org.rale.agentkeys.SiteUnion;
 import org.rale.agentkeys.StoreNodes;
@@ -219,7 +219,12 @@ public final class ClusterAdmin implements AutoCloseable {
   /** Stops the scheduled backups, and the reports on them. */
   public void disableBackups() throws Failure {
     configuration().setBackupPolicy(null);
-    write(Update.NONE.put(Key.LAST_BACKUP, 0).delete(Key.ARCHIVE_BACKLOG).delete(Key.BACKUP_HOLD).delete(Key.BACKUP_WARNINGS));
+    write(
+        Update.NONE
+            .put(Key.LAST_BACKUP, 0)
+            .delete(Key.ARCHIVE_BACKLOG)
+            .delete(Key.BACKUP_HOLD)
+            .delete(Key.BACKUP_WARNINGS));
   }
 
   /** Notes that a backup was restored, and that its database could be opened. */

@@ -35,7 +35,8 @@ public record BackupAudit(Repository repository, Consumer<String> warn) {
   private static final String BY_ENTRY = "{ \"$@\" && echo " + LISTED + "; } | tr '}' '\\n'";
 
   /** Returns why new backups are not read, as a clause; empty if they are. */
-  public static Optional<String> whyUnread(Repository repository, BackupPolicy policy) throws IOException, OperationException {
+  public static Optional<String> whyUnread(Repository repository, BackupPolicy policy)
+      throws IOException, OperationException {
     if (policy.reading() == BackupPolicy.Reading.NO) {
       return Optional.of("backup enable was given --read no");
     }
@@ -163,7 +164,8 @@ public record BackupAudit(Repository repository, Consumer<String> warn) {
     }
     if (isAwaited(label)) {
       throw output.succeeded()
-          ? new OperationException("pgbackrest verify could not read all files", repository.verifyHint())
+          ? new OperationException(
+              "pgbackrest verify could not read all files", repository.verifyHint())
           : Repository.failure("verify", output);
     }
   }

@@ -111,7 +111,8 @@ enum BackupLoss {
   private String hint() {
     return switch (this) {
       case DAMAGED -> "check the repository's storage" + TAKE;
-      case VANISHED -> "find out what has deleted it, or whether the right storage is mounted" + TAKE;
+      case VANISHED ->
+          "find out what has deleted it, or whether the right storage is mounted" + TAKE;
       case FOREIGN -> "give the other cluster its own stanza with backup enable --stanza" + TAKE;
     };
   }

@@ -11,8 +11,8 @@ import org.rale.pg.host.OperationException;
 
 /**
  * Stores what the agent knows about a backup; see {@link Soundness}. A note is an annotation of
- * pgBackRest, so that it lasts as long as the backup, whatever becomes of the servers and the store.
- * Where none can be written, as before release 2.41, it goes into a file of this server.
+ * pgBackRest, so that it lasts as long as the backup, whatever becomes of the servers and the
+ * store. Where none can be written, as before release 2.41, it goes into a file of this server.
  */
 record BackupNotes(Repository repository) {
   private static final String FILE = "rale-pg.backup-notes";
@@ -24,7 +24,9 @@ record BackupNotes(Repository repository) {
       List<String> options = repository.ownFiles();
       options.addAll(List.of(repository.repo(), "--set=" + label));
       notes.forEach((name, value) -> options.add("--annotation=" + name + "=" + value));
-      if (!repository.attempt(Repository.QUERY_SECONDS, "annotate", options, line -> {}).succeeded()) {
+      if (!repository
+          .attempt(Repository.QUERY_SECONDS, "annotate", options, line -> {})
+          .succeeded()) {
         repository.requireNotCancelled();
         putLocally(label, notes);
       }

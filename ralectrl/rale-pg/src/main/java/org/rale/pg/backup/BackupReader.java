@@ -17,8 +17,8 @@ import org.rale.pg.host.Runner;
 import org.rale.pg.server.session.Tools;
 
 /**
- * Reads the full backups that await it, one at a time and beside the {@link BackupTimer}'s own work.
- * A reading can take many hours, and no backup waits for it. Any thread may call it.
+ * Reads the full backups that await it, one at a time and beside the {@link BackupTimer}'s own
+ * work. A reading can take many hours, and no backup waits for it. Any thread may call it.
  */
 final class BackupReader {
   private static final Duration FIRST_RETRY = Duration.ofMinutes(30);
@@ -44,8 +44,7 @@ final class BackupReader {
       throws IOException, OperationException {
     Soundness soundness = new Soundness(catalog);
     List<String> awaited = soundness.awaited();
-    boolean wanted =
-        !awaited.isEmpty() && BackupAudit.whyUnread(repository, policy).isEmpty();
+    boolean wanted = !awaited.isEmpty() && BackupAudit.whyUnread(repository, policy).isEmpty();
     synchronized (this) {
       if (!wanted) {
         cancel();

@@ -156,7 +156,9 @@ record BackupRun(
     progress.accept("checking the backups");
     BackupAudit audit = new BackupAudit(repository, warn);
     audit.checkOthers(repository.catalog(), backup);
-    if (backup.bytes() <= SMALL_BYTES && isReading() && new Soundness(repository.catalog()).awaited().contains(backup.label())) {
+    if (backup.bytes() <= SMALL_BYTES
+        && isReading()
+        && new Soundness(repository.catalog()).awaited().contains(backup.label())) {
       try {
         audit.read(backup.label(), QUICK_SECONDS);
       } catch (OperationException e) {

@@ -136,7 +136,8 @@ final class BackupSchedule {
   /** Returns whether the next backup is a full one, as it is once a week and after damage. */
   static boolean isFullDue(Catalog catalog, Instant now) {
     Soundness soundness = new Soundness(catalog);
-    return soundness.base().filter(soundness::isBroken).isPresent() || isFullByLabel(catalog, now).orElseGet(() -> isWeekOver(catalog, now));
+    return soundness.base().filter(soundness::isBroken).isPresent()
+        || isFullByLabel(catalog, now).orElseGet(() -> isWeekOver(catalog, now));
   }
 
   /**

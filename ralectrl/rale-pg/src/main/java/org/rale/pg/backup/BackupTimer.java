@@ -1,7 +1,5 @@
 package org.rale.pg.backup;
 
-import org.rale.agentkeys.Key;
-import org.rale.agentkeys.BackupWarnings;
 import java.io.File;
 import java.io.IOException;
 import java.time.Duration;
@@ -15,8 +13,10 @@ import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.BackupPolicy;
+import org.rale.agentkeys.BackupWarnings;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Cutover;
+import org.rale.agentkeys.Key;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.Text;
@@ -69,7 +69,11 @@ public final class BackupTimer {
    * @param hasGap see {@link GapBackups#isNeeded}
    */
   private record Survey(
-      Catalog catalog, Lineage lineage, boolean hasGap, Optional<BackupLoss> loss, Findings findings) {}
+      Catalog catalog,
+      Lineage lineage,
+      boolean hasGap,
+      Optional<BackupLoss> loss,
+      Findings findings) {}
 
   /**
    * @param background must be able to run two tasks at once, a look and a reading

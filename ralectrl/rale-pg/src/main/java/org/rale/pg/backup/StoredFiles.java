@@ -128,7 +128,8 @@ final class StoredFiles {
     }
     return faults == 0
         ? Optional.empty()
-        : Optional.of(firstFault + (faults == 1 ? "" : "; %d files are affected".formatted(faults)));
+        : Optional.of(
+            firstFault + (faults == 1 ? "" : "; %d files are affected".formatted(faults)));
   }
 
   private static long key(String name) {

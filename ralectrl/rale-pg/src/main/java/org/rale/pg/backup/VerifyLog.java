@@ -17,9 +17,11 @@ final class VerifyLog {
   private static final String LABEL = "(\\d{8}-\\d{6}F)";
   private static final Pattern RESULT =
       Pattern.compile(
-          "backup: (\\S+), status: ([a-z -]+), total files checked: (\\d+), total valid files: (\\d+)");
+          "backup: (\\S+), status: ([a-z -]+), total files checked: (\\d+), total valid files:"
+              + " (\\d+)");
   private static final Pattern COUNTS =
-      Pattern.compile("missing: (\\d{1,9}), checksum invalid: (\\d{1,9}), size invalid: (\\d{1,9})");
+      Pattern.compile(
+          "missing: (\\d{1,9}), checksum invalid: (\\d{1,9}), size invalid: (\\d{1,9})");
 
   /** The errors of a file that can't be decompressed or decrypted. Others may be the storage's. */
   private static final String UNDECODABLE = ": \\[0?(?:29|95)]";
@@ -28,7 +30,8 @@ final class VerifyLog {
       Pattern.compile("invalid result \\S*?" + LABEL + "/\\S+" + UNDECODABLE);
   private static final Pattern BAD_SEGMENT =
       Pattern.compile(
-          "invalid (checksum|size|result) '?\\S*?(\\d+(?:\\.\\d)?-\\d+)/\\p{XDigit}{16}/(\\p{XDigit}{24})-\\S+?(?:'|"
+          "invalid (checksum|size|result)"
+              + " '?\\S*?(\\d+(?:\\.\\d)?-\\d+)/\\p{XDigit}{16}/(\\p{XDigit}{24})-\\S+?(?:'|"
               + UNDECODABLE
               + ")");
   private static final int MAX_ENTRIES = 10_000;

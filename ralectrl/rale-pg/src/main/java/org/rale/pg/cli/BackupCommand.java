@@ -27,9 +27,7 @@ final class BackupCommand extends OperationCommand {
           "--keep");
   static final Option READ =
       Option.text(
-          "yes|no|auto",
-          "For enable: whether each new full backup is read back (auto).",
-          "--read");
+          "yes|no|auto", "For enable: whether each new full backup is read back (auto).", "--read");
   static final Option FULL =
       Option.flag("For take: copy everything, even if a recent full backup exists.", "--full");
 

@@ -1,11 +1,11 @@
 package org.rale.pg.cli;
 
-import java.util.Locale;
 import java.io.PrintStream;
 import java.time.LocalTime;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.BackupPolicy;
@@ -186,7 +186,7 @@ final class Dialog {
         stanza,
         at.contains(":") ? LocalTime.parse(at.length() == 4 ? "0" + at : at) : null,
         arguments.has(BackupCommand.KEEP) ? number(BackupCommand.KEEP) : base.keep(),
- BackupPolicy.Reading.valueOf(reading));
+        BackupPolicy.Reading.valueOf(reading));
   }
 
   boolean namesRepository() {

@@ -1,6 +1,5 @@
 package org.rale.pg.loop;
 
-import org.rale.agentkeys.BackupWarnings;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
@@ -12,6 +11,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.BackupHold;
 import org.rale.agentkeys.BackupPolicy;
+import org.rale.agentkeys.BackupWarnings;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Cutover;
 import org.rale.agentkeys.Key;

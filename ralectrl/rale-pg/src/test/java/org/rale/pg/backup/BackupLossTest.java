@@ -38,7 +38,9 @@ final class BackupLossTest {
 
     List<Problem> found = BackupLoss.report(soundness.catalog(), Optional.empty(), all.now());
 
-    assertThat(found).hasSize(report.isEmpty() ? 0 : 1).allMatch(each -> each.text().contains(report));
+    assertThat(found)
+        .hasSize(report.isEmpty() ? 0 : 1)
+        .allMatch(each -> each.text().contains(report));
     assertThat(soundness.needsReplacement()).isEqualTo(due);
     assertThat(soundness.holdsBack(all.now())).isEqualTo(held);
     assertThat(soundness.holdsBack(NotedBackups.day(11))).isFalse();
@@ -50,7 +52,8 @@ final class BackupLossTest {
   void b03BrokenBackupIsNotTheLastSoundOne() {
     Lineage withoutBackups = new Lineage(1, "", 16 << 20, List.of(), List.of());
 
-    assertThat(Retention.lastSound(NotedBackups.of("F Fb D Dc").soundness().catalog(), withoutBackups))
+    assertThat(
+            Retention.lastSound(NotedBackups.of("F Fb D Dc").soundness().catalog(), withoutBackups))
         .contains("001F");
   }
 

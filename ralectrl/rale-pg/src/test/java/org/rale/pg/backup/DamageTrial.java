@@ -24,7 +24,8 @@ import org.rale.pg.supervisor.TestRepository;
 record DamageTrial(TestRepository test, Path root) {
   /** Requires that each kind of damage is found, and that nothing else is taken for damage. */
   void run() throws Exception {
-    test.primary().sql("create table large as select md5(n::text) from generate_series(1, 50000) n");
+    test.primary()
+        .sql("create table large as select md5(n::text) from generate_series(1, 50000) n");
     String first = take(false);
     assertThat(take(false)).startsWith(first + "_");
     assertThat(soundness().read(first)).isPresent();
@@ -56,7 +57,8 @@ record DamageTrial(TestRepository test, Path root) {
     BackupPolicy old = test.policy();
     return new DamageTrial(
         new TestRepository(
-            new BackupPolicy(old.location(), old.path(), old.stanza(), old.dailyAt(), keep, reading),
+            new BackupPolicy(
+                old.location(), old.path(), old.stanza(), old.dailyAt(), keep, reading),
             test.primary()),
         root);
   }

@@ -196,7 +196,10 @@ final class DamagedBackupJobIT {
     }
     long changed = Math.max(ended, System.currentTimeMillis());
     assertThat(links.toFile().setLastModified(changed)).isTrue();
-    trial.test().primary().await("a second has passed", () -> System.currentTimeMillis() > changed + 1000);
+    trial
+        .test()
+        .primary()
+        .await("a second has passed", () -> System.currentTimeMillis() > changed + 1000);
   }
 
   /** Returns the findings after a look, and after the one that follows a reading. */

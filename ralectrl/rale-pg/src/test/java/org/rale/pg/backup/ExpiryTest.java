@@ -58,7 +58,8 @@ final class ExpiryTest {
   void manualExpiryKeepsNoDamagedBackupBeyondTheLimit() {
     NotedBackups all = NotedBackups.of("Fr Fb Fb");
 
-    assertThat(Expiry.of(keeping(1), all.series(), all.soundness().broken(), 0, all.now()).deleted())
+    assertThat(
+            Expiry.of(keeping(1), all.series(), all.soundness().broken(), 0, all.now()).deleted())
         .containsExactly("002F");
   }
 
@@ -99,7 +100,8 @@ final class ExpiryTest {
             .as("seed %d", seed)
             .containsAll(kept)
             .hasSize(before.catalog().ends().size() - expiry.deleted().size())
-            .allMatch(label -> all.soundness().catalog().ends().containsKey(Soundness.fullOf(label)));
+            .allMatch(
+                label -> all.soundness().catalog().ends().containsKey(Soundness.fullOf(label)));
         assertThat(all.soundness().fulls().count()).as("seed %d", seed).isLessThan(2L * keep + 8);
       }
     }

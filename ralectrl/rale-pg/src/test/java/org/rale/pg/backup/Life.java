@@ -159,7 +159,8 @@ final class Life {
         unexpired.stream().filter(label -> Files.notExists(backups.resolve(label))).toList();
     assertThat(expired)
         .as("the expired backups, with --keep %d", chosen.getLast().keep())
-        .allMatch(label -> label.compareTo(oldestKept) < 0 || harmed.contains(Soundness.fullOf(label)));
+        .allMatch(
+            label -> label.compareTo(oldestKept) < 0 || harmed.contains(Soundness.fullOf(label)));
     expired.forEach(unexpired::remove);
   }
 
@@ -171,7 +172,8 @@ final class Life {
     // A harmed segment may be one that a backup needs.
     assertThat(soundness.fulls().filter(soundness::isBroken))
         .allMatch(label ->
-            harmed.contains(label) || soundness.damage(label).orElseThrow().contains("WAL segment"));
+            harmed.contains(label)
+                || soundness.damage(label).orElseThrow().contains("WAL segment"));
   }
 
   private DamageTrial trial() {

@@ -1,8 +1,5 @@
 package org.rale.pg.backup;
 
-import org.rale.agentkeys.BackupPolicy;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -10,6 +7,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.rale.agentkeys.BackupPolicy;
 import org.rale.agentkeys.Order;
 import org.rale.pg.host.Disk;
 import org.rale.pg.supervisor.JobTests;
@@ -25,7 +25,8 @@ import org.rale.process.Until;
 final class S3JobIT {
   @ParameterizedTest(name = "repo1-bundle={0}")
   @ValueSource(strings = {"y", "n"})
-  void encryptedBucketIsBackedUpToVerifiedAndRestored(String bundle, TestCluster cluster) throws Exception {
+  void encryptedBucketIsBackedUpToVerifiedAndRestored(String bundle, TestCluster cluster)
+      throws Exception {
     Path home = cluster.shared("s3");
     Path bucket = Files.createDirectories(home.resolve("root/bucket"));
     try (Ports ports = new Ports()) {

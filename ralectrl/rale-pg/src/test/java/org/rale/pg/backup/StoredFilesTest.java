@@ -42,7 +42,9 @@ final class StoredFilesTest {
   @Test
   void emptyFileOfABundledBackupAndAnUncompressedOneAreNoDamage() {
     assertThat(compare("d/z=1", BUNDLED, "d/a={'size':0}").damage()).isEmpty();
-    assertThat(compare("d/a=5000000000", "option-compress-type='none'", "d/a={'size':5000000000}").damage())
+    assertThat(
+            compare("d/a=5000000000", "option-compress-type='none'", "d/a={'size':5000000000}")
+                .damage())
         .isEmpty();
   }
 
@@ -68,7 +70,9 @@ final class StoredFilesTest {
 
   private static StoredFiles compare(String stored, String option, String... entries) {
     StoredFiles files = new StoredFiles();
-    Stream.of((stored + " backup.manifest=7").split(" ")).map(StoredFilesTest::entry).forEach(files::list);
+    Stream.of((stored + " backup.manifest=7").split(" "))
+        .map(StoredFilesTest::entry)
+        .forEach(files::list);
     assertThat(files.endListing()).isTrue();
     Stream.of(
             Stream.of("[backup:option]", option, "[target:file]"),
