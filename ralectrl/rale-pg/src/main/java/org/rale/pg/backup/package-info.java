@@ -20,6 +20,12 @@
  * backup list} ({@code BackupList}), and {@code restore} and {@code backup verify} with {@code
  * --into} ({@code SideCopy}).
  *
+ * <h2>Damage in the repository</h2>
+ *
+ * <p>{@code BackupAudit} examines the files of full backups, and stores what it finds as {@code
+ * BackupNotes}. {@code Soundness} interprets those for {@code Expiry}, which decides what is
+ * deleted, and for {@code BackupLoss}, which decides what is reported.
+ *
  * <h2>A restore</h2>
  *
  * <p>In this example, pg1 is the primary, and pg2 is its synchronous standby.
