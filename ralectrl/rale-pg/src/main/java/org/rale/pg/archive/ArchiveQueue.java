@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.rale.pg.host.Disk;
 import org.rale.pg.host.WalDirectory;
 import org.slf4j.Logger;
 
@@ -226,6 +227,6 @@ final class ArchiveQueue {
   private void setStatus(String name, String from, String to) throws IOException {
     requireOpen();
     Files.deleteIfExists(wal.status(name + from));
-    Files.write(wal.status(name + to), new byte[0]);
+    Disk.overwrite(wal.status(name + to), "");
   }
 }

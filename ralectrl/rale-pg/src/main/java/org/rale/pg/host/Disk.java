@@ -59,9 +59,13 @@ public final class Disk {
   /** Overwrites a file in place, which needs no free space if it has been written before. */
   public static void overwrite(Path file, String text) throws IOException {
     DiskStep.announce(DiskStep.Kind.WRITE, file);
+    boolean created = !file.toFile().exists();
     try (FileChannel channel =
         FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
       overwrite(channel, text);
+      if (created) {
+        GroupAccess.extendTo(file);
+      }
     } catch (IOException e) {
       throw naming(file, e);
     }

@@ -5,6 +5,7 @@ import static java.nio.file.attribute.PosixFilePermission.GROUP_READ;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
 import java.util.Set;
@@ -33,8 +34,12 @@ public final class GroupAccess {
 
   /** Lets the group read an entry that the agent has made, if that {@link #covers} it. */
   static void extendTo(Path entry) throws IOException {
-    if (covers(entry)) {
-      grant(entry);
+    try {
+      if (covers(entry)) {
+        grant(entry);
+      }
+    } catch (NoSuchFileException e) {
+      // PostgreSQL has already taken the signal or status that the file stands for.
     }
   }
 

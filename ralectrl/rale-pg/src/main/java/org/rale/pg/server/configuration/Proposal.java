@@ -29,6 +29,11 @@ final class Proposal implements AutoCloseable {
   private static final Pattern UNKNOWN_NAME =
       Pattern.compile("unrecognized configuration parameter \"([^\"]+)\"");
 
+  /** Places in the trial's file mean nothing to the reader, and a report has little room. */
+  private static final Pattern OWN_PLACE =
+      Pattern.compile(
+          " in file \"[^\"]*\\.proposed\" line \\d+|^configuration file \"[^\"]*\\.proposed\" contains errors$");
+
   private final Host host;
   private final ScratchCluster scratch;
   private final Path settingsFile;
@@ -101,6 +106,8 @@ final class Proposal implements AutoCloseable {
     return Optional.of(
         failures.stream()
             .flatMap(failure -> Stream.of(failure.reason().split("; ")))
+            .map(message -> OWN_PLACE.matcher(message).replaceAll(""))
+            .filter(message -> !message.isEmpty())
             .distinct()
             .collect(Collectors.joining("; ", NO_START, "")));
   }

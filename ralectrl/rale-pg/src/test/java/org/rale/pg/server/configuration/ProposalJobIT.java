@@ -23,7 +23,8 @@ final class ProposalJobIT {
     try (Proposal proposal =
         new Proposal(server.host(), new ScratchTemplate(), server.data().file("pg_hba.conf"))) {
       assertThat(proposal.whyHarmful(settings.getBytes(UTF_8), rules.getBytes(UTF_8)).orElseThrow())
-          .contains("wrok_mem", "not_known", "nor_this", "work_mem", "enable_sort", "guess");
+          .contains("wrok_mem", "not_known", "nor_this", "work_mem", "enable_sort", "guess")
+.doesNotContain("postgresql.conf.proposed");
     }
   }
 }
