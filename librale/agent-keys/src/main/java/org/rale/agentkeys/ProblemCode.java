@@ -160,7 +160,7 @@ public enum ProblemCode {
   BACKUP_DAMAGED,
   /** A backup is dated in the future. */
   BACKUP_MISDATED,
-  /** Backups were enabled and never disabled, but the agent has no schedule. */
+  /** Backups were enabled and never disabled, but the agent lacks their latest policy. */
   BACKUP_NOT_SCHEDULED,
   CUTOVER_IN_PROGRESS,
   CUTOVER_UNFINISHED,
