@@ -81,7 +81,7 @@ public record BackupPolicy(
   }
 
   public BackupPolicy withStanza(String other) {
-    return new BackupPolicy(location, path, other, dailyAt, keep);
+    return new BackupPolicy(location, path, other, dailyAt, keep, reading);
   }
 
   public String encode() {

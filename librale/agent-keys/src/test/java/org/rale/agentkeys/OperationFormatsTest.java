@@ -70,7 +70,8 @@ final class OperationFormatsTest {
   @Test
   void backupPolicyNamesTheReadingOnlyIfThatWasChosen() {
     assertThat(BackupPolicy.parse(POLICY).reading()).isEqualTo(BackupPolicy.Reading.AUTO);
-    assertThat(BackupPolicy.parse(POLICY + " read=no").withKeep(9).encode()).endsWith("9 read=no");
+    assertThat(BackupPolicy.parse(POLICY + " read=no").withKeep(9).withStanza("b").encode())
+        .endsWith("9 read=no");
   }
 
   @Test

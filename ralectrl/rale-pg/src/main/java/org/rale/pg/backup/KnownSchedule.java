@@ -3,6 +3,7 @@ package org.rale.pg.backup;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.BackupHold;
@@ -132,7 +133,7 @@ public record KnownSchedule(Host host) {
   }
 
   private static String options(BackupPolicy policy) {
-    return "%s %s --stanza %s --at %s%s"
+    return "%s %s --stanza %s --at %s%s%s"
         .formatted(
             policy.location() == BackupPolicy.Location.DIRECTORY
                 ? "--repository"
@@ -140,7 +141,10 @@ public record KnownSchedule(Host host) {
             policy.path(),
             policy.stanza(),
             policy.dailyAt() == null ? "never" : policy.dailyAt(),
-            policy.keep() == 0 ? "" : " --keep " + policy.keep());
+            policy.keep() == 0 ? "" : " --keep " + policy.keep(),
+            policy.reading() == BackupPolicy.Reading.AUTO
+                ? ""
+                : " --read " + policy.reading().name().toLowerCase(Locale.ROOT));
   }
 
   /** The mark may come from a store that was restored to a time between disable and enable. */

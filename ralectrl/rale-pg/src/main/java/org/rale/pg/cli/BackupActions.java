@@ -135,6 +135,12 @@ record BackupActions(
             ? "Take further backups only on request."
             : "Take a backup every day at %s UTC, and a full one each week."
                 .formatted(policy.dailyAt()));
+    if (policy.reading() != BackupPolicy.Reading.AUTO) {
+      plan.add(
+          policy.reading() == BackupPolicy.Reading.YES
+              ? "Read each new full backup back, before an older one expires."
+              : "Do not read the backups back, and check only the sizes of their files.");
+    }
     plan.addAll(
         held
             ? HELD

@@ -54,13 +54,8 @@ record DamageTrial(TestRepository test, Path root) {
   }
 
   DamageTrial with(long keep, BackupPolicy.Reading reading) {
-    BackupPolicy old = test.policy();
     return new DamageTrial(
-        new TestRepository(
-            new BackupPolicy(
-                old.location(), old.path(), old.stanza(), old.dailyAt(), keep, reading),
-            test.primary()),
-        root);
+        new TestRepository(test.policy().withKeep(keep), test.primary()).with(reading), root);
   }
 
   String take(boolean full) {

@@ -87,7 +87,7 @@ final class GapBackupJobIT {
             .shared("repository")
             .resolve("backup/" + repository.policy().stanza())
             .resolve(repository.backups().get(0).label()));
-    assertThat(look()).isEmpty();
+    assertThat(look()).containsExactly(ProblemCode.BACKUP_DAMAGED);
     assertThat(types()).last().isEqualTo("full");
   }
 

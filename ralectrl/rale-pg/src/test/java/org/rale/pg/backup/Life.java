@@ -71,7 +71,7 @@ final class Life {
     initdb = new Initdb(megabytes, random.nextBoolean(), Math.max(0, boundary - (8 << 20) - size));
     story.add(initdb.toString());
     cluster.use(initdb);
-    repository = TestRepository.create(cluster, Layout.PLAIN);
+    repository = TestRepository.create(cluster, Layout.PLAIN).with(BackupPolicy.Reading.AUTO);
     chosen.add(repository.policy());
     readPolicy(primary());
     createOrDrop("database");

@@ -57,7 +57,10 @@ final class S3JobIT {
                 "repo1-retention-full=1",
                 "repo1-bundle=" + bundle);
         DamageTrial trial = new DamageTrial(repository, bucket.resolve("rale"));
-        assertThat(BackupAudit.whyUnread(trial.repository(), repository.policy()).isEmpty())
+        assertThat(
+                BackupAudit.whyUnread(
+                        trial.repository(), repository.with(BackupPolicy.Reading.AUTO).policy())
+                    .isEmpty())
             .as("whether backups are read by default")
             .isEqualTo(trial.repository().release() >= 255);
         trial.with(2, BackupPolicy.Reading.YES).run();

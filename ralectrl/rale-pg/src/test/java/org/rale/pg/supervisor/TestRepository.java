@@ -23,6 +23,9 @@ import org.rale.process.Until;
 
 /** A repository of pgBackRest for the {@link JobTests}, with a primary that archives to it. */
 public record TestRepository(BackupPolicy policy, TestServer primary) {
+  /** A reading costs seconds for each full backup, so only the tests that need one ask for it. */
+  private static final BackupPolicy.Reading UNREAD = BackupPolicy.Reading.NO;
+
   public static TestRepository create(TestCluster cluster, Layout layout) throws Exception {
     return create(cluster, Installation.CURRENT, layout);
   }
@@ -38,7 +41,8 @@ public record TestRepository(BackupPolicy policy, TestServer primary) {
             cluster.shared("repository").toString(),
             "main",
             dailyAt,
-            2);
+            2,
+            UNREAD);
     return enable(cluster, installation, layout, policy);
   }
 
@@ -52,7 +56,8 @@ public record TestRepository(BackupPolicy policy, TestServer primary) {
         cluster,
         Installation.CURRENT,
         Layout.PLAIN,
-        new BackupPolicy(BackupPolicy.Location.CONFIGURATION, file.toString(), stanza, null, 0));
+        new BackupPolicy(
+            BackupPolicy.Location.CONFIGURATION, file.toString(), stanza, null, 0, UNREAD));
   }
 
   private static TestRepository enable(
@@ -67,6 +72,18 @@ public record TestRepository(BackupPolicy policy, TestServer primary) {
     primary.sql("select pg_reload_conf()");
     primary.await("it archives", () -> !primary.value("show archive_command").isEmpty());
     return repository;
+  }
+
+  public TestRepository with(BackupPolicy.Reading reading) {
+    return new TestRepository(
+        new BackupPolicy(
+            policy.location(),
+            policy.path(),
+            policy.stanza(),
+            policy.dailyAt(),
+            policy.keep(),
+            reading),
+        primary);
   }
 
   /** Lets a server that is not started yet read the archive, and know that backups are enabled. */
