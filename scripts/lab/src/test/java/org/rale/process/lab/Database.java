@@ -49,7 +49,10 @@ public record Database(
     if (!only) {
       SplittableRandom random = new SplittableRandom(seed);
       work.addAll(draw(Work.values(), seed, random, 2));
-      traits.addAll(draw(Trait.values(), seed, random, 3));
+      traits.addAll(draw(Trait.DRAWN.toArray(Trait[]::new), seed, random, 3));
+      if (seed % 5 == 3) {
+        traits.add(Trait.LATE_ADDRESS);
+      }
     }
     // Of two that exclude each other, the earlier stays.
     List.copyOf(work).stream()

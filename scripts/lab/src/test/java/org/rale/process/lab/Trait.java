@@ -47,8 +47,12 @@ public enum Trait {
       "array_nulls = off",
       "transform_null_equals = on",
       "work_mem = 64kB",
-      "statement_timeout = 1h");
+      "statement_timeout = 1h"),
 
+  /** See {@link LateAddress}. Every fifth seed has it, besides the traits that it draws. */
+  LATE_ADDRESS;
+
+  static final Set<Trait> DRAWN = EnumSet.range(TABLESPACE_VOLUME, UNUSUAL_SESSIONS);
   static final Set<Trait> OF_ORIGIN = EnumSet.range(ADOPTED, OLD_AGE);
 
   final List<String> settings;

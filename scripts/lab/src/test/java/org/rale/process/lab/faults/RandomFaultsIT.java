@@ -13,6 +13,7 @@ import org.rale.process.lab.Baseline;
 import org.rale.process.lab.ClusterTest;
 import org.rale.process.lab.Database;
 import org.rale.process.lab.Fault;
+import org.rale.process.lab.LateAddress;
 import org.rale.process.lab.Log;
 import org.rale.process.lab.PgCluster;
 import org.rale.process.lab.Server;
@@ -120,9 +121,17 @@ class RandomFaultsIT {
         cluster.spec().database().work().contains(Work.QUIET)
             ? cluster.load().rest()
             : Fault.SELF_HEALING;
-    fault.survive(cluster, duration, cluster::awaitProtection);
+    LateAddress address = new LateAddress(cluster);
+    fault.survive(
+        cluster,
+        duration,
+        () -> {
+          address.bringUp();
+          return cluster.awaitProtection();
+        });
     // The next fault must not meet a raled that is still starting.
     cluster.healAll();
+    address.judge();
     cluster.awaitProtection();
     quiet.heal();
     logs.forEach((server, log) -> {
