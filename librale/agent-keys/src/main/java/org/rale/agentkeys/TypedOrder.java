@@ -108,13 +108,22 @@ public sealed interface TypedOrder {
    */
   record InPlace(Optional<BackupPolicy> archive, boolean alone) {}
 
+  /** How the stanza of a restore was chosen. The names are stored. */
+  enum Source {
+    /** It is the one in the cluster's policy. */
+    STORED,
+    /** It is another, which the administrator has named. */
+    NAMED,
+    /** It is another, which has the cluster's name. */
+    GUESSED
+  }
+
   /**
    * @param leader the server that is to make the cutover
    * @param time empty for the end of the archive
    * @param timeline 0 leaves the choice to the agent
    * @param label of the backup; empty leaves that choice to the agent too
    * @param force accepts a result in which a database does not open
-   * @param guessesStanza whether neither the store nor the administrator has named the stanza
    */
   record CheckRestore(
       String leader,
@@ -125,7 +134,7 @@ public sealed interface TypedOrder {
       boolean keepSettings,
       boolean force,
       Optional<InPlace> inPlace,
-      boolean guessesStanza)
+      Source source)
       implements TypedOrder {
     @Override
     public Order toOrder(String id, List<String> servers) {
@@ -139,8 +148,8 @@ public sealed interface TypedOrder {
       if (force) {
         arguments.put("force", "true");
       }
-      if (guessesStanza) {
-        arguments.put("guesses-stanza", "true");
+      if (source != Source.STORED) {
+        arguments.put("source", Text.word(source));
       }
       inPlace.ifPresent(terms ->
           arguments.putAll(
@@ -157,7 +166,7 @@ public sealed interface TypedOrder {
 
     public CheckRestore along(long chosen) {
       return new CheckRestore(
-          leader, policy, time, chosen, label, keepSettings, force, inPlace, guessesStanza);
+          leader, policy, time, chosen, label, keepSettings, force, inPlace, source);
     }
 
     /** Drops the promise of {@link InPlace#archive}. */
@@ -171,7 +180,7 @@ public sealed interface TypedOrder {
           keepSettings,
           force,
           inPlace.map(terms -> new InPlace(Optional.empty(), terms.alone())),
-          guessesStanza);
+          source);
     }
   }
 
@@ -270,7 +279,13 @@ public sealed interface TypedOrder {
         flag(order, "in-place")
             ? Optional.of(new InPlace(optionalPolicy(order, "archive"), flag(order, "alone")))
             : Optional.empty(),
-        flag(order, "guesses-stanza"));
+        source(order));
+  }
+
+  private static Source source(Order order) throws MalformedException {
+    return order.arguments().containsKey("source")
+        ? Text.constant(text(order, "source", word -> word.matches("named|guessed")), Source.NAMED)
+        : Source.STORED;
   }
 
   private static long toMicros(Instant time) {

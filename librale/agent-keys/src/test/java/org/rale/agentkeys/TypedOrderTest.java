@@ -34,7 +34,7 @@ final class TypedOrderTest {
             true,
             false,
             Optional.empty(),
-            false);
+            TypedOrder.Source.STORED);
     var upgrade = new TypedOrder.CheckUpgrade("pg1", Optional.of(POLICY), "18", false);
 
     assertStored(new TypedOrder.CheckRepository(POLICY), "CHECK_REPOSITORY");
@@ -53,11 +53,27 @@ final class TypedOrderTest {
     assertStored(restore, "CHECK_RESTORE " + RESTORE);
     assertStored(
         new TypedOrder.CheckRestore(
-            "pg1", POLICY, Optional.empty(), 0, "", false, false, Optional.empty(), true),
-        "CHECK_RESTORE leader=pg1 timeline=0 keep-settings=false guesses-stanza=true");
+            "pg1",
+            POLICY,
+            Optional.empty(),
+            0,
+            "",
+            false,
+            false,
+            Optional.empty(),
+            TypedOrder.Source.GUESSED),
+        "CHECK_RESTORE leader=pg1 timeline=0 keep-settings=false source=guessed");
     assertStored(
         new TypedOrder.CheckRestore(
-            "pg1", POLICY, Optional.empty(), 0, "1F", false, true, Optional.empty(), false),
+            "pg1",
+            POLICY,
+            Optional.empty(),
+            0,
+            "1F",
+            false,
+            true,
+            Optional.empty(),
+            TypedOrder.Source.STORED),
         "CHECK_RESTORE leader=pg1 timeline=0 backup=1F force=true keep-settings=false");
     assertStored(
         new TypedOrder.PrepareRestore(restore.along(2), 5),
@@ -126,7 +142,7 @@ final class TypedOrderTest {
             false,
             false,
             Optional.of(new TypedOrder.InPlace(Optional.of(POLICY.withKeep(9)), true)),
-            false);
+            TypedOrder.Source.STORED);
     for (TypedOrder order :
         List.of(
             restore,

@@ -216,7 +216,7 @@ public final class InPlaceRestore {
     var target =
         new RestorePlan.Target(
             checked.time().orElse(Instant.MAX), labels.get(0), checked.timeline());
-    try (Restore restore = new Restore(run, host, checked.policy(), target)) {
+    try (Restore restore = new Restore(run, host, checked.policy(), target, checked.source())) {
       Branches branches = restore.branches();
       BackupRecovery recovery =
           restore.recovery(

@@ -8,6 +8,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.BackupHold;
 import org.rale.agentkeys.BackupPolicy;
+import org.rale.agentkeys.BackupPolicy.Reading;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Key;
 import org.rale.agentkeys.Problem;
@@ -92,6 +93,11 @@ public record KnownSchedule(Host host) {
             known != null && objects
                 ? "to go on as before the restore, run rale-pg backup enable "
                     + options(known)
+                    + (known.reading() == Reading.AUTO
+                            && policy != null
+                            && policy.reading() != Reading.AUTO
+                        ? " --read auto"
+                        : "")
                     + (known.keep() == 0 ? " --keep NUMBER" : "")
                 : "run rale-pg backup enable --keep NUMBER, or rale-pg backup disable"));
   }
@@ -141,10 +147,10 @@ public record KnownSchedule(Host host) {
             policy.path(),
             policy.stanza(),
             policy.dailyAt() == null ? "never" : policy.dailyAt(),
-            policy.keep() == 0 ? "" : " --keep " + policy.keep(),
-            policy.reading() == BackupPolicy.Reading.AUTO
+            policy.reading() == Reading.AUTO
                 ? ""
-                : " --read " + policy.reading().name().toLowerCase(Locale.ROOT));
+                : " --read " + policy.reading().name().toLowerCase(Locale.ROOT),
+            policy.keep() == 0 ? "" : " --keep " + policy.keep());
   }
 
   /** The mark may come from a store that was restored to a time between disable and enable. */

@@ -53,6 +53,16 @@ public final class Restore implements AutoCloseable {
 
   Restore(OrderContext run, Host server, BackupPolicy policy, RestorePlan.Target target)
       throws IOException, OperationException {
+    this(run, server, policy, target, TypedOrder.Source.STORED);
+  }
+
+  Restore(
+      OrderContext run,
+      Host server,
+      BackupPolicy policy,
+      RestorePlan.Target target,
+      TypedOrder.Source source)
+      throws IOException, OperationException {
     this.policy = policy;
     this.server = server;
     this.target = target;
@@ -72,7 +82,10 @@ public final class Restore implements AutoCloseable {
     } catch (OperationException e) {
       throw refusal(e);
     }
-    ownDatabase = database().system().equals(run.cluster().system());
+    // A copy that has lost its files would otherwise get its original's archive_command.
+    ownDatabase =
+        database().system().equals(run.cluster().system())
+            && (hasSettings() || source == TypedOrder.Source.STORED);
     mayBeCopy = !ownDatabase || !Branches.archivesTo(policy, server);
     events = new WalDump(new Tools(server, run.tools().runner()), stanza, database());
   }
@@ -83,13 +96,14 @@ public final class Restore implements AutoCloseable {
         run,
         run.host(),
         order.policy(),
-        new RestorePlan.Target(order.time().orElse(Instant.MAX), order.label(), order.timeline()));
+        new RestorePlan.Target(order.time().orElse(Instant.MAX), order.label(), order.timeline()),
+        order.source());
   }
 
   /** Chooses the history and the backup, and checks that this server has room for it. */
   public static void check(OrderContext run, TypedOrder.CheckRestore order)
       throws IOException, OperationException {
-    if (order.guessesStanza()) {
+    if (order.source() == TypedOrder.Source.GUESSED) {
       Stanzas.requireOnlyChoice(run, order.policy());
     }
     try (Restore restore = of(run, order)) {

@@ -114,7 +114,7 @@ final class CopySource implements AutoCloseable {
   }
 
   boolean guessesStanza() throws Failure {
-    return dialog.guessesStanza(stored);
+    return dialog.source(stored, cluster()) == TypedOrder.Source.GUESSED;
   }
 
   boolean archivesTo(BackupPolicy policy) {

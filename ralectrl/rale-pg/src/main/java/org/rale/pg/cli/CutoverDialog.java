@@ -140,7 +140,7 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
             dialog.arguments.has(CommonOptions.IN_PLACE)
                 ? Optional.of(CutoverControl.termsInPlace(state, stored))
                 : Optional.empty(),
-            dialog.guessesStanza(stored));
+            dialog.source(stored, cluster));
     RestoreFindings found = RestoreFindings.of(check(restore, servers), leader);
     CutoverPlan plan = CutoverPlan.of(restore, found, state, stored != null);
     dialog

@@ -10,6 +10,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.BackupPolicy;
 import org.rale.agentkeys.Text;
+import org.rale.agentkeys.TypedOrder;
 import org.rale.client.output.Failure;
 import org.rale.client.output.Output;
 import org.rale.client.syntax.Option;
@@ -200,9 +201,14 @@ final class Dialog {
         || !policy(stored, stored.stanza()).path().equals(stored.path());
   }
 
-  /** Returns whether {@link #policy} takes the cluster's name for the stanza. */
-  boolean guessesStanza(@Nullable BackupPolicy stored) throws Failure {
-    return !arguments.has(CommonOptions.STANZA) && (stored == null || namesStanza(stored));
+  /** Returns how {@link #policy} comes by its stanza. */
+  TypedOrder.Source source(@Nullable BackupPolicy stored, String cluster) throws Failure {
+    if (stored != null && stored.options().equals(policy(stored, cluster).options())) {
+      return TypedOrder.Source.STORED;
+    }
+    return arguments.has(CommonOptions.STANZA)
+        ? TypedOrder.Source.NAMED
+        : TypedOrder.Source.GUESSED;
   }
 
   Failure usage(String message) {

@@ -70,6 +70,16 @@ final class KnownScheduleTest {
   }
 
   @Test
+  void hintUndoesADifferenceInTheReading() throws Exception {
+    BackupPolicy unread = policy("stanza=main at=02:00 keep=10 read=no");
+    ClusterState cluster = with(BackupHold.UNCONFIRMED);
+    assertThat(schedule.whenHeld(unread, cluster).getFirst().hint()).contains(" --read auto");
+
+    schedule.update(unread, ClusterState.EMPTY);
+    assertThat(schedule.whenHeld(LATEST, cluster).getFirst().hint()).contains(" --read no ");
+  }
+
+  @Test
   void recordIsNotFollowedToAStanzaThatGetsNoWal() throws Exception {
     Disk.replace(host.data().file("postgresql.conf"), "");
 

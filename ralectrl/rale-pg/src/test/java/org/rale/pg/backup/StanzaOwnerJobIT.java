@@ -9,6 +9,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.rale.agentkeys.BackupPolicy;
 import org.rale.agentkeys.Order;
+import org.rale.pg.host.Disk;
 import org.rale.pg.rules.model.Command;
 import org.rale.pg.rules.model.Job;
 import org.rale.pg.rules.model.Server;
@@ -47,7 +48,17 @@ final class StanzaOwnerJobIT {
 
     // It now has the original's system identifier, and still is another cluster.
     restore(copy, 4);
-    promote(copy, 5);
+    assertThat(check(copy, main)).containsKey("original");
+
+    // So it is after it has lost its files, and must take the backup's settings.
+    copy.stop();
+    Disk.delete(copy.data().path());
+    copy.complete(Order.Task.PREPARE_RESTORE, repository.argument(), "source=named", "reserved=5");
+    copy.complete(new Job.Convert(TestServer.ORDER));
+    copy.complete(new Job.Install());
+    copy.resume();
+    assertThat(copy.value("show archive_mode")).isEqualTo("off");
+    promote(copy, 6);
     assertThat(check(copy, main)).containsKey("original");
 
     original.insert("after the restore");
@@ -55,10 +66,10 @@ final class StanzaOwnerJobIT {
     assertThat(check(copy, main)).containsEntry("idle", "false");
     assertThat(check(copy, main).get("original")).startsWith("timeline 2 ");
 
-    promote(original, 4);
+    promote(original, 5);
     repository.archiveWal();
     assertThat(copy.refusal(Order.Task.CHECK_REPOSITORY, repository.argument()))
-        .contains("begun timeline 4", "unused --stanza");
+        .contains("begun timeline 5", "unused --stanza");
   }
 
   @Test
@@ -76,7 +87,7 @@ final class StanzaOwnerJobIT {
   @Test
   void b03CopyHasItsOwnStanzaAndARestoreMustThenChoose(TestCluster cluster) throws Exception {
     TestServer copy = bareMachine(cluster);
-    String guess = "guesses-stanza=true";
+    String guess = "source=guessed";
     copy.complete(Order.Task.CHECK_RESTORE, repository.argument(), guess);
     restore(copy, 2);
     TestRepository own = new TestRepository(main.withStanza("copy"), copy);

@@ -15,6 +15,7 @@ import org.rale.agentkeys.BackupPolicy;
 import org.rale.agentkeys.Order;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.TypedOrder.Source;
 import org.rale.client.output.Failure;
 
 final class BackupActionsTest {
@@ -52,10 +53,10 @@ final class BackupActionsTest {
   void stanzaIsAGuessUnlessTheStoreOrTheCommandNamesIt() throws Failure {
     BackupPolicy stored = BackupPolicy.parse("version=1 path=/backup stanza=next");
 
-    assertThat(dialog("--repository", "/backup").guessesStanza(null)).isTrue();
-    assertThat(dialog("--repository", "/other").guessesStanza(stored)).isTrue();
-    assertThat(dialog("--repository", "/backup").guessesStanza(stored)).isFalse();
-    assertThat(dialog("--stanza", "main").guessesStanza(null)).isFalse();
+    assertThat(dialog("--repository", "/backup").source(null, "main")).isEqualTo(Source.GUESSED);
+    assertThat(dialog("--repository", "/other").source(stored, "main")).isEqualTo(Source.GUESSED);
+    assertThat(dialog("--repository", "/backup").source(stored, "main")).isEqualTo(Source.STORED);
+    assertThat(dialog("--stanza", "main").source(stored, "main")).isEqualTo(Source.NAMED);
   }
 
   @Test

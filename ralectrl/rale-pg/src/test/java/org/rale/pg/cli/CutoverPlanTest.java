@@ -144,7 +144,7 @@ final class CutoverPlanTest {
             terms.equals("beside")
                 ? Optional.empty()
                 : Optional.of(new TypedOrder.InPlace(Optional.of(POLICY), terms.equals("alone"))),
-            false);
+            TypedOrder.Source.STORED);
     return CutoverPlan.of(
         order,
         RestoreFindings.of(replies(RESTORE + facts, "slots=client"), "pg1"),
