@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.rale.agentkeys.Cutover;
@@ -36,6 +37,8 @@ final class UpgradeJobIT {
     standby.configure("temp_buffers = 9MB");
     String formerSystem = cluster.state().system();
     String key = secretKey(primary);
+    Files.setPosixFilePermissions(
+        primary.data().path(), PosixFilePermissions.fromString("rwxr-x---"));
 
     primary.complete(Order.Task.PREPARE_UPGRADE, to, repository.argument());
     standby.complete(Order.Task.PREPARE_UPGRADE, to, repository.argument());
@@ -44,6 +47,7 @@ final class UpgradeJobIT {
     primary.cutOver();
     commit(cluster, primary, formerSystem);
     primary.complete(Order.Task.FINISH_UPGRADE, repository.argument());
+    assertThat(primary.value("show data_directory_mode")).isEqualTo("0750");
     primary.insert("new");
 
     assertThat(primary.host().settings().programs()).isEqualTo(Installation.CURRENT.programs());
