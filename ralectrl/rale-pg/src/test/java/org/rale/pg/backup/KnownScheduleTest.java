@@ -80,6 +80,17 @@ final class KnownScheduleTest {
   }
 
   @Test
+  void recordOutlastsAnEmptiedStoreButNotTheArchiving() throws Exception {
+    schedule.update(null, ClusterState.EMPTY);
+    assertThat(schedule.whenLost().getFirst().hint())
+        .endsWith("--keep 10, or rale-pg backup disable");
+
+    Disk.replace(host.data().file("postgresql.conf"), "");
+    schedule.update(LATEST, ClusterState.EMPTY);
+    assertThat(schedule.recorded()).isNull();
+  }
+
+  @Test
   void recordIsNotFollowedToAStanzaThatGetsNoWal() throws Exception {
     Disk.replace(host.data().file("postgresql.conf"), "");
 
@@ -108,6 +119,7 @@ final class KnownScheduleTest {
     BackupPolicy next = policy("stanza=main at=05:00 keep=2");
     ClusterState cluster = with(BackupHold.UNCHOSEN);
 
+    schedule.update(null, cluster);
     schedule.update(next, cluster);
 
     assertThat(schedule.inForce(next, cluster)).isEqualTo(next);
