@@ -53,7 +53,8 @@ public final class BackupWarnings {
             .toList();
   }
 
-  private static List<Problem> stored(ClusterState state) {
+  /** Returns the stored warnings; none if they are out of date. */
+  public static List<Problem> stored(ClusterState state) {
     Map<String, String> fields = Text.fields(state.get(Key.BACKUP_WARNINGS).value());
     long last = Math.max(0, state.get(Key.LAST_BACKUP).number());
     if (!"1".equals(fields.get("version")) || !Long.toString(last).equals(fields.get("last"))) {

@@ -1,6 +1,8 @@
 package org.rale.pg.backup;
 
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -8,8 +10,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.rale.agentkeys.BackupPolicy;
+import org.rale.pg.host.DataDirectory;
+import org.rale.pg.host.Disk;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Runner;
+import org.rale.pg.host.Segments;
+import org.rale.pg.host.WalDirectory;
 
 /**
  * Examines the files of full backups in the first repository, and stores the results as {@link
@@ -146,7 +152,11 @@ public record BackupAudit(Repository repository, Consumer<String> warn) {
             .attempt(limitSeconds, "verify", options, log::add);
     repository.requireNotCancelled();
     Catalog catalog = repository.catalog();
-    List<String> examined = new Soundness(catalog).fulls().limit(MAX_BACKUPS).toList();
+    // Earlier backups may have had repo1-block.
+    List<String> examined =
+        release == MISREADS_BLOCKS
+            ? List.of(label)
+            : new Soundness(catalog).fulls().limit(MAX_BACKUPS).toList();
     for (Catalog.Backup backup : catalog.backups()) {
       if (examined.contains(backup.label())) {
         Optional<String> damage = log.damage(backup);
@@ -159,14 +169,45 @@ public record BackupAudit(Repository repository, Consumer<String> warn) {
       }
     }
     if (isAwaited(label)) {
-      // Without its manifest, pgBackRest reads nothing of a backup.
+      // Without its manifest or the head of its first segment, pgBackRest reads nothing of it.
       checkSizes(List.of(label));
+      for (Catalog.Backup backup : catalog.backups()) {
+        if (backup.label().equals(label)) {
+          checkFirstSegment(backup);
+        }
+      }
     }
     if (isAwaited(label)) {
       throw output.succeeded()
           ? new OperationException(
               "pgbackrest verify could not read all files", repository.verifyHint())
           : Repository.failure("verify", output);
+    }
+  }
+
+  private void checkFirstSegment(Catalog.Backup backup) throws IOException, OperationException {
+    DataDirectory data = repository.host().data();
+    long size = data.control().segmentSize();
+    String segment = WalDirectory.segmentAt(backup.end().timeline(), backup.begin(), size);
+    Path scratch = Files.createTempDirectory("rale-pg-wal");
+    try {
+      Path copy = scratch.resolve(segment);
+      List<String> options =
+          List.of(
+              repository.repo(),
+              "--no-archive-async",
+              "--pg1-path=" + data.path(),
+              segment,
+              copy.toString());
+      Runner.Output output = repository.attempt(LISTING_SECONDS, "archive-get", options, _ -> {});
+      if (backup.database().system().equals(data.control().system())
+          && (output.succeeded()
+              ? Segments.sizeOf(copy).isEmpty()
+              : UNDECODABLE.contains(output.code()))) {
+        record(backup.label(), "its WAL segment " + segment + " is unreadable");
+      }
+    } finally {
+      Disk.delete(scratch);
     }
   }
 

@@ -8,6 +8,8 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.BackupPolicy;
+import org.rale.agentkeys.BackupWarnings;
+import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.client.connection.Deadline;
@@ -24,6 +26,7 @@ final class BackupReader {
   private static final Duration FIRST_RETRY = Duration.ofMinutes(30);
   private static final Duration LAST_RETRY = Duration.ofDays(1);
   private static final int FAILURES_TO_REPORT = 3;
+  private static final String HINT = "correct that, or run rale-pg backup enable --read no";
 
   private final Host host;
   private final Executor background;
@@ -33,14 +36,19 @@ final class BackupReader {
   private int failures;
   private String reason = "";
   private boolean hasRead;
+  private boolean isNew = true;
 
   BackupReader(Host host, Executor background) {
     this.host = host;
     this.background = background;
   }
 
-  /** Begins a reading if one is due, and returns a warning if readings keep failing. */
-  Optional<Problem> step(Repository repository, BackupPolicy policy, Catalog catalog)
+  /**
+   * Begins a reading if one is due, and returns a warning if readings keep failing, also under an
+   * earlier primary.
+   */
+  Optional<Problem> step(
+      Repository repository, BackupPolicy policy, Catalog catalog, ClusterState cluster)
       throws IOException, OperationException {
     Soundness soundness = new Soundness(catalog);
     List<String> awaited = soundness.awaited();
@@ -49,7 +57,12 @@ final class BackupReader {
       if (!wanted) {
         cancel();
         return Optional.empty();
-      } else if (running == null && next.isOver()) {
+      } else if (isNew && isInherited(cluster)) {
+        failures = FAILURES_TO_REPORT;
+        reason = "the reading is being repeated";
+      }
+      isNew = false;
+      if (running == null && next.isOver()) {
         // The timer may have been stopped since this look began.
         repository.requireNotCancelled();
         Runner runner = new Runner(host);
@@ -64,8 +77,12 @@ final class BackupReader {
                   ProblemCode.BACKUP_FAILED,
                   "the backup %s could not be read, so older ones stay (%s)"
                       .formatted(label, reason),
-                  "correct that, or run rale-pg backup enable --read no"));
+                  HINT));
     }
+  }
+
+  private static boolean isInherited(ClusterState cluster) {
+    return BackupWarnings.stored(cluster).stream().anyMatch(each -> each.hint().equals(HINT));
   }
 
   private void read(Runner runner, BackupPolicy policy, String label) {
@@ -115,6 +132,7 @@ final class BackupReader {
     if (running != null) {
       running.cancel();
     }
+    isNew = true;
     reset();
   }
 

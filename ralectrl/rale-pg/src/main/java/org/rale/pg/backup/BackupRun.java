@@ -118,21 +118,24 @@ record BackupRun(
   private Catalog.Backup backUp(
       Occasion occasion, Optional<BackupLoss> loss, Consumer<String> progress)
       throws IOException, OperationException {
+    Soundness known = new Soundness(repository.catalog());
     boolean full =
-        isFull(occasion, repository.catalog()) || !new BackupAudit(repository, warn).hasSoundBase();
+        isFull(occasion, known.catalog()) || !new BackupAudit(repository, warn).hasSoundBase();
     Catalog before = repository.catalog();
     Soundness soundness = new Soundness(before);
+    if (!occasion.isRequested()
+        && occasion != Occasion.SITE_PROMOTED
+        && soundness.holdsBack(Instant.now())) {
+      throw new OperationException("each new full backup is damaged in the repository");
+    }
     Map<String, String> notes = new TreeMap<>();
     notes.put(
         Soundness.KEEP,
         occasion == Occasion.ARCHIVE_GAP ? Soundness.NO_EXPIRY : Long.toString(policy.keep()));
-    if (!occasion.isRequested()) {
-      if (occasion != Occasion.SITE_PROMOTED && soundness.holdsBack(Instant.now())) {
-        throw new OperationException("each new full backup is damaged in the repository");
-      }
-      loss.or(() -> soundness.base().filter(soundness::isBroken).map(label -> BackupLoss.DAMAGED))
-          .ifPresent(found -> notes.put(Soundness.REPLACES, found.word()));
-    }
+    // A request may come from the administrator's own timer, whose output nobody reads.
+    boolean unheard = !occasion.isRequested() || !known.hasBrokenBase();
+    loss.or(() -> Optional.of(BackupLoss.DAMAGED).filter(_ -> unheard && soundness.hasBrokenBase()))
+        .ifPresent(found -> notes.put(Soundness.REPLACES, found.word()));
     Map<String, String> annotations = annotations(occasion);
     annotations.putAll(notes);
     repository.backUp(full, annotations, progress, warn);
@@ -204,7 +207,12 @@ record BackupRun(
       sound = Retention.lastSound(catalog, lineage);
       warn.accept(BackupSchedule.damage(backup, catalog, lineage).text());
     }
+    BackupPolicy latest = new KnownSchedule(host).recorded();
     if (!retention.automatic()) {
+      return;
+    } else if (!occasion.isRequested() && latest != null && latest.keep() != policy.keep()) {
+      // A backup can take hours, and backup enable does not wait for it.
+      host.log().info("no backup expires until the next one, because --keep has just changed");
       return;
     } else if (isHeld()) {
       warn.accept(BackupHold.CONSEQUENCE + ": see rale-pg check");

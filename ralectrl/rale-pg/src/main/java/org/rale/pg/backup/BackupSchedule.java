@@ -135,8 +135,7 @@ final class BackupSchedule {
 
   /** Returns whether the next backup is a full one, as it is once a week and after damage. */
   static boolean isFullDue(Catalog catalog, Instant now) {
-    Soundness soundness = new Soundness(catalog);
-    return soundness.base().filter(soundness::isBroken).isPresent()
+    return new Soundness(catalog).hasBrokenBase()
         || isFullByLabel(catalog, now).orElseGet(() -> isWeekOver(catalog, now));
   }
 

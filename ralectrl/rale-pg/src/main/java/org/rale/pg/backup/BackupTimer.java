@@ -187,12 +187,13 @@ public final class BackupTimer {
           gapBackupEnded = taken.ended();
         }
         host.log().info("took the backup " + taken.label());
-        return read(repository, policy, survey(repository, cluster)).after(taken, Instant.now());
+        return read(repository, policy, cluster, survey(repository, cluster))
+            .after(taken, Instant.now());
       } else if (expiring) {
         run.expireAfterReading();
-        return read(repository, policy, survey(repository, cluster));
+        return read(repository, policy, cluster, survey(repository, cluster));
       }
-      return read(repository, policy, survey);
+      return read(repository, policy, cluster, survey);
     } catch (IOException e) {
       return last.findings().afterFailure(OperationException.of(e).text(), backingUp);
     } catch (OperationException e) {
@@ -201,9 +202,10 @@ public final class BackupTimer {
   }
 
   /** Has the backups read that await it, and returns all findings. */
-  private Findings read(Repository repository, BackupPolicy policy, Survey survey)
+  private Findings read(
+      Repository repository, BackupPolicy policy, ClusterState cluster, Survey survey)
       throws IOException, OperationException {
-    return survey.findings().with(reader.step(repository, policy, survey.catalog()));
+    return survey.findings().with(reader.step(repository, policy, survey.catalog(), cluster));
   }
 
   /** A failure stands until a backup has succeeded, also that of an earlier primary. */

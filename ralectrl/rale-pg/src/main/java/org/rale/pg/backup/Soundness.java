@@ -24,7 +24,7 @@ public record Soundness(Catalog catalog) {
 
   static final String NO_EXPIRY = "none";
 
-  /** The {@link BackupLoss} because of which the agent has taken this backup. */
+  /** The {@link BackupLoss} for which this backup has made up unasked. */
   static final String REPLACES = "rale-pg-replaces";
 
   /** It bounds the repository if no reading succeeds. Earlier backups count although unread. */
@@ -84,6 +84,24 @@ public record Soundness(Catalog catalog) {
     return fulls().findFirst().filter(current::contains);
   }
 
+  boolean hasBrokenBase() {
+    return base().filter(this::isBroken).isPresent();
+  }
+
+  /**
+   * Returns the backups that do not count while one is {@link #awaited}. An unread backup of
+   * another origin is among them, because its notes may have stayed behind on a former primary.
+   */
+  Set<String> unproven() {
+    List<String> unread =
+        awaited().isEmpty()
+            ? List.of()
+            : fulls().limit(MAX_AWAITED).filter(label -> read(label).isEmpty()).toList();
+    return catalog.ends().keySet().stream()
+        .filter(label -> unread.contains(fullOf(label)))
+        .collect(Collectors.toSet());
+  }
+
   /**
    * Returns the full backups that are yet to be read, the latest first. One of another origin, such
    * as release 0.9, is among them only after the agent has built on it.
@@ -128,7 +146,7 @@ public record Soundness(Catalog catalog) {
 
   /** Returns whether a full backup is due at once. A damaged replacement waits for the schedule. */
   boolean needsReplacement() {
-    return base().filter(this::isBroken).isPresent() && brokenReplacements() == 0;
+    return hasBrokenBase() && brokenReplacements() == 0;
   }
 
   /** Returns whether the agent takes no backup by itself, because each would be a full one. */

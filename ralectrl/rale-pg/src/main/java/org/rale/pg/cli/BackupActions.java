@@ -168,6 +168,11 @@ record BackupActions(
       // The agent's timer waits while there is an order.
       orders.run(new TypedOrder.CheckStanza(policy), primary);
       admin.enableBackups(policy, held);
+      if (!inUse && state.get(Key.LAST_BACKUP).number() > 0) {
+        // If the command fails from here on, the former stanza's backup would seem to have
+        // vanished.
+        admin.recordBackup(0);
+      }
       requireArchivedSegment(orders, policy);
       if (!backedUp) {
         report(

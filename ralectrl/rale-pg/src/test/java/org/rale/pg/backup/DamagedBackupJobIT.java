@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -83,6 +84,9 @@ final class DamagedBackupJobIT {
     look();
     look();
     assertThat(look()).extracting(Problem::code).containsExactly(ProblemCode.BACKUP_FAILED);
+    cluster.put(Key.BACKUP_WARNINGS.path(), BackupWarnings.encode(step(), 0));
+    timer = new BackupTimer(trial.test().primary().host(), Runnable::run);
+    assertThat(look()).as("after a failover").hasSize(1);
     assertThat(trial.soundness().broken()).as("since nothing could be read").isEmpty();
     assertThat(trial.soundness().fulls()).containsExactly(newer, older);
 
@@ -126,9 +130,42 @@ final class DamagedBackupJobIT {
     assertThat(third.type()).isEqualTo("full");
 
     String segment = WalDirectory.segmentAt(1, third.begin(), third.segmentSize().orElseThrow());
-    DamageTrial.garble(trial.test().archived(segment + "-").getFirst());
+    Path wal = trial.test().archived(segment + "-").getFirst();
+    DamageTrial.garble(wal);
     new BackupAudit(trial.repository(), warning -> {}).read(third.label(), Repository.UNLIMITED);
     assertThat(trial.soundness().damage(third.label()).orElseThrow()).contains(segment);
+
+    Files.writeString(wal, "");
+    new BackupNotes(trial.repository())
+        .put(third.label(), Map.of(Soundness.DAMAGE, "", Soundness.KEEP, "2"));
+    new BackupAudit(trial.repository(), warning -> {}).read(third.label(), Repository.UNLIMITED);
+    assertThat(trial.soundness().damage(third.label()).orElseThrow()).contains(segment);
+  }
+
+  @Test
+  void damageThatARequestFindsIsReportedAndANewLimitStopsARunningExpiry(TestCluster given)
+      throws Exception {
+    begin(given, 1);
+    trial = trial.with(1, Reading.NO);
+    String first = trial.take(true);
+    Files.delete(trial.largestFile(first));
+    new KnownSchedule(trial.test().primary().host())
+        .update(trial.test().policy().withKeep(5), cluster.state());
+    String second = trial.take(false);
+    assertThat(look()).extracting(Problem::code).containsExactly(ProblemCode.BACKUP_DAMAGED);
+
+    String third =
+        new BackupRun(
+                trial.test().primary().host(),
+                trial.repository(),
+                trial.test().policy(),
+                cluster.state(),
+                warning -> {})
+            .take(BackupRun.Occasion.SITE_PROMOTED, Optional.empty(), progress -> {})
+            .label();
+
+    assertThat(trial.soundness().fulls()).containsExactly(third, second);
+    assertThat(look()).isEmpty();
   }
 
   @Test

@@ -22,6 +22,7 @@ final class ExpiryTest {
           1,      Fr F,                 false, 001F
           1,      Fo Fo,                true,  001F
           1,      Fo Fo D,              true,  ''
+          1,      Fo Fo Fo D,           true,  ''
           2,      Fr Fr F Fr,           true,  001F
           2,      Fr Fr Fb Fr,          true,  001F
           1,      Fr Fb,                false, ''
@@ -52,6 +53,18 @@ final class ExpiryTest {
                 .retention())
         .as("beside the last backup without corrupt pages")
         .isEqualTo(Retention.EVERYTHING);
+  }
+
+  @Test
+  void b03DifferentialBackupCountsOnlyOnceItsFullOneIsRead() {
+    NotedBackups all = NotedBackups.of("Fr D F D");
+    Retention retention = new Retention(Map.of("diff", "1"), true);
+
+    assertThat(
+            Expiry.afterBackup(
+                    retention, all.series(), all.soundness(), true, Optional.empty(), all.now())
+                .deleted())
+        .isEmpty();
   }
 
   @Test
