@@ -225,7 +225,7 @@ public record BackupAudit(Repository repository, Consumer<String> warn) {
         new BackupNotes(repository).put(label, soundness.noteOfDamage(damage));
       }
     } finally {
-      BackupLock.release();
+      BackupLock.release(repository);
     }
   }
 }

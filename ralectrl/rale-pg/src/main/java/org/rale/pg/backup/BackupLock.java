@@ -1,7 +1,7 @@
 package org.rale.pg.backup;
 
 import java.io.IOException;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.concurrent.locks.Lock;
 import java.util.function.Consumer;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Processes;
@@ -12,8 +12,6 @@ import org.rale.pg.host.Processes;
  * may acquire it again.
  */
 final class BackupLock {
-  private static final ReentrantLock LOCK = new ReentrantLock();
-
   private BackupLock() {}
 
   /**
@@ -21,15 +19,16 @@ final class BackupLock {
    */
   static void acquire(Repository repository, Consumer<String> progress)
       throws IOException, OperationException {
-    if (!LOCK.tryLock()) {
+    Lock lock = repository.host().backupLock();
+    if (!lock.tryLock()) {
       progress.accept("waiting for the agent's own backup");
-      while (!Processes.await(1000, 200, LOCK::tryLock)) {
+      while (!Processes.await(1000, 200, lock::tryLock)) {
         repository.requireNotCancelled();
       }
     }
   }
 
-  static void release() {
-    LOCK.unlock();
+  static void release(Repository repository) {
+    repository.host().backupLock().unlock();
   }
 }

@@ -31,7 +31,7 @@ record BackupNotes(Repository repository) {
         putLocally(label, notes);
       }
     } finally {
-      BackupLock.release();
+      BackupLock.release(repository);
     }
   }
 

@@ -91,7 +91,7 @@ record BackupRun(
   /** Waits for the end of any backup that this agent is taking. */
   static void awaitOthers(Repository repository) throws IOException, OperationException {
     BackupLock.acquire(repository, progress -> {});
-    BackupLock.release();
+    BackupLock.release(repository);
   }
 
   /**
@@ -111,7 +111,7 @@ record BackupRun(
       expireAfter(backup, occasion, retention);
       return backup;
     } finally {
-      BackupLock.release();
+      BackupLock.release(repository);
     }
   }
 
@@ -194,7 +194,7 @@ record BackupRun(
         expireAfter(latest.get(), Occasion.SCHEDULE, repository.retention(policy.keep()));
       }
     } finally {
-      BackupLock.release();
+      BackupLock.release(repository);
     }
   }
 
@@ -297,7 +297,7 @@ record BackupRun(
               Instant.now()),
           /* despiteCorruptPages= */ true);
     } finally {
-      BackupLock.release();
+      BackupLock.release(repository);
     }
   }
 

@@ -323,7 +323,7 @@ public final class Repository implements ArchivedWal.Reader {
       boolean unfit = !full && !new BackupAudit(this, warn).hasSoundBase();
       backUp(full || unfit, BackupSeries.WAY_BACK, progress, warn);
     } finally {
-      BackupLock.release();
+      BackupLock.release(this);
     }
   }
 

@@ -7,6 +7,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +34,7 @@ public final class Host {
   private final DataDirectory data;
   private final RemoteSite remote;
   private final InheritedWal inheritedWal;
+  private final Lock backupLock;
   private final LibpqEnvironment libpq = new LibpqEnvironment(this::systemConfigurationDirectory);
   private volatile List<LoginRole> roles = List.of();
   private volatile ClusterState cluster = ClusterState.EMPTY;
@@ -50,6 +53,7 @@ public final class Host {
     this.data = new DataDirectory(this, settings.dataDirectory());
     this.remote = new RemoteSite(settings.dataDirectory());
     this.inheritedWal = new InheritedWal();
+    this.backupLock = new ReentrantLock();
     this.confinement = DrillOptions.parse(Disk.read(data.file("postmaster.opts")));
     this.programs = new Programs(settings.programs(), 0);
     usePrograms(programs.directory());
@@ -83,6 +87,7 @@ public final class Host {
     this.data = original.data;
     this.remote = original.remote;
     this.inheritedWal = original.inheritedWal;
+    this.backupLock = original.backupLock;
     this.programs = original.programs;
     this.roles = original.roles;
     this.confinement = original.confinement;
@@ -102,6 +107,11 @@ public final class Host {
 
   public InheritedWal inheritedWal() {
     return inheritedWal;
+  }
+
+  /** Returns what a thread holds while it changes the backups. */
+  public Lock backupLock() {
+    return backupLock;
   }
 
   /** Returns the directory of the programs. */

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
@@ -15,6 +16,7 @@ import org.rale.pg.host.Disk;
 import org.rale.pg.host.Runner;
 import org.rale.pg.server.session.Tools;
 import org.rale.pg.supervisor.TestRepository;
+import org.rale.process.Until;
 
 /**
  * Damages the files of a repository, whatever its kind.
@@ -32,11 +34,13 @@ record DamageTrial(TestRepository test, Path root) {
     assertThat(soundness().broken()).isEmpty();
 
     shorten(largestFile(first));
+    settle();
     String second = take(false);
     assertThat(second).endsWith("F");
     assertThat(soundness().damage(first).orElseThrow()).contains("has the wrong size");
 
     Files.delete(largestFile(second));
+    settle();
     String third = take(false);
     assertThat(third).endsWith("F");
     assertThat(soundness().damage(second).orElseThrow()).contains("is missing");
@@ -51,6 +55,12 @@ record DamageTrial(TestRepository test, Path root) {
     String fifth = take(true);
     assertThat(soundness().fulls()).containsExactly(fifth, fourth);
     assertThat(soundness().broken()).isEmpty();
+  }
+
+  /** The S3 server caches its directories for a second. */
+  private static void settle() {
+    Instant expired = Instant.now().plusSeconds(1);
+    Until.holds("a second has passed", () -> Instant.now().isAfter(expired));
   }
 
   DamageTrial with(long keep, BackupPolicy.Reading reading) {

@@ -201,7 +201,7 @@ final class DamagedBackupJobIT {
       trial.test().primary().await("the timer has looked", () -> !step().isEmpty());
       assertThat(step()).contains(failure);
     } finally {
-      BackupLock.release();
+      BackupLock.release(trial.repository());
     }
     trial.test().primary().await("the backup has cured it", () -> step().isEmpty());
     trial.test().primary().complete(Order.Task.VERIFY_BACKUP, trial.test().argument());

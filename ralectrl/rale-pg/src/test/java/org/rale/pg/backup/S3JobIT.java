@@ -105,7 +105,7 @@ final class S3JobIT {
         """
         openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=localhost -keyout key -out cert &&
           exec setpriv --pdeathsig KILL "$0" serve s3 root --addr "127.0.0.1:$1" \\
-            --cert cert --key key --auth-key test-key,test-secret --dir-cache-time 0s
+            --cert cert --key key --auth-key test-key,test-secret --dir-cache-time 1s
         """;
     return new ProcessBuilder(
             "sh", "-c", script, System.getProperty("rale.jobs.rclone"), Integer.toString(port))
