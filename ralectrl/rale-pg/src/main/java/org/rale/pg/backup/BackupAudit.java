@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import org.rale.agentkeys.BackupPolicy;
 import org.rale.pg.host.DataDirectory;
 import org.rale.pg.host.Disk;
@@ -33,6 +34,9 @@ public record BackupAudit(Repository repository, Consumer<String> warn) {
 
   /** pgBackRest's codes for a file that can't be decoded. */
   private static final Set<Integer> UNDECODABLE = Set.of(29, 95);
+
+  /** archive-get has one exit code for all failures, and names their types. */
+  private static final Pattern UNDECODABLE_SEGMENT = Pattern.compile("\\[(Format|Crypto)Error]");
 
   private static final long LISTING_SECONDS = 600;
   private static final String LISTED = "listed";
@@ -168,16 +172,20 @@ public record BackupAudit(Repository repository, Consumer<String> warn) {
         }
       }
     }
-    if (isAwaited(label)) {
-      // Without its manifest or the head of its first segment, pgBackRest reads nothing of it.
+    if (log.isValid(label)) {
+      return;
+    } else if (isUnjudged(label)) {
+      // pgBackRest passes over a backup without a manifest, and gives up altogether if it can't
+      // read
+      // the head of the first segment.
       checkSizes(List.of(label));
       for (Catalog.Backup backup : catalog.backups()) {
-        if (backup.label().equals(label)) {
+        if (!output.succeeded() && examined.contains(backup.label())) {
           checkFirstSegment(backup);
         }
       }
     }
-    if (isAwaited(label)) {
+    if (isUnjudged(label)) {
       throw output.succeeded()
           ? new OperationException(
               "pgbackrest verify could not read all files", repository.verifyHint())
@@ -203,7 +211,7 @@ public record BackupAudit(Repository repository, Consumer<String> warn) {
       if (backup.database().system().equals(data.control().system())
           && (output.succeeded()
               ? Segments.sizeOf(copy).isEmpty()
-              : UNDECODABLE.contains(output.code()))) {
+              : output.lines().stream().anyMatch(UNDECODABLE_SEGMENT.asPredicate()))) {
         record(backup.label(), "its WAL segment " + segment + " is unreadable");
       }
     } finally {
@@ -211,18 +219,19 @@ public record BackupAudit(Repository repository, Consumer<String> warn) {
     }
   }
 
-  private boolean isAwaited(String label) throws IOException, OperationException {
-    return new Soundness(repository.catalog()).awaited().contains(label);
+  private boolean isUnjudged(String label) throws IOException, OperationException {
+    Soundness soundness = new Soundness(repository.catalog());
+    return soundness.fulls().anyMatch(label::equals) && !soundness.isBroken(label);
   }
 
   private void record(String label, String damage) throws IOException, OperationException {
     BackupLock.acquire(repository, progress -> {});
     try {
       // The files are also gone if the backup has just expired, or the storage is not mounted.
-      Soundness soundness = new Soundness(repository.catalog());
-      if (soundness.fulls().anyMatch(label::equals) && !soundness.isBroken(label)) {
+      if (isUnjudged(label)) {
         warn.accept("the backup %s is damaged in the repository (%s)".formatted(label, damage));
-        new BackupNotes(repository).put(label, soundness.noteOfDamage(damage));
+        new BackupNotes(repository)
+            .put(label, new Soundness(repository.catalog()).noteOfDamage(damage));
       }
     } finally {
       BackupLock.release(repository);

@@ -136,8 +136,7 @@ final class DamagedBackupJobIT {
     assertThat(trial.soundness().damage(third.label()).orElseThrow()).contains(segment);
 
     Files.writeString(wal, "");
-    new BackupNotes(trial.repository())
-        .put(third.label(), Map.of(Soundness.DAMAGE, "", Soundness.KEEP, "2"));
+    new BackupNotes(trial.repository()).put(third.label(), Map.of(Soundness.DAMAGE, ""));
     new BackupAudit(trial.repository(), warning -> {}).read(third.label(), Repository.UNLIMITED);
     assertThat(trial.soundness().damage(third.label()).orElseThrow()).contains(segment);
   }

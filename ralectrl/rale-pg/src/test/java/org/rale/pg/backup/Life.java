@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +23,7 @@ import org.rale.agentkeys.Key;
 import org.rale.agentkeys.Order;
 import org.rale.pg.backup.Ledger.Moment;
 import org.rale.pg.host.Disk;
+import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Runner;
 import org.rale.pg.host.TimelineHistory;
 import org.rale.pg.host.WalDirectory;
@@ -57,6 +59,9 @@ final class Life {
 
   /** The full backups whose damage must be known after the next backup. */
   private final Set<String> harmed = new TreeSet<>();
+
+  /** Those whose damage only a reading could find, and none has been able to run. */
+  private final Set<String> garbled = new TreeSet<>();
 
   private TestRepository repository;
   private Set<String> contents = new TreeSet<>();
@@ -159,8 +164,7 @@ final class Life {
         unexpired.stream().filter(label -> Files.notExists(backups.resolve(label))).toList();
     assertThat(expired)
         .as("the expired backups, with --keep %d", chosen.getLast().keep())
-        .allMatch(
-            label -> label.compareTo(oldestKept) < 0 || harmed.contains(Soundness.fullOf(label)));
+        .allMatch(label -> label.compareTo(oldestKept) < 0 || isHarmed(Soundness.fullOf(label)));
     expired.forEach(unexpired::remove);
   }
 
@@ -172,8 +176,11 @@ final class Life {
     // A harmed segment may be one that a backup needs.
     assertThat(soundness.fulls().filter(soundness::isBroken))
         .allMatch(label ->
-            harmed.contains(label)
-                || soundness.damage(label).orElseThrow().contains("WAL segment"));
+            isHarmed(label) || soundness.damage(label).orElseThrow().contains("WAL segment"));
+  }
+
+  private boolean isHarmed(String full) {
+    return harmed.contains(full) || garbled.contains(full);
   }
 
   private DamageTrial trial() {
@@ -185,7 +192,7 @@ final class Life {
     DamageTrial trial = trial();
     String label = any(trial.soundness().fulls().toList());
     List<Path> files = trial.files(label);
-    if (harmed.contains(label)) {
+    if (isHarmed(label)) {
       return;
     }
     Path file = any(files);
@@ -200,8 +207,15 @@ final class Life {
       case "shortened" -> DamageTrial.shorten(file);
       default -> {
         DamageTrial.garble(file);
-        new BackupAudit(trial.repository(), story::add).read(label, Repository.UNLIMITED);
-        assertThat(trial.soundness().damage(label)).as("what the reading has found").isPresent();
+        try {
+          new BackupAudit(trial.repository(), story::add).read(label, Repository.UNLIMITED);
+          assertThat(trial.soundness().damage(label)).as("what the reading has found").isPresent();
+        } catch (OperationException e) {
+          // Before release 2.55, pgBackRest gives up if the archive's first segment is damaged.
+          assertThat(ledger.damaged).as(e.text()).contains(Collections.min(segments()));
+          harmed.remove(label);
+          garbled.add(label);
+        }
       }
     }
   }
