@@ -76,7 +76,8 @@ record Remedies(ClusterState state, StoreNodes store) {
         steps.addAll(ArchiveBacklog.adviceBeforeLoss(state));
       } else if (problems.stream().anyMatch(each -> each.code() == ProblemCode.NO_CLONE_SOURCE)) {
         LostData.withoutMissing(state)
-            .map(rest -> "No running server has the data. Only if it is lost for good, " + rest + ".")
+            .map(rest ->
+                "No running server has the data. Only if it is lost for good, " + rest + ".")
             .ifPresent(text -> steps.add(Step.of(text)));
       }
     } else if (lost.isPresent()) {

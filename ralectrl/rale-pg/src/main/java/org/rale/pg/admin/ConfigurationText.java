@@ -102,13 +102,14 @@ public final class ConfigurationText {
           "To remove all settings, write only " + SETTINGS + ".");
     }
     SiteOverrides own = base.overrides();
-    SharedConfiguration parsed = base.with(
-            settings.getOrDefault(SETTINGS, base.settings()),
-            rulesOr(rules.get(RULES), base.rules()))
-        .with(
-            own.with(
-                settings.getOrDefault(OWN_SETTINGS, own.settings()),
-                rulesOr(rules.get(OWN_RULES), own.rules())));
+    SharedConfiguration parsed =
+        base.with(
+                settings.getOrDefault(SETTINGS, base.settings()),
+                rulesOr(rules.get(RULES), base.rules()))
+            .with(
+                own.with(
+                    settings.getOrDefault(OWN_SETTINGS, own.settings()),
+                    rulesOr(rules.get(OWN_RULES), own.rules())));
     if (!malformed.isEmpty()) {
       malformed.addAll(parsed.faults());
       throw refusal(
@@ -122,7 +123,8 @@ public final class ConfigurationText {
   public static void requireStorable(SharedConfiguration version) throws Failure {
     if (!version.faults().isEmpty()) {
       throw refusal(
-          version.faults(), "Leave it out. reference/POSTGRESQL.md says where such settings belong.");
+          version.faults(),
+          "Leave it out. reference/POSTGRESQL.md says where such settings belong.");
     }
   }
 

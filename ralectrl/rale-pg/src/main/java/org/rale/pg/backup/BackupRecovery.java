@@ -251,7 +251,8 @@ final class BackupRecovery {
                 backup)
             .until(stop, mayCreateTablespaces, restore.mayBeCopy && !copy.isScratch());
     reached = result.ended().lsn();
-    plan.requireReached(result.ended(), stop, branches.events, restore.stanza.holding(backup).verifyHint());
+    plan.requireReached(
+        result.ended(), stop, branches.events, restore.stanza.holding(backup).verifyHint());
     return result;
   }
 }

@@ -110,7 +110,8 @@ public final class Disk {
           content,
           Files.exists(file)
               ? Files.getPosixFilePermissions(file)
-              : PosixFilePermissions.fromString(GroupAccess.covers(file) ? "rw-r-----" : "rw-------"),
+              : PosixFilePermissions.fromString(
+                  GroupAccess.covers(file) ? "rw-r-----" : "rw-------"),
           null);
       DiskStep.announce(DiskStep.Kind.SYNC, next);
       if (!Files.isWritable(next)) {
@@ -170,7 +171,10 @@ public final class Disk {
     }
   }
 
-  /** Creates a directory with its parents, and lets only the owner use it, but for {@link GroupAccess}. */
+  /**
+   * Creates a directory with its parents, and lets only the owner use it, but for {@link
+   * GroupAccess}.
+   */
   public static void createPrivate(Path directory) throws IOException {
     if (!Files.isDirectory(directory)) {
       DiskStep.announce(DiskStep.Kind.CREATE, directory);

@@ -92,7 +92,8 @@ record DatabaseAdoption(Database database) {
           source.equals(data)
               ? file.equals(source.resolve("postgresql.conf"))
               : file.startsWith(source) && !file.startsWith(data);
-      for (SettingLine line : SettingLine.in(rewritten ? "" : database.postgres().readIfPresent(file))) {
+      for (SettingLine line :
+          SettingLine.in(rewritten ? "" : database.postgres().readIfPresent(file))) {
         if (line.name().matches("(hba|ident)_file") && line.value().startsWith("/")) {
           Path place = Path.of(line.value());
           boolean replaced =
@@ -183,7 +184,8 @@ record DatabaseAdoption(Database database) {
       // include_dir fails without its directory, even if that is empty.
       for (String directory : below(source, "d")) {
         Path copy = data.resolve(directory);
-        postgres.change(copy, "mkdir", "-p", "-m", isForGroup(data) ? "750" : "700", copy.toString());
+        postgres.change(
+            copy, "mkdir", "-p", "-m", isForGroup(data) ? "750" : "700", copy.toString());
       }
       for (String file : below(source, "f")) {
         if (!NOT_COPIED.contains(file)) {
@@ -295,7 +297,11 @@ record DatabaseAdoption(Database database) {
 
   /** Returns whether the group may read a file or directory, or what it links to. */
   private boolean isForGroup(Path path) throws Failure {
-    return database.postgres().run("stat", "-L", "-c", "%A", path.toString()).out().matches("(?s).{4}r.*");
+    return database
+        .postgres()
+        .run("stat", "-L", "-c", "%A", path.toString())
+        .out()
+        .matches("(?s).{4}r.*");
   }
 
   /**
@@ -317,7 +323,12 @@ record DatabaseAdoption(Database database) {
     Path target = Disk.real(file);
     if (exists && !linked) {
       postgres.require(
-          "cp", "--force", "--preserve=mode", "--backup=numbered", file.toString(), file.toString());
+          "cp",
+          "--force",
+          "--preserve=mode",
+          "--backup=numbered",
+          file.toString(),
+          file.toString());
       postgres.require("sh", "-c", "sync \"$1\".~*~ \"${1%/*}/\"", "sh", file.toString());
     }
     postgres.write(file, text, forGroup ? "027" : "077");

@@ -405,9 +405,11 @@ public final class Upgrade {
     if (policy.isEmpty() && run.cluster().has(Key.ARCHIVE_BACKLOG)) {
       run.warn(
           PgBackRestCommand.ofArchiver(host)
-              .map(each -> "afterwards, run %s as root on the primary, and take a new backup"
-                  .formatted(each.upgradeStanza(host)))
-              .orElse("afterwards, tell your backup tool of the new database, and take a new backup"));
+              .map(each ->
+                  "afterwards, run %s as root on the primary, and take a new backup"
+                      .formatted(each.upgradeStanza(host)))
+              .orElse(
+                  "afterwards, tell your backup tool of the new database, and take a new backup"));
     }
   }
 

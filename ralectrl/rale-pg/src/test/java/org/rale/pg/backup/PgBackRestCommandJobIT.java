@@ -54,10 +54,7 @@ final class PgBackRestCommandJobIT {
     PgBackRestCommand commands =
         new PgBackRestCommand(
             Host.user(),
-            List.of(
-                "pgbackrest",
-                "--config=" + odd,
-                "--stanza=" + repository.policy().stanza()));
+            List.of("pgbackrest", "--config=" + odd, "--stanza=" + repository.policy().stanza()));
 
     paste(primary, commands.backup(1, primary.host().settings()) + " --start-fast");
     paste(primary, commands.upgradeStanza(primary.host()));

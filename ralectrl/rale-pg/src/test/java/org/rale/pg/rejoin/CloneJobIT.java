@@ -46,14 +46,16 @@ final class CloneJobIT {
     Files.writeString(tuning.resolve("a.conf"), "include 'it''s more'\n");
     Files.writeString(tuning.resolve("it's more"), "work_mem = 7MB\n");
     for (String name : List.of("postgresql.conf", "pg_hba.conf", "tuning")) {
-      Files.createSymbolicLink(data.resolve(name), Files.move(data.resolve(name), etc.resolve(name)));
+      Files.createSymbolicLink(
+          data.resolve(name), Files.move(data.resolve(name), etc.resolve(name)));
     }
     Files.writeString(etc.resolve("tuning/ignored.txt"), "");
 
     TestServer standby = cluster.standbyOf(primary);
 
     assertThat(standby.value("show work_mem")).isEqualTo("7MB");
-    assertThat(standby.data().file("pg_hba.conf")).hasSameBinaryContentAs(etc.resolve("pg_hba.conf"));
+    assertThat(standby.data().file("pg_hba.conf"))
+        .hasSameBinaryContentAs(etc.resolve("pg_hba.conf"));
     assertThat(standby.data().file("tuning/ignored.txt")).doesNotExist();
     assertThat(standby.data().path().resolveSibling("outside")).doesNotExist();
   }

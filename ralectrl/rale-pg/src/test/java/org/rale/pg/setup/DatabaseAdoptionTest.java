@@ -17,7 +17,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** What an adoption does to links and permissions. */
 class DatabaseAdoptionTest implements SetupListener {
-  private static final List<String> FILES = List.of("postgresql.conf", "pg_hba.conf", "pg_ident.conf");
+  private static final List<String> FILES =
+      List.of("postgresql.conf", "pg_hba.conf", "pg_ident.conf");
 
   /** Answers "postgres -C NAME -D DIRECTORY". Without pg_ctl, the server counts as stopped. */
   private static final String POSTGRES =
@@ -80,7 +81,8 @@ class DatabaseAdoptionTest implements SetupListener {
 
     Files.writeString(data.resolve("more.conf"), setting);
 
-    assertThatThrownBy(() -> adoption(data).check(false)).hasMessageContaining("hba_file is " + etc);
+    assertThatThrownBy(() -> adoption(data).check(false))
+        .hasMessageContaining("hba_file is " + etc);
   }
 
   @ParameterizedTest

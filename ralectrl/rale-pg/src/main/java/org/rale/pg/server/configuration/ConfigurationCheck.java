@@ -287,7 +287,8 @@ public final class ConfigurationCheck {
             .map(line -> line.replaceFirst("^.*?[A-Z]+:  ", "").strip())
             .filter(line -> !line.isEmpty() && !ROUTINE.matcher(line).lookingAt())
             .toList();
-    return String.join("; ", messages.subList(Math.max(0, messages.size() - MAX_MESSAGES), messages.size()))
+    return String.join(
+            "; ", messages.subList(Math.max(0, messages.size() - MAX_MESSAGES), messages.size()))
         .replace(directory.toString(), host.data().path().toString());
   }
 }

@@ -32,7 +32,8 @@ final class Proposal implements AutoCloseable {
   /** Places in the trial's file mean nothing to the reader, and a report has little room. */
   private static final Pattern OWN_PLACE =
       Pattern.compile(
-          " in file \"[^\"]*\\.proposed\" line \\d+|^configuration file \"[^\"]*\\.proposed\" contains errors$");
+          " in file \"[^\"]*\\.proposed\" line \\d+|^configuration file \"[^\"]*\\.proposed\""
+              + " contains errors$");
 
   private final Host host;
   private final ScratchCluster scratch;

@@ -302,7 +302,8 @@ public final class Source {
     Path sent = host.state("fetched");
     String file = SqlSession.literal(name);
     long size =
-        Text.number(value("(select size from pg_stat_file(%s, true) where not isdir)".formatted(file)));
+        Text.number(
+            value("(select size from pg_stat_file(%s, true) where not isdir)".formatted(file)));
     if (size < 0) {
       return Optional.empty();
     } else if (size > MAX_FILE_BYTES) {

@@ -24,7 +24,7 @@ final class ProposalJobIT {
         new Proposal(server.host(), new ScratchTemplate(), server.data().file("pg_hba.conf"))) {
       assertThat(proposal.whyHarmful(settings.getBytes(UTF_8), rules.getBytes(UTF_8)).orElseThrow())
           .contains("wrok_mem", "not_known", "nor_this", "work_mem", "enable_sort", "guess")
-.doesNotContain("postgresql.conf.proposed");
+          .doesNotContain("postgresql.conf.proposed");
     }
   }
 }
