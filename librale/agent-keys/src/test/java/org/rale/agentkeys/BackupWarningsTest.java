@@ -12,13 +12,20 @@ import org.rale.agentkeys.diagnosis.Diagnosis;
 final class BackupWarningsTest {
   private static final Problem FAILED =
       Problem.of(ProblemCode.BACKUP_FAILED, "backups fail (\"/a\" is full)", "make room");
-  private static final String STORED =
-      "backup-warnings=" + BackupWarnings.encode(List.of(FAILED), 5);
+  private final String stored = "backup-warnings=" + BackupWarnings.encode(List.of(FAILED), 5);
 
   @Test
   void b04WarningOutlastsAFailover() {
-    assertThat(Diagnosis.of(States.healthy(STORED, "last-backup=5")).problems())
+    assertThat(Diagnosis.of(States.healthy(stored, "last-backup=5")).problems())
         .containsExactly(FAILED.about("pg1"));
+  }
+
+  @Test
+  void warningIsFoundByItsCode() {
+    ClusterState state = States.of(stored, "last-backup=5");
+
+    assertThat(BackupWarnings.stored(state, ProblemCode.BACKUP_FAILED)).contains(FAILED);
+    assertThat(BackupWarnings.stored(state, ProblemCode.BACKUP_DAMAGED)).isEmpty();
   }
 
   @Test
@@ -34,7 +41,7 @@ final class BackupWarningsTest {
   @ParameterizedTest
   @ValueSource(strings = {"last-backup=6", "last-backup=0", "primary", "node/pg1=state=replica"})
   void warningEndsWithABackupAndNeedsAPrimary(String change) {
-    assertThat(BackupWarnings.unreported(States.healthy(STORED, "last-backup=5", change)))
+    assertThat(BackupWarnings.unreported(States.healthy(stored, "last-backup=5", change)))
         .isEmpty();
   }
 
@@ -43,7 +50,7 @@ final class BackupWarningsTest {
   void primarysOwnReportTakesItsPlace(ProblemCode code) {
     String own = States.warns("pg1", Problem.of(code, "its own"));
 
-    assertThat(BackupWarnings.unreported(States.healthy(STORED, "last-backup=5", own))).isEmpty();
+    assertThat(BackupWarnings.unreported(States.healthy(stored, "last-backup=5", own))).isEmpty();
   }
 
   @Test
@@ -52,6 +59,8 @@ final class BackupWarningsTest {
     String value = BackupWarnings.encode(Collections.nCopies(99, longest), 0);
 
     assertThat(States.of("backup-warnings=" + value).get(Key.BACKUP_WARNINGS).value())
-        .isEqualTo(value);
+        .isEqualTo(value)
+        .contains("code5")
+        .doesNotContain("code6");
   }
 }

@@ -49,6 +49,35 @@ final class BackupLossTest {
   }
 
   @Test
+  void b04DamageToAnEarlierBackupIsReportedUntilTheNextOne() {
+    NotedBackups all = NotedBackups.of("F F D");
+    all.damage("001F");
+    assertThat(BackupLoss.report(all.soundness().catalog(), Optional.empty(), all.now()))
+        .singleElement()
+        .matches(each -> each.hint().endsWith("run rale-pg backup take"));
+
+    all.add("D");
+    assertThat(BackupLoss.report(all.soundness().catalog(), Optional.empty(), all.now())).isEmpty();
+  }
+
+  @Test
+  void backupOfAnOlderReleaseIsReadOnlyOnceItIsBuiltOn() {
+    assertThat(NotedBackups.of("Fo Do F").soundness().awaited()).containsExactly("003F");
+    assertThat(NotedBackups.of("Fo Fo D").soundness().awaited()).containsExactly("002F");
+  }
+
+  @Test
+  void backupOfTheVersionBeforeAnUpgradeIsNotForeign() {
+    Catalog old = ArchiveModel.of("full failover failover full").catalog();
+    Catalog upgraded =
+        new Catalog(
+            List.of(ArchiveModel.DATABASE, new Catalog.Database(2, "8", "16")), old.backups());
+
+    assertThat(BackupLoss.find(upgraded, ArchiveModel.of("work").lineage(), 0, Instant.MAX, NOW))
+        .isEmpty();
+  }
+
+  @Test
   void b03BrokenBackupIsNotTheLastSoundOne() {
     Lineage withoutBackups = new Lineage(1, "", 16 << 20, List.of(), List.of());
 

@@ -59,6 +59,18 @@ final class StoredFilesTest {
   }
 
   @Test
+  void onlyFileMayBeEmpty() {
+    StoredFiles files = new StoredFiles();
+    files.list(entry("d/a=0"));
+    files.endListing();
+
+    Stream.of("[target:file]", "d/a={\"size\":0}", "[backrest]", "backrest-checksum=0")
+        .forEach(files::expect);
+
+    assertThat(files.damage()).isEmpty();
+  }
+
+  @Test
   void missingManifestIsDamage() {
     StoredFiles files = new StoredFiles();
     files.list(entry("d/a.gz=5"));
