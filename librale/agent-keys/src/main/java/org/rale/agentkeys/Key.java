@@ -80,6 +80,8 @@ public enum Key {
   BACKUP_WARNINGS("backup-warnings"),
   /** The {@link RestoredBackups}. No decision depends on it. */
   RESTORED_BACKUPS("restored-backups"),
+  /** Also of the {@link RestoredBackups}. Only the primary may note damage in the repository. */
+  UNRESTORABLE_BACKUPS("unrestorable-backups"),
   /** The {@link BackupHold}, from a restore of the store until a retention is chosen. */
   BACKUP_HOLD("backup-hold"),
 

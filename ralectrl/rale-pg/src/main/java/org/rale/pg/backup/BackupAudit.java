@@ -11,6 +11,8 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.rale.agentkeys.BackupPolicy;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.RestoredBackups;
 import org.rale.pg.host.DataDirectory;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.OperationException;
@@ -34,6 +36,9 @@ public record BackupAudit(Repository repository, Consumer<String> warn) {
 
   /** pgBackRest's codes for a file that can't be decoded. */
   private static final Set<Integer> UNDECODABLE = Set.of(29, 95);
+
+  /** Its codes for a wrong checksum and for a missing file. */
+  private static final Set<Integer> ALTERED = Set.of(26, 55);
 
   /** archive-get has one exit code for all failures, and names their types. */
   private static final Pattern UNDECODABLE_SEGMENT = Pattern.compile("\\[(Format|Crypto)Error]");
@@ -66,12 +71,38 @@ public record BackupAudit(Repository repository, Consumer<String> warn) {
                 + " run rale-pg backup enable --read yes");
   }
 
+  /** Returns whether pgBackRest has failed to restore a backup because of that backup's files. */
+  static boolean showsDamage(OperationException failure) {
+    return UNDECODABLE.contains(failure.exitCode()) || ALTERED.contains(failure.exitCode());
+  }
+
+  /**
+   * Notes the damage that restores on any server have found.
+   *
+   * @return the catalog with those notes
+   */
+  Catalog noteFailedRestores(Catalog catalog, ClusterState cluster)
+      throws IOException, OperationException {
+    List<String> labels =
+        RestoredBackups.failed(cluster).stream()
+            .filter(label -> isUnjudged(catalog, label))
+            .toList();
+    for (String label : labels) {
+      if (!label.endsWith("F")) {
+        // The file may be one that it takes from its full backup, so that is read again.
+        new BackupNotes(repository).put(Soundness.fullOf(label), Map.of(Soundness.READ, ""));
+      }
+      record(label, "a restore has found a file missing or altered");
+    }
+    return labels.isEmpty() ? catalog : repository.catalog();
+  }
+
   /** Returns whether there is a full backup on which a differential one may be built. */
   boolean hasSoundBase() throws IOException, OperationException {
     Soundness before = new Soundness(repository.catalog());
     checkSizes(before.base().filter(label -> !before.isBroken(label)).stream().toList());
     Soundness after = new Soundness(repository.catalog());
-    return after.base().filter(label -> !after.isBroken(label)).isPresent();
+    return after.base().isPresent() && !after.hasBrokenBase();
   }
 
   /** Checks the full backups that {@link #hasSoundBase} has not checked for this new backup. */
@@ -175,9 +206,8 @@ public record BackupAudit(Repository repository, Consumer<String> warn) {
     if (log.isValid(label)) {
       return;
     } else if (isUnjudged(label)) {
-      // pgBackRest passes over a backup without a manifest, and gives up altogether if it can't
-      // read
-      // the head of the first segment.
+      // pgBackRest passes over a backup without a manifest. It gives up altogether if the head of
+      // the first segment is unreadable.
       checkSizes(List.of(label));
       for (Catalog.Backup backup : catalog.backups()) {
         if (!output.succeeded() && examined.contains(backup.label())) {
@@ -220,8 +250,11 @@ public record BackupAudit(Repository repository, Consumer<String> warn) {
   }
 
   private boolean isUnjudged(String label) throws IOException, OperationException {
-    Soundness soundness = new Soundness(repository.catalog());
-    return soundness.fulls().anyMatch(label::equals) && !soundness.isBroken(label);
+    return isUnjudged(repository.catalog(), label);
+  }
+
+  private static boolean isUnjudged(Catalog catalog, String label) {
+    return catalog.ends().containsKey(label) && !new Soundness(catalog).isBroken(label);
   }
 
   private void record(String label, String damage) throws IOException, OperationException {

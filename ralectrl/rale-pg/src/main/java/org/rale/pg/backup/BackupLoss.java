@@ -69,7 +69,7 @@ enum BackupLoss {
                 named(catalog.annotation(latest, Soundness.REPLACES))
                     // pgBackRest forgets a backup without a manifest, and its notes with it.
                     .filter(each -> each != DAMAGED || damage.isEmpty())
-                    .map(each -> each.problem(", so the agent took the backup " + latest)));
+                    .map(each -> each.problem(", and the backup " + latest + " was taken since")));
     return List.of(loss, damage).stream().flatMap(Optional::stream).toList();
   }
 

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.rale.agentkeys.Position;
+import org.rale.agentkeys.RestoredBackups;
 import org.rale.agentkeys.TaskProgress;
 import org.rale.pg.backup.RestorePlan.Stop;
 import org.rale.pg.config.Sibling;
@@ -52,6 +53,7 @@ final class BackupRecovery {
   private final OrderContext run;
   private final Host host;
   private final Staging staging;
+  private final List<String> unrestorable = new ArrayList<>();
 
   /** Where the recovery of the staged database has ended; 0 if there is no such database. */
   private long reached;
@@ -122,16 +124,32 @@ final class BackupRecovery {
       staging.begin(host.version());
     }
     Repository repository = restore.stanza.holding(backup);
-    repository.restore(
-        backup,
-        staging.database(),
-        locate(repository.tablespaces(backup), copy.place()),
-        inPlace,
-        percent ->
-            run.progress(
-                "copying the backup %s, %d%%".formatted(backup.label(), percent),
-                new TaskProgress(
-                    TaskProgress.Task.RESTORE, backup.bytes() / 100 * percent, backup.bytes())));
+    Map<String, Path> tablespaces = locate(repository.tablespaces(backup), copy.place());
+    try {
+      repository.restore(
+          backup,
+          staging.database(),
+          tablespaces,
+          inPlace,
+          percent ->
+              run.progress(
+                  "copying the backup %s, %d%%".formatted(backup.label(), percent),
+                  new TaskProgress(
+                      TaskProgress.Task.RESTORE, backup.bytes() / 100 * percent, backup.bytes())));
+    } catch (OperationException e) {
+      if (!BackupAudit.showsDamage(e)) {
+        throw e;
+      }
+      // This fails if the files are missing only because the storage is.
+      repository.tablespaces(backup);
+      if (repository.isFirst()) {
+        unrestorable.add(backup.label());
+        run.found(RestoredBackups.FAILURES, String.join(" ", unrestorable));
+      }
+      throw new OperationException(
+          "the backup %s is damaged in the repository (%s)".formatted(backup.label(), e.reason()),
+          "check the repository's storage, and take another backup");
+    }
     if (!copy.isScratch()) {
       staging.placeWal();
     }

@@ -118,7 +118,7 @@ record BackupRun(
   private Catalog.Backup backUp(
       Occasion occasion, Optional<BackupLoss> loss, Consumer<String> progress)
       throws IOException, OperationException {
-    Soundness known = new Soundness(repository.catalog());
+    Soundness known = new Soundness(notedCatalog());
     boolean full =
         isFull(occasion, known.catalog()) || !new BackupAudit(repository, warn).hasSoundBase();
     Catalog before = repository.catalog();
@@ -171,6 +171,11 @@ record BackupRun(
     }
   }
 
+  /** The timer waits while there is an order, so it may not have noted a failed restore yet. */
+  private Catalog notedCatalog() throws IOException, OperationException {
+    return new BackupAudit(repository, warn).noteFailedRestores(repository.catalog(), cluster);
+  }
+
   private boolean isReading() throws IOException, OperationException {
     return BackupAudit.whyUnread(repository, policy).isEmpty();
   }
@@ -200,7 +205,7 @@ record BackupRun(
 
   private void expireAfter(Catalog.Backup backup, Occasion occasion, Retention retention)
       throws IOException, OperationException {
-    Catalog catalog = repository.catalog();
+    Catalog catalog = notedCatalog();
     Optional<String> sound = Optional.empty();
     if (backup.damaged()) {
       Lineage lineage = BackupTimer.lineage(host, repository, catalog, backup.end().timeline());
@@ -287,7 +292,7 @@ record BackupRun(
     }
     BackupLock.acquire(repository, progress -> {});
     try {
-      Catalog catalog = repository.catalog();
+      Catalog catalog = notedCatalog();
       apply(
           Expiry.of(
               repository.retention(policy.keep()),

@@ -19,6 +19,7 @@ import org.rale.agentkeys.Cutover;
 import org.rale.agentkeys.Key;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.RestoredBackups;
 import org.rale.agentkeys.Text;
 import org.rale.client.connection.Deadline;
 import org.rale.pg.archive.ArchiveLag;
@@ -89,7 +90,7 @@ public final class BackupTimer {
     Instant now = Instant.now();
     Instant needed = BackupSchedule.neededSince(policy, lastTablespace(), now);
     long timeline = cluster.position().timeline();
-    List<Object> present = List.of(policy, needed, timeline);
+    List<Object> present = List.of(policy, needed, timeline, RestoredBackups.failed(cluster));
     OptionalLong lostUntil = host.inheritedWal().lostUntil(timeline);
     Look found = last;
     uninformed = found.findings().equals(Findings.NONE);
@@ -277,7 +278,9 @@ public final class BackupTimer {
     long timeline = Objects.requireNonNull(cluster.leader()).timeline();
     OptionalLong lostUntil = host.inheritedWal().lostUntil(timeline);
     List<Problem> found = new ArrayList<>(archiver.poll(host).stream().toList());
-    Catalog catalog = ownCatalog(repository, cluster);
+    Catalog catalog =
+        new BackupAudit(repository, host.log()::warn)
+            .noteFailedRestores(ownCatalog(repository, cluster), cluster);
     Lineage lineage = lineage(host, repository, catalog, timeline);
     host.inheritedWal()
         .setBackupBegin(

@@ -8,6 +8,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Order;
+import org.rale.agentkeys.RestoredBackups;
 import org.rale.agentkeys.TaskProgress;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.Runner;
@@ -82,7 +83,9 @@ public final class OrderContext {
   }
 
   public void fail(String reason) {
-    reply = new Order.Reply(revision, Order.Reply.State.FAILED, reason, Map.of(), warnings);
+    Map<String, String> lasting = new TreeMap<>(facts);
+    lasting.keySet().retainAll(List.of(RestoredBackups.FAILURES));
+    reply = new Order.Reply(revision, Order.Reply.State.FAILED, reason, lasting, warnings);
   }
 
   public void progress(String activity) {

@@ -584,6 +584,6 @@ public final class Repository implements ArchivedWal.Reader {
           "check that PostgreSQL is running, and that this release of pgBackRest supports"
               + " its version";
     }
-    return new OperationException(reason, hint);
+    return new OperationException(reason, hint, output.code());
   }
 }

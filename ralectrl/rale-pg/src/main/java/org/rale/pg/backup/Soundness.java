@@ -52,7 +52,8 @@ public record Soundness(Catalog catalog) {
 
   /** Returns what is wrong with the files of a backup, or with those of its full backup. */
   public Optional<String> damage(String label) {
-    String note = catalog.annotation(fullOf(label), DAMAGE);
+    String ofFull = catalog.annotation(fullOf(label), DAMAGE);
+    String note = ofFull.isEmpty() ? catalog.annotation(label, DAMAGE) : ofFull;
     String reason = note.substring(note.indexOf(' ') + 1).replaceAll("[^ -~]", "?");
     return note.isEmpty()
         ? Optional.empty()
@@ -84,8 +85,11 @@ public record Soundness(Catalog catalog) {
     return fulls().findFirst().filter(current::contains);
   }
 
+  /** Damage to a differential backup counts, because it may lie in the files of its full one. */
   boolean hasBrokenBase() {
-    return base().filter(this::isBroken).isPresent();
+    return base()
+        .filter(full -> broken().stream().anyMatch(each -> each.startsWith(full)))
+        .isPresent();
   }
 
   /**
@@ -138,8 +142,8 @@ public record Soundness(Catalog catalog) {
             .filter(label -> !isBroken(label) && !isReplacement(label))
             .findFirst()
             .orElse("");
-    return fulls()
-        .filter(this::isBroken)
+    return catalog.ends().descendingKeySet().stream()
+        .filter(label -> !catalog.annotation(label, DAMAGE).isEmpty())
         .filter(label -> catalog.annotation(label, DAMAGE).split(" ", 2)[0].compareTo(settled) >= 0)
         .findFirst();
   }

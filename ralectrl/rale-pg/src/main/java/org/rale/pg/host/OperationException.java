@@ -9,6 +9,7 @@ import org.rale.owner.FileErrors;
 public final class OperationException extends Exception {
   private final String reason;
   private final String hint;
+  private final int exitCode;
 
   public OperationException(String reason) {
     this(reason, "");
@@ -18,9 +19,17 @@ public final class OperationException extends Exception {
    * @param hint what to do, as a phrase in lower case; empty if there is no advice
    */
   public OperationException(String reason, String hint) {
+    this(reason, hint, 0);
+  }
+
+  /**
+   * @param exitCode that of the program which has failed
+   */
+  public OperationException(String reason, String hint, int exitCode) {
     super(oneLine(hint.isEmpty() ? reason : reason + ": " + hint), null, false, false);
     this.reason = oneLine(reason);
     this.hint = oneLine(hint);
+    this.exitCode = exitCode;
   }
 
   private static String oneLine(String text) {
@@ -46,6 +55,11 @@ public final class OperationException extends Exception {
   /** Returns what to do; empty if there is no advice. */
   public String hint() {
     return hint;
+  }
+
+  /** Returns the exit code of the program that has failed; 0 if that is not known. */
+  public int exitCode() {
+    return exitCode;
   }
 
   /** Returns it as the failure of a command. */

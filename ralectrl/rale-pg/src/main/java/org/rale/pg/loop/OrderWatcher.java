@@ -18,6 +18,7 @@ import org.rale.agentkeys.Key;
 import org.rale.agentkeys.Order;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.RestoredBackups;
 import org.rale.agentkeys.Update;
 import org.rale.client.output.Failure;
 import org.rale.pg.backup.BackupTimer;
@@ -137,7 +138,9 @@ final class OrderWatcher {
     Order.Reply reply = run.reply();
     String path = Order.Reply.path(node);
     if (lease != reportedOn || !keys.has(path, reply.encode())) {
-      keys.write(Update.NONE.put(path, reply.encode(), lease));
+      keys.write(
+          RestoredBackups.recordFailures(cluster, reply, Instant.now())
+              .put(path, reply.encode(), lease));
       reportedOn = lease;
     }
     return reply.state() == Order.Reply.State.RUNNING;

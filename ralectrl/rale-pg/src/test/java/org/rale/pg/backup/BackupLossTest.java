@@ -29,7 +29,7 @@ final class BackupLossTest {
           Fb Fab,                       can't be restored, false,       false
           Fb Fab Fab,                   one backup a week, false,       true
           Fab Fab Fb,                   can't be restored, true,        false
-          Fa,                           so the agent took, false,       false
+          Fa,                           was taken since,   false,       false
           """)
   void b04DamageIsReportedUntilABackupFollowsItsReplacement(
       String backups, String report, boolean due, boolean held) {
@@ -58,6 +58,17 @@ final class BackupLossTest {
 
     all.add("D");
     assertThat(BackupLoss.report(all.soundness().catalog(), Optional.empty(), all.now())).isEmpty();
+  }
+
+  @Test
+  void b04DamagedDifferentialBackupIsReportedAndFollowedByAFullOne() {
+    NotedBackups all = NotedBackups.of("Fr D D");
+    all.damage("001F_002D");
+    Soundness soundness = all.soundness();
+
+    assertThat(soundness.broken()).containsExactly("001F_002D");
+    assertThat(soundness.news()).contains("001F_002D");
+    assertThat(soundness.needsReplacement()).isTrue();
   }
 
   @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -16,6 +17,7 @@ import org.rale.agentkeys.Key;
 import org.rale.agentkeys.Order;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.RestoredBackups;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.WalDirectory;
 import org.rale.pg.supervisor.JobTests;
@@ -165,6 +167,27 @@ final class DamagedBackupJobIT {
 
     assertThat(trial.soundness().fulls()).containsExactly(third, second);
     assertThat(look()).isEmpty();
+  }
+
+  @Test
+  void damageThatARestoreFindsIsRemembered(TestCluster given) throws Exception {
+    begin(given, 2);
+    String sound = trial.take(true);
+    String full = trial.take(true);
+    DamageTrial.garble(trial.largestFile(full));
+    String built = trial.take(false);
+
+    Order.Reply reply =
+        trial.test().primary().run(Order.Task.VERIFY_BACKUP, trial.test().argument());
+    assertThat(reply.message() + reply.warnings()).contains(built + " is damaged");
+    RestoredBackups.recordFailures(cluster.state(), reply, Instant.now())
+        .changes()
+        .forEach(change -> cluster.put(change.path(), change.value()));
+    look();
+
+    assertThat(look()).extracting(Problem::code).containsExactly(ProblemCode.BACKUP_DAMAGED);
+    assertThat(trial.soundness().broken()).containsExactlyInAnyOrder(full, built);
+    assertThat(trial.soundness().fulls()).hasSize(3).endsWith(full, sound);
   }
 
   @Test
