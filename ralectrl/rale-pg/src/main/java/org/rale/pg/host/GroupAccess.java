@@ -43,12 +43,17 @@ public final class GroupAccess {
     }
   }
 
+  /** Returns whether the original of a copy allows group access, or once did. */
+  public static boolean showsIn(DataLayout copy) throws IOException {
+    return Files.getPosixFilePermissions(copy.directory().resolve("global")).contains(GROUP_READ);
+  }
+
   /**
-   * Opens the directories of a copy if its original allows group access. The tools give the files
-   * the original's permissions, but not the directories that were there before them.
+   * Opens the directories of a copy in which group access {@link #showsIn}. The tools give the
+   * files the original's permissions, but not the directories that were there before them.
    */
   public static void restoreIn(DataLayout copy) throws IOException {
-    if (Files.getPosixFilePermissions(copy.directory().resolve("global")).contains(GROUP_READ)) {
+    if (showsIn(copy)) {
       grant(copy.directory());
       for (DataLayout.Link link : copy.links()) {
         if (Files.isDirectory(link.target())) {

@@ -253,7 +253,7 @@ public final class Clone {
     }
     if (!own.areSaved()) {
       // The fetched files take their permissions from the directory.
-      GroupAccess.restoreIn(new DataLayout(target));
+      keepGroupAccess(new DataLayout(target));
       SkippedFiles.fetch(host, source, target);
     }
     if (source.isAtOtherSite()) {
@@ -365,6 +365,14 @@ public final class Clone {
         Disk.list(location).isEmpty() ? location : locations.choose(link, wanted));
   }
 
+  /** An administrator may have ended the access by closing only the data directory. */
+  private void keepGroupAccess(DataLayout copy) throws IOException, OperationException {
+    if (GroupAccess.showsIn(copy)
+        && source.value("current_setting('data_directory_mode')").equals("0750")) {
+      GroupAccess.restoreIn(copy);
+    }
+  }
+
   /** Makes the copy durable and independent of its path, and fails if it can't be used. */
   private void complete(DataLayout copy) throws IOException, OperationException {
     requireUsable(copy);
@@ -373,7 +381,7 @@ public final class Clone {
       replacement.claim(location);
     }
     locations.move(outside);
-    GroupAccess.restoreIn(copy);
+    keepGroupAccess(copy);
     if (keptKey.isPresent()) {
       Disk.replace(copy.directory().resolve(SecretCipher.KEPT_KEY), keptKey.get().export());
     }

@@ -1,6 +1,7 @@
 package org.rale.pg.rejoin;
 
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,14 +56,11 @@ final class SkippedFiles {
     withIncludes(settings.path("ident_file", copy, "pg_ident.conf"));
     // Otherwise the agent names this server's own certificate.
     if (ServerConfiguration.isOn(settings.value("ssl")) && host.settings().serverTls() == null) {
-      provide(settings.path("ssl_cert_file", copy, "server.crt"));
+      // The key comes first, because the certificate may be in the same file.
+      provide(settings.path("ssl_key_file", copy, "server.key"), /* secret= */ true);
+      provide(settings.path("ssl_cert_file", copy, "server.crt"), /* secret= */ false);
       for (String name : List.of("ssl_ca_file", "ssl_crl_file", "ssl_dh_params_file")) {
-        provide(settings.path(name, copy, ""));
-      }
-      Path key = settings.path("ssl_key_file", copy, "server.key");
-      if (provide(key)) {
-        // PostgreSQL refuses a key that its group can read.
-        Files.setPosixFilePermissions(key, PosixFilePermissions.fromString("rw-------"));
+        provide(settings.path(name, copy, ""), /* secret= */ false);
       }
     }
   }
@@ -71,7 +69,7 @@ final class SkippedFiles {
     if (!isInside(file) || seen.size() >= MAX_FILES || !seen.add(file)) {
       return;
     }
-    provide(file);
+    provide(file, /* secret= */ false);
     if (!Files.isRegularFile(file)) {
       return;
     }
@@ -103,19 +101,30 @@ final class SkippedFiles {
     }
   }
 
-  /** Returns whether the file was missing, and the primary has it. */
-  private boolean provide(Path file) throws IOException, OperationException {
+  /**
+   * Fetches a file that is missing, if the primary has it.
+   *
+   * @param secret whether the group must not read it, even if it may read the database
+   */
+  private void provide(Path file, boolean secret) throws IOException, OperationException {
     if (!isInside(file) || Disk.exists(file)) {
-      return false;
+      return;
     }
     String name = copy.relativize(file).toString();
     Optional<byte[]> content = source.wholeFile(name);
-    if (content.isPresent()) {
-      create(Disk.parent(file));
-      Disk.replace(file, content.get());
-      host.log().info("copied the primary's " + name + ", which the base backup lacks");
+    if (content.isEmpty()) {
+      return;
     }
-    return content.isPresent();
+    create(Disk.parent(file));
+    if (secret) {
+      // The whole copy is flushed when it is complete.
+      try (OutputStream out = Disk.create(file, PosixFilePermissions.fromString("rw-------"))) {
+        out.write(content.get());
+      }
+    } else {
+      Disk.replace(file, content.get());
+    }
+    host.log().info("copied the primary's " + name + ", which the base backup lacks");
   }
 
   private static void create(Path directory) throws IOException {

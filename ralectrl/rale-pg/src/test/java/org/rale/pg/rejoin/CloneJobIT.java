@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -58,6 +59,33 @@ final class CloneJobIT {
         .hasSameBinaryContentAs(etc.resolve("pg_hba.conf"));
     assertThat(standby.data().file("tuning/ignored.txt")).doesNotExist();
     assertThat(standby.data().path().resolveSibling("outside")).doesNotExist();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"rwxr-x---", "rwx------"})
+  void cloneHasThePrimarysGroupAccessButALinkedKeyStaysPrivate(String mode, TestCluster cluster)
+      throws Exception {
+    TestServer primary = cluster.primary(Layout.PLAIN);
+    Path data = primary.data().path();
+    Path pem = cluster.shared("etc").resolve("server.pem");
+    String script =
+        "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=a -keyout \"$0\" -out \"$0\"";
+    assertThat(new Runner(primary.host()).run(60, "sh", "-c", script, pem.toString()).code())
+        .isZero();
+    Files.createSymbolicLink(data.resolve("server.pem"), pem);
+    primary.configure("ssl = on", "ssl_cert_file = 'server.pem'", "ssl_key_file = 'server.pem'");
+    Files.setPosixFilePermissions(
+        data.resolve("global"), PosixFilePermissions.fromString("rwxr-x---"));
+    Files.setPosixFilePermissions(data, PosixFilePermissions.fromString(mode));
+    primary.stop();
+    primary.resume();
+
+    TestServer standby = cluster.standbyOf(primary);
+
+    assertThat(Files.getPosixFilePermissions(standby.data().path()))
+        .isEqualTo(PosixFilePermissions.fromString(mode));
+    assertThat(Files.getPosixFilePermissions(standby.data().file("server.pem")))
+        .isEqualTo(PosixFilePermissions.fromString("rw-------"));
   }
 
   @ParameterizedTest
