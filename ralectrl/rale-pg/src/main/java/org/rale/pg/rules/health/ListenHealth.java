@@ -110,7 +110,7 @@ public final class ListenHealth {
     return switch (cause) {
       case ABSENT ->
           "bring that address up, or remove it from listen_addresses in rale-pg.conf and restart"
-              + " the agent";
+              + " the agent; for a virtual address, list * instead";
       case TAKEN -> "stop that program, and " + restart;
       case LATE, STILL_LATE -> restart;
     };

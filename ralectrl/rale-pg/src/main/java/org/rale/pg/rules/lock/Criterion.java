@@ -40,7 +40,7 @@ public interface Criterion {
   Criterion AMONG_EQUALS =
       FIT.then(UNIMPAIRED).then(REPLAY).then(UNDAMAGED).then(PRIORITY).then(NAME);
 
-  /** Like {@link #UNIMPAIRED}, and a server that lacks one of its addresses comes last of all. */
+  /** Like {@link #UNIMPAIRED}, and among equals a server that lacks an address comes last. */
   static Criterion unimpaired(ClusterState cluster) {
     // BESIDE-0.9: its agents ignore that, and agents that rank differently wait for each other.
     boolean mixed =
@@ -48,7 +48,7 @@ public interface Criterion {
             .anyMatch(member -> member.mayLead() && member.traits().release().startsWith("0.9."));
     return mixed
         ? UNIMPAIRED
-        : preferring(server -> server.missingAddress().isEmpty()).then(UNIMPAIRED);
+        : UNIMPAIRED.then(preferring(server -> server.missingAddress().isEmpty()));
   }
 
   /** Leaves exactly one of several servers that have the same WAL. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.rale.agentkeys.AgentReport;
@@ -39,5 +40,18 @@ final class CriterionTest {
                 .best(List.of(cluster.member("pg1"), cluster.member("pg2"))))
         .extracting(AgentReport::name)
         .containsExactly(winner);
+  }
+
+  @Test
+  void missingAddressIsLessGraveThanAnUnusableDatabase() {
+    ClusterState cluster =
+        States.healthy(
+            States.warns("pg1", Problem.of(ProblemCode.DATABASE_UNUSABLE, "it does not open")),
+            States.warns(
+                "pg2", Problem.of(ProblemCode.LISTEN_ADDRESS_MISSING, "it does not listen")));
+
+    assertThat(Criterion.unimpaired(cluster).best(List.copyOf(cluster.members())))
+        .extracting(AgentReport::name)
+        .containsExactly("pg2");
   }
 }
