@@ -142,7 +142,8 @@ final class BackupRecovery {
       }
       // This fails if the files are missing only because the storage is.
       repository.tablespaces(backup);
-      if (repository.isFirst()) {
+      // A copy of the repository has the same labels.
+      if (repository.isFirst() && !restore.mayBeCopy) {
         unrestorable.add(backup.label());
         run.found(RestoredBackups.FAILURES, String.join(" ", unrestorable));
       }

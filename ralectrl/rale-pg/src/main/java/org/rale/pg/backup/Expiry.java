@@ -58,7 +58,10 @@ record Expiry(List<String> singly, Retention retention, List<String> deleted) {
       boolean reading,
       Optional<String> sound,
       Instant now) {
-    BackupSeries counted = series.notCounting(reading ? soundness.unproven() : Set.of());
+    BackupSeries counted =
+        series
+            .notCounting(reading ? soundness.unproven() : Set.of())
+            .notCounting(soundness.suspects());
     Expiry plain = of(retention, counted, soundness.broken(), BROKEN_KEPT, now);
     Expiry expiry = sound.map(plain::sparing).orElse(plain);
     return reading ? expiry.sparingRead(soundness, sound.isPresent(), now) : expiry;

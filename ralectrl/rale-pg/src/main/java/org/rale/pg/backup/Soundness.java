@@ -106,6 +106,14 @@ public record Soundness(Catalog catalog) {
         .collect(Collectors.toSet());
   }
 
+  /** Returns the full backups that have not been read since a dependent one proved damaged. */
+  Set<String> suspects() {
+    return broken().stream()
+        .map(Soundness::fullOf)
+        .filter(full -> read(full).isEmpty() && !isBroken(full))
+        .collect(Collectors.toSet());
+  }
+
   /**
    * Returns the full backups that are yet to be read, the latest first. One of another origin, such
    * as release 0.9, is among them only after the agent has built on it.

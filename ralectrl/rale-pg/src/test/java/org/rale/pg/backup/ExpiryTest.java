@@ -67,6 +67,15 @@ final class ExpiryTest {
         .isEmpty();
   }
 
+  @ParameterizedTest
+  @CsvSource({"F F D F, ''", "F Fr D F, 001F"})
+  void b03FullBackupOfADamagedOneCountsOnlyIfItWasReadSince(String backups, String deleted) {
+    NotedBackups all = NotedBackups.of(backups);
+    all.damage("002F_003D");
+
+    assertThat(String.join(" ", expiry(all, 2, false).deleted())).isEqualTo(deleted);
+  }
+
   @Test
   void manualExpiryKeepsNoDamagedBackupBeyondTheLimit() {
     NotedBackups all = NotedBackups.of("Fr Fb Fb");
