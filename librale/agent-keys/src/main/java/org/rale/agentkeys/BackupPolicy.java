@@ -6,6 +6,7 @@ import java.time.LocalTime;
 import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -113,14 +114,22 @@ public record BackupPolicy(
 
   /** Returns whether some policy has exactly this command, which therefore holds no secret. */
   public static boolean composes(String command) {
+    return new BackupPolicy(Location.DIRECTORY, "", "", null, 0)
+        .withRepositoryOf(command)
+        .filter(
+            each -> command.equals(each.archiveCommand()) || command.equals(each.restoreCommand()))
+        .isPresent();
+  }
+
+  /** Returns this policy with the repository and the stanza of a command, if that names them. */
+  public Optional<BackupPolicy> withRepositoryOf(String command) {
     Matcher found = REPOSITORY.matcher(command);
     if (!found.find() || !isValidPath(found.group(2)) || !Text.isName(found.group(3))) {
-      return false;
+      return Optional.empty();
     }
-    Location location =
-        found.group(1).equals("config") ? Location.CONFIGURATION : Location.DIRECTORY;
-    BackupPolicy policy = new BackupPolicy(location, found.group(2), found.group(3), null, 0);
-    return command.equals(policy.archiveCommand()) || command.equals(policy.restoreCommand());
+    Location named = found.group(1).equals("config") ? Location.CONFIGURATION : Location.DIRECTORY;
+    return Optional.of(
+        new BackupPolicy(named, found.group(2), found.group(3), dailyAt, keep, reading));
   }
 
   /** PostgreSQL runs it in the data directory, whose path may differ from server to server. */

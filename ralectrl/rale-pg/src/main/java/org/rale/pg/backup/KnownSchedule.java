@@ -72,8 +72,19 @@ public record KnownSchedule(Host host) {
   /** Returns the policy by which backups are taken: the recorded one, if the store's is older. */
   public @Nullable BackupPolicy inForce(@Nullable BackupPolicy policy, ClusterState cluster) {
     BackupHold hold = review(policy, cluster);
-    BackupPolicy known = hold == BackupHold.DIFFERS || hold == BackupHold.MOVED ? recorded() : null;
+    BackupPolicy known =
+        hold == BackupHold.DIFFERS || hold == BackupHold.MOVED ? known(policy, hold) : null;
     return known != null && Branches.archivesTo(known, host) ? known : policy;
+  }
+
+  /** A server that was cloned after the restore has no record, but knows where its WAL goes. */
+  private @Nullable BackupPolicy known(@Nullable BackupPolicy policy, BackupHold hold) {
+    BackupPolicy recorded = recorded();
+    if (recorded != null || policy == null || hold != BackupHold.MOVED || !archives()) {
+      return recorded;
+    }
+    String command = ServerConfiguration.ofData(host.data().path()).unescaped("archive_command");
+    return policy.withKeep(0).withRepositoryOf(command).orElse(null);
   }
 
   /** Returns what to report while no backup may expire, if this server has a reason to. */
@@ -81,9 +92,9 @@ public record KnownSchedule(Host host) {
     if (!review(policy, cluster).holds()) {
       return List.of();
     }
-    BackupPolicy known = recorded();
+    BackupPolicy known = known(policy, review(policy, cluster));
     boolean objects = known != null && !known.equals(policy);
-    if (!objects && !cluster.holder().equals(host.settings().node())) {
+    if ((!objects || recorded() == null) && !cluster.holder().equals(host.settings().node())) {
       return List.of();
     }
     return List.of(

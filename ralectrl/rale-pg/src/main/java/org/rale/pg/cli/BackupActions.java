@@ -312,7 +312,7 @@ record BackupActions(
   private void expire(BackupPolicy policy, boolean held) throws Failure, InterruptedException {
     if (held) {
       throw Failure.failed(
-          BackupHold.CONSEQUENCE, "Run rale-pg backup enable --keep NUMBER first.");
+          BackupHold.CONSEQUENCE, "First run the rale-pg backup enable that rale-pg check shows.");
     }
     String primary = ownPrimary(admin.state());
     List<String> plan =

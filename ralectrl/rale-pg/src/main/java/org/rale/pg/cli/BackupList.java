@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.rale.agentkeys.BackupHold;
 import org.rale.agentkeys.BackupPolicy;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Position;
@@ -74,7 +75,8 @@ record BackupList(Dialog dialog, Settings settings) {
       ArchivedWal archive = new ArchivedWal(stanza, catalog, database);
 
       printBackups(catalog, GivenUp.in(policy, host, state).backups(catalog), state);
-      if (!dialog.namesRepository()) {
+      // After a restore of the store, the agent may follow another policy.
+      if (!dialog.namesRepository() && !BackupHold.of(state).holds()) {
         printReading(Repository.of(new Tools(host, new Runner(host)), policy), policy);
       }
       try (WalDump events = new WalDump(new Tools(host, new Runner(host)), stanza, database)) {

@@ -115,6 +115,20 @@ final class KnownScheduleTest {
   }
 
   @Test
+  void newPrimaryBacksUpIntoTheStanzaThatGetsItsWal() throws Exception {
+    Disk.unmark(host.data().beside(Sibling.BACKUP_SCHEDULE));
+    BackupPolicy restored = policy("stanza=former at=03:00 keep=2");
+    assertThat(schedule.whenHeld(restored, with(BackupHold.MOVED))).as("as a standby").isEmpty();
+    put(Key.PRIMARY, host.settings().node());
+    ClusterState cluster = with(BackupHold.MOVED);
+
+    assertThat(schedule.inForce(restored, cluster))
+        .isEqualTo(policy("stanza=main at=03:00 keep=0"));
+    assertThat(schedule.whenHeld(restored, cluster).getFirst().hint())
+        .endsWith("--stanza main --at 03:00 --keep NUMBER");
+  }
+
+  @Test
   void b03EnableWithoutKeepChangesAllButTheKnownRetention() throws Exception {
     BackupPolicy next = policy("stanza=main at=05:00 keep=2");
     ClusterState cluster = with(BackupHold.UNCHOSEN);
