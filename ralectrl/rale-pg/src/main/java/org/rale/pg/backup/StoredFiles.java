@@ -69,6 +69,7 @@ final class StoredFiles {
 
   /** Takes one line of the manifest. */
   void expect(String line) {
+    Matcher type = COMPRESSION.matcher(line);
     if (line.startsWith("[")) {
       section = line;
     } else if (section.equals("[target:file]")) {
@@ -80,7 +81,7 @@ final class StoredFiles {
       } catch (MalformedException e) {
         understood = false;
       }
-    } else if (COMPRESSION.matcher(line) instanceof Matcher type && type.matches()) {
+    } else if (type.matches()) {
       extension = type.group(1).equals("none") ? "" : "." + type.group(1);
     } else {
       bundled |= line.equals("backup-bundle=true");

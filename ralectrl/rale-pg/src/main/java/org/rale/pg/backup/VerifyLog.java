@@ -48,22 +48,26 @@ final class VerifyLog {
   void add(String line) {
     String previous = subject;
     subject = "";
+    Matcher result = RESULT.matcher(line);
+    Matcher counts = COUNTS.matcher(line);
+    Matcher file = BAD_FILE.matcher(line);
+    Matcher segment = BAD_SEGMENT.matcher(line);
     if (valid.size() + badFiles.size() + badSegments.size() >= MAX_ENTRIES) {
       return;
-    } else if (RESULT.matcher(line) instanceof Matcher result && result.find()) {
+    } else if (result.find()) {
       subject = result.group(1);
       if (result.group(2).equals("valid")
           && !result.group(3).equals("0")
           && result.group(3).equals(result.group(4))) {
         valid.add(subject);
       }
-    } else if (COUNTS.matcher(line) instanceof Matcher counts && counts.find()) {
+    } else if (counts.find()) {
       for (int group = 1; group <= counts.groupCount(); group++) {
         badFiles.merge(previous, Long.parseLong(counts.group(group)), Long::sum);
       }
-    } else if (BAD_FILE.matcher(line) instanceof Matcher file && file.find()) {
+    } else if (file.find()) {
       badFiles.merge(file.group(1), 1L, Long::sum);
-    } else if (BAD_SEGMENT.matcher(line) instanceof Matcher segment && segment.find()) {
+    } else if (segment.find()) {
       badSegments.add(segment.group(2) + "/" + segment.group(3));
     }
   }

@@ -55,7 +55,7 @@ record CloneAddresses(ListenAddresses list, List<String> warnings) {
     Set<InetAddress> used = new HashSet<>();
     // A further address in the subnet of the host is the one that may be virtual.
     List<String> ordered = new ArrayList<>(source.list().items());
-    ordered.sort(Comparator.comparing(item -> rank(item, source)));
+    ordered.sort(Comparator.comparingInt(item -> rank(item, source)));
     for (String item : ordered) {
       List<InetAddress> addresses = resolve(item);
       boolean isHost = isHost(item, source);
@@ -108,7 +108,7 @@ record CloneAddresses(ListenAddresses list, List<String> warnings) {
         .max(
             Comparator.comparing((Own own) -> own.address().equals(wanted))
                 .thenComparing(own -> preferred.contains(own.address()))
-                .thenComparing(own -> own.bitsSharedWith(wanted)))
+                .thenComparingInt(own -> own.bitsSharedWith(wanted)))
         .map(Own::address);
   }
 
