@@ -80,7 +80,7 @@ public enum Key {
   BACKUP_WARNINGS("backup-warnings"),
   /** The {@link RestoredBackups}. No decision depends on it. */
   RESTORED_BACKUPS("restored-backups"),
-  /** Also of the {@link RestoredBackups}. Only the primary may note damage in the repository. */
+  /** The damage that restores have found, for the primary to note; see {@link RestoredBackups}. */
   UNRESTORABLE_BACKUPS("unrestorable-backups"),
   /** The {@link BackupHold}, from a restore of the store until a retention is chosen. */
   BACKUP_HOLD("backup-hold"),

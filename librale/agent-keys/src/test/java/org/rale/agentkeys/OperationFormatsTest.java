@@ -93,6 +93,25 @@ final class OperationFormatsTest {
   }
 
   @Test
+  void failedRestoresAreRecordedOnceAndOnlyByTheirLabels() {
+    String label = "20270101-020000F";
+    Order.Reply reply =
+        new Order.Reply(
+            1,
+            Order.Reply.State.FAILED,
+            "",
+            Map.of(RestoredBackups.FAILURES, label + " other"),
+            List.of());
+
+    ClusterState state =
+        States.after(RestoredBackups.recordFailures(States.healthy(), reply, Instant.EPOCH));
+
+    assertThat(RestoredBackups.failed(state)).containsExactly(label);
+    assertThat(RestoredBackups.when(state, label)).isEmpty();
+    assertThat(RestoredBackups.recordFailures(state, reply, Instant.EPOCH)).isEqualTo(Update.NONE);
+  }
+
+  @Test
   void backupPolicyWithShellSyntaxIsIgnored() {
     assertThat(BackupPolicy.parse(POLICY.replace("backup", "$(id)"))).isNull();
     assertThat(BackupPolicy.parse(POLICY.replace("main", "a;b"))).isNull();

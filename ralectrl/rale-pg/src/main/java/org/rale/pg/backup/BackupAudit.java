@@ -89,7 +89,7 @@ public record BackupAudit(Repository repository, Consumer<String> warn) {
             .toList();
     for (String label : labels) {
       if (!label.endsWith("F")) {
-        // The file may be one that it takes from its full backup, so that is read again.
+        // The damaged file may belong to the full backup, so the full backup must be read again.
         new BackupNotes(repository).put(Soundness.fullOf(label), Map.of(Soundness.READ, ""));
       }
       record(label, "a restore has found a file missing or altered");

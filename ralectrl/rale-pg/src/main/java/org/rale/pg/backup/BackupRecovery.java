@@ -140,9 +140,9 @@ final class BackupRecovery {
       if (!BackupAudit.showsDamage(e)) {
         throw e;
       }
-      // This fails if the files are missing only because the storage is.
+      // If the storage is unavailable, this call fails, and the backup is not reported as damaged.
       repository.tablespaces(backup);
-      // A copy of the repository has the same labels.
+      // Damage in a copy of the repository must not be reported, because its labels are the same.
       if (repository.isFirst() && !restore.mayBeCopy) {
         unrestorable.add(backup.label());
         run.found(RestoredBackups.FAILURES, String.join(" ", unrestorable));
