@@ -97,7 +97,10 @@ final class SiteChannel {
     calledAt.keySet().forEach(each -> present.put(each.name, each.address()));
     if (!present.equals(callers)) {
       callers = present;
-      agent.post(new AgentInput.SiteCalled(present));
+      // The real agent gets these in order, from one thread. After a stop of the process they
+      // arrive here in any order, so each carries the newest list.
+      agent.after(
+          world.dice.between(1, 10), () -> agent.deliver(new AgentInput.SiteCalled(callers)));
     }
   }
 
