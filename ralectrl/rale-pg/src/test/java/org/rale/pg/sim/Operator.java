@@ -116,6 +116,7 @@ final class Operator {
     for (Machine machine : world.machines) {
       if (machine.up
           && machine.hasUsableData()
+          && !needsLostWal(machine.disk)
           && (state.member(machine.name) == null || !state.member(machine.name).barred())
           && state.syncAllows(machine.name)
           && (!state.quorum().contains(machine.name) || hasQuorum(state))) {
@@ -132,6 +133,19 @@ final class Operator {
       }
     }
     return false;
+  }
+
+  /**
+   * Returns whether these data can never open. A rewind leaves them in need of its source's next
+   * record, which is gone if the source's disk is then rolled back.
+   */
+  private boolean needsLostWal(Disk disk) {
+    Log own = disk.log.complete();
+    return disk.consistentAt > disk.log.end()
+        && world.machines.stream()
+            .map(machine -> machine.disk)
+            .noneMatch(other ->
+                other != null && other.log.contains(own) && other.log.end() >= disk.consistentAt);
   }
 
   private boolean hasQuorum(ClusterState state) {
