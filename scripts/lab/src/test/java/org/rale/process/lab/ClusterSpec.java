@@ -146,6 +146,11 @@ public record ClusterSpec(
         database);
   }
 
+  ClusterSpec with(Database other) {
+    return new ClusterSpec(
+        servers, mode, failover, postgresql, newer, releases, settings, agentSettings, other);
+  }
+
   public boolean isFast() {
     return failover.equals("fast");
   }

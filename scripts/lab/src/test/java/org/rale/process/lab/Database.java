@@ -53,6 +53,9 @@ public record Database(
       if (seed % 5 == 3) {
         traits.add(Trait.LATE_ADDRESS);
       }
+      if (seed % 2 == 0) {
+        traits.addAll(draw(Trait.DIFFERENCES.toArray(Trait[]::new), seed, random, 1));
+      }
     }
     // Of two that exclude each other, the earlier stays.
     List.copyOf(work).stream()

@@ -74,6 +74,18 @@ class JudgesIT {
   }
 
   @Test
+  void harnessDetectsLoginThatSwitchoverChangesWithoutWarning(ClusterSpec spec) {
+    Database database = Database.choose(0, "only,own-access-rule", spec.postgresql());
+    try (PgCluster cluster = new PgCluster(spec.with(database))) {
+      cluster.start(server -> server.configureAgent("accepted_warnings = access_rules_differ"));
+      UnequalServers unequal = new UnequalServers(cluster);
+      unequal.begin();
+      assertThatThrownBy(() -> unequal.judge(Duration.ofSeconds(10)))
+          .hasMessageContainingAll("although check said only", "guest is rejected");
+    }
+  }
+
+  @Test
   void harnessDetectsSplitBrainWhenFencingIsPatchedOut(ClusterSpec spec, @TempDir Path scratch)
       throws IOException {
     assertVerdictAfterCut(spec, ProductCanary.NO_FENCE, scratch, "two writable servers");

@@ -123,6 +123,7 @@ public sealed class PgCluster implements Fixture permits PatroniCluster {
     Until.holds("the store answers", Site.PATIENCE, () -> !store.get("system").isEmpty());
     DatabaseFiles.prepare(this);
     new LateAddress(this).prepare();
+    new UnequalServers(this).prepare();
     // What the laboratory has written is not under test.
     machines.forEach(machine -> machine.disks().forEach(Disk::writeBack));
     servers().forEach(Server::startAgent);

@@ -50,10 +50,21 @@ public enum Trait {
       "statement_timeout = 1h"),
 
   /** See {@link LateAddress}. Every fifth seed has it, besides the traits that it draws. */
-  LATE_ADDRESS;
+  LATE_ADDRESS,
+
+  // One server differs from the others; see UnequalServers. Every even seed has one or two of
+  // these.
+  OWN_ALTER_SYSTEM,
+  OWN_SETTINGS_FILE,
+  OWN_ACCESS_RULE,
+  OWN_USER_MAP,
+  OWN_AUTHORITY,
+  OWN_REVOCATION_LIST,
+  OWN_AGENT_SETTING;
 
   static final Set<Trait> DRAWN = EnumSet.range(TABLESPACE_VOLUME, UNUSUAL_SESSIONS);
   static final Set<Trait> OF_ORIGIN = EnumSet.range(ADOPTED, OLD_AGE);
+  static final Set<Trait> DIFFERENCES = EnumSet.range(OWN_ALTER_SYSTEM, OWN_AGENT_SETTING);
 
   final List<String> settings;
 

@@ -19,6 +19,7 @@ import org.rale.process.lab.PgCluster;
 import org.rale.process.lab.Server;
 import org.rale.process.lab.StandardFault;
 import org.rale.process.lab.Trait;
+import org.rale.process.lab.UnequalServers;
 import org.rale.process.lab.Users;
 import org.rale.process.lab.WithCluster;
 import org.rale.process.lab.Work;
@@ -67,6 +68,8 @@ class RandomFaultsIT {
     if (database.has(Trait.BACKUPS)) {
       BackupRestoreIT.enableBackups(cluster, "never");
     }
+    UnequalServers unequal = new UnequalServers(cluster);
+    unequal.begin();
     List<StandardFault> all = List.of(StandardFault.values());
     List<StandardFault> first =
         database.firstFaults().isEmpty()
@@ -111,6 +114,7 @@ class RandomFaultsIT {
       }
     }
     users.judge();
+    unequal.judge();
   }
 
   private static Server survive(PgCluster cluster, StandardFault fault, Duration duration) {
