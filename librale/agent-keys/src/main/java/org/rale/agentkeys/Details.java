@@ -131,14 +131,21 @@ final class Details {
     if (inventory.settings().containsKey(Traits.PAUSE_TOLERANCE)) {
       json.field("tolerance_set", true);
     }
-    json.name("settings").open('{');
-    inventory
-        .settings()
-        .forEach((name, value) -> {
-          if (isExact(value)) {
-            json.field(name, value);
-          }
-        });
+    SharedSettings.Report sharing = inventory.sharing();
+    if (sharing != null) {
+      json.field("shared_stamp", sharing.stamp()).strings("shared_unused", sharing.unused());
+      write(json.name("file_settings"), sharing.file());
+    }
+    return write(json.name("settings"), inventory.settings());
+  }
+
+  private static JsonLine write(JsonLine json, Map<String, String> settings) {
+    json.open('{');
+    settings.forEach((name, value) -> {
+      if (isExact(value)) {
+        json.field(name, value);
+      }
+    });
     return json.close('}');
   }
 
@@ -259,14 +266,20 @@ final class Details {
     return new Position(json.number("timeline"), json.number("lsn"));
   }
 
-  private static Inventory readInventory(JsonObject json) throws MalformedException {
+  private static Map<String, String> readSettings(JsonObject json, String member)
+      throws MalformedException {
     Map<String, String> settings = new HashMap<>();
-    JsonObject reported = JsonObject.of(json.members().getOrDefault("settings", Map.of()));
+    JsonObject reported = JsonObject.of(json.members().getOrDefault(member, Map.of()));
     for (String name : reported.members().keySet()) {
       if (Text.isName(name) && isExact(reported.text(name))) {
         settings.put(name, reported.text(name));
       }
     }
+    return settings;
+  }
+
+  private static Inventory readInventory(JsonObject json) throws MalformedException {
+    Map<String, String> settings = readSettings(json, "settings");
     // BESIDE-0.9: its agents report their default as if the file had it.
     if (!json.has("tolerance_set")) {
       settings.remove(Traits.PAUSE_TOLERANCE, Traits.FORMER_DEFAULT_TOLERANCE);
@@ -283,6 +296,12 @@ final class Details {
                 json.texts("unlogged_tables"),
                 Boolean.TRUE.equals(json.members().get("more_unlogged")),
                 Boolean.TRUE.equals(json.members().get("unlogged_data")))
+            : null,
+        json.has("shared_stamp")
+            ? new SharedSettings.Report(
+                json.number("shared_stamp"),
+                readSettings(json, "file_settings"),
+                json.texts("shared_unused"))
             : null);
   }
 

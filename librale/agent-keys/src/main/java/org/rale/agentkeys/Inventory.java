@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  *     spelling. A setting that runs a program has the value {@link #COMMAND}, or is empty
  * @param slotStates null while the slots are not known
  * @param unlogged null while the slots are not known
+ * @param sharing null if the agent ignores the {@link SharedSettings}
  */
 public record Inventory(
     long version,
@@ -24,7 +25,8 @@ public record Inventory(
     List<String> logicalSlots,
     Map<String, String> settings,
     @Nullable SlotStates slotStates,
-    @Nullable UnloggedTables unlogged) {
+    @Nullable UnloggedTables unlogged,
+    SharedSettings.@Nullable Report sharing) {
   public static final Inventory NONE = new Inventory(0, List.of(), List.of(), Map.of());
 
   /** Stands for any command. The text may contain a secret, and may differ for good reasons. */
@@ -92,7 +94,7 @@ public record Inventory(
       List<String> logicalSlots,
       Map<String, String> settings,
       @Nullable SlotStates slotStates) {
-    this(version, physicalSlots, logicalSlots, settings, slotStates, null);
+    this(version, physicalSlots, logicalSlots, settings, slotStates, null, null);
   }
 
   /** The names appear in statements that administrators paste into psql. */
@@ -104,11 +106,18 @@ public record Inventory(
   }
 
   public Inventory withSettings(Map<String, String> others) {
-    return new Inventory(version, physicalSlots, logicalSlots, others, slotStates, unlogged);
+    return new Inventory(
+        version, physicalSlots, logicalSlots, others, slotStates, unlogged, sharing);
+  }
+
+  public Inventory withSharing(SharedSettings.@Nullable Report report) {
+    return new Inventory(
+        version, physicalSlots, logicalSlots, settings, slotStates, unlogged, report);
   }
 
   public Inventory withUnlogged(UnloggedTables tables) {
-    return new Inventory(version, physicalSlots, logicalSlots, settings, slotStates, tables);
+    return new Inventory(
+        version, physicalSlots, logicalSlots, settings, slotStates, tables, sharing);
   }
 
   /** Returns whether the agent has yet to list the slots, as just after a start of PostgreSQL. */

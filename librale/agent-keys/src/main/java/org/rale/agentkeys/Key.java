@@ -60,6 +60,8 @@ public enum Key {
    * The {@link PauseRisks}: {@code version=1 risks=NAME:SECOND,...}. Only the primary writes it.
    */
   PAUSE_RISKS("pause-risks"),
+  /** The {@link SharedSettings}. Commands change them, and agents only put back what was lost. */
+  AGENT_SETTINGS("agent-settings"),
   /** The {@link IncidentLog}. No decision depends on it. */
   INCIDENTS("incidents"),
   /**

@@ -2,22 +2,30 @@ package org.rale.agentkeys;
 
 import java.util.Collections;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 
 /**
- * The servers of a cluster, as an agent keeps them on its own disk. A restored store may not know
- * them all, and an empty one knows none.
+ * What an agent keeps of its cluster on its own disk. A restored store may not know it all, and an
+ * empty one knows nothing.
  *
  * @param system PostgreSQL's system identifier; empty if the agent has not been in a cluster
  * @param servers their addresses by name
  */
-public record Roster(String system, Map<String, Address> servers) {
+public record Roster(String system, Map<String, Address> servers, SharedSettings settings) {
   public static final Roster NONE = new Roster("", Map.of());
+
+  /** No server has this name, so release 0.9 skips the line. */
+  private static final String SETTINGS = ":settings";
 
   private static final String VERSION = "1";
 
   public Roster {
     servers = Collections.unmodifiableSortedMap(new TreeMap<>(servers));
+  }
+
+  public Roster(String system, Map<String, Address> servers) {
+    this(system, servers, SharedSettings.NONE);
   }
 
   /** Reverses {@link #encode}; returns {@link #NONE} for any other text. */
@@ -33,22 +41,43 @@ public record Roster(String system, Map<String, Address> servers) {
         servers.put(words[index], address);
       }
     }
-    return new Roster(words[1], servers);
+    return new Roster(words[1], servers, settingsIn(text, SETTINGS));
   }
 
-  /** Returns a line with the version and the system, and a line for each server. */
+  /** Returns a line for the roster's file; empty if there are no settings. */
+  public static String line(String label, SharedSettings settings) {
+    return settings.entries().isEmpty()
+        ? ""
+        : label + " " + settings.encode().replace(' ', ';') + "\n";
+  }
+
+  /** Reverses {@link #line}; returns {@link SharedSettings#NONE} if the text has no such line. */
+  public static SharedSettings settingsIn(String text, String label) {
+    return text.lines()
+        .filter(line -> line.startsWith(label + " "))
+        .findFirst()
+        .map(line -> SharedSettings.parse(line.substring(label.length()).replace(';', ' ').strip()))
+        .orElse(SharedSettings.NONE);
+  }
+
+  /** Returns a line with the version and the system, a line for each server, and the settings. */
   public String encode() {
     StringBuilder text = new StringBuilder(VERSION + " " + system + "\n");
     for (Map.Entry<String, Address> server : servers.entrySet()) {
       text.append(server.getKey()).append(' ').append(server.getValue()).append('\n');
     }
-    return text.toString();
+    return text + line(SETTINGS, settings);
   }
 
-  /** Returns the roster according to the store. One that may be out of date only adds servers. */
+  /**
+   * Returns the roster according to the store. One that may be out of date only adds servers, and
+   * later settings. The settings of another database's cluster are dropped.
+   */
   public Roster updatedBy(ClusterState state) {
+    SharedSettings stored =
+        Objects.requireNonNullElse(SharedSettings.of(state), SharedSettings.NONE);
     if (!state.has(Key.SYSTEM)) {
-      return this;
+      return new Roster(system, servers, settings.merge(stored));
     }
     String current = state.get(Key.SYSTEM).value();
     Map<String, Address> all =
@@ -58,6 +87,6 @@ public record Roster(String system, Map<String, Address> servers) {
         all.put(server.name(), server.address());
       }
     }
-    return new Roster(current, all);
+    return new Roster(current, all, current.equals(system) ? settings.merge(stored) : stored);
   }
 }

@@ -83,7 +83,7 @@ public record ClientSettings(Path file, String cluster, String node, StoreSettin
    * @throws Failure with exit code 2 if the machine has none
    */
   public Settings ofServer() throws Failure {
-    return Settings.of(SettingsFile.read(serverFile()));
+    return Settings.of(SettingsFile.read(serverFile())).asRecorded();
   }
 
   /** Returns {@link #file}, and fails on a witness. */

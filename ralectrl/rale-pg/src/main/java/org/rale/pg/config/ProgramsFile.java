@@ -50,7 +50,8 @@ public final class ProgramsFile {
     return text.startsWith(header) ? text : header;
   }
 
-  private static String read(Path file) {
+  /** Returns the beginning of one of the agent's records; empty if it cannot be read. */
+  static String read(Path file) {
     if (!Files.isRegularFile(file)) {
       return "";
     }

@@ -10,6 +10,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.rale.Build;
 import org.rale.agentkeys.Address;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.SharedSettings;
 import org.rale.agentkeys.Traits;
 import org.rale.client.output.Failure;
 import org.rale.client.tls.TlsFiles;
@@ -27,6 +30,9 @@ import org.slf4j.event.Level;
  * @param replicationTls null if connections to the other servers don't verify them
  * @param members null if only the endpoints in {@code store} are used
  * @param onPromote a shell command; empty if unset, as are the next two
+ * @param sharing the file, and the shared settings that take precedence in the other components
+ * @param sharingReport null if the agent ignores the shared settings
+ * @param sharingProblems what the agent is to report about them
  */
 public record Settings(
     Path file,
@@ -58,7 +64,10 @@ public record Settings(
     DurabilityExceptions durabilityExceptions,
     ClusterSettings ofCluster,
     StoreSettings store,
-    @Nullable MembersFile members) {
+    @Nullable MembersFile members,
+    Sharing sharing,
+    SharedSettings.@Nullable Report sharingReport,
+    List<Problem> sharingProblems) {
 
   /** The agent must have time to wait for a second, and for one attempt that fails. */
   private static final long MIN_RENEWAL_MS = 3000;
@@ -70,12 +79,38 @@ public record Settings(
   public static final String DEFAULT_FILE = "/etc/rale/rale-pg.conf";
 
   /**
-   * Reads rale-pg.conf on a machine that runs PostgreSQL.
+   * Reads rale-pg.conf on a machine that runs PostgreSQL, with the shared settings that its agent
+   * has last applied.
    *
    * @throws Failure with exit code 2 if the file can't be read, or a setting is missing or invalid
    */
   public static Settings read(Path path) throws Failure {
-    return read(SettingsFile.read(path));
+    return read(SettingsFile.read(path)).asRecorded();
+  }
+
+  /** Returns these settings with the shared ones that the agent has last applied. */
+  Settings asRecorded() throws Failure {
+    String text = ProgramsFile.read(Sibling.SERVERS.of(dataDirectory));
+    return of(Sharing.recorded(sharing.file(), text), store);
+  }
+
+  /**
+   * Returns the same file with other shared settings. It reads no file.
+   *
+   * @param last the shared settings that stay in force where the known ones cannot be used
+   */
+  public Settings with(SharedSettings known, SharedSettings last) {
+    try {
+      return of(Sharing.of(sharing.file(), known, last), store);
+    } catch (Failure e) {
+      throw new IllegalStateException("the file was valid, and so are the values chosen for it", e);
+    }
+  }
+
+  /** Returns the same file with the shared settings that the store has. */
+  public Settings in(ClusterState state) {
+    return with(
+        Objects.requireNonNullElse(SharedSettings.of(state), sharing.known()), sharing.applied());
   }
 
   static Settings read(SettingsFile file) throws Failure {
@@ -100,8 +135,19 @@ public record Settings(
    * @throws Failure with exit code 2 if a setting is missing or invalid
    */
   public static Settings of(SettingsFile file) throws Failure {
+    return of(Sharing.none(file), null);
+  }
+
+  /**
+   * @param store null if it has yet to be read
+   */
+  private static Settings of(Sharing sharing, @Nullable StoreSettings store) throws Failure {
+    SettingsFile file = sharing.effective();
     String cluster = file.get(Setting.CLUSTER);
-    Policy policy = policy(file);
+    // Load balancers depend on the port, so a shared value of failover does not open or close it.
+    HttpPortSetting httpPort =
+        HttpPortSetting.of(file, sharing.file().get(Setting.FAILOVER).equals("fast"));
+    Policy policy = policy(file, httpPort.number());
     Path data = file.get(Setting.DATA_DIRECTORY);
     Path state =
         file.orElse(Setting.STATE_DIRECTORY, Sibling.STATE.of(data).toString())
@@ -119,7 +165,7 @@ public record Settings(
         data,
         file.get(Setting.BIN_DIRECTORY),
         file.get(Setting.LISTEN_ADDRESSES),
-        HttpPortSetting.of(file, policy.fast()),
+        httpPort,
         file.get(Setting.SOCKET_DIRECTORY),
         state,
         file.get(Setting.SUPERUSER),
@@ -143,8 +189,11 @@ public record Settings(
         new SlotLimits(file.get(Setting.SLOT_SIZE), file.get(Setting.SLOT_TIMEOUT)),
         file.get(Setting.DURABILITY_EXCEPTIONS),
         ClusterSettings.of(file),
-        StoreSettings.of(file),
-        members == null ? null : new MembersFile(members));
+        store == null ? StoreSettings.of(file) : store,
+        members == null ? null : new MembersFile(members),
+        sharing,
+        sharing.report(),
+        sharing.problems());
   }
 
   private static @Nullable TlsFiles tls(
@@ -162,7 +211,7 @@ public record Settings(
         : new TlsFiles(authorities, certificate, key);
   }
 
-  private static Policy policy(SettingsFile file) throws Failure {
+  static Policy policy(SettingsFile file, int httpPort) throws Failure {
     long ttl = file.get(Setting.TTL);
     long marginMs = file.get(Setting.FENCE_MARGIN);
     if (ttl * 950 - marginMs < MIN_RENEWAL_MS) {
@@ -208,7 +257,7 @@ public record Settings(
         new Traits(
             Objects.requireNonNullElse(file.optional(Setting.ZONE), "").toLowerCase(Locale.ROOT),
             file.get(Setting.PRIORITY),
-            HttpPortSetting.of(file, fast).number(),
+            httpPort,
             toleranceMs,
             Build.CURRENT.version()),
         fingerprint(poolers, file.get(Setting.PGBOUNCER_DATABASES), file.get(Setting.NODE)),

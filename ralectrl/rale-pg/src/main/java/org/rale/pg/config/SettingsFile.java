@@ -79,7 +79,7 @@ public final class SettingsFile {
 
   /** Returns whether a file sets synchronous_mode, be it to the default. */
   public static boolean hasMode(Path file) throws Failure {
-    return read(file).places.containsKey(Setting.SYNCHRONOUS_MODE.name());
+    return read(file).sets(Setting.SYNCHRONOUS_MODE.name());
   }
 
   private static String content(Path file) throws Failure {
@@ -103,6 +103,20 @@ public final class SettingsFile {
     copy.places.putAll(places);
     copy.values.put(setting.name(), text);
     return copy;
+  }
+
+  /** Returns a copy with these values from elsewhere, for which no line is to blame. */
+  SettingsFile with(Map<String, String> others) {
+    SettingsFile copy = of(file, values);
+    copy.values.putAll(others);
+    copy.places.putAll(places);
+    copy.places.keySet().removeAll(others.keySet());
+    return copy;
+  }
+
+  /** Returns whether a line of the file has this setting, be it with the default. */
+  boolean sets(String name) {
+    return places.containsKey(name);
   }
 
   /** Returns a copy in which the setting has this text if it has none. */

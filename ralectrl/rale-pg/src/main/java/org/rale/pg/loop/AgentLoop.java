@@ -4,8 +4,6 @@ import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
-import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -13,13 +11,13 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Function;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.rale.InstalledFiles;
 import org.rale.agentkeys.Answer;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.Roster;
+import org.rale.agentkeys.SharedSettings;
 import org.rale.client.os.Preloader;
 import org.rale.client.output.ExitCode;
 import org.rale.client.output.Failure;
@@ -35,7 +33,6 @@ import org.rale.pg.rules.model.Inheritance;
 import org.rale.pg.rules.model.Policy;
 import org.rale.pg.rules.model.Report;
 import org.rale.pg.server.fencing.CaretakerProcess;
-import org.rale.pg.server.reload.SettingsReload;
 import org.rale.pg.store.ClusterStore;
 import org.rale.pg.store.StoreChannel;
 import org.rale.pg.supervisor.LocalServer;
@@ -61,7 +58,7 @@ public final class AgentLoop {
   private final HealthPort health;
   private final RosterFile roster;
   private final ConfigurationWatcher shared;
-  private volatile Settings settings;
+  private final SettingsKeeper keeper;
 
   /** What the caretaker has answered to health checks; null if there was none. */
   private final @Nullable RoleStatus inheritedStatus;
@@ -90,10 +87,10 @@ public final class AgentLoop {
   }
 
   private AgentLoop(Settings settings, Inbox inbox, AgentLog output) throws Failure {
-    this.settings = settings;
     this.inbox = inbox;
     this.output = output;
     log = output.logger();
+    keeper = new SettingsKeeper(settings, log);
     store = new StoreThreads(settings, log);
     // A caretaker keeps the lock until it is relieved, so all that is slow comes before that.
     boolean relieves = CaretakerProcess.find(settings) != 0;
@@ -167,7 +164,12 @@ public final class AgentLoop {
             + ", ttl "
             + policy.ttlMs() / 1000
             + " s, synchronous_mode "
-            + policy.mode().name().toLowerCase(Locale.ROOT));
+            + policy.mode().word());
+    if (!settings.sharing().applied().values().isEmpty()) {
+      log.info(
+          "the last shared settings are: " + SettingsKeeper.describe(settings.sharing().applied()));
+    }
+    settings.sharingProblems().forEach(problem -> log.warn(problem.text()));
     settings.ofCluster().warnings().forEach(log::warn);
     AgentLoop loop;
     try {
@@ -201,12 +203,16 @@ public final class AgentLoop {
   }
 
   private Agent newAgent() {
+    Roster kept = roster.read();
+    // The previous agent may have written the file since the settings were read.
+    var _ = keeper.share(kept.settings());
+    server.host().configure(keeper.get());
     return new Agent(
-        settings.policy(),
+        keeper.get().policy(),
         server.instance(),
         server.formerInstance(),
         server.inheritance(),
-        roster.read(),
+        kept,
         server.host().remote().mark());
   }
 
@@ -237,6 +243,7 @@ public final class AgentLoop {
         server.host().observe(exchanged.cluster());
         store.observe(exchanged.cluster());
       } else if (input instanceof AgentInput.Reloaded reloaded) {
+        roster.rewrite(keeper.get().sharing());
         Answer answer = reloaded.answer();
         reloads.remove().answer(answer.outcome() == Answer.Outcome.DONE, List.of(answer.message()));
       }
@@ -285,6 +292,10 @@ public final class AgentLoop {
       AgentInput input = inbox.queue.poll(Math.min(waitMs, MAX_WAIT_MS), TimeUnit.MILLISECONDS);
       if (input instanceof AgentInput.Polled polled) {
         return new AgentInput.Polled(withStoreWarnings(polled.report()));
+      } else if (input instanceof AgentInput.Reloaded reloaded) {
+        return new AgentInput.Reloaded(latestPolicy(), reloaded.answer());
+      } else if (input instanceof AgentInput.Reconfigured reconfigured) {
+        return new AgentInput.Reconfigured(latestPolicy(), reconfigured.shared());
       } else if (input != null) {
         return input;
       } else if (waitMs <= 0) {
@@ -293,12 +304,21 @@ public final class AgentLoop {
     }
   }
 
+  /** A reload and a change of the shared settings can overtake each other. */
+  private Policy latestPolicy() {
+    Settings settings = keeper.get();
+    server.host().configure(settings);
+    return settings.policy();
+  }
+
   private Report withStoreWarnings(Report report) {
+    Settings settings = keeper.get();
     Report.Notes notes = report.notes();
     List<Problem> warnings = new ArrayList<>(notes.warnings());
     warnings.addAll(server.diskWarnings());
     warnings.addAll(store.warnings());
     warnings.addAll(shared.warnings());
+    warnings.addAll(settings.sharingProblems());
     return new Report(
         report.server(),
         report.data(),
@@ -317,11 +337,15 @@ public final class AgentLoop {
             notes.mayAwaitReplay(),
             notes.slots(),
             notes.crowding(),
-            notes.inventory().withSettings(settings.ofCluster().values()),
+            notes
+                .inventory()
+                .withSettings(settings.ofCluster().values())
+                .withSharing(settings.sharingReport()),
             notes.freezes()));
   }
 
   private void perform(Action action) {
+    Settings settings = keeper.get();
     if (action instanceof Action.Exchange exchange) {
       store.exchange(exchange, settings.policy().ttlMs(), inbox.queue::add);
     } else if (action instanceof Action.AskWitnesses) {
@@ -331,7 +355,7 @@ public final class AgentLoop {
           .filter(Command.Reload.class::isInstance)
           .forEach(
               each -> reloads.add(ReloadRequests.find(System.getenv(), settings.stateDirectory())));
-      server.poll(poll.commands(), this::reload);
+      server.poll(poll.commands(), objection -> keeper.reload(objection, this::reloaded));
     } else if (action instanceof Action.Deadline deadline) {
       server.deadline(deadline.at());
     } else if (action instanceof Action.ShortLease lease) {
@@ -357,7 +381,11 @@ public final class AgentLoop {
     } else if (action instanceof Action.RememberSync remember) {
       server.rememberSync(remember.obeyed());
     } else if (action instanceof Action.Remember remember) {
-      roster.write(remember.roster());
+      SharedSettings known = remember.roster().settings();
+      if (keeper.share(known)) {
+        inbox.queue.add(new AgentInput.Reconfigured(keeper.get().policy(), known));
+      }
+      roster.write(remember.roster(), keeper.get().sharing());
     } else if (action instanceof Action.Transition transition) {
       log.debug(transition.message());
     } else {
@@ -368,6 +396,7 @@ public final class AgentLoop {
 
   /** Reads the cluster for the checks at the start; returns null if no raled answers. */
   private @Nullable ClusterState cluster() {
+    Settings settings = keeper.get();
     try (StoreChannel channel = new StoreChannel(settings.storeWithMembers(), log::warn)) {
       return new ClusterStore(channel, settings.cluster()).read();
     } catch (Failure e) {
@@ -375,59 +404,16 @@ public final class AgentLoop {
     }
   }
 
-  /** A file with an error, or with a change that is harmful or needs a restart, changes nothing. */
-  private SettingsReload reload(Function<Settings, Optional<String>> objection) {
-    Settings old = settings;
-    String postgres = "PostgreSQL's configuration was reloaded, but ";
-    Settings read;
-    try {
-      read = Settings.read(old.file());
-    } catch (Failure e) {
-      return new SettingsReload(
-          old,
-          Answer.Outcome.INVALID_CONFIGURATION,
-          postgres + "not rale-pg's, which has a mistake: " + e.sentence());
-    }
-    if (!read.fixed().equals(old.fixed())) {
-      return new SettingsReload(
-          old,
-          Answer.Outcome.AGENT_RESTART_NEEDED,
-          postgres
-              + old.file()
-              + " needs a restart of rale-pg, and none of its changes apply until then:"
-              + " systemctl restart rale-pg will also restart PostgreSQL");
-    }
-    Optional<String> harm = objection.apply(read);
-    if (harm.isPresent()) {
-      return new SettingsReload(
-          old,
-          Answer.Outcome.INVALID_CONFIGURATION,
-          postgres + "not rale-pg's, whose change is refused: " + harm.get());
-    }
-    try {
-      health.configure(read);
-    } catch (Failure e) {
-      return new SettingsReload(
-          old, Answer.Outcome.INVALID_CONFIGURATION, postgres + "not rale-pg's: " + e.sentence());
-    }
-    settings = read;
+  private void reloaded(Settings read) throws Failure {
+    health.configure(read);
     output.setLevel(read.logLevel());
-    read.ofCluster().warnings().forEach(log::warn);
     store.configure(read);
     shared.configure(read);
-    return new SettingsReload(
-        read,
-        Answer.Outcome.DONE,
-        old.file()
-            + " and PostgreSQL's configuration were reloaded, the latter from "
-            + read.dataDirectory()
-            + read.ofCluster().warnings().stream()
-                .map(text -> "; warning: " + text)
-                .collect(Collectors.joining()));
   }
 
   /** Returns whether the next agent will be able to take over the running PostgreSQL. */
   private boolean canRestart() {
+    Settings settings = keeper.get();
     try {
       Settings next = Settings.read(settings.file());
       if (next.fixed().equals(settings.fixed())) {

@@ -6,6 +6,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.rale.agentkeys.Roster;
+import org.rale.pg.config.Sharing;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.OperationException;
@@ -20,7 +21,9 @@ final class RosterFile {
 
   private final Path file;
   private final Logger log;
-  private final BlockingQueue<Roster> unwritten = new LinkedBlockingQueue<>();
+  private final BlockingQueue<String> unwritten = new LinkedBlockingQueue<>();
+  private Roster roster = Roster.NONE;
+  private String text = "";
 
   RosterFile(Path dataDirectory, Logger log) {
     this.file = Sibling.SERVERS.of(dataDirectory);
@@ -29,20 +32,32 @@ final class RosterFile {
   }
 
   Roster read() {
-    return Roster.parse(Disk.read(file));
+    text = Disk.read(file);
+    roster = Roster.parse(text);
+    return roster;
   }
 
   /** Returns at once. */
-  void write(Roster roster) {
-    unwritten.clear();
-    unwritten.add(roster);
+  void write(Roster next, Sharing sharing) {
+    roster = next;
+    rewrite(sharing);
   }
 
-  private void writeUntilDone(Roster first) throws InterruptedException {
-    Roster roster = first;
+  /** Records which of the roster's shared settings are in force. It returns at once. */
+  void rewrite(Sharing sharing) {
+    String next = sharing.record(roster);
+    if (!roster.system().isEmpty() && !next.equals(text)) {
+      text = next;
+      unwritten.clear();
+      unwritten.add(next);
+    }
+  }
+
+  private void writeUntilDone(String first) throws InterruptedException {
+    String wanted = first;
     for (boolean logged = false; ; logged = true) {
       try {
-        Disk.replace(file, roster.encode());
+        Disk.replace(file, wanted);
         return;
       } catch (IOException e) {
         if (!logged) {
@@ -50,8 +65,8 @@ final class RosterFile {
               "could not record the cluster's servers yet: " + OperationException.of(e).text());
         }
       }
-      Roster newer = unwritten.poll(RETRY_MS, TimeUnit.MILLISECONDS);
-      roster = newer == null ? roster : newer;
+      String newer = unwritten.poll(RETRY_MS, TimeUnit.MILLISECONDS);
+      wanted = newer == null ? wanted : newer;
     }
   }
 }

@@ -64,6 +64,7 @@ public final class Agent {
   private final Roles roles;
   private final Sites sites;
   private final CollationBar collations;
+  private final RosterKeeper roster;
   private final Freshness freshness = new Freshness();
   private Policy configured;
   private Observation seen;
@@ -71,6 +72,7 @@ public final class Agent {
   private long firstStepAt = Long.MAX_VALUE;
 
   /**
+   * @param policy with the shared settings of the roster
    * @param instance see {@link AgentReport#instance}
    * @param formerInstance the instance that these data had on this machine before its last boot,
    *     and that is certainly dead; empty if unknown
@@ -86,6 +88,7 @@ public final class Agent {
       Roster roster,
       SiteMark mark) {
     Components parts = new Components(policy, inheritance, roster, mark);
+    this.roster = parts.roster;
     sites = parts.sites;
     collations = parts.collations;
     polls = parts.polls;
@@ -295,6 +298,11 @@ public final class Agent {
       out.info(reloaded.answer().message());
       requests.reloaded(reloaded.answer());
       repair.retryNow();
+    } else if (input instanceof AgentInput.Reconfigured reconfigured) {
+      configured = reconfigured.policy();
+      roster.reconfigured(reconfigured.shared());
+      // The next report says that the settings are applied.
+      polls.serverChanged();
     } else if (input instanceof AgentInput.ReloadRequested) {
       out.command(new Command.Reload());
     } else if (input instanceof AgentInput.StopRequested) {

@@ -178,6 +178,10 @@ final class Roles {
 
   void decide(Observation seen, boolean storeUnreachable) {
     observe(seen, storeUnreachable);
+    if (roster.isPolicyOutdated()) {
+      // A server must not lead in a mode that the cluster has left. The policy follows at once.
+      return;
+    }
     if (seen.fresh() && isAdmitted(seen) && !isLeaving()) {
       chooseRole(seen);
     }
@@ -243,7 +247,12 @@ final class Roles {
     boolean mayPublish = seen.fresh() && seen.namesake() == null && !shortLease.isChallenged(seen);
     if (mayPublish && (urgent || !out.hasActed())) {
       List<Problem> warnings =
-          Stream.concat(addresses.warning().stream(), role.get().warnings().stream()).toList();
+          Stream.of(
+                  addresses.warning().stream(),
+                  RosterKeeper.warning(seen).stream(),
+                  role.get().warnings().stream())
+              .flatMap(each -> each)
+              .toList();
       publisher.step(seen, stateName(), revoked(seen), warnings);
     }
   }
@@ -321,6 +330,9 @@ final class Roles {
       if (joining.hasTimedOut(seen)) {
         leave(1);
       }
+    } else if (roster.restoreSettings(seen)) {
+      // That precedes this server's report, for which the choice of a primary waits.
+      out.pollSoon();
     } else if (sites.isStoreBehind(seen)) {
       sites.record(seen);
     } else if (lock.held() || seen.cluster().member(seen.node()) != null) {

@@ -185,7 +185,7 @@ record ClusterWaiter(
 
   /** The guarantee that the set-up announces begins when the standby is synchronous. */
   private ClusterState forFailover(ClusterState streaming) throws Failure, InterruptedException {
-    Policy policy = draft.settings().policy();
+    Policy policy = draft.settings().in(streaming).policy();
     Deadline deadline = Deadline.in(SHORT_PATIENCE);
     ClusterState state = streaming;
     while (policy.fast()

@@ -1,11 +1,13 @@
 package org.rale.pg.setup;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.SharedSettings;
 import org.rale.client.output.Failure;
 import org.rale.pg.config.ClusterSettings;
 import org.rale.pg.config.Setting;
@@ -30,7 +32,13 @@ record InheritedSettings(String source, Map<String, String> taken, List<String> 
     if (source == null) {
       return null;
     }
-    Map<String, String> reported = source.agent().inventory().settings();
+    Map<String, String> reported = new HashMap<>(source.agent().inventory().settings());
+    SharedSettings.Report sharing = source.agent().inventory().sharing();
+    if (sharing != null && draft.settings().sharedConfiguration()) {
+      // A copy of a shared value would outlast rale-pg config reset on this server alone.
+      reported.keySet().removeAll(SharedSettings.NAMES);
+      reported.putAll(sharing.file());
+    }
     Map<String, String> taken = draft.toTakeFrom(reported);
     if (options.containsKey(Superuser.OPTION)) {
       taken.remove(Setting.SUPERUSER.name());

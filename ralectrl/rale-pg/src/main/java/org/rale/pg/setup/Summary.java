@@ -39,8 +39,9 @@ public record Summary(Settings settings, ClusterState state, Origin origin) {
       """
 
       If the primary's machine pauses for one second, as a virtual machine can during a snapshot or a
-      live migration, a standby replaces the primary. To allow longer pauses, set pause_tolerance in
-      rale-pg.conf on every server, and run rale-pg reload --all. start/PRODUCTION.md has the full checklist.
+      live migration, a standby replaces the primary. To allow longer pauses,
+      %s.
+      start/PRODUCTION.md has the full checklist.
       """;
 
   private static final String DERIVED =
@@ -79,7 +80,8 @@ public record Summary(Settings settings, ClusterState state, Origin origin) {
     if (state.site().state().follows()) {
       return ofFollowingSite();
     }
-    Policy policy = settings.policy().in(state);
+    Policy configured = settings.in(state).policy();
+    Policy policy = configured.in(state);
     boolean quick = policy.pauseToleranceMs() == Policy.SHORTEST_TOLERANCE_MS;
     StringBuilder text = new StringBuilder("\n" + settings.node());
     text.append(isPrimary() ? " is the primary" : " is a standby of " + state.holder());
@@ -90,9 +92,14 @@ public record Summary(Settings settings, ClusterState state, Origin origin) {
             : "The guarantees depend on synchronous_mode and failover of all servers: see"
                 + " reference/GUARANTEES.md.\n");
     if (policy.fast() && quick) {
-      text.append(PAUSES);
+      text.append(
+          PAUSES.formatted(
+              settings.sharedConfiguration()
+                  ? "run a command such as rale-pg config set pause_tolerance=5s"
+                  : "set pause_tolerance in rale-pg.conf on every server, and run rale-pg reload"
+                      + " --all"));
     }
-    if (policy.fast() && policy.cautiousToleranceMs() > settings.policy().pauseToleranceMs()) {
+    if (policy.fast() && policy.cautiousToleranceMs() > configured.pauseToleranceMs()) {
       text.append(quick ? "" : "\n").append(DERIVED);
     }
     text.append("\nThis server's postgresql.conf and pg_hba.conf are in ");

@@ -111,7 +111,10 @@ public sealed interface Action {
   /** Runs on_promote. The guard runs on_demote. */
   record Promoted(long token) implements Action {}
 
-  /** Keeps the roster on the disk, for the next agent. */
+  /**
+   * Keeps the roster on the disk, for the next agent. If its shared settings have changed, they are
+   * applied, and {@link AgentInput.Reconfigured} follows.
+   */
   record Remember(Roster roster) implements Action {}
 
   /**

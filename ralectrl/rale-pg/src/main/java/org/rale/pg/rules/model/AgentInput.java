@@ -6,6 +6,7 @@ import org.rale.agentkeys.Address;
 import org.rale.agentkeys.Answer;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Position;
+import org.rale.agentkeys.SharedSettings;
 import org.rale.agentkeys.TaskProgress;
 
 /** What an {@code Agent} is told. */
@@ -78,6 +79,14 @@ public sealed interface AgentInput {
    * @param answer what was done, or what is wrong with the files
    */
   record Reloaded(Policy policy, Answer answer) implements AgentInput {}
+
+  /**
+   * The answer to an {@link Action.Remember} whose shared settings differ from the last.
+   *
+   * @param policy the settings in force from now on
+   * @param shared those of that action
+   */
+  record Reconfigured(Policy policy, SharedSettings shared) implements AgentInput {}
 
   /**
    * @param problem why the action failed, and what to do; empty if it succeeded

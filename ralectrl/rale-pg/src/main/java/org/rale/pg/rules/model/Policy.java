@@ -1,5 +1,6 @@
 package org.rale.pg.rules.model;
 
+import java.util.Locale;
 import org.rale.agentkeys.Address;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Key;
@@ -114,10 +115,15 @@ public record Policy(
     return stallTimeoutMs / 3;
   }
 
-  /** The values of synchronous_mode. */
+  /** The values of synchronous_mode, from the weakest to the strictest. */
   public enum Mode {
     OFF,
     ON,
-    STRICT
+    STRICT;
+
+    /** Returns the value as rale-pg.conf has it. */
+    public String word() {
+      return name().toLowerCase(Locale.ROOT);
+    }
   }
 }
