@@ -1,8 +1,10 @@
 package org.rale.pg.cli;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.rale.agentkeys.ClusterState;
 import org.rale.client.output.Failure;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.admin.SettingsChange;
@@ -11,9 +13,20 @@ import org.rale.protocol.JsonLine;
 
 /** {@code config set} and {@code config reset} for the agents' own settings. */
 record AgentConfig(ParsedCommand arguments, ConfigOutput output, List<String> operands) {
-  /** Returns whether the operands of these actions are for this class. */
-  static boolean handles(List<String> operands) {
-    return operands.stream().anyMatch(SharedEdit::isAgents);
+  static boolean handles(String action, List<String> operands) {
+    return (action.equals("set") || action.equals("reset"))
+        && operands.stream().anyMatch(SharedEdit::isAgents);
+  }
+
+  /** Returns the shared values, for {@code config show}. */
+  static Map<String, String> current(ClusterAdmin admin, ConfigOutput output) throws Failure {
+    ClusterState state = admin.state();
+    try {
+      return SettingsChange.stored(state, output.cluster()).values();
+    } catch (Failure e) {
+      output.warn(e.sentence());
+      return Map.of();
+    }
   }
 
   /** Returns why a change that was made, and whose result was printed, has not had its effect. */

@@ -134,7 +134,10 @@ final class ConfigActions {
               !operands.isEmpty() && operands.stream().allMatch(word -> word.contains("="))
                   ? ""
                   : "one or more NAME=VALUE";
-          case "reset" -> operands.isEmpty() ? "one or more names of settings" : "";
+          case "reset" ->
+              operands.isEmpty() || operands.stream().anyMatch(word -> word.contains("="))
+                  ? "one or more names of settings"
+                  : "";
           case "apply" -> operands.size() == 1 ? "" : "one FILE";
           case "show", "rollback" ->
               operands.isEmpty() || (operands.size() == 1 && Text.number(operands.get(0)) >= 0)
@@ -169,7 +172,10 @@ final class ConfigActions {
               ? store.current().version()
               : version(versions(store), Text.number(operands.get(0)));
       warnIfExposed(stored);
-      output.show(decrypted(stored));
+      output.show(
+          decrypted(stored), operands.isEmpty() ? AgentConfig.current(admin, output) : Map.of());
+    } else if (AgentConfig.handles(action, operands)) {
+      ineffective = new AgentConfig(arguments, output, operands).run(admin);
     } else {
       TwoSiteConfig sites = new TwoSiteConfig(admin, settings, output, cipher);
       ConfigurationStore.Stored base = sites.base(/* imports= */ action.equals("import"));

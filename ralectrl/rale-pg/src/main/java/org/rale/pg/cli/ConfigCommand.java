@@ -33,7 +33,11 @@ final class ConfigCommand extends ClusterCommand {
                 + " A change is shown first, and made only if every running server could"
                 + " start with it. It needs an administrator: run it as root on a node."
                 + " Of two sites, the following one takes what the writing one shares, once"
-                + " unite or setup --follow has given them one configuration."),
+                + " unite or setup --follow has given them one configuration.",
+            "set, reset and show also serve the agents' own settings that concern the whole"
+                + " cluster, such as synchronous_mode and pause_tolerance. Each site has its own,"
+                + " and they have no history. set accepted_warnings+=ENTRY adds one entry, and"
+                + " -= removes one. A reset that weakens synchronous_mode needs --force."),
         new Syntax.Positions(
             "ACTION",
             "show [VERSION], set NAME=VALUE..., reset NAME..., edit, apply FILE|-, import,"

@@ -47,11 +47,22 @@ record ConfigOutput(
         .forEach(each -> warn(server + ": " + each));
   }
 
-  void show(SharedConfiguration version) {
+  /**
+   * @param agents the agents' shared settings. They are printed as comments, so that config apply
+   *     takes the text back
+   */
+  void show(SharedConfiguration version, Map<String, String> agents) {
     if (json) {
-      print(describe(begin(), version));
+      JsonLine object = describe(begin(), version).name("agent_settings").open('{');
+      agents.forEach(object::field);
+      print(object.close('}'));
     } else {
-      line("# " + (version.number() == 0 ? "Nothing is shared yet." : heading(version)));
+      if (!agents.isEmpty()) {
+        line("# The agents' settings, which only config set and config reset change:");
+        agents.forEach((name, value) -> line("#   " + name + " = " + value));
+      }
+      String nothing = agents.isEmpty() ? "Nothing is shared yet." : "Nothing else is shared yet.";
+      line("# " + (version.number() == 0 ? nothing : heading(version)));
       terminal.out().print(ConfigurationText.format(version));
     }
   }

@@ -3,6 +3,8 @@ package org.rale.pg.sim;
 import java.util.List;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.SharedSettings;
 import org.rale.dstore.Origin;
 import org.rale.dstore.StoreCommand;
 import org.rale.pg.rules.Agent;
@@ -21,6 +23,12 @@ final class AgentProcess {
   long stoppedUntil;
 
   boolean stopRequested;
+
+  /** The shared settings from which the agent's policy comes. */
+  SharedSettings shared;
+
+  /** The cluster as the agent has last read it. */
+  ClusterState read = ClusterState.EMPTY;
 
   /** How long the next agent takes to start once this one has exited. */
   long downMs = 1000;
@@ -55,6 +63,7 @@ final class AgentProcess {
     this.rules = rules;
     this.wakeAt = wakeAt;
     world = machine.world;
+    shared = machine.roster.settings();
     contracts = new Contracts(machine);
     polls = new Polls(this);
     jobs = new Jobs(this);
@@ -103,7 +112,9 @@ final class AgentProcess {
   }
 
   void exchanged(AgentInput result) {
-    if (!(result instanceof AgentInput.Exchanged)) {
+    if (result instanceof AgentInput.Exchanged exchanged) {
+      read = exchanged.cluster();
+    } else {
       world.trace(machine, "gets", result);
     }
     deliver(result);
@@ -150,6 +161,9 @@ final class AgentProcess {
       if (world.sites != null && exchange.update() != null) {
         world.sites.writers.agentWrites(this, exchange.update());
       }
+      if (exchange.update() != null) {
+        SharedChanges.judge(this, exchange.update());
+      }
       new Exchange(this, exchange);
     } else if (action instanceof Action.AskSite ask) {
       site.ask(ask.server());
@@ -193,7 +207,7 @@ final class AgentProcess {
       } else if (action instanceof Action.RememberSync remember) {
         machine.syncObeyed = remember.obeyed();
       } else if (action instanceof Action.Remember remember) {
-        machine.roster = remember.roster();
+        SharedChanges.remember(this, remember.roster());
       } else if (action instanceof Action.Exit exit) {
         exit(exit.revoke());
       }

@@ -46,6 +46,9 @@ final class Machine {
   /** The content of rale-pg.conf. */
   Policy configured;
 
+  /** The file as the agent has last read it. */
+  Policy loaded;
+
   /** Whether rale-pg.conf asks for fast failover unless the mode is off. */
   boolean wantsFast;
 
@@ -150,6 +153,7 @@ final class Machine {
     addresses = new Addresses(this);
     wantsFast = world.plan.isFast(index);
     configured = world.plan.policy(name, world.plan.mode(), true, wantsFast);
+    loaded = configured;
     policy = configured;
     connectsFrom = configured.address().host();
     dropsUntil = new long[world.plan.servers()];
@@ -348,7 +352,8 @@ final class Machine {
       world.saw(isWritable() ? Seen.PRIMARY_INHERITED : Seen.STANDBY_INHERITED);
     }
     world.trace(this, "agent starts with", inheritance);
-    policy = configured;
+    loaded = configured;
+    policy = SharedChanges.policy(this);
     agent =
         new AgentProcess(
             this, new Agent(policy, instance(), formerInstance, inheritance, roster, mark));

@@ -1,9 +1,11 @@
 package org.rale.pg.sim;
 
+import java.util.Map;
 import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Key;
 import org.rale.agentkeys.Position;
+import org.rale.agentkeys.SharedSettings;
 import org.rale.agentkeys.StoredValue;
 import org.rale.agentkeys.Update;
 import org.rale.pg.rules.model.AgentInput;
@@ -37,8 +39,12 @@ final class Operator {
     }
   }
 
-  /** Changes the mode on one server after the other. */
+  /** Changes the mode for the cluster, or on one server after the other. */
   void changeMode(Policy.Mode mode) {
+    if (world.dice.chance(0.5)) {
+      world.shared.change(Map.of(SharedSettings.MODE, mode.word()));
+      return;
+    }
     for (Machine machine : world.machines) {
       world.after(0, 1000, () -> configure(machine, mode, machine.configured.mayLead()));
     }
@@ -66,8 +72,13 @@ final class Operator {
 
   /** Returns the pause_tolerance in its rale-pg.conf, or {@link Plan#UNSET}. */
   static long toleranceOf(Machine machine) {
-    long ms = machine.configured.pauseToleranceMs();
-    return ms == machine.configured.cautiousToleranceMs() ? ms : Plan.UNSET;
+    return toleranceOf(machine.configured);
+  }
+
+  static long toleranceOf(Policy file) {
+    return file.pauseToleranceMs() == file.cautiousToleranceMs()
+        ? file.pauseToleranceMs()
+        : Plan.UNSET;
   }
 
   private void configure(Machine machine, Policy.Mode mode, boolean mayLead, long toleranceMs) {

@@ -115,7 +115,8 @@ final class Polls {
     } else if (command instanceof Command.Resume resume) {
       return start(null, resume.syncNames(), true, resume.confinement());
     } else if (command instanceof Command.Reload) {
-      machine.policy = machine.configured;
+      machine.loaded = machine.configured;
+      machine.policy = SharedChanges.policy(machine);
       world.saw(Seen.RELOADED);
       agent.deliver(
           new AgentInput.Reloaded(machine.policy, new Answer(Answer.Outcome.DONE, "reloaded")));

@@ -16,6 +16,7 @@ import org.rale.agentkeys.Inventory;
 import org.rale.agentkeys.Key;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.Text;
 import org.rale.agentkeys.Update;
 import org.rale.pg.rules.model.Data;
 import org.rale.pg.rules.model.Policy;
@@ -168,6 +169,8 @@ final class Scenario {
       case "old-agent" ->
           world.store.write(Update.NONE.put(ClusterState.NODE + "old", "id=old state=empty", 0));
       case "old-agent-ends" -> world.store.write(Update.NONE.delete(ClusterState.NODE + "old"));
+      case "share" -> world.shared.change(Text.fields(String.join(" ", words)));
+      case "garble-settings" -> world.store.write(Update.NONE.put(Key.AGENT_SETTINGS, "version=2"));
       case "in-place" -> world.overwrites.chosen = true;
       case "resume" -> world.operator.resume();
       case "back-up-store" -> backup = world.store.changes();

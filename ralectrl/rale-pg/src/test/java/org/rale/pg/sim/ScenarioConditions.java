@@ -16,6 +16,7 @@ import org.rale.agentkeys.ServerRequest;
 import org.rale.agentkeys.Severity;
 import org.rale.agentkeys.SiteSplit;
 import org.rale.agentkeys.TaskProgress;
+import org.rale.agentkeys.Text;
 import org.rale.agentkeys.diagnosis.Diagnosis;
 import org.rale.pg.rules.RoleStatus;
 import org.rale.pg.rules.model.Action;
@@ -61,6 +62,8 @@ final class ScenarioConditions {
       case "drill-runs" -> () -> isWhole(/* confined= */ true);
       case "site-writes" -> () -> isWhole(/* confined= */ false);
       case "set-aside" -> () -> world.sites.coverage.of(SiteSeen.COMMITS_SET_ASIDE) > 0;
+      case "shared" ->
+          () -> world.shared.stored().values().equals(Text.fields(String.join(" ", rest)));
       case "pooler-paused" -> () -> world.pooler.paused;
       case "clients-failed" -> () -> world.pooler.clientsFailed;
       case "key" -> () -> state().has(Scenario.constant(Key.class, rest.get(0)));
@@ -87,6 +90,8 @@ final class ScenarioConditions {
     }
     Postgres before = machine.postgres;
     return switch (verb) {
+      case "in-mode" ->
+          () -> machine.agent != null && machine.policy.mode().word().equals(words.get(0));
       case "runs" -> () -> machine.postgres != null;
       case "listens" -> machine.addresses::isServed;
       case "uninterrupted" -> () -> before != null && machine.postgres == before;

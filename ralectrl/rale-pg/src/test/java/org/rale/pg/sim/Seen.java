@@ -53,6 +53,7 @@ enum Seen implements Coverage.Situation {
   PRIMARY_OVERWRITTEN("restores in place"),
   JOB_INTERRUPTED("rewinds and clones interrupted"),
   RELOADED("reloads"),
+  SETTINGS_SHARED("changes of the shared settings"),
   PAUSED("pauses"),
   CHALLENGED("challenges of a primary"),
   OBJECTED("challenges that ended while the primary kept its lock"),

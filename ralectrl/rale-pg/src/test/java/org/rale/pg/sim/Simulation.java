@@ -84,6 +84,7 @@ final class Simulation {
     world.trace("world", "the faults are over", "");
     world.store.heal();
     world.operator.resume();
+    world.shared.resetAll();
     Policy.Mode mode = world.machines.get(0).configured.mode();
     for (Machine machine : world.machines) {
       machine.heal();

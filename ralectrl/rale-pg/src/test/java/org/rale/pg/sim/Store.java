@@ -238,6 +238,7 @@ final class Store implements ClusterStore.Channel {
       }
     }
     world.restores.storeChanged(before, state);
+    world.shared.storeChanged(before, state);
     world.cutovers.storeChanged(before, state);
     if (!world.restores.isPending()) {
       world.commits.storeChanged(before, state);

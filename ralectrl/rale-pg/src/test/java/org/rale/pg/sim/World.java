@@ -37,6 +37,7 @@ final class World {
   final Timelines timelines;
   final Operator operator = new Operator(this);
   final Restores restores = new Restores(this);
+  final SharedChanges shared = new SharedChanges(this);
   final Overwrites overwrites = new Overwrites(this);
   final Cutovers cutovers = new Cutovers(this);
   final Pooler pooler = new Pooler(this);
