@@ -35,7 +35,7 @@ public record NearMisses(long freezes, long challenges, long lastSecond) {
     return lastSecond == 0 || !age.isWithin(RECENT)
         ? Optional.empty()
         : Optional.of(
-            "was frozen %s and challenged %s as the primary, last %s; if machines or links are slow at times, raise pause_tolerance in every rale-pg.conf (ttl limits it), and run rale-pg reload --all"
+            "was frozen %s and challenged %s as the primary, last %s; if machines or links are slow at times, raise pause_tolerance (ttl limits it): see \"Pauses and distance\" in operate/FAILOVER.md"
                 .formatted(times(freezes), times(challenges), age.phrase()));
   }
 

@@ -85,6 +85,23 @@ public record SharedSettings(Map<String, Entry> entries) {
     entries = Collections.unmodifiableMap(new TreeMap<>(entries));
   }
 
+  /**
+   * Returns, for a hint, how to give a setting one value on all servers.
+   *
+   * @param shared whether the agents obey the shared settings
+   */
+  public static String howToSet(boolean shared, String name, String value) {
+    return shared
+        ? "run rale-pg config set %s=%s".formatted(name, value)
+        : "set %s = %s in every rale-pg.conf, and run rale-pg reload --all".formatted(name, value);
+  }
+
+  /** Returns whether every running agent obeys the shared settings. */
+  public static boolean areObeyed(ClusterState state) {
+    return state.members().stream()
+        .allMatch(member -> member.agent().inventory().sharing() != null);
+  }
+
   /** Returns null if the key has a value that this release cannot read. */
   public static @Nullable SharedSettings of(ClusterState state) {
     return state.has(Key.AGENT_SETTINGS) ? parse(state.get(Key.AGENT_SETTINGS).value()) : NONE;

@@ -22,6 +22,7 @@ import org.rale.agentkeys.PauseRisks;
 import org.rale.agentkeys.Phrases;
 import org.rale.agentkeys.PrimaryChange;
 import org.rale.agentkeys.ProblemCode;
+import org.rale.agentkeys.SharedSettings;
 import org.rale.agentkeys.SlotClient;
 import org.rale.agentkeys.StoreNodes;
 import org.rale.agentkeys.TaskProgress;
@@ -374,11 +375,13 @@ record ListOutput(Screen screen, String cluster, StoreNodes store, Instant now) 
     }
     boolean fast = state.members().stream().allMatch(AgentReport::fast);
     return Optional.of(
-        "%s, so the agents wait out pauses of up to %s; %s, set pause_tolerance = 300ms in every rale-pg.conf, and run rale-pg reload --all"
+        "%s, so the agents wait out pauses of up to %s; %s, %s"
             .formatted(
                 risks.reason(),
                 toleranceMs % 1000 == 0 ? toleranceMs / 1000 + " s" : toleranceMs + " ms",
-                fast ? "for a failover in about a second" : "to give up a lost standby sooner"));
+                fast ? "for a failover in about a second" : "to give up a lost standby sooner",
+                SharedSettings.howToSet(
+                    SharedSettings.areObeyed(state), Traits.PAUSE_TOLERANCE, "300ms")));
   }
 
   private void notes(ClusterState state, Diagnosis diagnosis) {

@@ -10,6 +10,7 @@ import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.BackupPolicy;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Key;
+import org.rale.agentkeys.SharedSettings;
 import org.rale.agentkeys.Update;
 import org.rale.client.output.Failure;
 import org.rale.client.tls.TlsFiles;
@@ -274,8 +275,9 @@ public final class Release {
     } else if (settings.policy().mode() == Policy.Mode.STRICT) {
       throw refusal(
           "in mode strict, commits would wait for the released standbys",
-          "Set synchronous_mode = on in rale-pg.conf on every server, and run rale-pg reload"
-              + " --all.");
+          "First "
+              + SharedSettings.howToSet(SharedSettings.areObeyed(state), SharedSettings.MODE, "on")
+              + ".");
     } else if (isPrimary(state) && !others.isEmpty()) {
       throw refusal(
           "the primary must come last",

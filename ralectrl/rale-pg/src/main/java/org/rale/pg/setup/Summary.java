@@ -4,6 +4,8 @@ import java.nio.file.Path;
 import java.util.Objects;
 import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.SharedSettings;
+import org.rale.agentkeys.Traits;
 import org.rale.pg.clients.Connection;
 import org.rale.pg.clients.Servers;
 import org.rale.pg.config.Settings;
@@ -39,7 +41,7 @@ public record Summary(Settings settings, ClusterState state, Origin origin) {
       """
 
       If the primary's machine pauses for one second, as a virtual machine can during a snapshot or a
-      live migration, a standby replaces the primary. To allow longer pauses,
+      live migration, a standby replaces the primary. To allow pauses of 5 s,
       %s.
       start/PRODUCTION.md has the full checklist.
       """;
@@ -94,10 +96,8 @@ public record Summary(Settings settings, ClusterState state, Origin origin) {
     if (policy.fast() && quick) {
       text.append(
           PAUSES.formatted(
-              settings.sharedConfiguration()
-                  ? "run a command such as rale-pg config set pause_tolerance=5s"
-                  : "set pause_tolerance in rale-pg.conf on every server, and run rale-pg reload"
-                      + " --all"));
+              SharedSettings.howToSet(
+                  SharedSettings.areObeyed(state), Traits.PAUSE_TOLERANCE, "5s")));
     }
     if (policy.fast() && policy.cautiousToleranceMs() > configured.pauseToleranceMs()) {
       text.append(quick ? "" : "\n").append(DERIVED);

@@ -172,7 +172,7 @@ record Durability(List<Risk> risks, boolean awaitsReplay) {
             Problem.of(
                 ProblemCode.DURABILITY_RISK,
                 risk.description(),
-                "run %s or, if that is intended, add %s to %s in rale-pg.conf"
+                "run %s or, if that is intended, add %s to the agents' setting %s"
                     .formatted(risk.remedy(), risk.entry(), DurabilityExceptions.KEY)))
         .toList();
   }

@@ -386,6 +386,9 @@ class SettingsTest {
   void differentSpellingsOfAValueGiveEqualSettings(String key, String one, String other)
       throws Exception {
     assertThat(Settings.read(file(key + " = " + one)))
+        .usingRecursiveComparison()
+        // That keeps the text of the file.
+        .ignoringFields("sharing.file")
         .isEqualTo(Settings.read(file(key + " = " + other)));
   }
 
