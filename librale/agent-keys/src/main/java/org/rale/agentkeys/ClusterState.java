@@ -119,6 +119,21 @@ public final class ClusterState {
     return paths;
   }
 
+  /**
+   * Like {@link #paths}, with each server's configuration. A diagnosis needs that, but no decision
+   * of an agent does.
+   */
+  public static List<String> pathsWithSettings(List<String> listed) {
+    List<String> paths = paths(listed);
+    for (String path : listed) {
+      if (path.startsWith(NODE)) {
+        String settings = SETTINGS + path.substring(NODE.length());
+        paths.addAll(List.of(settings, Details.path(settings)));
+      }
+    }
+    return paths;
+  }
+
   /** Returns the JSON that was written together with a key's value; empty if there is none. */
   String details(String path) {
     StoredValue details = get(Details.path(path));

@@ -263,6 +263,8 @@ public enum ProblemCode {
   SLOT_LOST_AT_FAILOVER,
   /** A server that may lead has another value in rale-pg.conf than the primary. */
   AGENT_SETTING_DIFFERS,
+  /** A server that may lead has other settings, maps, authorities or revocation lists. */
+  CONFIGURATION_DIFFERS,
   /** The sites have different values of a limit that replay depends on. */
   SITE_LIMITS_DIFFER,
   /** The following site would take over with other settings or access rules. */
@@ -346,6 +348,7 @@ public enum ProblemCode {
           MINOR_VERSION_OLDER,
           SLOT_LOST_AT_FAILOVER,
           AGENT_SETTING_DIFFERS,
+          CONFIGURATION_DIFFERS,
           SITE_CONFIGURATION_DIFFERS,
           SITE_NOT_FOLLOWING,
           COMMITS_IN_ONE_ZONE ->

@@ -60,6 +60,17 @@ public record Update(List<Condition> conditions, List<Change> changes) {
         .put(Details.path(member.path()), Details.encode(member.agent()), lease);
   }
 
+  /**
+   * Writes a server's PostgreSQL settings, which end with its agent's lease.
+   *
+   * @param details its {@link EffectiveConfiguration}; empty if that is not known
+   */
+  public Update putSettings(String server, String summary, String details, long lease) {
+    String path = ClusterState.SETTINGS + server;
+    Update update = put(path, summary, lease);
+    return details.isEmpty() ? update : update.put(Details.path(path), details, lease);
+  }
+
   /** Writes a key that ends with the lease; 0 for none. */
   public Update put(String path, String value, long lease) {
     return with(new Change(path, value, lease, 0));

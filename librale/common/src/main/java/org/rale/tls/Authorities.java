@@ -14,6 +14,7 @@ import java.util.Date;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import javax.security.auth.x500.X500Principal;
 
 /**
  * The trusted certificates. As with {@code openssl verify -partial_chain}, each of them ends a
@@ -60,7 +61,12 @@ public final class Authorities {
   }
 
   static boolean isGenerated(X509Certificate certificate) {
-    return certificate.getIssuerX500Principal().getName().startsWith("CN=RALE authority ");
+    return isGeneratedName(certificate.getIssuerX500Principal());
+  }
+
+  /** Returns whether this is the name of an authority that rale-certificates has made. */
+  public static boolean isGeneratedName(X500Principal issuer) {
+    return issuer.getName().startsWith("CN=RALE authority ");
   }
 
   public X509Certificate[] toArray() {

@@ -29,7 +29,11 @@ final class RalePg {
 
   /** The directories with a key for each running agent. */
   static final List<String> SERVERS =
-      List.of(ClusterState.NODE, ClusterState.DETAIL + ClusterState.NODE);
+      List.of(
+          ClusterState.NODE,
+          ClusterState.DETAIL + ClusterState.NODE,
+          ClusterState.SETTINGS,
+          ClusterState.DETAIL + ClusterState.SETTINGS);
 
   /** The directories that outlast the agents. Agents of release 0.2 write neither. */
   static final List<String> RECORDS =

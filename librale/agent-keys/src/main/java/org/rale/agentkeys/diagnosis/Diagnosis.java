@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.Age;
 import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.BackupWarnings;
@@ -113,6 +112,8 @@ public record Diagnosis(
     Map<Problem, String> risks = new LinkedHashMap<>(SlotRisks.ofStalledClients(state));
     risks.putAll(FailoverRisks.of(state));
     problems.addAll(risks.keySet());
+    List<Problem> byName = new ArrayList<>();
+    FailoverChanges.of(state).forEach(changes -> changes.addTo(problems, byName));
     List<Problem> accepted =
         problems.stream()
             .filter(problem ->
@@ -124,7 +125,7 @@ public record Diagnosis(
     AgentReport leader = state.leader();
     return new Diagnosis(
         problems,
-        accepted,
+        Stream.concat(accepted.stream(), byName.stream()).toList(),
         site.own().shown().follows() ? 0 : state.get(Key.LAST_BACKUP).number(),
         leader == null ? Text.UNKNOWN : leader.agent().unarchivedSeconds(),
         site);
@@ -205,24 +206,9 @@ public record Diagnosis(
               "lost the lock to " + state.holder() + ", and has not reported since"));
     } else if (!isLeader(member, state)) {
       problems.addAll(standbyProblems(member, hasSource));
-      if (hasOtherAccessRules(member, state.leader())) {
-        problems.add(
-            Problem.of(
-                ProblemCode.ACCESS_RULES_DIFFER,
-                "its pg_hba.conf has other rules than that of " + state.holder(),
-                "compare the files, correct the wrong one, and run rale-pg reload --all"
-                    + howToAccept(ProblemCode.ACCESS_RULES_DIFFER.word())));
-      }
     }
     member.agent().warnings().forEach(each -> sites.restate(each, member).ifPresent(problems::add));
     return problems;
-  }
-
-  private static boolean hasOtherAccessRules(AgentReport member, @Nullable AgentReport leader) {
-    return leader != null
-        && !leader.accessRules().isEmpty()
-        && !member.accessRules().isEmpty()
-        && !member.accessRules().equals(leader.accessRules());
   }
 
   private static List<Problem> standbyProblems(AgentReport member, boolean hasPrimary) {

@@ -174,7 +174,7 @@ class FailoverRisksTest {
                 report("pg2", settings(Map.of("pgbouncers", "", "slot_size", "2GB")))))
         .singleElement()
         .asString()
-        .startsWith("pg2: pgbouncers is empty in its rale-pg.conf, but pool:6432 on pg1");
+        .endsWith("pgbouncers is pool:6432 on pg1 and empty on pg2");
   }
 
   @Test
@@ -243,7 +243,7 @@ class FailoverRisksTest {
     assertThat(problems(report("pg1", tolerance("300ms")), report("pg2", tolerance(""))))
         .singleElement()
         .asString()
-        .contains("pause_tolerance is not set in its rale-pg.conf, but 300ms on pg1");
+        .contains("pause_tolerance is 300ms on pg1 and not set on pg2");
   }
 
   @Test

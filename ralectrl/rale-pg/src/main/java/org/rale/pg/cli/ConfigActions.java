@@ -17,6 +17,7 @@ import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.ConfigurationReport;
 import org.rale.agentkeys.SharedConfiguration;
 import org.rale.agentkeys.Text;
+import org.rale.agentkeys.diagnosis.FailoverChanges;
 import org.rale.client.config.ConfigFile;
 import org.rale.client.output.Failure;
 import org.rale.client.syntax.Option;
@@ -379,7 +380,7 @@ final class ConfigActions {
 
   /** An import would silently replace what the other servers have. */
   private void requireAlike(ClusterAdmin admin) throws Failure {
-    Set<String> differing = StatusOutput.differences(admin.serverSettings(admin.state())).keySet();
+    Set<String> differing = FailoverChanges.ofImport(admin.state());
     if (!differing.isEmpty() && !arguments.force()) {
       throw Failure.failed(
           "the servers differ in " + String.join(", ", differing),

@@ -111,7 +111,7 @@ record ConfigCompletion(
     boolean switchOver = arguments.has(CommonOptions.SWITCHOVER);
     try {
       if (switchOver) {
-        new SwitchoverReview(admin, arguments.force(), output::warn, this::confirm)
+        new SwitchoverReview(admin, arguments.force(), output::warn, output::warn, this::confirm)
             .beforeRestarts();
       }
       new ServerRequests(admin, output::progress)

@@ -93,6 +93,12 @@ final class Dialog {
     confirm(question);
   }
 
+  /** Adds a sentence to the plan that needs no answer. */
+  void foretell(String consequence) {
+    plan.add(consequence);
+    progress(consequence);
+  }
+
   private void confirm(String question) throws Failure {
     if (!arguments.yes()) {
       terminal.confirm(question);

@@ -30,7 +30,6 @@ final class StatusCommand extends ClusterCommand {
         new StatusOutput(
             context.settings().cluster(),
             state,
-            admin.serverSettings(state),
             admin.configurationReports(state),
             admin.zoneObstacles(state));
     context.out().print(context.arguments().json() ? output.json() : output.text());

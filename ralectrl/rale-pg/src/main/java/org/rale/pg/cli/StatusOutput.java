@@ -1,13 +1,10 @@
 package org.rale.pg.cli;
 
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.StringJoiner;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.Address;
 import org.rale.agentkeys.AgentReport;
@@ -21,6 +18,7 @@ import org.rale.agentkeys.TaskProgress;
 import org.rale.agentkeys.Text;
 import org.rale.agentkeys.Traits;
 import org.rale.agentkeys.diagnosis.Diagnosis;
+import org.rale.agentkeys.diagnosis.FailoverChanges;
 import org.rale.agentkeys.diagnosis.SiteSummary;
 import org.rale.agentkeys.diagnosis.Successors;
 import org.rale.client.output.Columns;
@@ -31,13 +29,11 @@ import org.rale.protocol.JsonLine;
  * anything new goes below the table or into a new member. They take a line in which a blank follows
  * the name of a server for a row, so elsewhere a colon follows it.
  *
- * @param settings the PostgreSQL settings that each server reports, by server and setting
  * @param zones why the loss of each zone would not be survived; empty if it would
  */
 record StatusOutput(
     String cluster,
     ClusterState state,
-    Map<String, Map<String, String>> settings,
     Map<String, ConfigurationReport> shared,
     Map<String, String> zones) {
   private static final Columns COLUMNS = Columns.fixed(" ", -16, -22, -10, 8, 20, 0);
@@ -109,7 +105,7 @@ record StatusOutput(
     if (state.isUnused()) {
       lines.add("there is no database yet: run rale-pg setup on each database server");
     }
-    for (Map.Entry<String, Map<String, String>> setting : differences(settings).entrySet()) {
+    for (Map.Entry<String, Map<String, String>> setting : differences().entrySet()) {
       StringJoiner values = new StringJoiner(", ", setting.getKey() + " differs: ", "");
       for (Map.Entry<String, String> each : setting.getValue().entrySet()) {
         values.add(each.getKey() + " " + each.getValue());
@@ -189,7 +185,7 @@ record StatusOutput(
       addNode(json, member);
     }
     json.close(']').name("differs").open('{');
-    for (Map.Entry<String, Map<String, String>> setting : differences(settings).entrySet()) {
+    for (Map.Entry<String, Map<String, String>> setting : differences().entrySet()) {
       json.name(setting.getKey()).open('{');
       setting.getValue().forEach(json::field);
       json.close('}');
@@ -326,22 +322,7 @@ record StatusOutput(
     return atLeast > 0 ? atLeast : Text.UNKNOWN;
   }
 
-  /** Returns the settings that are not the same on all servers, by setting and server. */
-  static Map<String, Map<String, String>> differences(Map<String, Map<String, String>> settings) {
-    Set<String> names = new HashSet<>();
-    for (Map<String, String> ofServer : settings.values()) {
-      names.addAll(ofServer.keySet());
-    }
-    Map<String, Map<String, String>> differences = new TreeMap<>();
-    for (String name : names) {
-      Map<String, String> values = new TreeMap<>();
-      for (Map.Entry<String, Map<String, String>> server : settings.entrySet()) {
-        values.put(server.getKey(), server.getValue().getOrDefault(name, "default"));
-      }
-      if (new HashSet<>(values.values()).size() > 1) {
-        differences.put(name, values);
-      }
-    }
-    return differences;
+  private Map<String, Map<String, String>> differences() {
+    return FailoverChanges.table(state, AgentReport::mayLead);
   }
 }

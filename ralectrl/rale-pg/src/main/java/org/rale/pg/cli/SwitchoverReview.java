@@ -11,6 +11,7 @@ import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.diagnosis.Diagnosis;
+import org.rale.agentkeys.diagnosis.FailoverChanges;
 import org.rale.agentkeys.diagnosis.SlotRisks;
 import org.rale.agentkeys.diagnosis.Successors;
 import org.rale.client.output.Failure;
@@ -20,11 +21,16 @@ import org.rale.pg.admin.PlannedSwitchover;
 
 /**
  * What every command does before its switchover, and before it restarts any server for that: it
- * refuses to lose a slot, warns, and asks about the {@link #concerns}.
+ * refuses to lose a slot, warns, lists the {@link #changes}, and asks about the {@link #concerns}.
  *
  * @param force whether slots may be lost. It answers no question
  */
-record SwitchoverReview(ClusterAdmin admin, boolean force, Consumer<String> warn, Consent consent) {
+record SwitchoverReview(
+    ClusterAdmin admin,
+    boolean force,
+    Consumer<String> warn,
+    Consumer<String> plan,
+    Consent consent) {
   private static final String QUESTION = "Switch over?";
 
   /** Shows the concerns, and fails unless the administrator or --yes accepts them. */
@@ -33,7 +39,8 @@ record SwitchoverReview(ClusterAdmin admin, boolean force, Consumer<String> warn
   }
 
   static SwitchoverReview of(Dialog dialog, ClusterAdmin admin) {
-    return new SwitchoverReview(admin, dialog.arguments.force(), dialog::warn, dialog::confirm);
+    return new SwitchoverReview(
+        admin, dialog.arguments.force(), dialog::warn, dialog::foretell, dialog::confirm);
   }
 
   /**
@@ -92,10 +99,23 @@ record SwitchoverReview(ClusterAdmin admin, boolean force, Consumer<String> warn
     Predicate<String> mayBeTarget =
         server -> standby.isEmpty() ? !server.equals(state.holder()) : server.equals(standby);
     warnOfRisks(state, mayBeTarget);
+    changes(state, mayBeTarget).forEach(plan);
     List<String> concerns = concerns(losses, state, standby);
     if (!concerns.isEmpty()) {
       consent.obtain(QUESTION, concerns);
     }
+  }
+
+  /** Returns a sentence for each difference, even an accepted one. None needs consent. */
+  static List<String> changes(ClusterState state, Predicate<String> mayBeTarget) {
+    return FailoverChanges.of(state).stream()
+        .filter(each -> mayBeTarget.test(each.successor()))
+        .flatMap(each ->
+            each.differences().stream()
+                .map(difference ->
+                    "A switchover to %s changes %s: %s."
+                        .formatted(each.successor(), difference.name(), difference.text())))
+        .toList();
   }
 
   /** Returns a sentence for each harm that needs consent. One question covers them all. */
@@ -118,7 +138,6 @@ record SwitchoverReview(ClusterAdmin admin, boolean force, Consumer<String> warn
     Stream.concat(diagnosis.problems().stream(), diagnosis.accepted().stream())
         .filter(each ->
             each.code() == ProblemCode.SLOT_LOST_AT_FAILOVER
-                || each.code() == ProblemCode.AGENT_SETTING_DIFFERS
                 || (each.code().isDamage() && mayBeTarget.test(each.subject())))
         .forEach(each -> warn.accept(each.summary()));
   }

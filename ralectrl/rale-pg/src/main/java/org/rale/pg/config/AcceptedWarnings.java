@@ -25,7 +25,9 @@ record AcceptedWarnings(Set<String> entries, List<String> unknown) {
       List.of(
           ProblemCode.SLOT_STALLED.word(),
           ProblemCode.SLOT_LOST_AT_FAILOVER.word(),
-          ProblemCode.AGENT_SETTING_DIFFERS.word());
+          ProblemCode.AGENT_SETTING_DIFFERS.word(),
+          ProblemCode.CONFIGURATION_DIFFERS.word(),
+          ProblemCode.SITE_CONFIGURATION_DIFFERS.word());
 
   private static final List<String> CODES =
       Stream.of(ProblemCode.values())
@@ -54,7 +56,8 @@ record AcceptedWarnings(Set<String> entries, List<String> unknown) {
         unknown.add(parts[0]);
         continue;
       }
-      if (parts.length == 2 && !(WITH_NAME.contains(parts[0]) && parts[1].matches("\\w{1,63}"))) {
+      if (parts.length == 2
+          && !(WITH_NAME.contains(parts[0]) && parts[1].matches("[\\w.]{1,128}"))) {
         throw new BadValueException(
             "Only these codes take the name of a slot or setting: %s."
                 .formatted(String.join(", ", WITH_NAME)));

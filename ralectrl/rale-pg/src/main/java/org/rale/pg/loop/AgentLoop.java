@@ -331,6 +331,7 @@ public final class AgentLoop {
         new Report.Notes(
             notes.pendingRestart(),
             notes.settings(),
+            notes.effective(),
             notes.archived(),
             warnings,
             notes.durabilityRisks(),

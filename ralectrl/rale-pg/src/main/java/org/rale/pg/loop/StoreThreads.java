@@ -85,7 +85,7 @@ final class StoreThreads {
     this.members = new MemberWatch(log);
     this.settings = settings;
     channel = new StoreChannel(settings.storeWithMembers(), log::warn);
-    store = new ClusterStore(channel, cluster);
+    store = ClusterStore.forDecisions(channel, cluster);
   }
 
   /**
@@ -205,7 +205,7 @@ final class StoreThreads {
     tasks.add(() -> {
       channel.close();
       channel = new StoreChannel(current, log::warn);
-      store = new ClusterStore(channel, cluster);
+      store = ClusterStore.forDecisions(channel, cluster);
       Objects.requireNonNull(witnesses).close();
       witnesses = new WitnessConnections(channel, cluster);
       reconfigured.release();

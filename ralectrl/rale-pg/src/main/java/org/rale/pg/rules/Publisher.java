@@ -124,7 +124,7 @@ final class Publisher {
       restored = cluster.get(Key.RESTORED);
       settings = null;
     }
-    boolean hasNewSettings = !seen.report().notes().settings().equals(settings);
+    boolean hasNewSettings = !settingsIn(seen).equals(settings);
     // A position within the shutdown record would look like WAL that was written after it.
     boolean reports =
         health.isServing(seen)
@@ -161,14 +161,19 @@ final class Publisher {
     }
   }
 
+  private static String settingsIn(Observation seen) {
+    return seen.report().notes().settings() + seen.report().notes().effective();
+  }
+
   private void writeWithSettings(Observation seen, Update update) {
-    String next = seen.report().notes().settings();
+    Report.Notes notes = seen.report().notes();
+    String next = settingsIn(seen);
     settingsSentAt = seen.now();
     // The write may be applied without a confirmation.
     settings = null;
     out.write(
         seen,
-        update.put(ClusterState.SETTINGS + seen.node(), next, lock.lease()),
+        update.putSettings(seen.node(), notes.settings(), notes.effective(), lock.lease()),
         later -> settings = next);
   }
 

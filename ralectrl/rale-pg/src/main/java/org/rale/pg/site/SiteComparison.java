@@ -1,13 +1,19 @@
 package org.rale.pg.site;
 
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.rale.agentkeys.EffectiveConfiguration;
+import org.rale.agentkeys.EffectiveConfiguration.Topic;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.SharedConfiguration;
-import org.rale.pg.site.SiteProfile.InForce;
+import org.rale.agentkeys.diagnosis.Difference;
+import org.rale.agentkeys.diagnosis.Difference.Weight;
+import org.rale.pg.site.SiteProfile.Exact;
 import org.rale.pg.site.SiteProfile.Union;
 
 /** Decides what follows from the profiles of a local and a remote server. It is pure. */
@@ -40,8 +46,12 @@ record SiteComparison(SiteProfile here, SiteProfile there) {
         && (there.common().equals(here.common()) || earlier.contains(there.common()));
   }
 
-  /** Returns what would change if this following server took over from the primary. */
-  List<Problem> atFollowingSite() {
+  /**
+   * Returns what would change if this following server took over from the primary.
+   *
+   * @param accepts whether accepted_warnings has an entry
+   */
+  List<Problem> atFollowingSite(Predicate<String> accepts) {
     List<Problem> found = new ArrayList<>();
     if (there.backups() && !here.backups()) {
       found.add(
@@ -53,21 +63,25 @@ record SiteComparison(SiteProfile here, SiteProfile there) {
     }
     // The failure is reported, and explains the differences.
     if (here.failure().isEmpty()) {
-      List<String> names = here.inForce().settingsUnlike(there.inForce());
-      List<String> pending = names.stream().filter(here.inForce()::awaitsRestart).toList();
+      List<Difference> all = differences(/* follows= */ true, accepts);
+      List<String> pending =
+          all.stream()
+              .filter(each -> each.weight() == Weight.UNTIL_RESTART)
+              .map(Difference::name)
+              .toList();
       if (!pending.isEmpty()) {
         found.add(
             differs(
                 "this server would take over with its former " + String.join(", ", pending),
                 "run rale-pg restart --all here"));
       }
-      List<String> differences = differences(names.stream().filter(n -> !pending.contains(n)));
+      List<Difference> differences = serious(all);
       if (!differences.isEmpty()) {
         found.add(
             differs(
                 "the configuration differs from that of the other site's primary: "
                     + list(differences),
-                remedy(/* follows= */ true)));
+                remedy(differences, /* follows= */ true)));
       } else if ((here.union() == Union.UNITED) != (there.union() == Union.UNITED)) {
         found.add(
             differs(
@@ -79,7 +93,7 @@ record SiteComparison(SiteProfile here, SiteProfile there) {
   }
 
   /** Returns what the primary reports of a following server. */
-  Optional<Problem> atWritingSite() {
+  Optional<Problem> atWritingSite(Predicate<String> accepts) {
     if (!there.failure().isEmpty()) {
       return Optional.of(
           Problem.of(
@@ -90,27 +104,54 @@ record SiteComparison(SiteProfile here, SiteProfile there) {
                   + " --this-site, or undo the change here"));
     }
     // In a united pair, what remains is the following server's own affair.
-    List<String> differences =
+    List<Difference> differences =
         there.union() == Union.UNITED
             ? List.of()
-            : differences(
-                here.inForce().settingsUnlike(there.inForce()).stream()
-                    .filter(name -> !here.inForce().awaitsRestart(name)));
+            : serious(differences(/* follows= */ false, accepts));
     return differences.isEmpty()
         ? Optional.empty()
         : Optional.of(
             differs(
                 "the configuration differs from that of %s at the other site: %s"
                     .formatted(there.node(), list(differences)),
-                remedy(/* follows= */ false)));
+                remedy(differences, /* follows= */ false)));
   }
 
-  private List<String> differences(Stream<String> settings) {
-    InForce own = here.inForce();
-    return Stream.concat(
-            own.rulesUnlike(there.inForce()).stream(),
-            settings.map(name -> own.describe(name, there.inForce())))
+  private List<Difference> differences(boolean follows, Predicate<String> accepts) {
+    return SiteDifferences.between(here.inForce(), there.inForce(), follows).stream()
+        .filter(each -> !each.isAcceptedBy(accepts, ProblemCode.SITE_CONFIGURATION_DIFFERS))
         .toList();
+  }
+
+  private static List<Difference> serious(List<Difference> all) {
+    return all.stream().filter(each -> each.weight() == Weight.SERIOUS).toList();
+  }
+
+  /** The sites share only settings and rules. */
+  private String remedy(List<Difference> differences, boolean follows) {
+    Set<String> steps = new LinkedHashSet<>();
+    for (Difference each : differences) {
+      steps.add(
+          switch (each.kind()) {
+            case RULES, SETTING, AGENT_SETTING -> remedy(follows);
+            case MAPS -> compare(Topic.MAPS);
+            case AUTHORITIES -> compare(Topic.AUTHORITIES);
+            case REVOCATIONS -> compare(Topic.REVOCATIONS);
+          });
+    }
+    return String.join("; ", steps)
+        + "; to accept a difference, add an entry such as %s:%s to accepted_warnings"
+            .formatted(
+                ProblemCode.SITE_CONFIGURATION_DIFFERS.word(), differences.getFirst().name());
+  }
+
+  private String compare(Topic topic) {
+    return "compare %s here with %s there".formatted(files(here, topic), files(there, topic));
+  }
+
+  private static String files(SiteProfile server, Topic topic) {
+    Exact exact = server.inForce().exact();
+    return (exact == null ? EffectiveConfiguration.UNKNOWN : exact.configuration()).filesOf(topic);
   }
 
   private String remedy(boolean follows) {
@@ -128,9 +169,9 @@ record SiteComparison(SiteProfile here, SiteProfile there) {
         : "to give both sites one configuration, " + unite;
   }
 
-  private static String list(List<String> differences) {
+  private static String list(List<Difference> differences) {
     int more = differences.size() - MAX_SHOWN;
-    return String.join(", ", differences.stream().limit(MAX_SHOWN).toList())
+    return String.join(", ", differences.stream().limit(MAX_SHOWN).map(Difference::text).toList())
         + (more > 0 ? ", and " + more + " more" : "");
   }
 

@@ -12,8 +12,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.rale.agentkeys.Pairing;
+import org.rale.agentkeys.EffectiveConfiguration;
 import org.rale.agentkeys.SharedConfiguration;
 import org.rale.agentkeys.Text;
 import org.rale.bytes.Bytes;
@@ -21,9 +22,9 @@ import org.rale.bytes.MalformedException;
 import org.rale.pg.host.Disk;
 import org.rale.pg.managers.ServerConfiguration;
 import org.rale.pg.rules.model.SiteReply;
+import org.rale.pg.server.configuration.AccessFile;
 import org.rale.pg.server.configuration.AccessRule;
 import org.rale.pg.server.configuration.InheritedLines;
-import org.rale.pg.server.configuration.RuleDifferences;
 import org.rale.pg.server.configuration.Secrets;
 import org.rale.pg.server.configuration.SharedBlock;
 import org.rale.protocol.JsonLine;
@@ -75,6 +76,7 @@ public record SiteProfile(
    * @param pending the settings that wait for a restart
    * @param rules without the overrides; empty if they are not known
    * @param ownLines see {@link InheritedLines#candidates}
+   * @param exact null if the agent has not reported it
    */
   public record InForce(
       Map<String, String> settings,
@@ -82,9 +84,10 @@ public record SiteProfile(
       List<String> pending,
       String replicationUser,
       List<String> rules,
-      List<String> ownLines) {
+      List<String> ownLines,
+      @Nullable Exact exact) {
     static final InForce UNKNOWN =
-        new InForce(Map.of(), List.of(), List.of(), "", List.of(), List.of());
+        new InForce(Map.of(), List.of(), List.of(), "", List.of(), List.of(), null);
 
     /** The agent's report leaves these out, so their text in the files is compared. */
     private static final String UNREPORTED = "(log|logging|syslog)_.*|.*\\..*";
@@ -97,7 +100,9 @@ public record SiteProfile(
     static InForce read(
         Path data,
         Map<String, String> reported,
+        @Nullable EffectiveConfiguration effective,
         List<String> pending,
+        boolean mayLead,
         String replicationUser,
         SharedConfiguration version)
         throws IOException {
@@ -118,20 +123,43 @@ public record SiteProfile(
           .keySet()
           .removeIf(name ->
               !SharedConfiguration.isShareable(name) || SharedConfiguration.belongsToSite(name));
-      List<String> rules =
-          new ArrayList<>(
-              SharedBlock.rules(Disk.read(files.path("hba_file", data, "pg_hba.conf"))));
-      if (!version.rules().isEmpty()) {
-        AccessRule.of(version.overrides().rules()).forEach(own -> removeFirst(rules, own));
-      }
+      Path hba = files.path("hba_file", data, "pg_hba.conf");
       String text = Files.readString(data.resolve("postgresql.conf"), StandardCharsets.ISO_8859_1);
       return new InForce(
           settings,
           List.copyOf(exempt),
           pending,
           replicationUser,
-          rules,
-          InheritedLines.candidates(text));
+          withoutOverrides(SharedBlock.rules(Disk.read(hba)), version),
+          InheritedLines.candidates(text),
+          effective == null
+              ? null
+              : new Exact(effective, withoutOverrides(wholeRules(hba), version), mayLead));
+    }
+
+    private static List<String> wholeRules(Path hba) {
+      try {
+        return AccessFile.read(hba).lines();
+      } catch (IOException e) {
+        // The test of the configuration reports that.
+        return List.of();
+      }
+    }
+
+    private static List<String> withoutOverrides(List<String> all, SharedConfiguration version) {
+      List<String> rules = new ArrayList<>(all);
+      if (!version.rules().isEmpty()) {
+        AccessRule.of(version.overrides().rules()).forEach(own -> removeFirst(rules, own));
+      }
+      return rules;
+    }
+
+    /** BESIDE-0.9: its agents must not compare their hashes with those that have a key. */
+    private List<String> keyed() {
+      return settings.entrySet().stream()
+          .filter(each -> each.getValue().matches("#\\p{XDigit}{8,}"))
+          .map(Map.Entry::getKey)
+          .toList();
     }
 
     /** The options of the stored rule may be encrypted, so they are left aside. */
@@ -150,48 +178,14 @@ public record SiteProfile(
           ? value
           : "#" + (value.hashCode() & 0xfffff);
     }
-
-    /** Returns the settings that differ, and not just until the other server's next restart. */
-    List<String> settingsUnlike(InForce other) {
-      Set<String> names = new TreeSet<>(settings.keySet());
-      names.addAll(other.settings.keySet());
-      names.removeIf(name ->
-          settings.isEmpty()
-              || other.settings.isEmpty()
-              || has(exempt, name)
-              || has(other.exempt, name)
-              || has(other.pending, name)
-              || value(name).equals(other.value(name)));
-      return List.copyOf(names);
-    }
-
-    boolean awaitsRestart(String name) {
-      return has(pending, name);
-    }
-
-    private static boolean has(List<String> names, String name) {
-      return names.stream().anyMatch(name::equalsIgnoreCase);
-    }
-
-    /** Returns a phrase for one of {@link #settingsUnlike}. */
-    String describe(String name, InForce other) {
-      return value(name).startsWith("#") || other.value(name).startsWith("#")
-          ? name + " has another value"
-          : "%s is %s there and %s here".formatted(name, other.value(name), value(name));
-    }
-
-    private String value(String name) {
-      String value = settings.getOrDefault(name, "the default");
-      return value.isEmpty() ? "empty" : value;
-    }
-
-    List<String> rulesUnlike(InForce other) {
-      return rules.isEmpty() || other.rules.isEmpty() || rules.equals(other.rules)
-          ? List.of()
-          : RuleDifferences.between(
-              rules, other.rules, List.of(replicationUser, other.replicationUser, Pairing.LOGIN));
-    }
   }
+
+  /**
+   * What agents of release 0.10 and later add.
+   *
+   * @param rules like {@link InForce#rules}, with the files that those name
+   */
+  public record Exact(EffectiveConfiguration configuration, List<String> rules, boolean mayLead) {}
 
   public SiteProfile {
     failure = failure.substring(0, Math.min(failure.length(), MAX_FAILURE_CHARS));
@@ -240,14 +234,26 @@ public record SiteProfile(
                   json.text("failure"),
                   new InForce(
                       SharedConfiguration.settingsIn(json),
-                      json.texts("exempt"),
+                      json.texts(json.has("overridden") ? "overridden" : "exempt"),
                       json.texts("pending"),
                       json.text("replication_user"),
                       json.texts("rules"),
-                      json.texts("own_lines"))));
+                      json.texts("own_lines"),
+                      exactIn(json))));
     } catch (MalformedException e) {
       return Optional.empty();
     }
+  }
+
+  private static @Nullable Exact exactIn(JsonObject json) throws MalformedException {
+    EffectiveConfiguration configuration =
+        json.has("effective") ? EffectiveConfiguration.parse(json.text("effective")) : null;
+    return configuration == null
+        ? null
+        : new Exact(
+            configuration,
+            json.texts(json.has("whole_rules") ? "whole_rules" : "rules"),
+            json.flag("may_lead"));
   }
 
   /** Returns the file's text. Files too large to compare must not hold up what is shared. */
@@ -273,10 +279,19 @@ public record SiteProfile(
     if (common != null) {
       json.field("common", common.encode());
     }
+    Exact exact = shown.exact;
+    if (exact != null) {
+      json.field("effective", exact.configuration.encode())
+          .field("may_lead", exact.mayLead)
+          .strings("overridden", shown.exempt);
+      if (!exact.rules.equals(shown.rules)) {
+        json.strings("whole_rules", exact.rules);
+      }
+    }
     json.name("settings").open('{');
     shown.settings.forEach(json::field);
     return json.close('}')
-        .strings("exempt", shown.exempt)
+        .strings("exempt", Stream.concat(shown.exempt.stream(), shown.keyed().stream()).toList())
         .strings("pending", shown.pending)
         .field("replication_user", shown.replicationUser)
         .strings("rules", shown.rules)

@@ -9,11 +9,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.Address;
 import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.BackupPolicy;
 import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.EffectiveConfiguration;
 import org.rale.agentkeys.Key;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
@@ -262,15 +264,19 @@ public final class SiteSharing {
                   : InForce.read(
                       host.data().path(),
                       running,
+                      EffectiveConfiguration.of(cluster, self.name()),
                       self.pendingRestart(),
+                      self.mayLead(),
                       host.settings().replicationUser(),
                       progress.version()));
       write(own.encode());
+      Predicate<String> accepts = self.agent().inventory()::accepts;
       if (follows) {
-        remote.forEach(there -> found.addAll(new SiteComparison(own, there).atFollowingSite()));
+        remote.forEach(
+            there -> found.addAll(new SiteComparison(own, there).atFollowingSite(accepts)));
       } else if (writes()) {
         remote.stream()
-            .flatMap(there -> new SiteComparison(own, there).atWritingSite().stream())
+            .flatMap(there -> new SiteComparison(own, there).atWritingSite(accepts).stream())
             .limit(1)
             .forEach(found::add);
       }

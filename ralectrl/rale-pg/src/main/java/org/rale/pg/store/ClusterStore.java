@@ -72,6 +72,7 @@ public final class ClusterStore {
 
   private final Channel channel;
   private final String prefix;
+  private final boolean withSettings;
   private List<String> listed = List.of();
   private ClusterState last = ClusterState.EMPTY;
 
@@ -83,8 +84,18 @@ public final class ClusterStore {
   }
 
   ClusterStore(Channel channel, String root, String cluster) {
+    this(channel, root + cluster + "/", /* withSettings= */ true);
+  }
+
+  private ClusterStore(Channel channel, String prefix, boolean withSettings) {
     this.channel = channel;
-    this.prefix = root + cluster + "/";
+    this.prefix = prefix;
+    this.withSettings = withSettings;
+  }
+
+  /** Returns a store whose states lack the servers' configuration, which would slow each read. */
+  public static ClusterStore forDecisions(Channel channel, String cluster) {
+    return new ClusterStore(channel, prefix(cluster), /* withSettings= */ false);
   }
 
   /** Returns the beginning of all keys of a cluster. */
@@ -99,7 +110,8 @@ public final class ClusterStore {
     }
     // The keys of the servers are listed afterwards, to find those that the read did not include.
     for (int attempt = 1; attempt <= MAX_READS; attempt++) {
-      Values values = get(ClusterState.paths(listed));
+      Values values =
+          get(withSettings ? ClusterState.pathsWithSettings(listed) : ClusterState.paths(listed));
       List<String> asked = listed;
       listed = list(ClusterState.SERVER, ClusterState.NODE);
       if (asked.equals(listed) || new HashSet<>(asked).containsAll(listed)) {

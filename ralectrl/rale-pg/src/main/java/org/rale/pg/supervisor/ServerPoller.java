@@ -170,6 +170,7 @@ final class ServerPoller {
             ? new Report.Notes(
                 List.of(),
                 "",
+                "",
                 archived,
                 warnings,
                 "",

@@ -90,6 +90,7 @@ final class SqlMaintenance {
   private final Subscriptions subscriptions;
   private final SettingsWatch settingsWatch;
   private final WraparoundWatch wraparound;
+  private final ConfigurationSurvey survey;
   private final Interval roleInterval = new Interval(5000);
 
   /** DROP DATABASE waits for 5 s. */
@@ -106,7 +107,6 @@ final class SqlMaintenance {
   private boolean hasRole;
   private boolean hasAllTablespaces;
   private String reportedLoad = "";
-  private String settings = "";
   private String databases = "";
   private String durabilityRisks = "";
   private Inventory inventory = Inventory.NONE;
@@ -131,6 +131,7 @@ final class SqlMaintenance {
     this.subscriptions = new Subscriptions(host, monitor.postmaster()::hasLockedLogin, background);
     this.settingsWatch = new SettingsWatch(host, subscriptions);
     this.wraparound = new WraparoundWatch(host, monitor.postmaster(), background);
+    this.survey = new ConfigurationSurvey(host, background);
     this.host = host;
     this.monitor = monitor;
     this.wal = wal;
@@ -165,9 +166,11 @@ final class SqlMaintenance {
     List<Problem> all = new ArrayList<>(warnings.values());
     all.addAll(more);
     monitor.failure().ifPresent(all::add);
+    ConfigurationSurvey.Texts settings = survey.texts();
     return new Report.Notes(
         configuration == null ? List.of() : configuration.pendingRestart(),
-        settings,
+        settings.summary(),
+        settings.details(),
         archived,
         List.copyOf(all),
         durabilityRisks,
@@ -256,8 +259,9 @@ final class SqlMaintenance {
                 session.query(
                     QUIET_LEASE.formatted(host.settings().replicationUser(), SqlSession.AUDITED)));
       }
-      attempt("read the settings", session -> settings = configuration.report(session));
+      attempt("read the settings", session -> survey.ask(session, configuration));
     }
+    survey.refresh(cluster);
   }
 
   /** It needs no session, because a standby may need WAL before it accepts one. */
@@ -303,7 +307,7 @@ final class SqlMaintenance {
   }
 
   /** A switchover must also know of a slot that was created just before it was requested. */
-  void prepareReport(Server server, ClusterState cluster, UnloggedSurvey survey) {
+  void prepareReport(Server server, ClusterState cluster, UnloggedSurvey unlogged) {
     boolean primary = server instanceof Server.Primary;
     long request =
         Math.max(cluster.get(Key.SWITCHOVER).revision(), cluster.get(Key.SURVEY).revision());
@@ -312,7 +316,7 @@ final class SqlMaintenance {
       listSlots(/* primary= */ true);
     }
     if (inventory.version() > 0) {
-      inventory = inventory.withUnlogged(primary ? survey.poll(cluster) : UnloggedTables.UNASKED);
+      inventory = inventory.withUnlogged(primary ? unlogged.poll(cluster) : UnloggedTables.UNASKED);
     }
   }
 

@@ -44,7 +44,7 @@ class SiteOutputTest {
 
   @Test
   void followingSiteIsHealthy() {
-    StatusOutput status = new StatusOutput("main", FOLLOWING, Map.of(), Map.of(), Map.of());
+    StatusOutput status = new StatusOutput("main", FOLLOWING, Map.of(), Map.of());
 
     assertThat(list(FOLLOWING, new ClusterHistory(List.of(), List.of())))
         .isEqualTo(

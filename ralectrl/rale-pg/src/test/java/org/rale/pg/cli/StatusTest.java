@@ -32,7 +32,7 @@ class StatusTest {
   }
 
   private static StatusOutput status(ClusterState state) {
-    return new StatusOutput("main", state, Map.of(), Map.of(), Map.of());
+    return new StatusOutput("main", state, Map.of(), Map.of());
   }
 
   @Test
@@ -44,8 +44,7 @@ class StatusTest {
         "failover_slots":[],"invalid_slots":[],"slot_clients":["streaming 7","unused -1"]}}\
         """;
 
-    assertThat(
-            new StatusOutput("main", States.healthy(report), Map.of(), Map.of(), Map.of()).json())
+    assertThat(new StatusOutput("main", States.healthy(report), Map.of(), Map.of()).json())
         .contains(
             """
             "slots":[{"slot":"far","state":"streaming","lag_bytes":7},\
@@ -58,8 +57,10 @@ class StatusTest {
     StatusOutput status =
         new StatusOutput(
             "main",
-            healthy(STANDBY + " pending=port,wal_level"),
-            Map.of("pg1", Map.of("work_mem", "8MB", "jit", "off"), "pg2", Map.of("jit", "off")),
+            healthy(
+                STANDBY + " pending=port,wal_level",
+                "settings/pg1=work_mem=8MB jit=off",
+                "settings/pg2=jit=off"),
             Map.of(),
             Map.of());
 

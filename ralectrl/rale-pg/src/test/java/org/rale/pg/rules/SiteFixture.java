@@ -169,6 +169,7 @@ public final class SiteFixture {
         new Report.Notes(
             List.of(),
             "",
+            "",
             none.archived(),
             warnings,
             "",

@@ -307,6 +307,7 @@ final class Polls {
         new Report.Notes(
             List.of(),
             machine.settings,
+            "",
             archived(server),
             warnings,
             "",

@@ -13,6 +13,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -34,6 +35,7 @@ final class SiteComparisonTest {
   private static final SharedConfiguration NONE = SharedConfiguration.NONE;
   private static final SharedConfiguration OLD = NONE.with(Map.of("jit", "on"), List.of());
   private static final SharedConfiguration NEW = NONE.with(Map.of("jit", "off"), List.of());
+  private static final Predicate<String> NOTHING = entry -> false;
   private static final String LOCAL = "local all all peer";
   private static final String ADMIT = "host all app all trust";
   private static final String REJECT = "host all all all reject";
@@ -53,11 +55,12 @@ final class SiteComparisonTest {
         List.of(pending),
         "rale_main",
         List.of(LOCAL),
-        List.of());
+        List.of(),
+        null);
   }
 
   private static InForce rules(String user, String... rules) {
-    return new InForce(Map.of(), List.of(), List.of(), user, List.of(rules), List.of());
+    return new InForce(Map.of(), List.of(), List.of(), user, List.of(rules), List.of(), null);
   }
 
   private static String findings(InForce here, InForce there) {
@@ -66,7 +69,7 @@ final class SiteComparisonTest {
 
   private static String findings(SiteProfile here, SiteProfile there) {
     return new SiteComparison(here, there)
-        .atFollowingSite().stream().map(Problem::text).collect(Collectors.joining("\n"));
+        .atFollowingSite(NOTHING).stream().map(Problem::text).collect(Collectors.joining("\n"));
   }
 
   private static boolean takes(SiteProfile here, SiteProfile there) {
@@ -124,14 +127,14 @@ final class SiteComparisonTest {
   @Test
   void settingsDifferUnlessOverriddenOrWaitingForThePrimarysRestart() {
     InForce plain = running("", "", "");
-    InForce large = running("work_mem=8kB", "", "");
+    InForce large = running("lock_timeout=8s", "", "");
 
     assertThat(findings(plain, large))
-        .contains("work_mem is 8kB there and the default here", "--this-site");
-    assertThat(findings(running("", "work_mem", ""), large)).isEmpty();
-    assertThat(findings(plain, running("work_mem=8kB", "work_mem", ""))).isEmpty();
-    assertThat(findings(large, running("", "", "work_mem"))).isEmpty();
-    assertThat(findings(running("", "", "work_mem"), large)).contains("restart --all here");
+        .contains("lock_timeout is 8s there and the default here", "--this-site");
+    assertThat(findings(running("", "lock_timeout", ""), large)).isEmpty();
+    assertThat(findings(plain, running("lock_timeout=8s", "lock_timeout", ""))).isEmpty();
+    assertThat(findings(large, running("", "", "lock_timeout"))).isEmpty();
+    assertThat(findings(running("", "", "lock_timeout"), large)).contains("restart --all here");
     assertThat(findings(running("TimeZone=UTC", "timezone", ""), plain)).isEmpty();
     assertThat(findings(running("a.key=#1", "", ""), plain)).contains("a.key has another value");
     assertThat(findings(InForce.UNKNOWN, large)).isEmpty();
@@ -143,7 +146,8 @@ final class SiteComparisonTest {
 
     assertThat(findings(rules("west", LOCAL, REJECT), there))
         .contains("\"host all app all trust\" is only there");
-    assertThat(findings(rules("west", LOCAL, REJECT, ADMIT), there)).contains("precedes");
+    assertThat(findings(rules("west", LOCAL, REJECT, ADMIT), there))
+        .contains("another place in the order");
     assertThat(findings(rules("west", "host replication x all trust", LOCAL, ADMIT, REJECT), there))
         .contains("is only here");
     assertThat(
@@ -166,15 +170,15 @@ final class SiteComparisonTest {
   @Test
   void pairThatIsNotUnitedIsToldTheCommandAtBothSitesOnlyIfItDiffers() {
     SiteProfile small = profile(POSSIBLE, running("", "", ""));
-    SiteProfile large = profile(POSSIBLE, running("work_mem=8kB", "", ""));
+    SiteProfile large = profile(POSSIBLE, running("lock_timeout=8s", "", ""));
 
-    assertThat(findings(small, large)).contains("work_mem", "rale-pg config unite here");
-    assertThat(new SiteComparison(large, small).atWritingSite().orElseThrow().text())
-        .contains("work_mem", "rale-pg config unite there");
+    assertThat(findings(small, large)).contains("lock_timeout", "rale-pg config unite here");
+    assertThat(new SiteComparison(large, small).atWritingSite(NOTHING).orElseThrow().text())
+        .contains("lock_timeout", "rale-pg config unite there");
     assertThat(findings(small, profile(IMPOSSIBLE, large.inForce())))
         .contains("shared_configuration = on");
     assertThat(findings(small, small)).isEmpty();
-    assertThat(new SiteComparison(small, small).atWritingSite()).isEmpty();
+    assertThat(new SiteComparison(small, small).atWritingSite(NOTHING)).isEmpty();
   }
 
   @Test
@@ -184,9 +188,9 @@ final class SiteComparisonTest {
     SiteProfile primary =
         new SiteProfile("p1", "pg1", 9, UNITED, NEW, false, true, "", InForce.UNKNOWN);
 
-    assertThat(new SiteComparison(primary, failing).atWritingSite().orElseThrow().text())
+    assertThat(new SiteComparison(primary, failing).atWritingSite(NOTHING).orElseThrow().text())
         .contains("dr1", "no x.so");
-    assertThat(new SiteComparison(failing, primary).atFollowingSite())
+    assertThat(new SiteComparison(failing, primary).atFollowingSite(NOTHING))
         .extracting(Problem::code)
         .containsExactly(ProblemCode.BACKUP_NOT_SCHEDULED);
     assertThat(findings(primary, primary)).isEmpty();
@@ -222,7 +226,7 @@ final class SiteComparisonTest {
     Map<String, String> reported =
         Text.fields("archive_mode=on archive_timeout=60s pg_hba.conf=#1 TimeZone=UTC");
 
-    InForce read = InForce.read(data, reported, List.of(), "rale_main", version);
+    InForce read = InForce.read(data, reported, null, List.of(), true, "rale_main", version);
 
     assertThat(read.settings()).containsOnlyKeys("timezone", "log_lock_waits", "app.token");
     assertThat(read.settings().get("app.token")).startsWith("#");
@@ -262,22 +266,25 @@ final class SiteComparisonTest {
 
   @Test
   void differenceThatHasAKnownCauseIsReportedOnce() {
-    InForce large = running("work_mem=8kB", "", "");
+    InForce large = running("lock_timeout=8s", "", "");
     SiteProfile failed =
         new SiteProfile(
             "p1", "pg1", 0, UNITED, NONE, false, false, "a failure", running("", "", ""));
     assertThat(findings(failed, profile(UNITED, large))).isEmpty();
-    assertThat(findings(running("", "", "work_mem"), large)).doesNotContain("differs from");
+    assertThat(findings(running("", "", "lock_timeout"), large)).doesNotContain("differs from");
   }
 
   @Test
   void primaryReportsNeitherAUnitedFollowerNorItsOwnPendingRestart() {
     SiteProfile primary = profile(POSSIBLE, running("", "", ""));
-    InForce large = running("work_mem=8kB", "", "");
-    assertThat(new SiteComparison(primary, profile(POSSIBLE, large)).atWritingSite()).isPresent();
-    assertThat(new SiteComparison(primary, profile(UNITED, large)).atWritingSite()).isEmpty();
-    SiteProfile pending = profile(POSSIBLE, running("", "", "work_mem"));
-    assertThat(new SiteComparison(pending, profile(POSSIBLE, large)).atWritingSite()).isEmpty();
+    InForce large = running("lock_timeout=8s", "", "");
+    assertThat(new SiteComparison(primary, profile(POSSIBLE, large)).atWritingSite(NOTHING))
+        .isPresent();
+    assertThat(new SiteComparison(primary, profile(UNITED, large)).atWritingSite(NOTHING))
+        .isEmpty();
+    SiteProfile pending = profile(POSSIBLE, running("", "", "lock_timeout"));
+    assertThat(new SiteComparison(pending, profile(POSSIBLE, large)).atWritingSite(NOTHING))
+        .isEmpty();
   }
 
   @Test

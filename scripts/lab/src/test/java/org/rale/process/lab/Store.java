@@ -61,7 +61,7 @@ public final class Store {
             .flatMap(
                 machine -> Stream.of(ClusterState.NODE + machine, ClusterState.SERVER + machine))
             .toList();
-    return new ClusterState(read(ClusterState.paths(listed)), null);
+    return new ClusterState(read(ClusterState.pathsWithSettings(listed)), null);
   }
 
   /** Returns the problems that check reports, except those that the command finds locally. */

@@ -74,6 +74,7 @@ public record Report(
    *
    * @param pendingRestart the settings that wait for a restart
    * @param settings the value for the key {@code settings/NODE}; empty if not known yet
+   * @param effective the value for the details of that key
    * @param warnings conditions that need attention, each with what to do
    * @param durabilityRisks see {@link AgentReport#durabilityRisks}
    * @param mayAwaitReplay false only if the settings were seen not to ask for remote_apply
@@ -82,6 +83,7 @@ public record Report(
   public record Notes(
       List<String> pendingRestart,
       String settings,
+      String effective,
       Archived archived,
       List<Problem> warnings,
       String durabilityRisks,
@@ -93,6 +95,7 @@ public record Report(
     public static final Notes NONE =
         new Notes(
             List.of(),
+            "",
             "",
             Archived.UNKNOWN,
             List.of(),

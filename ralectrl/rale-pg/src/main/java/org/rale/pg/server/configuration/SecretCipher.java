@@ -101,6 +101,11 @@ public final class SecretCipher {
             seal.getBytes(StandardCharsets.UTF_8), seal(version).getBytes(StandardCharsets.UTF_8));
   }
 
+  /** Returns a digest of a text, against which only a database server can test a guess. */
+  String digest(String text) {
+    return hex("digest " + text);
+  }
+
   private String hex(String purpose) {
     try {
       return HexFormat.of().formatHex(derive(purpose));

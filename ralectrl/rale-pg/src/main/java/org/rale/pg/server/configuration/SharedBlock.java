@@ -19,8 +19,8 @@ import org.rale.agentkeys.SharedConfiguration;
  * access rules.
  */
 public final class SharedBlock {
-  private static final String BEGIN = "# BEGIN rale-pg config";
-  private static final String END = "# END rale-pg config";
+  static final String BEGIN = "# BEGIN rale-pg config";
+  static final String END = "# END rale-pg config";
   private static final Pattern BLOCK =
       Pattern.compile("(?dms)^" + BEGIN + "(?:(?!^" + BEGIN + ").)*?^" + END + "[^\n]*\n?");
 

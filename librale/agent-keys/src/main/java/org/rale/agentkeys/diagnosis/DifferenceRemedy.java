@@ -1,0 +1,238 @@
+package org.rale.agentkeys.diagnosis;
+
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.Address;
+import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.EffectiveConfiguration.Entries;
+import org.rale.agentkeys.EffectiveConfiguration.Entry;
+import org.rale.agentkeys.EffectiveConfiguration.Origin;
+import org.rale.agentkeys.EffectiveConfiguration.Owner;
+import org.rale.agentkeys.EffectiveConfiguration.Topic;
+import org.rale.agentkeys.EffectiveConfiguration.Value;
+import org.rale.agentkeys.SharedConfiguration;
+import org.rale.agentkeys.Traits;
+import org.rale.agentkeys.diagnosis.Comparison.Side;
+import org.rale.text.Shell;
+
+/**
+ * Writes the hint of one warning. Its commands give the successor what the primary has, since
+ * applications depend on that. For authorities and revocation lists it only names the files,
+ * because a copy in the wrong direction would admit somebody.
+ */
+final class DifferenceRemedy {
+  /** The agent's settings that rale-pg config set takes. */
+  private static final Set<String> SHARED_BY_AGENTS =
+      Set.of(
+          "synchronous_mode",
+          "failover",
+          Traits.PAUSE_TOLERANCE,
+          "health_timeout",
+          "stall_timeout",
+          "primary_start_timeout",
+          "slot_timeout",
+          "maximum_lag");
+
+  /** ALTER SYSTEM takes these element by element, and would quote a whole list as one. */
+  private static final String QUOTED_LIST =
+      "search_path|temp_tablespaces|.*_preload_libraries|oauth_validator_libraries";
+
+  /** Stands for a value that is not in the store. */
+  private static final String PLACEHOLDER = "VALUE";
+
+  private final AgentReport primary;
+  private final AgentReport successor;
+  private final Comparison comparison;
+  private final boolean shared;
+
+  private final List<String> assignments = new ArrayList<>();
+  private final List<String> onPrimary = new ArrayList<>();
+  private final List<String> onSuccessor = new ArrayList<>();
+  private final Set<String> notes = new LinkedHashSet<>();
+  private boolean reloads;
+
+  DifferenceRemedy(AgentReport primary, AgentReport successor, Comparison comparison) {
+    this.primary = primary;
+    this.successor = successor;
+    this.comparison = comparison;
+    this.shared = FailoverChanges.shares(primary) && FailoverChanges.shares(successor);
+  }
+
+  String of(List<Difference> differences) {
+    for (Difference each : differences) {
+      switch (each.kind()) {
+        case SETTING -> addSetting(each.name());
+        case AGENT_SETTING -> addAgentSetting(each.name());
+        case RULES -> addRules();
+        case MAPS -> addCopy(Topic.MAPS);
+        case AUTHORITIES -> addFiles(Topic.AUTHORITIES);
+        case REVOCATIONS -> addFiles(Topic.REVOCATIONS);
+      }
+    }
+    List<String> steps = new ArrayList<>();
+    if (!assignments.isEmpty()) {
+      steps.add("run rale-pg config set " + String.join(" ", assignments));
+    }
+    onPrimary.forEach(command -> steps.add("on %s, run %s".formatted(primary.name(), command)));
+    onSuccessor.forEach(command -> steps.add("on %s, run %s".formatted(successor.name(), command)));
+    steps.addAll(notes);
+    if (reloads || !onPrimary.isEmpty() || !onSuccessor.isEmpty()) {
+      steps.add("then run rale-pg reload --all");
+    }
+    return String.join("; ", steps);
+  }
+
+  private void addSetting(String name) {
+    Value wanted = comparison.primary().configuration().setting(name);
+    Value found = comparison.successor().configuration().setting(name);
+    if (origin(wanted) == Origin.AGENT || origin(found) == Origin.AGENT) {
+      notes.add("give both servers ssl_cert_file in rale-pg.conf, and restart the agent");
+      return;
+    } else if (wanted == null || wanted.origin() == Origin.DERIVED) {
+      remove(name, found);
+      return;
+    }
+    if (wanted.isDigest()) {
+      notes.add(
+          "%s stands for what SHOW gives for that setting on %s"
+              .formatted(PLACEHOLDER, primary.name()));
+    }
+    String value = wanted.isDigest() ? PLACEHOLDER : wanted.text();
+    if (!shared || !SharedConfiguration.isShareable(name)) {
+      onSuccessor.add(alterSystem(name, value));
+      return;
+    }
+    if (wanted.origin() != Origin.SHARED || found == null || found.origin() == Origin.SHARED) {
+      assignments.add(name + "=" + Shell.word(value));
+    }
+    // It would hide the next change of the shared value.
+    if (wanted.origin() == Origin.ALTER_SYSTEM) {
+      onPrimary.add(reset(name));
+    }
+    if (origin(found) == Origin.ALTER_SYSTEM || origin(found) == Origin.FILE) {
+      remove(name, found);
+    }
+  }
+
+  private static Origin origin(@Nullable Value value) {
+    return value == null ? Origin.DERIVED : value.origin();
+  }
+
+  private void remove(String name, @Nullable Value found) {
+    if (origin(found) == Origin.ALTER_SYSTEM) {
+      onSuccessor.add(reset(name));
+    } else if (found != null && found.file().startsWith("/")) {
+      String pattern = "/^\\s*%s[ \\t=]/Id".formatted(name.replace(".", "\\."));
+      onSuccessor.add(
+          "sed -i --follow-symlinks %s %s"
+              .formatted(Shell.quoted(pattern), Shell.word(found.file())));
+    } else {
+      notes.add("remove %s from postgresql.conf on %s".formatted(name, successor.name()));
+      reloads = true;
+    }
+  }
+
+  private static String reset(String name) {
+    return "ALTER SYSTEM RESET " + identifier(name);
+  }
+
+  private static String alterSystem(String name, String value) {
+    Stream<String> elements =
+        name.matches(QUOTED_LIST)
+            ? Stream.of(value.split(",(?=(?:[^\"]*\"[^\"]*\")*[^\"]*$)"))
+                .map(each -> each.strip().replaceAll("^\"|\"$", "").replace("\"\"", "\""))
+            : Stream.of(value);
+    String literals = elements.map(DifferenceRemedy::literal).collect(Collectors.joining(", "));
+    String statement = "ALTER SYSTEM SET %s = %s".formatted(identifier(name), literals);
+    // Before PostgreSQL 17, the session must know the name of an extension's setting.
+    return name.contains(".")
+        ? "SELECT set_config('%1$s', NULL, false) WHERE current_setting('%1$s', true) IS NULL and then, in the same session, %2$s"
+            .formatted(name, statement)
+        : statement;
+  }
+
+  /** A part of an extension's name may be a keyword, as in app.user. */
+  private static String identifier(String name) {
+    return name.contains(".") ? '"' + name + '"' : name;
+  }
+
+  private static String literal(String text) {
+    String quoted = "'" + text.replace("'", "''") + "'";
+    return text.contains("\\") ? "E" + quoted.replace("\\", "\\\\") : quoted;
+  }
+
+  private void addAgentSetting(String name) {
+    String value = comparison.primary().agentSettings().getOrDefault(name, "");
+    if (value.equals(FailoverChanges.NOT_SET)) {
+      value = comparison.successor().agentSettings().getOrDefault(name, "");
+    }
+    // BESIDE-0.9: its agents obey no shared value.
+    boolean obeyed = shared && !FailoverChanges.isOld(primary) && !FailoverChanges.isOld(successor);
+    if (obeyed && SHARED_BY_AGENTS.contains(name)) {
+      assignments.add(name + "=" + Shell.word(value));
+    } else if (name.equals("ttl")) {
+      notes.add("make ttl the same in each rale-pg.conf, and restart the agent");
+    } else {
+      notes.add("make %s the same in each rale-pg.conf".formatted(name));
+      reloads = true;
+    }
+  }
+
+  private void addRules() {
+    if (shared && importEndsIt()) {
+      notes.add("on %s, run rale-pg config import-rules --force".formatted(primary.name()));
+    } else {
+      addCopy(Topic.RULES);
+    }
+  }
+
+  /** An import changes no rule for replication, and none that the successor has of its own. */
+  private boolean importEndsIt() {
+    List<Entry> wanted = rules(comparison.primary());
+    List<Entry> found = rules(comparison.successor());
+    return wanted != null
+        && found != null
+        && comparison.primary().configuration().paths(Topic.RULES).size() == 1
+        && ids(wanted, Owner.RALE).equals(ids(found, Owner.RALE))
+        && ids(found, Owner.SERVER).isEmpty();
+  }
+
+  private static @Nullable List<Entry> rules(Side side) {
+    Entries file = side.configuration().files().get(Topic.RULES);
+    return file == null ? null : file.entries();
+  }
+
+  private static List<String> ids(List<Entry> rules, Owner owner) {
+    return rules.stream().filter(each -> each.owner() == owner).map(Entry::id).toList();
+  }
+
+  private void addCopy(Topic topic) {
+    List<String> from = comparison.primary().configuration().paths(topic);
+    List<String> to = comparison.successor().configuration().paths(topic);
+    Address address = primary.address();
+    if (from.size() != 1 || to.size() != 1 || address == null) {
+      addFiles(topic);
+      return;
+    }
+    String host = address.host().contains(":") ? "[" + address.host() + "]" : address.host();
+    onSuccessor.add(
+        "scp -- %s %s"
+            .formatted(Shell.word(host + ":" + from.getFirst()), Shell.word(to.getFirst())));
+  }
+
+  private void addFiles(Topic topic) {
+    notes.add(
+        "compare %s with %s, and correct what is wrong"
+            .formatted(files(comparison.primary(), topic), files(comparison.successor(), topic)));
+    reloads = true;
+  }
+
+  private static String files(Side side, Topic topic) {
+    return side.configuration().filesOf(topic) + " " + side.place();
+  }
+}
