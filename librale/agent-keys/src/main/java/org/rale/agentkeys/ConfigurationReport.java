@@ -22,6 +22,9 @@ import org.rale.protocol.JsonObject;
  * @param localRules the number of access rules that are neither shared nor for replication
  * @param hiddenRules warnings of the last rules in its pg_hba.conf that earlier ones hide
  * @param storeBehind whether its files have a later version than the store, as after a restore
+ * @param editedRules whether it leaves pg_hba.conf alone, because the block was edited or removed
+ * @param discarded the revision of the last {@link DiscardRequest} that it has dealt with; {@link
+ *     Text#UNKNOWN} if its release knows none
  */
 public record ConfigurationReport(
     Result current,
@@ -31,7 +34,9 @@ public record ConfigurationReport(
     List<LocalValue> localValues,
     long localRules,
     List<String> hiddenRules,
-    boolean storeBehind) {
+    boolean storeBehind,
+    boolean editedRules,
+    long discarded) {
   private static final int VERSION = 1;
   private static final int MAX_ERROR_CHARS = 1200;
   private static final int MAX_NAMES = 200;
@@ -115,6 +120,8 @@ public record ConfigurationReport(
         // BESIDE-0.9: without this, its commands refuse overrides for a site.
         .field("format", SharedConfiguration.VERSION)
         .field("store_behind", storeBehind)
+        .field("edited_rules", editedRules)
+        .field("discarded", discarded)
         .end();
   }
 
@@ -134,7 +141,9 @@ public record ConfigurationReport(
                   : List.of(),
               json.number("local_rules"),
               json.has("hidden_rules") ? json.texts("hidden_rules") : List.of(),
-              json.has("store_behind") && json.flag("store_behind"));
+              json.has("store_behind") && json.flag("store_behind"),
+              json.has("edited_rules") && json.flag("edited_rules"),
+              json.has("discarded") ? json.number("discarded") : Text.UNKNOWN);
     } catch (MalformedException e) {
       return null;
     }
@@ -154,7 +163,9 @@ public record ConfigurationReport(
   /** Describes what overrides the shared configuration; empty if nothing does. */
   public String overridesNote() {
     List<String> all = new ArrayList<>(overrides);
-    if (localRules > 0) {
+    if (editedRules) {
+      all.add("the edited pg_hba.conf");
+    } else if (localRules > 0) {
       all.add(localRules + (localRules == 1 ? " rule" : " rules") + " in pg_hba.conf");
     }
     return all.isEmpty()

@@ -141,7 +141,16 @@ class SharedConfigurationTest {
     assertThat(ConfigurationReport.parse(stored))
         .isEqualTo(
             new ConfigurationReport(
-                none, none, List.of(), List.of(), List.of(), 2, List.of(), false));
+                none,
+                none,
+                List.of(),
+                List.of(),
+                List.of(),
+                2,
+                List.of(),
+                false,
+                false,
+                Text.UNKNOWN));
   }
 
   @Test
@@ -165,7 +174,8 @@ class SharedConfigurationTest {
             new LocalValue("work_mem", "6MB", Source.ALTER_ROLE_ALL),
             new LocalValue("archive_command", "upload -p hunter2", Source.ALTER_SYSTEM));
     ConfigurationReport report =
-        new ConfigurationReport(none, none, List.of(), List.of(), values, 0, List.of(), true);
+        new ConfigurationReport(
+            none, none, List.of(), List.of(), values, 0, List.of(), true, true, 7);
     // BESIDE-0.9: its commands look for this.
     assertThat(report.encode()).contains("\"format\":3");
     assertThat(report.encode()).contains("6MB").doesNotContain("hunter2");

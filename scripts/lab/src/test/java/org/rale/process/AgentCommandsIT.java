@@ -448,7 +448,8 @@ class AgentCommandsIT {
       var none = ConfigurationReport.Result.NONE;
       put(
           ConfigurationReport.path(server),
-          new ConfigurationReport(none, none, List.of(), List.of(), List.of(), 0, List.of(), false)
+          new ConfigurationReport(
+                  none, none, List.of(), List.of(), List.of(), 0, List.of(), false, false, 0)
               .encode());
     }
     String restore = "restore --to latest --repository " + home;

@@ -15,8 +15,10 @@ import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.ConfigurationReport;
+import org.rale.agentkeys.DiscardRequest;
 import org.rale.agentkeys.SharedConfiguration;
 import org.rale.agentkeys.SiteUnion;
+import org.rale.agentkeys.Text;
 import org.rale.client.connection.Deadline;
 import org.rale.client.output.Failure;
 import org.rale.pg.server.configuration.SecretCipher;
@@ -87,6 +89,39 @@ public final class ConfigurationChange {
               + " leave those servers out, use --force.");
     } else if (servers.isEmpty()) {
       throw Failure.failed("no server is running that could test the change", "See rale-pg list.");
+    }
+  }
+
+  /** Returns the running servers that take part. */
+  public List<String> servers() {
+    return List.copyOf(servers);
+  }
+
+  /**
+   * Has servers put the shared rules back into an edited pg_hba.conf, and returns their reports.
+   *
+   * @param onlyEquivalent whether to spare a file that has other rules than the shared ones
+   */
+  public Map<String, ConfigurationReport> discardEdits(List<String> names, boolean onlyEquivalent)
+      throws Failure, InterruptedException {
+    try (RequestLease lease = new RequestLease(admin)) {
+      if (!store.request(new DiscardRequest(0, names, onlyEquivalent), lease.id())) {
+        throw Failure.failed("another command is discarding edits", "Try again in half a minute.");
+      }
+      long revision = store.discardRequest().revision();
+      Map<String, ConfigurationReport> reports =
+          await(
+              "apply",
+              // BESIDE-0.9: its agents overwrite an edit unasked, and confirm nothing.
+              report -> report.discarded() == revision || report.discarded() == Text.UNKNOWN,
+              lease::keepAlive);
+      reports.keySet().retainAll(names);
+      List<String> errors = errors(reports, ConfigurationReport::current);
+      if (!errors.isEmpty()) {
+        throw Failure.failed("not every server has applied the shared rules", "See rale-pg check.")
+            .with(errors);
+      }
+      return reports;
     }
   }
 

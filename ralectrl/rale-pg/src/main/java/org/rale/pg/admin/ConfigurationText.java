@@ -57,7 +57,8 @@ public final class ConfigurationText {
     lines.addAll(List.of("", RULES));
     lines.addAll(
         shared.rules().isEmpty()
-            ? List.of("# Each server has its own rules. To share them, run rale-pg config import.")
+            ? List.of(
+                "# Each server has its own rules. To share them, run rale-pg config import-rules.")
             : shared.rules());
     return String.join("\n", lines) + "\n";
   }

@@ -20,6 +20,7 @@ import org.rale.pg.host.Runner;
 import org.rale.pg.managers.ServerConfiguration;
 import org.rale.pg.server.configuration.AccessRule;
 import org.rale.pg.server.configuration.Isolation;
+import org.rale.pg.server.configuration.RulesRecord;
 import org.rale.pg.server.configuration.SharedBlock;
 import org.rale.pg.server.data.Staging;
 import org.rale.text.Assignments;
@@ -70,6 +71,7 @@ final class RestoredSettings {
               .map(rule -> rule.text() + "\n")
               .collect(Collectors.joining());
       write(rules, forStandbys + restored);
+      Disk.deleteEntry(RulesRecord.path(rules));
     }
     return directory;
   }

@@ -1,8 +1,5 @@
 package org.rale.pg.cli;
 
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -10,6 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -18,11 +16,9 @@ import org.rale.agentkeys.ConfigurationReport;
 import org.rale.agentkeys.SharedConfiguration;
 import org.rale.agentkeys.Text;
 import org.rale.agentkeys.diagnosis.FailoverChanges;
-import org.rale.client.config.ConfigFile;
 import org.rale.client.output.Failure;
 import org.rale.client.syntax.Option;
 import org.rale.client.syntax.ProgramSyntax;
-import org.rale.client.syntax.ValueParser;
 import org.rale.pg.admin.ChangeReview;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.admin.ConfigurationChange;
@@ -37,15 +33,25 @@ import org.rale.pg.server.configuration.SecretCipher;
 import org.rale.pg.server.configuration.Secrets;
 import org.rale.pg.setup.LocalCipher;
 import org.rale.pg.store.ConfigurationStore;
-import org.rale.proc.CallerEnvironment;
-import org.rale.settings.ConfigProblem;
-import org.rale.settings.EditorText;
-import org.rale.settings.Place;
 
 /** Carries out the actions of the {@link ConfigCommand}. */
 final class ConfigActions {
-  private static final List<String> ACTIONS =
-      List.of("show", "set", "reset", "edit", "apply", "import", "history", "rollback", "unite");
+  static final List<String> ACTIONS =
+      List.of(
+          "show",
+          "set",
+          "reset",
+          "add-rule",
+          "remove-rule",
+          "edit",
+          "apply",
+          "import",
+          "import-rules",
+          "discard-edits",
+          "unshare-rules",
+          "history",
+          "rollback",
+          "unite");
 
   private final ParsedCommand arguments;
   private final Terminal terminal;
@@ -55,9 +61,8 @@ final class ConfigActions {
   private final String action;
   private final List<String> operands;
   private final ConfigOutput output;
-
-  /** The editor's file, which is kept unless the change succeeds. */
-  private @Nullable Path edited;
+  private final RuleActions rules;
+  private final ConfigEditor editor;
 
   private @Nullable SecretCipher cipher;
 
@@ -84,6 +89,8 @@ final class ConfigActions {
             terminal,
             arguments.json(),
             /* partOfOther= */ overrides == ConfigCompletion.Overrides.FAIL);
+    this.rules = new RuleActions(arguments, output);
+    this.editor = new ConfigEditor(terminal);
   }
 
   void run(ClusterAdmin admin) throws Failure, InterruptedException {
@@ -99,9 +106,7 @@ final class ConfigActions {
       }
     } catch (Failure e) {
       output.failure(e);
-      if (edited != null) {
-        terminal.note("your edit is kept in " + edited + ", for rale-pg config apply");
-      }
+      editor.changeFailed();
       throw e;
     }
     if (ineffective.isPresent()) {
@@ -124,6 +129,14 @@ final class ConfigActions {
     return !action.equals("show") && !action.equals("history");
   }
 
+  private boolean imports() {
+    return action.equals("import") || action.equals("import-rules");
+  }
+
+  private boolean changesOneRule() {
+    return action.equals("add-rule") || action.equals("remove-rule");
+  }
+
   private void checkUsage() throws Failure {
     if (!ACTIONS.contains(action)) {
       throw Failure.usage(
@@ -139,6 +152,11 @@ final class ConfigActions {
               operands.isEmpty() || operands.stream().anyMatch(word -> word.contains("="))
                   ? "one or more names of settings"
                   : "";
+          case "add-rule", "remove-rule" -> {
+            var _ = RuleActions.rule(arguments, operands);
+            yield "";
+          }
+          case "discard-edits" -> operands.isEmpty() ? "one or more names of servers" : "";
           case "apply" -> operands.size() == 1 ? "" : "one FILE";
           case "show", "rollback" ->
               operands.isEmpty() || (operands.size() == 1 && Text.number(operands.get(0)) >= 0)
@@ -151,8 +169,9 @@ final class ConfigActions {
     }
     if (arguments.has(ConfigCommand.THIS_SITE)
         && !action.equals("set")
-        && !action.equals("reset")) {
-      throw arguments.usage("--this-site is only for config set and config reset");
+        && !action.equals("reset")
+        && !changesOneRule()) {
+      throw arguments.usage("--this-site is only for config set, reset, add-rule and remove-rule");
     }
     for (Option option :
         List.of(ConfigCommand.RESTART, CommonOptions.DRY_RUN, CommonOptions.FORCE)) {
@@ -177,9 +196,11 @@ final class ConfigActions {
           decrypted(stored), operands.isEmpty() ? AgentConfig.current(admin, output) : Map.of());
     } else if (AgentConfig.handles(action, operands)) {
       ineffective = new AgentConfig(arguments, output, operands).run(admin);
+    } else if (action.equals("discard-edits")) {
+      rules.discardEdits(admin, operands);
     } else {
       TwoSiteConfig sites = new TwoSiteConfig(admin, settings, output, cipher);
-      ConfigurationStore.Stored base = sites.base(/* imports= */ action.equals("import"));
+      ConfigurationStore.Stored base = sites.base(imports());
       if (!action.equals("unite")) {
         change(admin, base, sites, wanted(admin, decrypted(base.version()), sites));
       } else if (!sites.writes()) {
@@ -187,7 +208,7 @@ final class ConfigActions {
       } else {
         sites.uniteAtWritingSite(decrypted(base.version()), arguments);
       }
-      deleteEdited();
+      editor.changeEnded(arguments.has(CommonOptions.DRY_RUN));
     }
   }
 
@@ -260,6 +281,13 @@ final class ConfigActions {
     // The reports on a new version are up to date.
     Map<String, ConfigurationReport> reports =
         change.awaitApplied(difference.isEmpty() ? given : Set.of());
+    if (imports() && next.effective().rules().equals(present.effective().rules())) {
+      // An edit that has removed only the markers leaves the version as it is.
+      reports = change.discardEdits(change.servers(), /* onlyEquivalent= */ true);
+    }
+    if (changesOneRule() || !next.effective().rules().equals(present.effective().rules())) {
+      RuleActions.requireInForce(reports);
+    }
     if (concernsRules) {
       reports.forEach((server, report) -> output.warn(server, report.hiddenRules()));
     }
@@ -362,30 +390,52 @@ final class ConfigActions {
         known.add(base);
         return sites.rolledBack(base, version(known, number));
       }
-      case "import" -> {
-        requireAlike(admin);
-        return ConfigurationText.ofServer(Settings.read(settings.serverFile()), base);
+      case "add-rule" -> {
+        return rules.add(base, RuleActions.rule(arguments, operands));
+      }
+      case "remove-rule" -> {
+        return rules.remove(base, RuleActions.rule(arguments, operands));
+      }
+      case "unshare-rules" -> {
+        output.progress("each server keeps the rules that it has now, as its own");
+        return base.with(shared, List.of());
+      }
+      case "import", "import-rules" -> {
+        requireAlike(admin, base);
+        SharedConfiguration local =
+            ConfigurationText.ofServer(Settings.read(settings.serverFile()), base);
+        return action.equals("import") ? local : base.with(shared, local.rules());
       }
       default -> {
         String file =
             action.equals("edit")
-                ? edit(base, admin.state().site().isPaired()).toString()
+                ? editor
+                    .edit(ConfigurationText.format(base, admin.state().site().isPaired()))
+                    .toString()
                 : operands.get(0);
-        return ConfigurationText.parse(file, read(file), base);
+        return ConfigurationText.parse(file, editor.read(file), base);
       }
     }
     return base.with(shared, base.rules())
         .with(base.overrides().with(own, base.overrides().rules()));
   }
 
-  /** An import would silently replace what the other servers have. */
-  private void requireAlike(ClusterAdmin admin) throws Failure {
-    Set<String> differing = FailoverChanges.ofImport(admin.state());
+  /**
+   * An import would silently replace what the other servers have. Once the rules are shared, it
+   * replaces neither a server's own rules nor its edits.
+   */
+  private void requireAlike(ClusterAdmin admin, SharedConfiguration base) throws Failure {
+    Set<String> differing = new TreeSet<>(FailoverChanges.ofImport(admin.state()));
+    differing.removeIf(name ->
+        name.equals("pg_hba.conf") ? !base.rules().isEmpty() : action.equals("import-rules"));
     if (!differing.isEmpty() && !arguments.force()) {
       throw Failure.failed(
           "the servers differ in " + String.join(", ", differing),
-          "See rale-pg status, and make them the same. An import does not end a difference that"
-              + " comes from ALTER SYSTEM, or from a setting that only another server has.");
+          action.equals("import-rules")
+              ? "Make the files the same, or add --force to give all servers the rules of this one."
+              : "See rale-pg status, and make them the same. An import does not end a difference"
+                  + " that comes from ALTER SYSTEM, or from a setting that only another server"
+                  + " has.");
     }
   }
 
@@ -398,46 +448,5 @@ final class ConfigActions {
             .findAny()
             .orElseThrow(
                 () -> Failure.failed("there is no such version", "See rale-pg config history."));
-  }
-
-  private String read(String file) throws Failure {
-    List<ConfigProblem> problems = new ArrayList<>();
-    try {
-      Optional<String> text =
-          file.equals("-")
-              ? EditorText.read(terminal.in(), new Place("standard input", 0), problems)
-              : EditorText.read(ValueParser.path("FILE", file), "Check its name.", problems);
-      return text.orElseThrow(() -> ConfigFile.invalid(problems.get(0)));
-    } catch (IOException e) {
-      throw Failure.failed("could not read standard input: " + e.getMessage(), null);
-    }
-  }
-
-  private Path edit(SharedConfiguration base, boolean paired) throws Failure, InterruptedException {
-    try {
-      Path file = Files.createTempFile("rale-pg-", ".conf");
-      Files.writeString(file, ConfigurationText.format(base, paired));
-      edited = file;
-      ProcessBuilder editor =
-          new ProcessBuilder(
-                  "sh", "-c", "exec ${VISUAL:-${EDITOR:-vi}} \"$1\"", "sh", file.toString())
-              .inheritIO();
-      CallerEnvironment.restoreLocale(editor.environment());
-      if (editor.start().waitFor() != 0) {
-        throw Failure.failed(
-            "the editor has failed, so nothing was changed", "Set EDITOR to choose another.");
-      }
-      return file;
-    } catch (IOException e) {
-      throw Failure.failed(
-          "could not run the editor: " + e.getMessage(),
-          "Use rale-pg config show and apply instead.");
-    }
-  }
-
-  private void deleteEdited() {
-    if (edited != null && (arguments.has(CommonOptions.DRY_RUN) || !edited.toFile().delete())) {
-      terminal.note("your edit is kept in " + edited);
-    }
   }
 }

@@ -20,7 +20,8 @@ final class ConfigCommand extends ClusterCommand {
       Option.flag("Restart the servers one by one if a setting needs that.", "--restart");
 
   static final Option THIS_SITE =
-      Option.flag("For set and reset: override the value at this one of two sites.", "--this-site");
+      Option.flag(
+          "For a setting or a rule: change it only at this one of two sites.", "--this-site");
 
   @Override
   public Syntax syntax() {
@@ -40,7 +41,8 @@ final class ConfigCommand extends ClusterCommand {
                 + " -= removes one. A reset that weakens synchronous_mode needs --force."),
         new Syntax.Positions(
             "ACTION",
-            "show [VERSION], set NAME=VALUE..., reset NAME..., edit, apply FILE|-, import,"
+            "show [VERSION], set NAME=VALUE..., reset NAME..., add-rule RULE, remove-rule RULE,"
+                + " edit, apply FILE|-, import, import-rules, discard-edits NODE..., unshare-rules,"
                 + " history, rollback [VERSION], or unite."),
         List.of(YES, DRY_RUN, THIS_SITE, RESTART, SWITCHOVER, FORCE, OUTPUT, RALED_CONFIG));
   }

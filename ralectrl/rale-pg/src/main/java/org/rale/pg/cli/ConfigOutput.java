@@ -155,6 +155,14 @@ record ConfigOutput(
     }
   }
 
+  void discarded(SharedConfiguration version, boolean changed, String summary) {
+    if (json) {
+      print(result(version, changed, List.of()));
+    } else {
+      line(summary);
+    }
+  }
+
   void failure(Failure failure) {
     if (json) {
       print(begin().field("error", failure.sentence()));

@@ -87,8 +87,8 @@ record TwoSiteConfig(
           "nothing was changed: this site takes its settings and access rules from the writing"
               + " site",
           "Make the change at the writing site. To override a value here, run rale-pg config set"
-              + " --this-site NAME=VALUE. To add a rule here, run rale-pg config edit, and put it"
-              + " below [pg_hba.conf of this site].");
+              + " --this-site NAME=VALUE. To add a rule here, run rale-pg config add-rule"
+              + " --this-site RULE.");
     }
     for (String name : next.overrides().settings().keySet()) {
       if (SharedConfiguration.belongsToSite(name)) {
@@ -101,7 +101,7 @@ record TwoSiteConfig(
         && !present.overrides().rules().containsAll(next.overrides().rules())) {
       throw Failure.failed(
           "a site can add rules only to shared ones, and each server has its own",
-          "Run rale-pg config import at the writing site first.");
+          "Run rale-pg config import-rules at the writing site first.");
     }
   }
 

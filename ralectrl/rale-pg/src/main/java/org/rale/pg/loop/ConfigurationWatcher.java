@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.ConfigurationReport;
 import org.rale.agentkeys.ConfigurationReport.Result;
+import org.rale.agentkeys.DiscardRequest;
 import org.rale.agentkeys.Key;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
@@ -20,6 +21,7 @@ import org.rale.client.output.Failure;
 import org.rale.pg.config.Settings;
 import org.rale.pg.config.StoreSettings;
 import org.rale.pg.host.RemoteSite;
+import org.rale.pg.server.configuration.RulesUpdate.Consent;
 import org.rale.pg.server.configuration.SharedFiles;
 import org.rale.pg.site.SiteSharing;
 import org.rale.pg.store.ClusterStore;
@@ -63,6 +65,9 @@ final class ConfigurationWatcher {
   private Result proposal = Result.NONE;
   private int failures;
   private long reportedOn;
+
+  /** The revision of the last request to discard edits that was dealt with. */
+  private long discarded;
 
   private record Connection(StoreSettings settings, StoreChannel channel, StoreWatch watch) {}
 
@@ -181,7 +186,9 @@ final class ConfigurationWatcher {
       sites.observe(cluster);
       ConfigurationStore.Stored stored = sites.receive(cluster, store);
       version = stored.version();
-      if (stored.revision() != current.revision()) {
+      DiscardRequest request = store.discardRequest();
+      Consent consent = consentIn(request);
+      if (stored.revision() != current.revision() || consent != Consent.NONE) {
         failures = 0;
       }
       if (stored.revision() == 0) {
@@ -192,10 +199,12 @@ final class ConfigurationWatcher {
         current = Result.NONE;
         failed = false;
       } else if (failures <= TOLERATED_FAILURES || failures % ROUNDS_PER_RETRY == 0) {
-        SharedFiles.Outcome outcome = files.apply(new RemoteSite.Shared(version, stored.seal()));
+        SharedFiles.Outcome outcome =
+            files.apply(new RemoteSite.Shared(version, stored.seal()), consent);
         current = new Result(stored.revision(), outcome.reason());
         failed = outcome instanceof SharedFiles.Outcome.Failed;
       }
+      discarded = request.revision();
       if (sites.isDue()) {
         String lasting = failed && failures >= TOLERATED_FAILURES ? current.error() : "";
         sites.publish(
@@ -213,22 +222,48 @@ final class ConfigurationWatcher {
     }
     failures = failed ? failures + 1 : 0;
     warn();
-    return files.report(version, current, proposal);
+    return files.report(version, current, proposal, discarded);
+  }
+
+  /** A request counts once, so that it spares an edit that is made while its lease runs out. */
+  private Consent consentIn(DiscardRequest request) {
+    if (request.revision() == discarded || !request.servers().contains(settings.node())) {
+      return Consent.NONE;
+    }
+    return request.onlyEquivalent() ? Consent.DISCARD_EQUIVALENT : Consent.DISCARD;
   }
 
   private void warn() {
-    List<Problem> found =
-        failures <= TOLERATED_FAILURES
-            ? List.of()
-            : List.of(
-                Problem.of(
-                    ProblemCode.SHARED_CONFIGURATION_NOT_APPLIED,
-                    "the shared configuration is not applied here (" + current.error() + ")",
-                    remedy()));
+    List<Problem> found = List.of();
+    if (failures > TOLERATED_FAILURES) {
+      found =
+          List.of(
+              Problem.of(
+                  ProblemCode.SHARED_CONFIGURATION_NOT_APPLIED,
+                  "the shared configuration is not applied here (" + current.error() + ")",
+                  remedy()));
+    } else if (files.hasEditedRules()) {
+      found =
+          List.of(
+              Problem.of(
+                  ProblemCode.SHARED_CONFIGURATION_NOT_APPLIED,
+                  SharedFiles.EDITED_RULES + ", so the agent leaves that file alone",
+                  remedyForEdit()));
+    }
     if (warnings.isEmpty()) {
       found.forEach(problem -> log.warn(problem.text()));
     }
     warnings = found;
+  }
+
+  private String remedyForEdit() {
+    String discard = "to discard the edit, run rale-pg config discard-edits " + settings.node();
+    return sites.receives()
+        ? discard
+            + "; to keep a rule, add it with rale-pg config add-rule --this-site afterwards; to"
+            + " stop sharing, run rale-pg config unshare-rules at the writing site"
+        : "to import its rules for all servers, run rale-pg config import-rules on %s; %s; to stop sharing rules, run rale-pg config unshare-rules"
+            .formatted(settings.node(), discard);
   }
 
   private String remedy() {

@@ -20,6 +20,7 @@ import org.rale.pg.host.Runner;
 import org.rale.pg.managers.ServerConfiguration;
 import org.rale.pg.server.configuration.AccessRule;
 import org.rale.pg.server.configuration.ArchiveCommand;
+import org.rale.pg.server.configuration.RulesRecord;
 import org.rale.pg.server.configuration.SharedBlock;
 import org.rale.pg.server.configuration.SharedFiles;
 import org.rale.pg.server.configuration.SiteHbaLine;
@@ -77,6 +78,8 @@ final class CopiedSiteSettings {
           copy.resolve("postgresql.conf"),
           text -> SharedBlock.movedToEnd(text + OVERRIDES + library));
     }
+    // The other site's record would take this site's block for an edit.
+    Disk.deleteEntry(RulesRecord.path(copy.resolve("pg_hba.conf")));
     List<String> own = replicationRules(host.settings());
     edit(copy.resolve("pg_hba.conf"), text -> withRules(adopted.apply(text), own));
     Optional<SharedConfiguration> version = SharedFiles.forCopy(host, runner, copy);

@@ -21,6 +21,7 @@ import org.rale.owner.FileErrors;
 import org.rale.owner.Root;
 import org.rale.pg.host.Disk;
 import org.rale.pg.server.configuration.AccessRule;
+import org.rale.pg.server.configuration.InitialRules;
 import org.rale.pg.store.ClusterStore;
 import org.rale.request.Secret;
 import org.rale.settings.EditorText;
@@ -33,12 +34,6 @@ record AccessSetup(
   private static final SecureRandom RANDOM = new SecureRandom();
 
   private static final Path PACKAGED_AUTHORITY = Path.of("/var/lib/rale/tls");
-  private static final String CLIENT_RULES =
-      """
-      local   all         all                 peer
-      local   replication all                 peer
-      %-7s all         all         all     scram-sha-256
-      """;
 
   /** A certificate, by the prefix of its settings. */
   private record Identity(String prefix, String kind, String name, String hosts) {}
@@ -328,9 +323,10 @@ record AccessSetup(
     draft.set("hba_file", draft.home.resolve("initial_pg_hba.conf"));
     Path file = draft.path("hba_file");
     if (file.isAbsolute() && !Files.exists(file)) {
-      String clients =
-          CLIENT_RULES.formatted(draft.get("ssl_cert_file").isEmpty() ? "host" : "hostssl");
-      put(file, replicationRules() + "\n# Clients.\n" + clients);
+      boolean tls = !draft.get("ssl_cert_file").isEmpty();
+      put(
+          file,
+          replicationRules() + InitialRules.text(tls, draft.settings().sharedConfiguration()));
     } else if (draft.fresh && !postgres.read(file).contains(replicationRules())) {
       throw Failure.failed(
           file + " exists, and lacks the rules for replication", "Remove it, and run this again.");

@@ -118,6 +118,10 @@ final class SetupExecutor {
         && state.holder().equals(draft.get("node"))) {
       waiter.forPassword(programs);
     }
+    FirstSharedRules rules = new FirstSharedRules(context, draft);
+    if (plan.createsDatabase()) {
+      rules.awaitApplied();
+    }
     if (plan.review() != null) {
       plan.review().verify(listener);
     }
@@ -130,7 +134,11 @@ final class SetupExecutor {
     boolean created = draft.fresh && adoption == null && state.holder().equals(draft.get("node"));
     Summary.Origin origin = created ? Summary.Origin.CREATED : Summary.Origin.EXISTING;
     Summary summary =
-        new Summary(draft.settings(), state, patroni != null ? Summary.Origin.PATRONI : origin);
+        new Summary(
+            draft.settings(),
+            state,
+            patroni != null ? Summary.Origin.PATRONI : origin,
+            rules.needImport(adoption != null));
     if (patroni == null
         && adoption != null
         && Program.PATRONI.hasUsed(adoption.database().data())) {
@@ -171,8 +179,11 @@ final class SetupExecutor {
         new ConfigurationStore(raled, draft.get("cluster")).deleteAll();
       }
     }
-    if (plan.founds() && plan.databases().version() == Installation.NEWEST) {
+    if (plan.founds() && plan.databases().adoption() != null) {
+      new FirstSharedRules(context, draft).withdraw();
+    } else if (plan.createsDatabase()) {
       access.provideRules();
+      new FirstSharedRules(context, draft).store();
       // The mark of an earlier database would make the new one follow that database's other site.
       Path site = new SiteDirectory(draft.path("data_directory")).path();
       if (Files.exists(site) && !context.service(draft).isRunning()) {

@@ -17,4 +17,9 @@ record SetupPlan(
     @Nullable InheritedSettings inherited,
     Founder founder,
     boolean founds,
-    boolean certificates) {}
+    boolean certificates) {
+
+  boolean createsDatabase() {
+    return founds && databases.version() == Installation.NEWEST;
+  }
+}

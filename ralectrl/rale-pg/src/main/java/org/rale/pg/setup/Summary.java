@@ -16,8 +16,9 @@ import org.rale.protocol.JsonLine;
  * What a finished set-up tells the user.
  *
  * @param origin decides which next steps are advised
+ * @param ownRules whether this server's access rules could be shared, and are not
  */
-public record Summary(Settings settings, ClusterState state, Origin origin) {
+public record Summary(Settings settings, ClusterState state, Origin origin, boolean ownRules) {
   /** Where this server's database has come from. */
   public enum Origin {
     /** This run has created it, so it has no roles for applications. */
@@ -104,6 +105,18 @@ public record Summary(Settings settings, ClusterState state, Origin origin) {
     }
     text.append("\nThis server's postgresql.conf and pg_hba.conf are in ");
     text.append(settings.dataDirectory()).append(".\n");
+    if (ownRules) {
+      text.append(
+          origin == Origin.PATRONI
+              ? "To keep the access rules the same on all servers, run this when all are taken"
+                  + " over:\n"
+              : "To keep the access rules the same on all servers, run on the primary:\n");
+      text.append("  rale-pg config import-rules --yes\n");
+    } else if (settings.sharedConfiguration()) {
+      text.append(
+          "All servers share the access rules. Change them with rale-pg config add-rule,"
+              + " remove-rule or edit.\n");
+    }
     return text
         + (origin == Origin.PATRONI
             ? "When this command has finished on all servers, run ralectrl DOCTOR.\n"

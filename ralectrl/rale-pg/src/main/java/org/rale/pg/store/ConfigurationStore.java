@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.BackupPolicy;
+import org.rale.agentkeys.DiscardRequest;
 import org.rale.agentkeys.Order;
 import org.rale.agentkeys.SharedConfiguration;
 import org.rale.agentkeys.SharedNames;
@@ -145,6 +146,28 @@ public final class ConfigurationStore {
             .put(SharedConfiguration.CURRENT, value, 0)
             .put(proposal.version().historyPath(), value, 0)
             .delete(SharedConfiguration.PROPOSAL));
+  }
+
+  /** Stores the first version untested, and returns false if the key is not at this revision. */
+  public boolean putFirst(SharedConfiguration first, long revision) throws Failure {
+    return keys.write(
+        new Update(List.of(new Update.Condition(SharedConfiguration.CURRENT, revision)), List.of())
+            .put(SharedConfiguration.CURRENT, first.encode(), 0)
+            .put(first.historyPath(), first.encode(), 0));
+  }
+
+  public DiscardRequest discardRequest() throws Failure {
+    return DiscardRequest.parse(
+        keys.getExact(List.of(DiscardRequest.PATH))
+            .getOrDefault(DiscardRequest.PATH, StoredValue.ABSENT));
+  }
+
+  /** Stores a request, and returns false if its key is not at the request's revision. */
+  public boolean request(DiscardRequest request, long lease) throws Failure {
+    return keys.write(
+        new Update(
+                List.of(new Update.Condition(DiscardRequest.PATH, request.revision())), List.of())
+            .put(DiscardRequest.PATH, request.encode(), lease));
   }
 
   /**

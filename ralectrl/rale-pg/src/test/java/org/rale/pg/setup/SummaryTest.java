@@ -26,7 +26,7 @@ class SummaryTest {
     values.put("failover", "fast");
     values.putAll(changes);
     Settings settings = Settings.of(SettingsFile.of(Path.of("rale-pg.conf"), values));
-    return new Summary(settings, state, Summary.Origin.EXISTING).text();
+    return new Summary(settings, state, Summary.Origin.EXISTING, false).text();
   }
 
   @Test

@@ -201,9 +201,9 @@ final class SiteExchangeTest {
     ConfigurationReport.Result none = ConfigurationReport.Result.NONE;
     ConfigurationReport.Result failed = new ConfigurationReport.Result(7, "any");
 
-    assertThat(files.report(earlier, failed, none).storeBehind()).isTrue();
-    assertThat(files.report(later, failed, none).storeBehind()).isFalse();
-    assertThat(files.report(SharedConfiguration.NONE, none, none).storeBehind()).isFalse();
+    assertThat(files.report(earlier, failed, none, 0).storeBehind()).isTrue();
+    assertThat(files.report(later, failed, none, 0).storeBehind()).isFalse();
+    assertThat(files.report(SharedConfiguration.NONE, none, none, 0).storeBehind()).isFalse();
   }
 
   @Test

@@ -3,6 +3,7 @@ package org.rale.pg.server.configuration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -67,7 +68,7 @@ public record AccessRule(
     return lines.stream().map(AccessRule::parse).toList();
   }
 
-  static AccessRule parse(String text) {
+  public static AccessRule parse(String text) {
     List<String> fields = fields(text);
     List<String> plain = fields.stream().map(AccessRule::unquoted).toList();
     List<String> transports = fields.size() < 4 ? null : TRANSPORTS.get(plain.get(0));
@@ -90,6 +91,14 @@ public record AccessRule(
     return FIELD.matcher(text).results().map(field -> field.group(1)).toList();
   }
 
+  /** Returns the words of a line of pg_hba.conf or pg_ident.conf, without their quotes. */
+  static List<String> words(String text) {
+    return fields(text).stream()
+        .flatMap(field -> TOKEN.matcher(field).results())
+        .map(token -> unquoted(token.group()))
+        .toList();
+  }
+
   /** Quotes make a keyword a name, but not a regular expression. */
   private static List<String> names(String field, String keywords) {
     return TOKEN
@@ -106,6 +115,22 @@ public record AccessRule(
 
   private static String unquoted(String token) {
     return token.replace("\"", "");
+  }
+
+  /** Returns false for a line that is malformed, or that includes a file. */
+  public boolean isComplete() {
+    return !transports.isEmpty();
+  }
+
+  /** Returns the user name map that it needs, if any. */
+  public Optional<String> map() {
+    List<String> fields = fields(text);
+    return fields.stream()
+        .skip(fields.size() - method.size() + 1L)
+        .flatMap(field -> words(field).stream())
+        .filter(option -> option.startsWith("map=") && !option.equals("map="))
+        .map(option -> option.substring("map=".length()))
+        .reduce((_, later) -> later);
   }
 
   public boolean rejects() {
@@ -184,9 +209,12 @@ public record AccessRule(
 
   /** Returns whether it surely matches every connection that the other matches. */
   boolean covers(AccessRule other) {
-    return !other.transports.isEmpty()
-        && network.contains(other.network)
-        && transports.containsAll(other.transports)
+    return other.isComplete() && transports.containsAll(other.transports) && coversClientsOf(other);
+  }
+
+  /** Like {@link #covers}, whatever the transports. */
+  boolean coversClientsOf(AccessRule other) {
+    return network.contains(other.network)
         && includes(databases, other.databases)
         && includes(users, other.users);
   }

@@ -4,6 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -110,11 +111,20 @@ public final class SharedBlock {
       return withoutMarkers(file);
     }
     return replace(
-        file,
-        isIn(file) ? "" : keptAbove(file, shared, replicationUser),
-        block(
-            ": edits here are overwritten. Rules above this block take precedence.",
-            shared.rules()));
+        file, isIn(file) ? "" : keptAbove(file, shared, replicationUser), ofRules(shared.rules()));
+  }
+
+  /** Returns the block for pg_hba.conf. */
+  static String ofRules(List<String> rules) {
+    return block(
+        ": change these with rale-pg config add-rule, remove-rule or edit. Rules above take"
+            + " precedence.",
+        rules);
+  }
+
+  /** Returns the rules in the block of a pg_hba.conf, if it has one. */
+  static Optional<List<String>> rulesIn(String file) {
+    return BLOCK.matcher(file).results().findFirst().map(block -> rules(block.group()));
   }
 
   private static String keptAbove(String file, SharedConfiguration shared, String replicationUser) {
@@ -168,6 +178,12 @@ public final class SharedBlock {
   static String above(String file) {
     Matcher block = BLOCK.matcher(file);
     return block.find() ? file.substring(0, block.start()) : file;
+  }
+
+  /** Returns the text after the block; empty if the file has none. */
+  static String below(String file) {
+    Matcher block = BLOCK.matcher(file);
+    return block.find() ? file.substring(block.end()) : "";
   }
 
   public static boolean isIn(String file) {

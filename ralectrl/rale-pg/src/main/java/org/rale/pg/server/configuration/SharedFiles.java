@@ -27,6 +27,7 @@ import org.rale.pg.host.Processes;
 import org.rale.pg.host.RemoteSite;
 import org.rale.pg.host.Runner;
 import org.rale.pg.managers.ServerConfiguration;
+import org.rale.pg.server.configuration.RulesUpdate.Consent;
 import org.rale.pg.server.session.SqlSession;
 
 /**
@@ -35,11 +36,14 @@ import org.rale.pg.server.session.SqlSession;
  *
  * <p>If the store loses its versions, the shared lines stay, as the server's own. If it is restored
  * to an earlier version, the files stay too, and {@code check} warns until you run {@code rale-pg
- * config import}.
+ * config import}. {@link RulesUpdate} decides about a pg_hba.conf that was edited.
  */
 public final class SharedFiles {
   public static final String NOT_GENUINE =
       "the version that is stored as the other site's was not stored by a server of this database";
+
+  public static final String EDITED_RULES =
+      "the block of shared rules in its pg_hba.conf was edited or removed";
 
   private static final long RELOAD_MS = 5000;
 
@@ -60,6 +64,14 @@ public final class SharedFiles {
 
   private List<String> hiddenRules = List.of();
   private boolean reloadDue;
+
+  /** The rules of the current version, and those of the last proposal that has changed them. */
+  private List<String> currentRules = List.of();
+
+  private List<String> proposedRules = List.of();
+
+  /** Whether pg_hba.conf was left alone at the last attempt. */
+  private boolean editedRules;
 
   /** The last version from the other site whose seal was right. */
   private RemoteSite.@Nullable Shared genuine;
@@ -105,13 +117,34 @@ public final class SharedFiles {
       if (plain.isEncrypted()) {
         return undecrypted(plain);
       }
-      Texts texts = with(read(), plain, /* received= */ false);
-      return keeper.testChange(bytes(texts.settings()), bytes(texts.rules())).orElse("");
+      Texts present = read();
+      boolean changesRules = !plain.rules().equals(currentRules);
+      RulesUpdate.Result rules =
+          update(present).to(plain, changesRules ? Consent.SHARE : Consent.NONE);
+      if (changesRules) {
+        if (rules.edited()) {
+          return EDITED_RULES + "; rale-pg check shows how to import or discard that edit";
+        }
+        require(missingMaps(present, plain));
+        proposedRules = plain.rules();
+      }
+      String settings = settingsWith(present, plain, /* received= */ false);
+      return keeper.testChange(bytes(settings), bytes(rules.file())).orElse("");
     } catch (IOException e) {
       return OperationException.of(e).text();
     } catch (OperationException e) {
       return e.text();
     }
+  }
+
+  /** A rule that the server has already must not prevent other changes. */
+  private Optional<String> missingMaps(Texts present, SharedConfiguration plain)
+      throws IOException {
+    List<String> known = new ArrayList<>(currentRules);
+    known.addAll(SharedBlock.rules(new String(bytes(present.rules()), StandardCharsets.UTF_8)));
+    return MissingMaps.objection(
+        RuleDifferences.lacking(plain.rules(), known),
+        Snapshot.accessFiles(host.data(), keeper.settings()).getLast());
   }
 
   /**
@@ -124,16 +157,30 @@ public final class SharedFiles {
 
   /** Like {@link #apply(SharedConfiguration)}, for a version that may be from the other site. */
   public Outcome apply(RemoteSite.Shared stored) {
+    return apply(stored, Consent.NONE);
+  }
+
+  /** Like {@link #apply(RemoteSite.Shared)}, with an administrator's consent to discard an edit. */
+  public Outcome apply(RemoteSite.Shared stored, Consent given) {
     SharedConfiguration shared = stored.version().effective();
+    editedRules = false;
     try {
       Texts present = restrictArchiving();
       if (!isGenuine(stored)) {
         return failure(NOT_GENUINE);
       }
       SharedConfiguration plain = decrypt(shared);
-      Texts wanted = with(present, plain, /* received= */ stored.seal() != null);
+      currentRules = plain.rules();
+      boolean chosen = stored.seal() != null || currentRules.equals(proposedRules);
+      RulesUpdate update = update(present);
+      RulesUpdate.Result rules =
+          update.to(plain, given == Consent.NONE && chosen ? Consent.SHARE : given);
+      editedRules = rules.edited();
+      Texts wanted =
+          new Texts(
+              settingsWith(present, plain, /* received= */ stored.seal() != null), rules.file());
       if (!wanted.equals(present)) {
-        if (shared.equals(written) && keeper.hasReverted()) {
+        if (shared.equals(written) && given == Consent.NONE && keeper.hasReverted()) {
           return failure("PostgreSQL did not work with it, so the agent has undone a part of it");
         }
         if (stored.seal() != null) {
@@ -143,8 +190,10 @@ public final class SharedFiles {
           // A server that is about to start gets it untested. If the start fails, it is reverted.
           require(keeper.testInstead(bytes(wanted.settings()), bytes(wanted.rules())));
         }
-        write(present, wanted);
+        write(present, wanted, rules);
         host.log().info("wrote version " + shared.number() + " of the shared configuration");
+      } else if (!rules.record().equals(update.record())) {
+        write(present, present, rules);
       }
       reloadDue |= !wanted.equals(present) || !shared.equals(written);
       written = shared;
@@ -205,8 +254,11 @@ public final class SharedFiles {
     try {
       Texts present = restrictArchiving();
       Texts own = present.withoutMarkers();
+      currentRules = List.of();
+      editedRules = false;
+      Disk.unmark(RulesRecord.path(keeper.rulesFile()));
       if (!own.equals(present)) {
-        write(present, own);
+        write(present, own, null);
         host.log()
             .info("the store has no shared configuration, so its lines are now this server's own");
       }
@@ -219,7 +271,8 @@ public final class SharedFiles {
   public ConfigurationReport report(
       SharedConfiguration version,
       ConfigurationReport.Result current,
-      ConfigurationReport.Result proposal) {
+      ConfigurationReport.Result proposal,
+      long discarded) {
     SharedConfiguration shared = version.effective();
     Set<String> overrides = new TreeSet<>();
     List<LocalValue> localValues = List.of();
@@ -234,7 +287,7 @@ public final class SharedFiles {
                 ? ""
                 : new String(bytes(read().rules()), StandardCharsets.UTF_8);
         String user = host.settings().replicationUser();
-        localRules = SharedBlock.localRules(rules, user).size();
+        localRules = editedRules ? 0 : SharedBlock.localRules(rules, user).size();
         if (!rules.equals(examined)) {
           hiddenRules = HiddenRules.among(AccessRule.in(rules), user);
           examined = rules;
@@ -251,7 +304,14 @@ public final class SharedFiles {
         localValues,
         localRules,
         hiddenRules,
-        current.revision() != 0 && hasLaterVersionThan(version));
+        current.revision() != 0 && hasLaterVersionThan(version),
+        editedRules,
+        discarded);
+  }
+
+  /** Returns whether the last {@link #apply} has left an edited pg_hba.conf alone. */
+  public boolean hasEditedRules() {
+    return editedRules;
   }
 
   private boolean hasLaterVersionThan(SharedConfiguration version) {
@@ -312,7 +372,7 @@ public final class SharedFiles {
     Texts present = read();
     Texts wanted = new Texts(restricted(present.settings()), present.rules());
     if (!wanted.equals(present)) {
-      write(present, wanted);
+      write(present, wanted, null);
       host.log().info("changed archive_command, so that copies of the database do not archive");
     }
     return wanted;
@@ -357,7 +417,15 @@ public final class SharedFiles {
         .formatted(String.join(", ", lacking));
   }
 
-  private Texts with(Texts present, SharedConfiguration shared, boolean received)
+  private RulesUpdate update(Texts present) throws IOException {
+    return new RulesUpdate(
+        present.rules(),
+        RulesRecord.read(keeper.rulesFile()),
+        host.settings().node(),
+        host.settings().replicationUser());
+  }
+
+  private String settingsWith(Texts present, SharedConfiguration shared, boolean received)
       throws IOException, OperationException {
     Texts texts =
         switch (SharedBlock.succession(present.settings(), shared)) {
@@ -371,12 +439,7 @@ public final class SharedFiles {
                       + " with rale-pg config import, or discard it by deleting its block in"
                       + " postgresql.conf");
         };
-    return new Texts(
-        restricted(SharedBlock.withSettings(texts.settings(), shared)),
-        // Without one of the rules, a later one might admit its clients.
-        shared.hasEncryptedRule()
-            ? present.rules()
-            : SharedBlock.withRules(texts.rules(), shared, host.settings().replicationUser()));
+    return restricted(SharedBlock.withSettings(texts.settings(), shared));
   }
 
   private static void require(Optional<String> failure) throws OperationException {
@@ -385,28 +448,41 @@ public final class SharedFiles {
     }
   }
 
-  private void write(Texts present, Texts wanted) throws IOException, OperationException {
+  /**
+   * A crash must not leave a record of a block that the file lacks. So the record is removed before
+   * the block, and written after it.
+   *
+   * @param rules null if the record stays as it is
+   */
+  private void write(Texts present, Texts wanted, RulesUpdate.@Nullable Result rules)
+      throws IOException, OperationException {
     synchronized (keeper.editLock) {
-      replace(present, wanted);
-    }
-  }
-
-  private void replace(Texts present, Texts wanted) throws IOException, OperationException {
-    if (!read().equals(present)) {
-      throw new OperationException("the files were edited during the test");
-    }
-    Path rules = Disk.real(keeper.rulesFile());
-    if (!wanted.rules().equals(present.rules())) {
-      if (!SharedBlock.isIn(present.rules())) {
-        // Unlike the data directory, this place is not copied by a clone.
-        Disk.replace(
-            Sibling.FORMER_HBA.of(
-                host.data().path(), Long.toString(System.currentTimeMillis() / 1000)),
-            bytes(present.rules()));
+      if (!read().equals(present)) {
+        throw new OperationException("the files were edited during the test");
       }
-      Disk.replace(rules, bytes(wanted.rules()));
+      Path rulesFile = keeper.rulesFile();
+      if (rules != null && rules.dropsLines()) {
+        // Unlike the data directory, this place is not copied by a clone.
+        Path data = host.data().path();
+        long time = System.currentTimeMillis() / 1000;
+        while (Disk.exists(Sibling.FORMER_HBA.of(data, Long.toString(time)))) {
+          time++;
+        }
+        Disk.replace(Sibling.FORMER_HBA.of(data, Long.toString(time)), bytes(present.rules()));
+      }
+      if (rules != null && !rules.record().exists()) {
+        Disk.unmark(RulesRecord.path(rulesFile));
+      }
+      if (!wanted.rules().equals(present.rules())) {
+        Disk.replace(Disk.real(rulesFile), bytes(wanted.rules()));
+      }
+      if (rules != null && rules.record().exists()) {
+        rules.record().write(rulesFile);
+      }
+      if (!wanted.settings().equals(present.settings())) {
+        Disk.replace(Disk.real(host.data().file("postgresql.conf")), bytes(wanted.settings()));
+      }
     }
-    Disk.replace(Disk.real(host.data().file("postgresql.conf")), bytes(wanted.settings()));
   }
 
   /**

@@ -19,7 +19,7 @@ import org.rale.pg.server.configuration.AccessRule;
  */
 public final class ConfigurationFiles {
   private static final Pattern NAME = Pattern.compile(".*\\.(conf|crt|key|pem)|conf\\.d");
-  private static final String OF_ACCESS = "pg_(hba|ident)\\.conf|.*\\.(crt|key|pem)";
+  private static final String OF_ACCESS = "pg_(hba|hba\\.rale-pg|ident)\\.conf|.*\\.(crt|key|pem)";
   private static final int PARSE_SECONDS = 30;
 
   private final Host host;

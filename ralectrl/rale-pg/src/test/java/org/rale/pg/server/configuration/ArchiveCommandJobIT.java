@@ -47,7 +47,7 @@ final class ArchiveCommandJobIT {
 
     assertThat(server.value("show archive_command")).contains(ArchiveCommand.AGENTS_DIRECTORY);
     assertThat(reportedSettings(server)).isEqualTo(reported);
-    assertThat(files.report(shared, new Result(1, ""), Result.NONE).overrides()).isEmpty();
+    assertThat(files.report(shared, new Result(1, ""), Result.NONE, 0).overrides()).isEmpty();
     assertThat(ConfigurationText.ofServer(server.host().settings(), shared).settings())
         .containsEntry("archive_command", former);
     String policy = repository.argument();
