@@ -136,6 +136,7 @@ groups:
         expr: >-
           max by (job, agent, pg_cluster, server) (rale_pg_standby_lag_seconds >= 10
           or (rale_pg_standby_lag_bytes > 16 * 1024 * 1024 unless rale_pg_standby_lag_seconds))
+          unless on (job, agent, pg_cluster, server) rale_pg_standby_delayed == 1
         for: 5m
         labels:
           severity: warning

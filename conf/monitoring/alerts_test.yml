@@ -114,6 +114,10 @@ tests:
       - {series: 'rale_pg_archive_failing{job="rale",instance="a",agent="rale-pg",pg_cluster="main"}', values: "0x30"}
       - {series: 'rale_pg_standby_lag_seconds{job="rale",instance="a",agent="rale-pg",pg_cluster="main",server="pg2"}', values: "1x30"}
       - {series: 'rale_pg_standby_lag_bytes{job="rale",instance="a",agent="rale-pg",pg_cluster="main",server="pg2"}', values: "90000000x30"}
+      # A delayed standby, of which an older raled knows only the lag.
+      - {series: 'rale_pg_standby_lag_seconds{job="rale",instance="a",agent="rale-pg",pg_cluster="main",server="pg3"}', values: "3600x30"}
+      - {series: 'rale_pg_standby_lag_seconds{job="rale",instance="b",agent="rale-pg",pg_cluster="main",server="pg3"}', values: "3600x30"}
+      - {series: 'rale_pg_standby_delayed{job="rale",instance="a",agent="rale-pg",pg_cluster="main",server="pg3"}', values: "1x30"}
       - {series: 'rale_pg_timeline{job="rale",instance="a",agent="rale-pg",pg_cluster="main"}', values: "2x10 3x20"}
       - {series: 'rale_pg_last_promotion_planned{job="rale",instance="a",agent="rale-pg",pg_cluster="main"}', values: "0x10 _ 1x19"}
       - {series: 'rale_pg_view{job="rale",instance="a",state="current"}', values: "1x30"}

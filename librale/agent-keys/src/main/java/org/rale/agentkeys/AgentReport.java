@@ -27,7 +27,6 @@ import org.rale.protocol.MessageWord;
  *     has stopped receiving WAL, otherwise 0. The position is then final, and for the former on the
  *     last primary's timeline
  * @param maintenance the revision of the {@link Key#PAUSE} that the agent obeys; 0 if there is none
- * @param delayed whether the standby has recovery_min_apply_delay
  * @param crowding PostgreSQL's processes per processor, rounded down to a multiple of 50
  * @param accessRules a hash of the rules in pg_hba.conf; empty if it is not known
  * @param durabilityRisks where synchronous_commit or fsync lets commits be lost, whether intended
@@ -54,7 +53,7 @@ public record AgentReport(
     long revoked,
     long maintenance,
     DiskState disk,
-    boolean delayed,
+    Delay delay,
     long crowding,
     String accessRules,
     AgentStatus agent,
@@ -123,6 +122,21 @@ public record AgentReport(
     }
   }
 
+  /** Whether a standby has recovery_min_apply_delay. */
+  public enum Delay {
+    NONE,
+    SET,
+    /** Its agent has found that only the delay keeps it from streaming. */
+    WAITING;
+
+    static Delay parse(Map<String, String> fields) {
+      if (!"1".equals(fields.get("delayed"))) {
+        return NONE;
+      }
+      return "1".equals(fields.get("waiting")) ? WAITING : SET;
+    }
+  }
+
   /**
    * @param details see {@link ClusterState#details}
    * @param known the result of parsing the same details before, if any
@@ -151,7 +165,7 @@ public record AgentReport(
         Math.max(0, Text.number(fields.getOrDefault("revoked", ""))),
         Text.number(fields.getOrDefault("maintenance", "")),
         Text.constant(fields.getOrDefault("disk", ""), DiskState.UNKNOWN),
-        "1".equals(fields.get("delayed")),
+        Delay.parse(fields),
         Math.max(0, Text.number(fields.getOrDefault("crowding", ""))),
         fields.getOrDefault("hba", ""),
         known != null ? known : Details.status(details, AgentStatus.UNKNOWN),
@@ -204,8 +218,8 @@ public record AgentReport(
     if (disk != DiskState.UNKNOWN) {
       text.append(" disk=").append(disk.word());
     }
-    if (delayed) {
-      text.append(" delayed=1");
+    if (delayed()) {
+      text.append(delay == Delay.WAITING ? " delayed=1 waiting=1" : " delayed=1");
     }
     if (crowding != 0) {
       text.append(" crowding=").append(crowding);
@@ -242,7 +256,7 @@ public record AgentReport(
         revoked,
         maintenance,
         disk,
-        delayed,
+        delay,
         crowding,
         accessRules,
         agent,
@@ -275,7 +289,38 @@ public record AgentReport(
 
   /** Returns false if another server with the same WAL would make a better primary. */
   public boolean isFit() {
-    return !delayed && !disk.isFaulty();
+    return !delayed() && !disk.isFaulty();
+  }
+
+  /** Returns whether it is a standby with recovery_min_apply_delay, however that was set. */
+  public boolean delayed() {
+    return delay != Delay.NONE;
+  }
+
+  /**
+   * Returns whether it streams, or only waits for its delay. After a restart of either server,
+   * PostgreSQL asks for more WAL only when it has replayed all that it has. So a delayed standby
+   * can be without a stream for as long as its delay, and that is intended.
+   */
+  public boolean follows() {
+    if (streaming || !delayed()) {
+      return streaming;
+    }
+    // BESIDE-0.9: its agents don't say that they wait, but report a problem if they get no WAL.
+    boolean waits =
+        delay == Delay.WAITING || (traits.release().startsWith("0.9.") && agent.problem() == null);
+    return waits && !isCutOff();
+  }
+
+  /** Returns whether its agent has found that it could not stream after its delay. */
+  public boolean isCutOff() {
+    return agent.warnings().stream()
+        .anyMatch(each -> each.code() == ProblemCode.STANDBY_NOT_STREAMING);
+  }
+
+  /** Returns whether load balancers may send it reads while it is a standby. */
+  public boolean servesReads() {
+    return traits.reads().admits(delayed());
   }
 
   /**

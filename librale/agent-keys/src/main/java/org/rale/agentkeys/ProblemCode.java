@@ -29,6 +29,8 @@ public enum ProblemCode {
   STANDBY_LAGGING,
   /** {@code pg_wal_replay_pause()} was called. */
   REPLAY_PAUSED,
+  /** {@code ALTER SYSTEM} or {@code rale-pg delay} overrides the standby's {@code apply_delay}. */
+  DELAY_OVERRIDDEN,
   /** A setting such as {@code max_connections} is lower than on the primary. */
   REPLAY_NEEDS_RESTART,
   /** Every sync of the data or the WAL takes more than a third of {@code stall_timeout}. */

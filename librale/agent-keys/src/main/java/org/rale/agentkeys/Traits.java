@@ -19,7 +19,8 @@ public record Traits(
     long httpPort,
     long pauseToleranceMs,
     String release,
-    int drillShift) {
+    int drillShift,
+    ServeReads reads) {
   public static final Traits DEFAULT = new Traits("", 1, 0);
 
   /** The name in {@link Inventory#settings}, which lack it unless rale-pg.conf has a value. */
@@ -35,7 +36,7 @@ public record Traits(
 
   /** Creates the traits of a server outside a drill. */
   public Traits(String zone, long priority, long httpPort, long pauseToleranceMs, String release) {
-    this(zone, priority, httpPort, pauseToleranceMs, release, 0);
+    this(zone, priority, httpPort, pauseToleranceMs, release, 0, ServeReads.AUTO);
   }
 
   static Traits parse(Map<String, String> fields) {
@@ -47,7 +48,8 @@ public record Traits(
         Math.max(0, Text.number(fields.getOrDefault("http", ""))),
         Math.max(0, Text.number(fields.getOrDefault("tolerance", ""))),
         release.length() < 64 && Text.consistsOf(release, ".-") ? release : "",
-        Site.parseDrillShift(fields));
+        Site.parseDrillShift(fields),
+        Text.constant(fields.getOrDefault("reads", ""), ServeReads.AUTO));
   }
 
   /** Returns the fields for a {@link AgentReport}, each after a blank. */
@@ -57,15 +59,20 @@ public record Traits(
         + (httpPort == 0 ? "" : " http=" + httpPort)
         + (pauseToleranceMs == 0 ? "" : " tolerance=" + pauseToleranceMs)
         + (release.isEmpty() ? "" : " release=" + release)
-        + (drillShift == 0 ? "" : " drill-shift=" + drillShift);
+        + (drillShift == 0 ? "" : " drill-shift=" + drillShift)
+        + (reads == ServeReads.AUTO ? "" : " reads=" + Text.word(reads));
   }
 
   public Traits withDrillShift(int shift) {
-    return new Traits(zone, priority, httpPort, pauseToleranceMs, release, shift);
+    return new Traits(zone, priority, httpPort, pauseToleranceMs, release, shift, reads);
+  }
+
+  public Traits withReads(ServeReads value) {
+    return new Traits(zone, priority, httpPort, pauseToleranceMs, release, drillShift, value);
   }
 
   public Traits withTolerance(long ms) {
-    return new Traits(zone, priority, httpPort, ms, release, drillShift);
+    return new Traits(zone, priority, httpPort, ms, release, drillShift, reads);
   }
 
   /** Returns whether both servers have a zone, and not the same one. */

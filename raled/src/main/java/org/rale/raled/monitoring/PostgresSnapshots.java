@@ -57,7 +57,9 @@ final class PostgresSnapshots {
         "1 if it began with a switchover, a planned switch of sites, a restore, an upgrade or the"
             + " first start."),
     LAST_BACKUP_TIMESTAMP_SECONDS("When the last backup ended, in seconds since 1970."),
-    STANDBY_STREAMING("1 if a server other than the primary streams WAL."),
+    STANDBY_STREAMING(
+        "1 if a server other than the primary streams WAL, or only waits for its delay."),
+    STANDBY_DELAYED("1 if a standby has a delay, so that its lag is intended."),
     STANDBY_LAG_BYTES("The WAL that a standby has not replayed."),
     STANDBY_LAG_SECONDS("How long a standby has been behind the primary."),
     SITE_FOLLOWING("1 if the cluster follows the other site, and 0 if it is the one that writes."),
@@ -244,6 +246,9 @@ final class PostgresSnapshots {
         if (hasSource && !server.primary()) {
           Labels standby = labels.add("server", label(server.name()));
           flag(Gauge.STANDBY_STREAMING, standby, server.well());
+          if (server.delayed()) {
+            flag(Gauge.STANDBY_DELAYED, standby, true);
+          }
           number(Gauge.STANDBY_LAG_BYTES, standby, server.lagBytes());
           number(Gauge.STANDBY_LAG_SECONDS, standby, server.lagSeconds());
         }

@@ -355,7 +355,12 @@ final class OverviewHtml {
         "<span class=\"standbys\">, {}</span> <small>{}</small></span>",
         standbys(standbys, cluster.leftOut()),
         cluster.agent().title);
-    long lag = standbys.stream().mapToLong(Server::lagBytes).max().orElse(-1);
+    long lag =
+        standbys.stream()
+            .filter(server -> !server.delayed())
+            .mapToLong(Server::lagBytes)
+            .max()
+            .orElse(-1);
     if (lag >= 0) {
       html.add(" <span class=\"number\">{} behind</span>", Phrases.bytes(lag));
     }
@@ -451,7 +456,7 @@ final class OverviewHtml {
   private static String state(Server server, String chosen) {
     String role =
         ServerSummary.role(server.primary(), server.name().equals(chosen), server.synchronous());
-    return server.well() ? role : role + ", " + server.state();
+    return server.well() && !server.delayed() ? role : role + ", " + server.state();
   }
 
   private static String behind(Server server) {

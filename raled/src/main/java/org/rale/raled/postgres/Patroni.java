@@ -174,6 +174,7 @@ final class Patroni {
         problem.isEmpty() ? state : problem,
         synchronous,
         streams && mayLead(fields) && (synchronous || sync.getOrDefault("leader", "").isEmpty()),
+        /* delayed= */ false,
         standby && end >= 0 && position >= 0
             ? Math.max(0, end - position)
             : PostgresCluster.UNKNOWN,

@@ -59,6 +59,7 @@ public record PostgresCluster(
    * @param state in the words of its agent. It is shown if the server is not well
    * @param synchronous whether the primary's commits wait for it
    * @param candidate whether it is a standby that could take over
+   * @param delayed whether it is a standby whose lag is intended
    * @param lagBytes how much WAL it has not replayed
    * @param lagSeconds for how long
    * @param notes what is worth knowing but not a problem, such as a pending restart
@@ -72,6 +73,7 @@ public record PostgresCluster(
       String state,
       boolean synchronous,
       boolean candidate,
+      boolean delayed,
       long lagBytes,
       long lagSeconds,
       List<String> notes) {

@@ -109,6 +109,7 @@ final class RalePg {
         summary.state(),
         state.quorum().contains(member.name()),
         candidates.contains(member.name()),
+        member.delayed(),
         summary.lagBytes(),
         summary.lagSeconds(),
         member.pendingRestart().isEmpty() ? List.of() : List.of(member.pendingRestartNote()));

@@ -53,7 +53,7 @@ class OverviewHtmlTest {
 
   private static PostgresCluster cluster(String text, int servers) {
     Server server =
-        new Server(text, text, text, false, false, text, true, false, 1, 1, List.of(text));
+        new Server(text, text, text, false, false, text, true, false, false, 1, 1, List.of(text));
     return new PostgresCluster(
         Agent.PATRONI,
         text,
@@ -148,7 +148,8 @@ class OverviewHtmlTest {
   @Test
   void serverTableShowsEachServersPostgresVersion() throws Exception {
     Server server =
-        new Server("pg1", "db:5432", "17.2", true, true, "", false, false, -1, -1, List.of());
+        new Server(
+            "pg1", "db:5432", "17.2", true, true, "", false, false, false, -1, -1, List.of());
     PostgresCluster cluster =
         new PostgresCluster(
             Agent.RALE_PG,

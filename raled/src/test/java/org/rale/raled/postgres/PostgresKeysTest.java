@@ -82,6 +82,7 @@ class PostgresKeysTest {
                 "replay paused",
                 true,
                 true,
+                false,
                 176,
                 4,
                 List.of("a restart is pending for work_mem: rale-pg restart --node pg2")));
@@ -112,6 +113,7 @@ class PostgresKeysTest {
                 "running",
                 true,
                 true,
+                false,
                 384,
                 -1,
                 List.of()));

@@ -219,7 +219,8 @@ public record Diagnosis(
               "not a running standby; its state is " + member.state().word()));
     }
     List<Problem> problems = new ArrayList<>();
-    if (hasPrimary && !member.streaming()) {
+    // An agent that finds its standby cut off gives the reason itself.
+    if (hasPrimary && !member.follows() && !member.isCutOff()) {
       problems.add(Problem.of(ProblemCode.STANDBY_NOT_STREAMING, "does not stream", "see its log"));
     }
     // With recovery_min_apply_delay, the lag is what the administrator has asked for.

@@ -10,7 +10,7 @@ import org.rale.agentkeys.Text;
  * A server in the words of {@code rale-pg list} and the status page.
  *
  * @param primary whether it runs as the primary, even if it does not answer at the moment
- * @param well whether it accepts writes as the primary, or streams as a standby
+ * @param well whether it accepts writes as the primary, or follows as a standby
  * @param lagBytes the WAL that a standby has not replayed; {@link Text#UNKNOWN} without a primary
  */
 public record ServerSummary(
@@ -38,7 +38,7 @@ public record ServerSummary(
         outdated ? "old primary" : role(primary, chosen, cluster.quorum().contains(member.name())),
         outdated ? "deposed" : state(member),
         primary,
-        primary ? member.acceptsWrites() : standby && member.streaming(),
+        primary ? member.acceptsWrites() : standby && member.follows(),
         standby && end >= 0 && member.replayed() >= 0
             ? Math.max(0, end - member.replayed())
             : Text.UNKNOWN,
@@ -56,9 +56,11 @@ public record ServerSummary(
     return switch (member.state()) {
       case PRIMARY, PROMOTED -> "running";
       case REPLICA ->
-          !member.streaming()
+          !member.follows()
               ? "not streaming"
-              : member.pause() == AgentReport.Pause.NONE ? "streaming" : "replay paused";
+              : member.pause() != AgentReport.Pause.NONE
+                  ? "replay paused"
+                  : member.delayed() ? "delayed" : "streaming";
       case BUSY, HUNG -> "not answering";
       case DEAD -> member.startFailure().isPresent() ? "failed" : "stopped";
       case STARTING -> "starting";

@@ -43,7 +43,7 @@ public final class AgentRequests {
 
   /**
    * Returns the standbys that still await a restart after the primary's, once they have replayed
-   * the record of its new settings. Those that take too long are left out.
+   * the record of its new settings. Those that are delayed or take too long are left out.
    */
   public static List<String> standbysToRestartAgain(ClusterAdmin admin)
       throws Failure, InterruptedException {
@@ -53,7 +53,10 @@ public final class AgentRequests {
       return List.of();
     }
     Predicate<AgentReport> pending =
-        member -> !member.name().equals(primary.name()) && !member.pendingRestart().isEmpty();
+        member ->
+            !member.name().equals(primary.name())
+                && !member.delayed()
+                && !member.pendingRestart().isEmpty();
     Predicate<AgentReport> caughtUp =
         member -> member.streaming() && member.replayed() >= primary.lsn();
     Deadline deadline = Deadline.in(CATCH_UP);
@@ -63,14 +66,16 @@ public final class AgentRequests {
     return state.members().stream().filter(pending.and(caughtUp)).map(AgentReport::name).toList();
   }
 
-  /** Waits until a server streams again. It gives up when that has made no progress for a while. */
-  public static void awaitStreaming(ClusterAdmin admin, String node)
+  /**
+   * Waits for {@link AgentReport#follows}. It gives up when that has made no progress for a while.
+   */
+  public static void awaitFollowing(ClusterAdmin admin, String node)
       throws Failure, InterruptedException {
     Deadline deadline = Deadline.in(RETURN);
     long replayed = 0;
     for (ClusterState state = admin.store.read(); ; state = admin.next()) {
       AgentReport member = state.member(node);
-      if (member != null && member.streaming()) {
+      if (member != null && member.follows()) {
         return;
       } else if (member != null && member.replayed() > replayed) {
         replayed = member.replayed();

@@ -68,7 +68,9 @@ public final class CutoverControl {
       if (!member.streaming() && !member.name().equals(primary)) {
         throw Failure.failed(
             member.name() + " does not stream, so the database was not stopped",
-            "See rale-pg list, and try again.");
+            member.follows()
+                ? "It waits for its delay. Run rale-pg delay 0 there, and try again."
+                : "See rale-pg list, and try again.");
       }
     }
   }
@@ -273,7 +275,7 @@ public final class CutoverControl {
         && leader.acceptsWrites()
         && state.missing().isEmpty()
         && standbys.stream()
-            .allMatch(each -> each.streaming() && each.timeline() == leader.timeline())
+            .allMatch(each -> each.follows() && each.timeline() == leader.timeline())
         && (standbys.stream().noneMatch(each -> each.mayTakeOver() && each.isFit())
             || !Successors.ready(state).isEmpty());
   }

@@ -76,7 +76,7 @@ record BackupDisabling(BackupActions actions, Dialog dialog, ClusterAdmin admin)
       // The report of a server that has just been restarted may still be empty.
       boolean complete =
           state.members().stream()
-              .filter(each -> each.streaming() || each.name().equals(primary))
+              .filter(each -> each.follows() || each.name().equals(primary))
               .map(AgentReport::name)
               .noneMatch(name -> settings.getOrDefault(name, Map.of()).isEmpty());
       if ((servers.isEmpty() && complete) || deadline.isOver()) {

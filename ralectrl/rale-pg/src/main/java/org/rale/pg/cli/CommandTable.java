@@ -52,6 +52,7 @@ public final class CommandTable {
           new PauseCommand(),
           new ResumeCommand(),
           new ReinitCommand(),
+          new DelayCommand(),
           new AdoptCommand(),
           new ReleaseCommand(),
           new ForgetCommand());

@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.ConfigurationReport;
@@ -15,6 +16,7 @@ import org.rale.agentkeys.SharedConfiguration;
 import org.rale.client.output.Failure;
 import org.rale.pg.admin.AgentRequests;
 import org.rale.pg.admin.ClusterAdmin;
+import org.rale.pg.host.ControlFile;
 
 /**
  * Completes a change of the shared configuration that the servers have written into their files:
@@ -58,13 +60,24 @@ record ConfigCompletion(
     if (!pending.isEmpty() && arguments.has(ConfigCommand.RESTART)) {
       pending = restart(state);
       pending.forEach((server, names) ->
-          note(ineffective, server, withoutOverridden(names, reports), "unchanged by the restart"));
+          note(
+              ineffective,
+              server,
+              withoutOverridden(due(names, state.member(server)), reports),
+              "unchanged by the restart"));
     }
     reports.forEach((server, report) ->
         note(ineffective, server, reviewOverrides(server, report), "overridden"));
     Optional<Failure> failure = failure(ineffective);
     output.applied(version, difference, reports, ineffective.keySet(), pending, state, failure);
     return failure;
+  }
+
+  /** A delayed standby keeps a higher limit until it has replayed the primary's restart. */
+  private static List<String> due(List<String> names, @Nullable AgentReport server) {
+    return server != null && server.delayed()
+        ? names.stream().filter(name -> !ControlFile.REPLAY_LIMITS.contains(name)).toList()
+        : names;
   }
 
   /** A standby has to keep a limit such as max_connections that the primary's own files raise. */

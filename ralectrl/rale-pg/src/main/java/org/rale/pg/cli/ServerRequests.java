@@ -117,12 +117,12 @@ record ServerRequests(ClusterAdmin admin, Consumer<String> print) {
 
   private static boolean isCutOff(ClusterState state, String server) {
     AgentReport member = state.member(server);
-    return member != null && !member.streaming() && !server.equals(state.holder());
+    return member != null && !member.follows() && !server.equals(state.holder());
   }
 
   /**
-   * Restarts the standbys that stream, the primary, and the other servers that run. Then it waits
-   * until the standbys stream again.
+   * Restarts the standbys that follow, the primary, and the other servers that run. Then it waits
+   * until the standbys follow again.
    *
    * @param servers as {@link AgentRequests#order} returns them
    * @param switchOver whether the primary returns as a standby; see {@link SwitchoverReview}
@@ -139,7 +139,7 @@ record ServerRequests(ClusterAdmin admin, Consumer<String> print) {
       String primary = state.holder();
       restart(first.stream().filter(server -> !server.equals(primary)).toList());
       switchOver("", force);
-      AgentRequests.awaitStreaming(admin, primary);
+      AgentRequests.awaitFollowing(admin, primary);
       print.accept(primary + ": PostgreSQL was restarted, and streams");
       AgentReport successor = admin.state().leader();
       if (successor != null && !successor.pendingRestart().isEmpty()) {
@@ -166,8 +166,8 @@ record ServerRequests(ClusterAdmin admin, Consumer<String> print) {
     restart(AgentRequests.standbysToRestartAgain(admin));
     String primary = admin.state().holder();
     for (AgentReport member : state.members()) {
-      if (member.streaming() && !member.name().equals(primary)) {
-        AgentRequests.awaitStreaming(admin, member.name());
+      if (member.follows() && !member.name().equals(primary)) {
+        AgentRequests.awaitFollowing(admin, member.name());
       }
     }
     return restarted;

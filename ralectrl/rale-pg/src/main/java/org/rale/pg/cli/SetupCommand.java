@@ -41,6 +41,9 @@ public final class SetupCommand implements Subcommand {
           "TOKEN|-",
           "Follow the site whose rale-pg site add printed this token; - reads standard input.",
           "--follow");
+  private static final Option DELAY =
+      Option.text(
+          "TIME", "Make a standby that replays this much later, and never leads.", "--delay");
   private static final Option CERTIFICATES =
       Option.text(
           "DIRECTORY",
@@ -89,6 +92,7 @@ public final class SetupCommand implements Subcommand {
             "TIME",
             "The longest pause that causes no failover (300ms, or 5s if one would lose data).",
             "--pause-tolerance"),
+        DELAY,
         SUPERUSER,
         Option.text(
             "DIRECTORY", "Where to keep keys and data (/var/lib/postgresql/rale).", "--directory"),
@@ -104,6 +108,11 @@ public final class SetupCommand implements Subcommand {
   public void check(ParsedCommand arguments) throws Failure {
     if (arguments.has(REPLACE) && !arguments.has(ADOPT)) {
       throw arguments.usage("--replace needs --adopt DIRECTORY");
+    }
+    for (Option option : List.of(REPLACE, FROM_PATRONI)) {
+      if (arguments.has(DELAY) && arguments.has(option)) {
+        throw arguments.usage("--delay and " + option.name() + " exclude each other");
+      }
     }
     if (arguments.has(DRY_RUN) && !arguments.has(FROM_PATRONI)) {
       throw arguments.usage("--dry-run needs --from-patroni FILE");
@@ -216,6 +225,7 @@ public final class SetupCommand implements Subcommand {
             case "--pause-tolerance" ->
                 ClusterSettings.spelling(
                     ValueParser.parse(name, text, Setting.PAUSE_TOLERANCE.kind()));
+            case "--delay" -> ValueParser.parse(name, text, Setting.APPLY_DELAY.kind());
             case "--adopt",
                 "--raled-config",
                 "--directory",

@@ -26,7 +26,7 @@ public record Connection(Servers servers, @Nullable Address via, @Nullable Path 
   }
 
   private List<Address> addresses() {
-    return via == null ? servers.addresses() : List.of(via);
+    return via == null ? servers.forDrivers() : List.of(via);
   }
 
   /** A proxy on the client's machine is never lost, and closes the sessions of a lost server. */

@@ -13,6 +13,7 @@ import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.KnownServer;
 import org.rale.agentkeys.OtherSite;
 import org.rale.agentkeys.Pairing;
+import org.rale.agentkeys.ServeReads;
 import org.rale.agentkeys.diagnosis.SiteSummary;
 import org.rale.client.output.Failure;
 import org.rale.pg.config.Settings;
@@ -30,8 +31,10 @@ public record Servers(
   /**
    * @param healthPort its agent's http_port; 0 if it has none
    * @param running if false, {@code healthPort} is assumed to be as on the local server
+   * @param unused whether it is known neither to lead nor to serve reads
    */
-  public record Server(String name, Address address, long healthPort, boolean running) {}
+  public record Server(
+      String name, Address address, long healthPort, boolean running, boolean unused) {}
 
   /** Returns the servers that the store knows, and the local one. */
   public static Servers of(Settings local, ClusterState state) {
@@ -52,15 +55,26 @@ public record Servers(
       Address address = member.usualAddress();
       if (address != null) {
         servers.put(
-            member.name(), new Server(member.name(), address, member.traits().httpPort(), true));
+            member.name(),
+            new Server(
+                member.name(), address, member.traits().httpPort(), true, isUnused(member, state)));
       }
     }
-    servers.put(local.node(), new Server(local.node(), local.address(), localPort, true));
+    AgentReport self = state.member(local.node());
+    boolean unused =
+        self == null
+            ? local.applyDelayMs() != 0 && local.policy().traits().reads() == ServeReads.OFF
+            : isUnused(self, state);
+    servers.put(local.node(), new Server(local.node(), local.address(), localPort, true, unused));
     long toleranceMs =
         state.members().stream()
             .mapToLong(member -> member.traits().pauseToleranceMs())
             .reduce(local.policy().in(state).pauseToleranceMs(), Math::max);
     return new Servers(local.cluster(), List.copyOf(servers.values()), toleranceMs, List.of());
+  }
+
+  private static boolean isUnused(AgentReport member, ClusterState state) {
+    return !member.mayLead() && !member.servesReads() && !member.name().equals(state.holder());
   }
 
   /**
@@ -98,7 +112,7 @@ public record Servers(
   private static Server assumed(String name, Address address, Settings local) {
     int localPort = local.httpPort().number();
     int port = localPort == 0 ? 0 : localPort - local.address().port() + address.port();
-    return new Server(name, address, port, false);
+    return new Server(name, address, port, false, false);
   }
 
   /** Returns what to add to a timeout that suits the default tolerance. */
@@ -108,5 +122,13 @@ public record Servers(
 
   public List<Address> addresses() {
     return all.stream().map(Server::address).toList();
+  }
+
+  /** Returns the addresses for a driver, which asks no agent whether a server is to get reads. */
+  List<Address> forDrivers() {
+    List<Address> used =
+        all.stream().filter(server -> !server.unused()).map(Server::address).toList();
+    // An empty list would mean the client's own machine.
+    return used.isEmpty() ? addresses() : used;
   }
 }

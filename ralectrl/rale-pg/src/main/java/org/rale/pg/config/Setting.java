@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.rale.agentkeys.Address;
 import org.rale.agentkeys.Inventory;
+import org.rale.agentkeys.ServeReads;
 import org.rale.agentkeys.Traits;
 import org.rale.pg.rules.model.Policy;
 import org.rale.settings.Kind;
@@ -69,7 +70,11 @@ public record Setting<T>(String name, Kind<T> kind) {
   static final Setting<Boolean> STAND_IN = define("stand_in", Kinds.BOOL, "on");
   static final Setting<Boolean> WAIT_FOR_OTHER_SITE =
       define("wait_for_other_site", Kinds.BOOL, "on");
-  static final Setting<Boolean> MAY_LEAD = define("may_lead", Kinds.BOOL, "on");
+  static final Setting<Boolean> MAY_LEAD = define("may_lead", Kinds.BOOL, "");
+  public static final Setting<Long> APPLY_DELAY =
+      define("apply_delay", Kinds.amount(0, Integer.MAX_VALUE, Unit.SECONDS), "0");
+  static final Setting<ServeReads> SERVE_READS =
+      define("serve_reads", SettingKinds.SERVE_READS, "auto");
   static final Setting<Integer> PRIORITY = define("priority", Kinds.number(1, 1_000_000, ""), "1");
   static final Setting<String> ZONE = define("zone", NAME, "");
   static final Setting<List<Address>> PGBOUNCERS = define("pgbouncers", SettingKinds.ADDRESSES, "");

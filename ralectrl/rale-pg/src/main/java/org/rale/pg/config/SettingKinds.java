@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import org.rale.agentkeys.Address;
+import org.rale.agentkeys.ServeReads;
 import org.rale.agentkeys.Text;
 import org.rale.pg.rules.model.Command;
 import org.rale.pg.rules.model.Policy;
@@ -39,6 +40,10 @@ final class SettingKinds {
   static final Kind<Optional<Path>> DEVICE =
       kind("off, or the path of a device such as /dev/watchdog", SettingKinds::device);
   static final Kind<Policy.Mode> MODE = kind("off, on or strict", SettingKinds::mode);
+  static final Kind<ServeReads> SERVE_READS =
+      orAuto(
+          kind("on or off", text -> Kinds.BOOL.parse(text) ? ServeReads.ON : ServeReads.OFF),
+          ServeReads.AUTO);
   static final Kind<String> COMMAND = kind("a shell command", text -> text);
 
   private SettingKinds() {}

@@ -13,6 +13,7 @@ import org.rale.agentkeys.Address;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.SharedSettings;
+import org.rale.agentkeys.ServeReads;
 import org.rale.agentkeys.Traits;
 import org.rale.client.output.Failure;
 import org.rale.client.tls.TlsFiles;
@@ -58,6 +59,7 @@ public record Settings(
     List<String> pgbouncerDatabases,
     boolean sharedConfiguration,
     boolean lowerSessionPriority,
+    long applyDelayMs,
     Level logLevel,
     Policy policy,
     SlotLimits slots,
@@ -183,6 +185,7 @@ public record Settings(
         file.get(Setting.PGBOUNCER_DATABASES),
         file.get(Setting.SHARED_CONFIGURATION),
         file.get(Setting.LOWER_SESSION_PRIORITY),
+        file.get(Setting.APPLY_DELAY),
         Level.valueOf(
             file.get(Setting.LOG_LEVEL).replace("warning", "warn").toUpperCase(Locale.ROOT)),
         policy,
@@ -251,7 +254,7 @@ public record Settings(
         file.get(Setting.STALL_TIMEOUT),
         file.get(Setting.PRIMARY_START_TIMEOUT),
         file.get(Setting.MAXIMUM_LAG),
-        file.get(Setting.MAY_LEAD),
+        mayLead(file),
         fast,
         file.get(Setting.STAND_IN),
         new Traits(
@@ -259,10 +262,29 @@ public record Settings(
             file.get(Setting.PRIORITY),
             httpPort,
             toleranceMs,
-            Build.CURRENT.version()),
+            Build.CURRENT.version()).withReads(reads(file)),
         fingerprint(poolers, file.get(Setting.PGBOUNCER_DATABASES), file.get(Setting.NODE)),
         file.get(Setting.WAIT_FOR_OTHER_SITE),
         givenMs == null ? Math.min(Policy.CAUTIOUS_TOLERANCE_MS, longestPauseMs) : givenMs);
+  }
+
+  /** A promotion would replay everything, and so destroy what the delay is there to keep. */
+  private static boolean mayLead(SettingsFile file) throws Failure {
+    boolean delayed = file.get(Setting.APPLY_DELAY) != 0;
+    boolean mayLead = Objects.requireNonNullElse(file.optional(Setting.MAY_LEAD), !delayed);
+    if (delayed && mayLead) {
+      throw file.invalid(
+          Setting.MAY_LEAD,
+          "a server with apply_delay never leads",
+          "Set may_lead = off, or remove apply_delay.");
+    }
+    return mayLead;
+  }
+
+  /** A delay in this file is known even while no agent has looked at the server. */
+  private static ServeReads reads(SettingsFile file) throws Failure {
+    ServeReads reads = file.get(Setting.SERVE_READS);
+    return reads.admits(file.get(Setting.APPLY_DELAY) != 0) ? reads : ServeReads.OFF;
   }
 
   /**

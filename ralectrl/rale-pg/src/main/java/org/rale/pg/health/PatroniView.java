@@ -74,8 +74,15 @@ record PatroniView(
     if (!member.pendingRestart().isEmpty()) {
       json.field("pending_restart", true);
     }
-    if (!member.mayLead()) {
-      json.name("tags").open('{').field("nofailover", true).close('}');
+    if (!member.mayLead() || !member.servesReads()) {
+      json.name("tags").open('{');
+      if (!member.mayLead()) {
+        json.field("nofailover", true);
+      }
+      if (!member.servesReads()) {
+        json.field("noloadbalance", true);
+      }
+      json.close('}');
     }
     Optional<Position> end =
         state.site().hasNoLeader()

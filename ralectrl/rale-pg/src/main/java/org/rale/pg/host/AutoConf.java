@@ -133,6 +133,11 @@ public final class AutoConf {
         text -> inLatin1(value).equals(valueIn(text, name)) ? text : with(text, name, value));
   }
 
+  /** Removes a value, whoever has set it. */
+  public synchronized void remove(String name) throws IOException {
+    writer.edit(text -> with(with(text, name, null), NOTE + name, null));
+  }
+
   /**
    * Sets values that rale-pg may withdraw later, and returns whether the file has changed. An empty
    * value withdraws, and so does any value if the user has set one. A note beside each tells it
@@ -220,14 +225,16 @@ public final class AutoConf {
         .toList();
   }
 
-  /** Removes what only works with an agent. A standby keeps its primary_conninfo. */
+  /** Removes what only works with an agent. A standby keeps its primary_conninfo and its delay. */
   public synchronized void release(boolean standby) throws IOException {
     String source = standby ? get("primary_conninfo") : null;
-    writer.edit(text ->
-        with(
-            with(lines(text, /* own= */ false), "wal_log_hints", "on"),
-            "primary_conninfo",
-            source));
+    writer.edit(text -> {
+      String rest = with(lines(text, /* own= */ false), "wal_log_hints", "on");
+      if (standby && isManaged(text, ApplyDelay.NAME)) {
+        rest = with(rest, ApplyDelay.NAME, valueIn(text, ApplyDelay.NAME));
+      }
+      return with(rest, "primary_conninfo", source);
+    });
   }
 
   /** Replaces a text wherever it occurs. */

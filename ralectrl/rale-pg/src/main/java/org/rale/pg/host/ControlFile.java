@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.zip.CRC32C;
@@ -54,6 +55,9 @@ public record ControlFile(
           "max_wal_senders", "max_wal_senders setting",
           "max_prepared_transactions", "max_prepared_xacts setting",
           "max_locks_per_transaction", "max_locks_per_xact setting");
+
+  /** The settings that a standby can lower only when it has replayed the primary's change. */
+  public static final Set<String> REPLAY_LIMITS = REQUIRED_LABELS.keySet();
 
   /**
    * What was in use when the last checkpoint began.

@@ -20,6 +20,7 @@ import org.rale.pg.backup.KnownSchedule;
 import org.rale.pg.backup.Repository;
 import org.rale.pg.backup.StandbyBackup;
 import org.rale.pg.config.Sibling;
+import org.rale.pg.host.ApplyDelay;
 import org.rale.pg.host.AutoConf;
 import org.rale.pg.host.DataDirectory;
 import org.rale.pg.host.DataLayout;
@@ -251,6 +252,7 @@ public final class Clone {
     if (!source.isClonedByCommand() || !tryCommand(target, primary)) {
       baseBackup(target);
     }
+    ApplyDelay.dropInherited(host, target);
     if (!own.areSaved()) {
       // The fetched files take their permissions from the directory.
       keepGroupAccess(new DataLayout(target));

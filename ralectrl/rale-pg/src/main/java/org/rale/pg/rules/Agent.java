@@ -65,6 +65,7 @@ public final class Agent {
   private final Sites sites;
   private final CollationBar collations;
   private final RosterKeeper roster;
+  private final DelayWait delay;
   private final Freshness freshness = new Freshness();
   private Policy configured;
   private Observation seen;
@@ -91,6 +92,7 @@ public final class Agent {
     this.roster = parts.roster;
     sites = parts.sites;
     collations = parts.collations;
+    delay = parts.delay;
     polls = parts.polls;
     out = parts.out;
     witnesses = parts.witnesses;
@@ -232,7 +234,9 @@ public final class Agent {
         serves && answers && !shutdown.isFencing() && !health.hung(seen),
         standby != null && standby.hot(),
         standby != null && standby.streaming(),
-        standby != null && collations.barsReads(seen, health.isInherited()),
+        standby != null
+            && (collations.barsReads(seen, health.isInherited())
+                || !seen.policy().traits().reads().admits(standby.delayed())),
         RoleStatus.Sync.of(seen.cluster(), seen.node(), freshness.knowsSync(seen)),
         seen.position(),
         replayed,
@@ -358,6 +362,7 @@ public final class Agent {
     sites.observe(seen);
     collations.observe(seen);
     freshness.observe(seen);
+    delay.observe(seen);
     if (!seen.running() && !polls.isReportOutdated()) {
       shutdown.completed();
       lock.disarm();

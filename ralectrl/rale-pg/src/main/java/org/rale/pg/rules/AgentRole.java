@@ -23,8 +23,8 @@ sealed interface AgentRole
     return "";
   }
 
-  /** Returns whether the server streams steadily from a primary. */
-  default boolean isStreaming() {
+  /** Returns whether the server streams steadily from a primary, or only waits for its delay. */
+  default boolean isFollowing() {
     return false;
   }
 

@@ -201,7 +201,7 @@ final class Candidate implements AgentRole {
       }
       return;
     }
-    if (standby.replay() == Server.Replay.BUSY) {
+    if (standby.replay() == Server.Replay.BUSY || standby.replay() == Server.Replay.DELAYED) {
       out.reportQuietly(
           Problem.of(
               ProblemCode.WAITING_FOR_REPLAY,

@@ -59,6 +59,7 @@ final class Components {
   final Witnesses witnesses;
   final Resignation resignation;
   final Sites sites;
+  final DelayWait delay = new DelayWait();
 
   /** Creates the parts for a server that has no mark of a site. */
   Components(Policy policy, @Nullable Inheritance inheritance, Roster keptRoster) {

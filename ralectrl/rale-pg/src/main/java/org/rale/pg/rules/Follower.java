@@ -50,13 +50,17 @@ final class Follower implements AgentRole {
 
   record Streaming() implements Phase {}
 
+  /** See {@link DelayWait}. */
+  record Delayed() implements Phase {}
+
   static final Transitions TRANSITIONS =
       Transitions.of("follower")
           .allow(
-              List.of(Connecting.class),
+              List.of(Connecting.class, Delayed.class),
               Confirming.class,
               "the standby streams on the primary's timeline")
           .allow(List.of(Confirming.class), Streaming.class, "the stream is steady")
+          .allowFromAny(Delayed.class, "the standby has WAL that is not due yet, and no stream")
           .allowFromAny(Connecting.class, "the standby has stopped streaming")
           .announce(Confirming.class, Level.INFO, "")
           .announce(Connecting.class, Level.INFO, "");
@@ -70,6 +74,7 @@ final class Follower implements AgentRole {
   private final FastFailover failover;
   private final Repair repair;
   private final Sites sites;
+  private final DelayWait delay;
   private final StateMachine<Phase> phase;
 
   private boolean sourceServed;
@@ -89,13 +94,14 @@ final class Follower implements AgentRole {
     failover = parts.failover;
     repair = parts.repair;
     sites = parts.sites;
+    delay = parts.delay;
     phase = new StateMachine<>(out, TRANSITIONS, new Connecting());
     healthyAt = seen.now();
   }
 
   @Override
-  public boolean isStreaming() {
-    return phase.get() instanceof Streaming;
+  public boolean isFollowing() {
+    return phase.get() instanceof Streaming || phase.get() instanceof Delayed;
   }
 
   /** Notes that the server has no source at the moment. */
@@ -253,6 +259,8 @@ final class Follower implements AgentRole {
         && source.acceptsWrites()
         && seen.position().timeline() == source.timeline()) {
       confirmStream(seen);
+    } else if (known && source.acceptsWrites() && delay.onlyWaits(seen)) {
+      awaitDelay(seen, source);
     } else {
       phase.enter(new Connecting());
       out.pollSoon();
@@ -282,7 +290,7 @@ final class Follower implements AgentRole {
   }
 
   private void confirmStream(Observation seen) {
-    if (phase.get() instanceof Connecting) {
+    if (phase.get() instanceof Connecting || phase.get() instanceof Delayed) {
       phase.enter(new Confirming(seen.reportedAt()));
     }
     if (!(phase.get() instanceof Confirming confirming)) {
@@ -296,6 +304,23 @@ final class Follower implements AgentRole {
       phase.enter(new Streaming());
       out.problemResolved();
       health.resetFailures();
+      repair.succeeded();
+      confirm(seen);
+    }
+  }
+
+  /** A standby that gets its WAL from the archive may never stream, even after a clone. */
+  private void awaitDelay(Observation seen, Upstream source) {
+    healthyAt = seen.now();
+    if (phase.get() instanceof Delayed) {
+      return;
+    }
+    phase.enter(new Delayed());
+    out.problemResolved();
+    health.resetFailures();
+    // On another timeline, only the end of its WAL will show whether it has diverged.
+    if (seen.position().timeline() == source.timeline()
+        && seen.data().role() != Data.Role.UNMANAGED) {
       repair.succeeded();
       confirm(seen);
     }

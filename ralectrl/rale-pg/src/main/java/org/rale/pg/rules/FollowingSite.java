@@ -88,8 +88,8 @@ final class FollowingSite implements AgentRole {
   }
 
   @Override
-  public boolean isStreaming() {
-    return follower.isStreaming();
+  public boolean isFollowing() {
+    return follower.isFollowing();
   }
 
   @Override

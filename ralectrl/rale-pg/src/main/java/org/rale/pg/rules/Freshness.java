@@ -81,7 +81,12 @@ final class Freshness {
 
   /** Returns whether the primary's position, as last heard, can still be believed. */
   boolean knowsLag(Observation seen) {
-    return seen.now() < followsUntil
+    // A delayed standby that waits has not asked for WAL, so its lack of a stream means nothing.
+    boolean waits =
+        seen.server() instanceof Server.Standby standby
+            && standby.replay() == Server.Replay.DELAYED
+            && seen.cluster().hasPrimary();
+    return (waits || seen.now() < followsUntil)
         && seen.since(Math.max(storeAt, primaryAt)) < seen.policy().ttlMs();
   }
 }

@@ -75,6 +75,7 @@ final class Publisher {
   private final ShortLease shortLease;
   private final Workload workload;
   private final Sites sites;
+  private final DelayWait delay;
 
   private long lease;
   private long publishedAt = LONG_AGO;
@@ -105,6 +106,7 @@ final class Publisher {
     shortLease = parts.shortLease;
     workload = new Workload(jobs);
     sites = parts.sites;
+    delay = parts.delay;
   }
 
   /**
@@ -231,6 +233,7 @@ final class Publisher {
     return Arrays.asList(
         report.timeline(),
         report.streaming(),
+        report.delay(),
         report.pause(),
         report.pendingRestart(),
         report.mayLead(),
@@ -344,7 +347,9 @@ final class Publisher {
         contest.after(seen),
         standby != null && standby.streaming(),
         seen.server() instanceof Server.Running running ? running.vitals().receiverPort() : 0,
-        standby == null ? 0 : standby.replayed(),
+        standby == null
+            ? 0
+            : seen.cluster().isRestored() ? standby.replayable() : standby.replayed(),
         pause,
         seen.report().notes().pendingRestart(),
         lagSeconds(seen, standby),
@@ -355,7 +360,7 @@ final class Publisher {
         revoked,
         seen.cluster().get(Key.PAUSE).revision(),
         disk.state(seen),
-        standby != null && standby.delayed(),
+        standby == null ? AgentReport.Delay.NONE : delay.describe(seen, standby),
         seen.report().notes().crowding(),
         seen.report().notes().accessRules(),
         new AgentStatus(

@@ -20,6 +20,7 @@ import org.rale.pg.rules.cycle.Observation;
 import org.rale.pg.rules.cycle.Outbox;
 import org.rale.pg.rules.failover.LockContest;
 import org.rale.pg.rules.lock.CollationBar;
+import org.rale.pg.rules.lock.Criterion;
 import org.rale.pg.rules.lock.Eligibility;
 import org.rale.pg.rules.lock.LockUpdates;
 import org.rale.pg.rules.model.Data;
@@ -34,6 +35,7 @@ import org.rale.pg.rules.repair.StandbyRecovery;
  *
  * <ol>
  *   <li>No server holds the lock. Each becomes a standby without a source, and replays all its WAL.
+ *       A delayed standby only reads it.
  *   <li>Each adds the servers and the timelines that the store lacks, and reports its position.
  *   <li>When all have reported, the most advanced one replaces the keys, and is promoted as usual.
  * </ol>
@@ -244,8 +246,11 @@ final class Restoring implements AgentRole {
     // The timeline of a promotion by hand may be the highest, and yet lack acknowledged commits.
     boolean byHand = seen.data().role() == Data.Role.UNMANAGED;
     grant.set(seen, standby, 0);
-    positionIsFinal = recovery.detach(seen, standby) && !byHand;
-    Position own = new Position(seen.position().timeline(), standby.replayed());
+    // The replayed position of a delayed standby says nothing about the commits that it has.
+    boolean endIsKnown =
+        !standby.delayed() || standby.walEnd() != 0 || standby.upstream().detached();
+    positionIsFinal = recovery.detach(seen, standby) && endIsKnown && !byHand;
+    Position own = new Position(seen.position().timeline(), standby.replayable());
     if (isChosen(seen)) {
       force(seen);
     } else if (byHand) {
@@ -327,9 +332,14 @@ final class Restoring implements AgentRole {
     return one.isAfter(other) ? one : other;
   }
 
-  /** Among equals, the primary of the backup keeps its role. */
+  /** Among equals, a delayed standby keeps its delay, and the primary of the backup its role. */
   private boolean precedes(Observation seen, AgentReport member, AgentReport other) {
     int order = replayed(member).compareTo(replayed(other));
+    if (order == 0
+        && member.delayed() != other.delayed()
+        && !Criterion.hasOlderRanking(seen.cluster())) {
+      return other.delayed();
+    }
     return order > 0 || (order == 0 && member.name().equals(seen.cluster().lastHolder()));
   }
 

@@ -15,7 +15,8 @@ import org.rale.pg.rules.model.Policy;
  *
  * @param primary whether it accepts writes under the lock
  * @param standby whether it answers queries in recovery
- * @param barred whether its queries could miss rows; see {@link AgentReport#barred}
+ * @param barred whether a standby is to get no reads; see {@link AgentReport#barred} and {@link
+ *     AgentReport#servesReads}
  * @param replayed the end of a standby's replayed WAL, in bytes
  * @param lagBytes how much of the WAL that the primary last reported a standby has not replayed;
  *     {@link #UNKNOWN_LAG} if it has not heard of a primary lately
@@ -82,7 +83,7 @@ public record RoleStatus(
           armed,
           !armed,
           false,
-          false,
+          !policy.traits().reads().admits(/* delayed= */ false),
           Sync.ASYNCHRONOUS,
           Position.ZERO,
           0,
@@ -99,7 +100,7 @@ public record RoleStatus(
         armed && (self.acceptsWrites() || self.state() == AgentReport.State.BUSY),
         standby,
         self.streaming(),
-        self.barred(),
+        self.barred() || !self.servesReads(),
         Sync.of(
             cluster,
             policy.node(),

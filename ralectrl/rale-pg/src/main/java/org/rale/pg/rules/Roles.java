@@ -337,7 +337,7 @@ final class Roles {
       sites.record(seen);
     } else if (lock.held() || seen.cluster().member(seen.node()) != null) {
       requests.step(
-          seen, health.isServing(seen) || (current.isStreaming() && seen.server().answers()));
+          seen, health.isServing(seen) || (current.isFollowing() && seen.server().answers()));
       if (!out.hasActed()) {
         current.step(seen);
       }

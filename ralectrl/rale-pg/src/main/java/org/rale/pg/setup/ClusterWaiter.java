@@ -117,7 +117,7 @@ record ClusterWaiter(
                 .formatted(Founder.key(draft.get("cluster"))));
   }
 
-  /** Waits until this server is the primary, or streams from it. */
+  /** Waits until this server is the primary, or follows it. */
   ClusterState forService() throws Failure, InterruptedException {
     Deadline deadline = Deadline.in(PATIENCE);
     Deadline failing = Deadline.in(SHORT_PATIENCE);
@@ -130,7 +130,7 @@ record ClusterWaiter(
         service.requireAlive();
       } else if (self.state() == AgentReport.State.PRIMARY && state.holder().equals(self.name())) {
         return state;
-      } else if (self.isHotStandby() && self.streaming()) {
+      } else if (self.isHotStandby() && self.follows()) {
         return state.site().state().follows() ? state : forFailover(state);
       } else if (self.hasProblem(ProblemCode.SITE_DATABASE_REPLACED)) {
         throw Failure.failed(self.agent().problemText(), null);

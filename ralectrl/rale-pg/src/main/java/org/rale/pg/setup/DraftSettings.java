@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.Address;
 import org.rale.agentkeys.Traits;
 import org.rale.client.output.Failure;
+import org.rale.pg.config.ClusterSettings;
+import org.rale.pg.config.Setting;
 import org.rale.pg.config.Settings;
 import org.rale.pg.config.SettingsFile;
 import org.rale.pg.host.Disk;
@@ -56,6 +58,9 @@ final class DraftSettings {
           "superuser");
 
   private static final String TOLERANCE_OPTION = "--pause-tolerance";
+
+  /** Its value is in milliseconds. */
+  static final String DELAY_OPTION = "--delay";
 
   private static final String LISTEN_OPTION = "--listen-addresses";
 
@@ -139,6 +144,10 @@ final class DraftSettings {
     if (listened != null) {
       applyListenOption(listened);
     }
+    String delay = options.get(DELAY_OPTION);
+    if (delay != null) {
+      applyDelayOption(Long.parseLong(delay));
+    }
     Map<String, String> ofCluster = settings().ofCluster().values();
     tolerance = options.get(TOLERANCE_OPTION);
     if (tolerance != null) {
@@ -147,6 +156,20 @@ final class DraftSettings {
           tolerance,
           Traits.PAUSE_TOLERANCE,
           ofCluster.getOrDefault(Traits.PAUSE_TOLERANCE, ""));
+    }
+  }
+
+  private void applyDelayOption(long ms) throws Failure {
+    String key = Setting.APPLY_DELAY.name();
+    String given =
+        ms % 3_600_000 == 0
+            ? ms / 3_600_000 + "h"
+            : ms % 60_000 == 0 ? ms / 60_000 + "min" : ClusterSettings.spelling(ms);
+    if (ms != settings().applyDelayMs()) {
+      requireAgreement(DELAY_OPTION, given, key, get(key));
+      set(key, given);
+      // It stays when the delay is removed, until an administrator decides otherwise.
+      set("may_lead", "off");
     }
   }
 

@@ -23,7 +23,8 @@ import org.rale.settings.ValueSyntax;
  * @param directory Patroni's working directory, from which relative paths in its file begin
  */
 record PatroniSettings(Yaml local, Yaml dynamic, Path directory) {
-  private static final Set<String> KNOWN_TAGS = Set.of("nofailover", "failover_priority", "zone");
+  private static final Set<String> KNOWN_TAGS =
+      Set.of("nofailover", "failover_priority", "noloadbalance", "zone");
 
   /** Returns the dynamic configuration that Patroni has saved in a data directory, if any. */
   static Yaml savedIn(Path data, Account postgres) throws Failure {
@@ -97,6 +98,7 @@ record PatroniSettings(Yaml local, Yaml dynamic, Path directory) {
     boolean never =
         local.has("tags.nofailover") ? local.isOn("tags.nofailover") : priority.matches("0|-\\d+");
     settings.put("may_lead", never ? "off" : "");
+    settings.put("serve_reads", local.isOn("tags.noloadbalance") ? "off" : "");
     settings.put("priority", Text.number(priority) > 0 ? priority : "");
     settings.put("zone", Text.isName(local.text("tags.zone")) ? local.text("tags.zone") : "");
     settings.values().removeIf(String::isEmpty);

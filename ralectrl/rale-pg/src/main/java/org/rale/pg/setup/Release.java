@@ -285,7 +285,7 @@ public final class Release {
               + String.join(", ", others)
               + " first, or rale-pg forget for a server that is gone.");
     } else if (state.isRestored()
-        || (self != null && !(isPrimary(state) ? self.acceptsWrites() : self.streaming()))) {
+        || (self != null && !(isPrimary(state) ? self.acceptsWrites() : self.follows()))) {
       throw refusal(
           "this server is neither the running primary nor streaming", "See rale-pg list.");
     }

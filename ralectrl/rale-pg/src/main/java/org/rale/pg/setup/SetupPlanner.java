@@ -52,6 +52,11 @@ final class SetupPlanner {
       ClusterState state = store.read();
       FollowedSite followed = followed(draft, state, founder);
       boolean founds = followed == null && founder.admits(draft.get("node"), state);
+      if (founds && draft.settings().applyDelayMs() != 0) {
+        throw Failure.usage(
+            "a delayed standby never leads, so it cannot be the first server",
+            "Set up the primary first, without " + DraftSettings.DELAY_OPTION + ".");
+      }
       if (!founds) {
         BackupCheck.run(
             new ConfigurationStore(raled, cluster),

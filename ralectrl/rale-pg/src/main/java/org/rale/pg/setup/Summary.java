@@ -6,6 +6,7 @@ import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.SharedSettings;
 import org.rale.agentkeys.Traits;
+import org.rale.agentkeys.Phrases;
 import org.rale.pg.clients.Connection;
 import org.rale.pg.clients.Servers;
 import org.rale.pg.config.Settings;
@@ -36,6 +37,12 @@ public record Summary(Settings settings, ClusterState state, Origin origin, bool
       alone, and there is no failover until one has caught up. Commits that don't wait for the standby
       (synchronous_commit = local or off) can be lost, and a primary whose machine was suspended can
       serve stale reads for a moment; see reference/GUARANTEES.md.
+      """;
+
+  private static final String DELAYED =
+      """
+      It replays each commit %s late. It never leads, and no commit waits for it, so a failover needs
+      another standby. operate/DELAYED_STANDBY.md shows how to get a dropped table back from it.
       """;
 
   private static final String PAUSES =
@@ -89,6 +96,9 @@ public record Summary(Settings settings, ClusterState state, Origin origin, bool
     StringBuilder text = new StringBuilder("\n" + settings.node());
     text.append(isPrimary() ? " is the primary" : " is a standby of " + state.holder());
     text.append(" in the cluster " + settings.cluster() + ".\n\n");
+    if (settings.applyDelayMs() != 0) {
+      return text + DELAYED.formatted(Phrases.duration(settings.applyDelayMs()));
+    }
     text.append(
         policy.mode() == Policy.Mode.ON && state.members().stream().allMatch(AgentReport::fast)
             ? GUARANTEE.formatted(quick ? "about a second" : "some seconds")

@@ -17,6 +17,7 @@ import org.rale.agentkeys.Key;
 import org.rale.agentkeys.Problem;
 import org.rale.client.tls.TlsFiles;
 import org.rale.pg.archive.UnarchivedWal;
+import org.rale.pg.host.ApplyDelay;
 import org.rale.pg.host.ControlFile;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.Interval;
@@ -49,6 +50,7 @@ final class BackgroundMaintenance {
   private final ConfigurationKeeper configuration;
   private final ReadinessCheck rehearsal;
   private final KeptData keptData;
+  private final SourceProbe sourceProbe;
   private final Executor background;
   private final Set<String> running = ConcurrentHashMap.newKeySet();
   private final Interval filesInterval = new Interval(10_000);
@@ -111,6 +113,7 @@ final class BackgroundMaintenance {
     this.configuration = configuration;
     this.rehearsal = new ReadinessCheck(host);
     this.keptData = new KeptData(host);
+    this.sourceProbe = new SourceProbe(host);
     this.background = background;
   }
 
@@ -122,6 +125,8 @@ final class BackgroundMaintenance {
     all.addAll(debianWarnings);
     all.addAll(poolerWarnings);
     all.addAll(keptData.warnings());
+    sourceProbe.warning().ifPresent(all::add);
+    ApplyDelay.warning(host).ifPresent(all::add);
     return all;
   }
 
@@ -172,6 +177,7 @@ final class BackgroundMaintenance {
       watchCertificates();
     }
     keepSiteRule();
+    keepDelay(server);
     if (reloadWanted) {
       reloadWanted = false;
       monitor.postmaster().reload();
@@ -260,6 +266,24 @@ final class BackgroundMaintenance {
   /** See {@link org.rale.pg.rules.model.Report#examined}. */
   boolean hasExamined(Postmaster postmaster) {
     return rehearsal.hasExamined(postmaster);
+  }
+
+  /** ALTER SYSTEM RESET removes the delay, and it must return before the reload that may follow. */
+  private void keepDelay(Server server) {
+    try {
+      if (server.answers() && ApplyDelay.keep(host, server instanceof Server.Standby)) {
+        reloadWanted = true;
+      }
+    } catch (IOException e) {
+      // The probe of the disk reports that, and the next poll tries again.
+    }
+  }
+
+  /** See {@link SourceProbe}. */
+  void probeSource(Server server, ClusterState cluster) {
+    sourceProbe
+        .due(server, cluster)
+        .ifPresent(primary -> start("test the way to the primary", () -> sourceProbe.run(primary)));
   }
 
   private void keepSiteRule() {

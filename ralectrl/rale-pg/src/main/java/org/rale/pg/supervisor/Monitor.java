@@ -143,6 +143,7 @@ final class Monitor {
   private final Postmaster postmaster;
   private final PollSession session;
   private final ProcessSampler processes;
+  private final DelayedWal delayedWal;
   private final Interval configurationRetry = new Interval(2000);
   private Map<Long, String> senderNames = Map.of();
   private @Nullable Configuration configuration;
@@ -159,6 +160,7 @@ final class Monitor {
     this.session =
         new PollSession(host, postmaster, PREPARE, () -> postmaster.findChildren(!promoted));
     this.processes = new ProcessSampler(host, guard, wal, postmaster, () -> promoted);
+    this.delayedWal = new DelayedWal(host, wal);
   }
 
   Postmaster postmaster() {
@@ -302,12 +304,22 @@ final class Monitor {
       replay = Server.Replay.BLOCKED;
     } else if (event.equals("recoverywalstream") || event.equals("recoveryretrieveretryinterval")) {
       replay = Server.Replay.IDLE;
+    } else if (event.equals("recoveryapplydelay")) {
+      replay = Server.Replay.DELAYED;
     } else if (!streaming && !Processes.children(postmaster.startup()).isEmpty()) {
       replay = Server.Replay.RESTORING;
     } else {
       replay = Server.Replay.BUSY;
     }
     postmaster.terminate(row.lostCaller());
+    long walEnd = 0;
+    if (row.delayed() && row.isDisconnected()) {
+      walEnd =
+          delayedWal.poll(
+              replayed, replay == Server.Replay.DELAYED || event.equals("recoverypause"));
+    } else {
+      delayedWal.forget();
+    }
     Server.UpstreamLink upstream =
         new Server.UpstreamLink(
             Math.max(0, Text.number(row.term())),
@@ -327,8 +339,9 @@ final class Monitor {
             row.delayed(),
             row.syncNames().isEmpty()
                 || inFile("synchronous_standby_names", row.syncNames()).isEmpty(),
-            upstream),
-        new Position(0, Math.max(row.received(), replayed)));
+            upstream,
+            walEnd),
+        new Position(0, Math.max(row.received(), Math.max(replayed, walEnd))));
   }
 
   private ServerSample primary(LeaderRow row) throws SQLException {

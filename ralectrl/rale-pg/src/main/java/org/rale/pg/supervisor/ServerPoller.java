@@ -206,6 +206,7 @@ final class ServerPoller {
     backgroundMaintenance.run(
         report.server(), monitor, sqlMaintenance != null && sqlMaintenance.hasAllTablespaces());
     backgroundMaintenance.passStrayFiles(report.server(), report.data());
+    backgroundMaintenance.probeSource(report.server(), cluster);
     if (monitor != null && sqlMaintenance != null) {
       backgroundMaintenance.removeArchived(report.data(), cluster);
       backgroundMaintenance.rehearse(

@@ -14,6 +14,7 @@ import org.rale.agentkeys.Text;
 import org.rale.pg.archive.Archive;
 import org.rale.pg.config.Settings;
 import org.rale.pg.config.Sibling;
+import org.rale.pg.host.ApplyDelay;
 import org.rale.pg.host.AutoConf;
 import org.rale.pg.host.ControlFile;
 import org.rale.pg.host.DataDirectory;
@@ -92,6 +93,7 @@ final class Starter {
   void start(Command.Start start, long fencesSeen) throws IOException, OperationException {
     ControlFile control =
         prepare(start.source(), start.syncNames(), start.usesArchive(), start.confinement());
+    ApplyDelay.keep(host, /* standby= */ true);
     requireHarmlessReplay(control);
     archive.beginOnOwnTimeline(mayHaveDiverged(control));
     data.markStarting(control);

@@ -114,7 +114,9 @@ final class Startup {
 
   /** Returns the end of the WAL for a session. The received position is unknown after a start. */
   long visibleEnd() {
-    return postgres.isWarm() ? disk.log.recordEnd() : hasReceived ? disk.log.end() : replayed;
+    return postgres.isWarm()
+        ? disk.log.recordEnd()
+        : hasReceived ? disk.log.end() : Math.max(replayed, walEnd());
   }
 
   void follow(Address address) {
@@ -207,9 +209,23 @@ final class Startup {
     return world.plan.archive() && machine.has(Trouble.RESTORE_HANGS);
   }
 
+  private boolean waitsForDelay() {
+    return machine.has(Trouble.APPLY_DELAYED) && isConsistent() && promoteTo == 0;
+  }
+
+  /** Returns what the agent reads from pg_wal; see {@link Server.Standby#walEnd}. */
+  private long walEnd() {
+    return waitsForDelay()
+            && source == null
+            && link == null
+            && !restoring
+            && replayed < disk.log.recordEnd()
+        ? disk.log.recordEnd()
+        : 0;
+  }
+
   private void replay() {
-    boolean delayed = machine.has(Trouble.APPLY_DELAYED) && isConsistent() && promoteTo == 0;
-    if (delayed || needsRestart || world.now() < Math.max(pausedUntil, blockedUntil)) {
+    if (waitsForDelay() || needsRestart || world.now() < Math.max(pausedUntil, blockedUntil)) {
       return;
     }
     long records = machine.has(Trouble.SLOW_REPLAY) ? SLOW_RECORDS : 8192;
@@ -341,7 +357,8 @@ final class Startup {
     } else if (restoring) {
       replay = Server.Replay.RESTORING;
     } else if (replayed < disk.log.recordEnd()) {
-      replay = world.now() < blockedUntil ? Server.Replay.BLOCKED : Server.Replay.BUSY;
+      Server.Replay unblocked = waitsForDelay() ? Server.Replay.DELAYED : Server.Replay.BUSY;
+      replay = world.now() < blockedUntil ? Server.Replay.BLOCKED : unblocked;
     }
     return new Server.Standby(
         vitals,
@@ -358,6 +375,7 @@ final class Startup {
             postgres.grantor.callSilentMs(),
             isDetached(replay),
             source == null && link == null,
-            postgres.autoConf.source != null));
+            postgres.autoConf.source != null),
+        walEnd());
   }
 }

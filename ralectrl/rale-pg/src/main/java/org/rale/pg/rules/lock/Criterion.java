@@ -42,13 +42,16 @@ public interface Criterion {
 
   /** Like {@link #UNIMPAIRED}, and among equals a server that lacks an address comes last. */
   static Criterion unimpaired(ClusterState cluster) {
-    // BESIDE-0.9: its agents ignore that, and agents that rank differently wait for each other.
-    boolean mixed =
-        cluster.members().stream()
-            .anyMatch(member -> member.mayLead() && member.traits().release().startsWith("0.9."));
-    return mixed
+    return hasOlderRanking(cluster)
         ? UNIMPAIRED
         : UNIMPAIRED.then(preferring(server -> server.missingAddress().isEmpty()));
+  }
+
+  /** Returns whether a candidate ignores the preferences that this release has added. */
+  static boolean hasOlderRanking(ClusterState cluster) {
+    // BESIDE-0.9: agents that rank differently wait for each other.
+    return cluster.members().stream()
+        .anyMatch(member -> member.mayLead() && member.traits().release().startsWith("0.9."));
   }
 
   /** Leaves exactly one of several servers that have the same WAL. */

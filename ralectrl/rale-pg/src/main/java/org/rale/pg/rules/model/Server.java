@@ -112,6 +112,8 @@ public sealed interface Server {
    * @param sourceSilentMs the time since the WAL receiver's last message; 0 if there is no receiver
    * @param delayed whether recovery_min_apply_delay is set
    * @param syncNamesEmpty whether synchronous_standby_names is empty, or will be after a reload
+   * @param walEnd where the last record in pg_wal ends. It is 0 unless the standby is delayed, and
+   *     can get no more WAL from a source
    */
   record Standby(
       Vitals vitals,
@@ -122,8 +124,39 @@ public sealed interface Server {
       Replay replay,
       boolean delayed,
       boolean syncNamesEmpty,
-      UpstreamLink upstream)
-      implements Running {}
+      UpstreamLink upstream,
+      long walEnd)
+      implements Running {
+
+    /** Creates a standby of which only the replayed WAL is known. */
+    public Standby(
+        Vitals vitals,
+        boolean hot,
+        long replayed,
+        boolean streaming,
+        long sourceSilentMs,
+        Replay replay,
+        boolean delayed,
+        boolean syncNamesEmpty,
+        UpstreamLink upstream) {
+      this(
+          vitals,
+          hot,
+          replayed,
+          streaming,
+          sourceSilentMs,
+          replay,
+          delayed,
+          syncNamesEmpty,
+          upstream,
+          0);
+    }
+
+    /** Returns how far a promotion is known to replay, in bytes. */
+    public long replayable() {
+      return Math.max(replayed, walEnd);
+    }
+  }
 
   /**
    * What ties a standby to its primary in a fast failover.
@@ -147,8 +180,9 @@ public sealed interface Server {
 
   /** What the startup process of a standby is doing. */
   enum Replay {
-    /** It replays, or waits for recovery_min_apply_delay. */
     BUSY,
+    /** It waits for recovery_min_apply_delay. */
+    DELAYED,
     /** It has replayed all WAL that it can get, and waits for more. */
     IDLE,
     /** It waits for queries that conflict with a record. */

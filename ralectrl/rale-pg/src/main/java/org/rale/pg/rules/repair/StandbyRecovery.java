@@ -219,6 +219,9 @@ public final class StandbyRecovery {
       return true;
     }
     useArchive(false);
+    if (standby.walEnd() != 0 && !standby.upstream().sourceInFile()) {
+      return true;
+    }
     endReaders(seen);
     if (isReplayingDisconnected(seen, standby)) {
       return true;

@@ -141,14 +141,14 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
     }
     for (KnownServer server : cluster.servers()) {
       AgentReport member = cluster.member(server.name());
-      if (member == null || !(member.equals(primary) || member.streaming())) {
+      if (member != null && (member.delayed() || member.pause() != AgentReport.Pause.NONE)) {
+        return replayHeld(server.name(), server.name());
+      } else if (member == null || !(member.equals(primary) || member.streaming())) {
         return new Refusal(
             member != null,
             server.name() + " does not stream, and the other site will need its answer",
             "Start or repair that server. If it is gone, run rale-pg forget --node %s."
                 .formatted(server.name()));
-      } else if (member.delayed() || member.pause() != AgentReport.Pause.NONE) {
-        return replayHeld(server.name());
       } else if (member.streaming() && lagsInReplay(member.replayed())) {
         return new Refusal(true, server.name() + " " + LAGS_IN_REPLAY, "See rale-pg list.");
       }
@@ -164,7 +164,7 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
       } else if (!answer.report().system().equals(cluster.system())) {
         return there(false, answer.node(), "has another database");
       } else if (answer.replayHeld()) {
-        return replayHeld("at the other site, " + answer.node());
+        return replayHeld("at the other site, " + answer.node(), answer.node());
       } else if (!answer.report().streaming()
           || !answer.report().settled()
           || answer.wal().end().timeline() != primary.timeline()) {
@@ -195,13 +195,13 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
   }
 
   /** A promotion waits until every server of both sites has replayed all WAL. */
-  private static Refusal replayHeld(String subject) {
+  private static Refusal replayHeld(String subject, String node) {
     return new Refusal(
         false,
         subject
             + " has delayed or paused its replay, so no site would accept writes until that ends",
-        "On that server, set recovery_min_apply_delay = 0 until the switch is complete. If rale-pg"
-            + " list at its site shows that replay is paused, follow that hint.");
+        "If rale-pg list at its site shows that replay is paused, follow that hint. To lift a delay"
+            + " until the switch is complete, run on %s: rale-pg delay 0".formatted(node));
   }
 
   /**

@@ -112,7 +112,7 @@ public final class Requests {
   }
 
   /**
-   * @param inService whether the server accepts writes or streams
+   * @param inService whether the server accepts writes, streams, or only waits for its delay
    */
   public void step(Observation seen, boolean inService) {
     StoredValue entry = seen.cluster().get(Key.REQUEST);
@@ -255,8 +255,9 @@ public final class Requests {
               + " rale-pg check and the agent's log");
     } else if (inService && seen.writable()) {
       answer(seen, request, Answer.Outcome.DONE, "PostgreSQL was restarted, and accepts writes");
-    } else if (inService && seen.server() instanceof Server.Standby) {
-      answer(seen, request, Answer.Outcome.DONE, "PostgreSQL was restarted, and streams");
+    } else if (inService && seen.server() instanceof Server.Standby standby) {
+      String doing = standby.streaming() ? "streams" : "waits for its delay";
+      answer(seen, request, Answer.Outcome.DONE, "PostgreSQL was restarted, and " + doing);
     } else if (!health.startProblem().isEmpty()) {
       answer(
           seen,

@@ -244,8 +244,13 @@ public final class Source {
 
   /** Logs in as a standby and pg_rewind would, whatever the role of the other server. */
   public void tryLogins() throws IOException, OperationException {
-    replicationCommand("IDENTIFY_SYSTEM");
+    tryReplicationLogin();
     value("1");
+  }
+
+  /** Logs in as a standby would. */
+  public void tryReplicationLogin() throws IOException, OperationException {
+    replicationCommand("IDENTIFY_SYSTEM");
   }
 
   /** Returns whether either of those logins needs a password. */

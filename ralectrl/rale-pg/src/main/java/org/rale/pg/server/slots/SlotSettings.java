@@ -115,7 +115,9 @@ public final class SlotSettings {
     PeerReport primary = PeerReport.at(host, source, cluster);
     boolean streaming = server instanceof Server.Standby standby && standby.streaming();
     boolean serves = primary != null && primary.acceptsWrites();
-    if (streaming || !serves || movedAt == 0 || server.vitals().activity() != activity) {
+    // While it waits for its delay, a standby does not ask for WAL.
+    boolean waits = server instanceof Server.Standby each && each.replay() == Server.Replay.DELAYED;
+    if (streaming || waits || !serves || movedAt == 0 || server.vitals().activity() != activity) {
       activity = server.vitals().activity();
       movedAt = now;
     }
