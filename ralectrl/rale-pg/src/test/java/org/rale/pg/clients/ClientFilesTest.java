@@ -60,6 +60,21 @@ class ClientFilesTest {
   }
 
   @Test
+  void driversGetEveryServerThatMayLeadOrServesReads() throws Failure {
+    Servers servers =
+        servers(
+            Map.of(
+                "node/pg2", "conn=db2:5432 state=replica delayed=1 lead=off",
+                "node/pg3", "conn=db3:5432 state=replica delayed=1",
+                "node/pg4", "conn=db4:5432 state=replica delayed=1 lead=off reads=on",
+                "node/pg5", "conn=db5:5432 state=primary lead=off reads=off",
+                "primary", "pg5 instance 1"));
+
+    assertThat(new Connection(servers, null, null).parameters())
+        .contains("host=10.0.0.1,db3,db4,db5");
+  }
+
+  @Test
   void noFileHasThePortOfADrill() throws Failure {
     Servers own =
         servers(

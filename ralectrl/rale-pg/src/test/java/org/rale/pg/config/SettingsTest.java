@@ -22,6 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.rale.Build;
 import org.rale.agentkeys.Address;
 import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.ServeReads;
 import org.rale.agentkeys.States;
 import org.rale.agentkeys.Traits;
 import org.rale.client.output.Failure;
@@ -409,6 +410,19 @@ class SettingsTest {
 
     assertThat(settings.fixed()).contains(" 5432 " + text + " /var/run/postgresql ");
     assertThat(settings.listenAddresses()).isEqualTo("10.0.0.1,fd00::1");
+  }
+
+  @Test
+  void delayedStandbyNeitherLeadsNorServesReadsByDefault() throws Exception {
+    Policy delayed = Settings.read(file("apply_delay = 1h\n")).policy();
+    assertThat(delayed.mayLead()).isFalse();
+    assertThat(delayed.traits().reads()).isEqualTo(ServeReads.OFF);
+
+    assertThat(
+            Settings.read(file("apply_delay = 1h\nserve_reads = on\n")).policy().traits().reads())
+        .isEqualTo(ServeReads.ON);
+    assertThatThrownBy(() -> Settings.read(file("apply_delay = 1h\nmay_lead = on\n")))
+        .hasMessageContaining("never leads");
   }
 
   @Test

@@ -78,9 +78,13 @@ class PatroniSettingsTest {
   void tagsBecomeSettingsOrAreReportedAsUntranslated() throws Failure {
     PatroniSettings settings =
         of(
-            FILE + "tags: {failover_priority: 0, nosync: true, clonefrom: false}",
+            FILE
+                + "tags: {failover_priority: 0, nosync: true, clonefrom: false, noloadbalance:"
+                + " true}",
             "{synchronous_mode: true}");
-    assertThat(settings.settings()).containsEntry("may_lead", "off");
+    assertThat(settings.settings())
+        .containsEntry("may_lead", "off")
+        .containsEntry("serve_reads", "off");
     assertThat(settings.untranslated()).singleElement().asString().contains("nosync");
   }
 

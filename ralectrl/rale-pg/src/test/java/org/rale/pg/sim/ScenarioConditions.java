@@ -127,6 +127,12 @@ final class ScenarioConditions {
           () -> machine.agent != null && passes(machine.agent.roleStatus(), words.get(0));
       case "reports-all-wal" -> () -> state().member(machine.name).lsn() == machine.disk.log.end();
       case "reports-setting" -> () -> world.store.settingsOf(machine).equals(words.get(0));
+      case "follows" ->
+          () -> state().member(machine.name) != null && state().member(machine.name).follows();
+      case "has-unreplayed-wal" ->
+          () ->
+              machine.postgres != null
+                  && machine.postgres.recovery.replayed < machine.disk.log.recordEnd();
       case "knows-lag" -> () -> state().member(machine.name).lagSeconds() >= 0;
       case "has-archived" -> () -> machine.disk.unarchived() == 0;
       case "has-stand-in" -> () -> machine.postgres.syncCommit.standInRow().isPresent();

@@ -307,6 +307,7 @@ final class SiteSwitchTest {
         new Case(verb, NONE, s -> s.y.replayed = END / 2),
         new Case(verb, "y has delayed or paused", s -> s.y.held = true),
         new Case(verb, "b has delayed", s -> s.member("b", STREAMS + END + " delayed=1")),
+        new Case(verb, "b has delayed", s -> s.member("b", "state=replica delayed=1 waiting=1")),
         new Case(verb, "b has delayed", s -> s.member("b", STREAMS + END + " paused=asked")),
         new Case(
             Verb.DEMOTE_FORCED,
