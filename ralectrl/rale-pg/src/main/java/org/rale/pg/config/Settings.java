@@ -12,8 +12,8 @@ import org.rale.Build;
 import org.rale.agentkeys.Address;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Problem;
-import org.rale.agentkeys.SharedSettings;
 import org.rale.agentkeys.ServeReads;
+import org.rale.agentkeys.SharedSettings;
 import org.rale.agentkeys.Traits;
 import org.rale.client.output.Failure;
 import org.rale.client.tls.TlsFiles;
@@ -258,11 +258,13 @@ public record Settings(
         fast,
         file.get(Setting.STAND_IN),
         new Traits(
-            Objects.requireNonNullElse(file.optional(Setting.ZONE), "").toLowerCase(Locale.ROOT),
-            file.get(Setting.PRIORITY),
-            httpPort,
-            toleranceMs,
-            Build.CURRENT.version()).withReads(reads(file)),
+                Objects.requireNonNullElse(file.optional(Setting.ZONE), "")
+                    .toLowerCase(Locale.ROOT),
+                file.get(Setting.PRIORITY),
+                httpPort,
+                toleranceMs,
+                Build.CURRENT.version())
+            .withReads(reads(file)),
         fingerprint(poolers, file.get(Setting.PGBOUNCER_DATABASES), file.get(Setting.NODE)),
         file.get(Setting.WAIT_FOR_OTHER_SITE),
         givenMs == null ? Math.min(Policy.CAUTIOUS_TOLERANCE_MS, longestPauseMs) : givenMs);

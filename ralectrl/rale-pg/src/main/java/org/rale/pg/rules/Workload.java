@@ -63,7 +63,10 @@ final class Workload {
           server.vitals().checkpointed() - writtenBefore,
           Text.UNKNOWN);
     }
-    return replay.progress();
+    // A delayed standby is not meant to catch up.
+    return seen.server() instanceof Server.Standby standby && standby.delayed()
+        ? null
+        : replay.progress();
   }
 
   /** See {@link org.rale.agentkeys.AgentStatus#failoverSeconds}. */
