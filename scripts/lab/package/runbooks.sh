@@ -84,6 +84,7 @@ more_runbooks() {
 change_settings() {
   local machine
   runbook 'Change a PostgreSQL setting'
+  runbook 'Change the access rules'
   for machine in pg1 pg2; do
     answers $machine 'show max_connections' 200 || fail "$machine was not restarted with the setting"
     answers $machine "select count(*) from pg_hba_file_rules where user_name = '{guest}'" 1 || fail "$machine lacks the access rule"

@@ -19,6 +19,9 @@ import picocli.CommandLine.Model.OptionSpec;
 record Candidates(List<String> words, boolean files) {
   private static final Pattern WORDS = Pattern.compile("[a-z]+(\\|[a-z]+)*");
 
+  /** An item in the description of an ACTION, such as "list, verify [LABEL], or disable." */
+  private static final Pattern ACTION = Pattern.compile("(?:^|, (?:or )?)([a-z][a-z-]*)");
+
   /** Returns the candidates for an option's value. */
   static Candidates ofValue(OptionSpec option) {
     String label = option.paramLabel();
@@ -38,11 +41,20 @@ record Candidates(List<String> words, boolean files) {
         words.addAll(List.of(matcher.group(1).split("\\|")));
       }
     }
+    for (ArgSpec position : command.positionalParameters()) {
+      if (position.paramLabel().equals("ACTION")) {
+        ACTION
+            .matcher(position.description()[0])
+            .results()
+            .forEach(each -> words.add(each.group(1)));
+      }
+    }
     if (has(command, "COMMAND") && !runsAnother(command)) {
       words.addAll(program.subcommands().keySet());
     }
     return new Candidates(
-        words, command.positionalParameters().stream().anyMatch(Candidates::isFile));
+        words.stream().distinct().toList(),
+        command.positionalParameters().stream().anyMatch(Candidates::isFile));
   }
 
   /** Returns whether another program and its arguments follow {@code --}. */

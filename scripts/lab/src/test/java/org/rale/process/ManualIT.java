@@ -88,6 +88,7 @@ class ManualIT {
     assertThat(completed("ralectrl", "ADD", "-p", "")).isEmpty();
     assertThat(completed("raled", "--restore", "")).containsExactly("files");
     assertThat(completed("rale-pg", "--config", "f", "restart", "--a")).containsExactly("--all");
+    assertThat(completed("rale-pg", "config", "un")).containsExactly("unshare-rules", "unite");
   }
 
   /** Calls the function as readline does, with the words that it makes of a line. */

@@ -36,7 +36,7 @@ import org.rale.pg.store.ConfigurationStore;
 
 /** Carries out the actions of the {@link ConfigCommand}. */
 final class ConfigActions {
-  static final List<String> ACTIONS =
+  private static final List<String> ACTIONS =
       List.of(
           "show",
           "set",
@@ -251,6 +251,7 @@ final class ConfigActions {
     boolean concernsRules = !action.equals("set") && !action.equals("reset");
     if (concernsRules) {
       warnOfRules(present.effective(), next.effective(), replicationUser);
+      rules.warnOfUncheckedMaps(admin, present, next);
     }
     boolean dryRun = arguments.has(CommonOptions.DRY_RUN);
     boolean imports = action.equals("import");

@@ -5,13 +5,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.ConfigurationReport;
 import org.rale.agentkeys.KnownServer;
 import org.rale.agentkeys.SharedConfiguration;
+import org.rale.agentkeys.Text;
 import org.rale.client.output.Failure;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.admin.ConfigurationChange;
 import org.rale.pg.server.configuration.AccessRule;
+import org.rale.pg.server.configuration.RuleDifferences;
 import org.rale.pg.server.configuration.RuleList;
 
 /** The parts of the {@link ConfigActions} that concern only access rules. */
@@ -51,7 +54,7 @@ record RuleActions(ParsedCommand arguments, ConfigOutput output) {
               + " unshare-rules.");
     } else if (!present.contains(rule)) {
       output.warn(
-          "the rule %s is not among %s rules"
+          "the rule %s, with these options, is not among %s rules"
               .formatted(rule, isForThisSite() ? "this site's own" : "the shared"));
     }
     if (!rule.rejects()) {
@@ -83,6 +86,30 @@ record RuleActions(ParsedCommand arguments, ConfigOutput output) {
 
   private boolean isForThisSite() {
     return arguments.has(ConfigCommand.THIS_SITE);
+  }
+
+  /** Names the servers that can't say whether they have the maps of the new rules. */
+  void warnOfUncheckedMaps(
+      ClusterAdmin admin, SharedConfiguration present, SharedConfiguration next) throws Failure {
+    List<String> maps =
+        RuleDifferences.lacking(next.effective().rules(), present.effective().rules()).stream()
+            .flatMap(rule -> rule.map().stream())
+            .distinct()
+            .toList();
+    if (maps.isEmpty()) {
+      return;
+    }
+    ClusterState state = admin.state();
+    Map<String, ConfigurationReport> reports = admin.configurationReports(state);
+    for (KnownServer server : state.servers()) {
+      ConfigurationReport report = reports.get(server.name());
+      // BESIDE-0.9: its agents test a rule without looking for the map.
+      if (report == null || report.discarded() == Text.UNKNOWN) {
+        output.warn(
+            "%s can't be asked for the map %s: make sure that its pg_ident.conf has it"
+                .formatted(server.name(), String.join(", ", maps)));
+      }
+    }
   }
 
   /** Fails unless every one of these servers has the shared rules in its file. */

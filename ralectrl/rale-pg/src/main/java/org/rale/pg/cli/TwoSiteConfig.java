@@ -140,7 +140,7 @@ record TwoSiteConfig(
     if (next.rules().isEmpty()) {
       output.warn(
           "the writing site shares no access rules, so each server keeps its own: to share them,"
-              + " run rale-pg config import there");
+              + " run rale-pg config import-rules there");
     } else if (present.rules().isEmpty()) {
       // The first block replaces them, which the difference of the versions does not show.
       List<String> local = SharedBlock.localRules(read(hba), server.replicationUser());

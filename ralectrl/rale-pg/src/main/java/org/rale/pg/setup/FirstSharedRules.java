@@ -35,7 +35,9 @@ final class FirstSharedRules {
 
   /** Stores the rules of hba_file, unless the cluster has a shared configuration already. */
   void store() throws Failure {
-    if (!draft.settings().sharedConfiguration() || store.current().revision() != 0) {
+    if (!draft.settings().sharedConfiguration()
+        || !draft.path("hba_file").isAbsolute()
+        || store.current().revision() != 0) {
       return;
     }
     byte[] file =

@@ -350,9 +350,14 @@ public final class SharedFiles {
     return found;
   }
 
-  /** A job may begin to replace the files at any point of an attempt. */
+  /**
+   * A job may begin to replace the files at any point of an attempt. A server without a database
+   * waits for such a job, and reports that by itself.
+   */
   private Outcome failure(String reason) {
-    return replacingData.getAsBoolean() ? new Outcome.Deferred(reason) : new Outcome.Failed(reason);
+    return replacingData.getAsBoolean() || !host.data().hasDatabase()
+        ? new Outcome.Deferred(reason)
+        : new Outcome.Failed(reason);
   }
 
   private Texts read() throws IOException, OperationException {

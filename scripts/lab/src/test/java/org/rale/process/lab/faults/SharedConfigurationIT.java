@@ -1,6 +1,7 @@
 package org.rale.process.lab.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.rale.agentkeys.ProblemCode.SHARED_CONFIGURATION_NOT_APPLIED;
 import static org.rale.process.lab.Server.DATA;
 
 import org.rale.agentkeys.ConfigurationReport;
@@ -136,6 +137,39 @@ class SharedConfigurationIT {
     cluster.servers().forEach(server -> server.configureAgent("shared_configuration = off"));
     primary.ralePg("reload", "--all").require();
     cluster.load().startApplication(cluster.jdbcUrl()).awaitCommit();
+  }
+
+  @ClusterTest
+  @WithCluster(servers = 2)
+  void rulesAreSharedFromTheStartAndAnEditedBlockWaitsForItsAdministrator(PgCluster cluster) {
+    Server primary = cluster.primary();
+    Server standby = cluster.standby();
+    String file = DATA + "/pg_hba.conf";
+    String guest = "'hostssl app guest 10.0.0.0/24 md5'";
+    config(primary, "add-rule --yes " + guest).require();
+    assertThat(config(primary, "add-rule --yes " + guest).require())
+        .contains("nothing was changed");
+    primary.append(DATA + "/pg_ident.conf", "jobs root app");
+    assertThat(error(primary, "add-rule 'local app app peer map=jobs'", 1))
+        .contains(standby + ": ", "pg_ident.conf");
+    primary.shell("sed -i '$d' " + DATA + "/pg_ident.conf");
+
+    standby.shell("sed -i -e '/^#/d' -e s/guest/visitor/ " + file);
+    String edited = standby.read(file);
+    assertThat(standby.awaitProblem(SHARED_CONFIGURATION_NOT_APPLIED).hint())
+        .contains("config import-rules", "config discard-edits " + standby, "config unshare-rules");
+    assertThat(error(primary, "remove-rule " + guest, 1)).contains(standby + ": ");
+    standby.stopAgent().heal();
+    cluster.awaitHealthy();
+    config(primary, "set work_mem=5MB --yes").require();
+    assertThat(standby.read(file)).isEqualTo(edited);
+
+    config(standby, "import-rules --yes").require();
+    assertThat(primary.read(file)).contains("visitor").doesNotContain("guest");
+    standby.write(file, "local all all peer\n");
+    config(primary, "discard-edits --yes " + standby).require();
+    assertThat(standby.read(file)).contains("visitor", "replication " + Server.REPLICATION_USER);
+    cluster.store().awaitNoProblem(SHARED_CONFIGURATION_NOT_APPLIED);
   }
 
   @ClusterTest
