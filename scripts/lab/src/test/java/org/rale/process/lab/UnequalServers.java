@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Predicate;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
 import org.rale.process.Until;
 
 /**
@@ -19,6 +21,12 @@ public record UnequalServers(PgCluster cluster) {
   /** The server is also a larger machine, which is no reason for a warning. */
   private static final Map<String, String> SIZES =
       Map.of("maintenance_work_mem", "96MB", "max_parallel_workers", "6");
+
+  private static final Set<ProblemCode> WARNINGS =
+      Set.of(
+          ProblemCode.CONFIGURATION_DIFFERS,
+          ProblemCode.ACCESS_RULES_DIFFER,
+          ProblemCode.AGENT_SETTING_DIFFERS);
 
   /** Runs before the agents start. */
   void prepare() {
@@ -39,8 +47,8 @@ public record UnequalServers(PgCluster cluster) {
   }
 
   /**
-   * Switches over in both directions. It then ends the differences, and requires that check falls
-   * silent.
+   * Switches over in both directions. It then ends the differences, and requires that none is
+   * reported. That also holds for a cluster that has had none.
    */
   public void judge() {
     judge(Until.PATIENCE);
@@ -48,24 +56,30 @@ public record UnequalServers(PgCluster cluster) {
 
   /** The same, with the time that check gets to notice a difference. */
   void judge(Duration patience) {
-    if (differences().isEmpty()) {
-      return;
+    if (!differences().isEmpty()) {
+      for (int direction = 0; direction < 2; direction++) {
+        judgeSwitchover(cluster.primary() == unequal() ? cluster.standby() : unequal(), patience);
+      }
+      differences().forEach(difference -> unequal().shell(difference.end));
+      unequal().ralePg("reload").require();
     }
-    for (int direction = 0; direction < 2; direction++) {
-      judgeSwitchover(cluster.primary() == unequal() ? cluster.standby() : unequal(), patience);
-    }
-    differences().forEach(difference -> unequal().shell(difference.end));
-    unequal().ralePg("reload").require();
-    assertThat(awaitCheck(patience, said -> !said.contains("differ")))
-        .as("the warnings about servers that differ only in their sizes")
-        .doesNotContain("differ");
+    Until.holds(
+        "no difference is reported",
+        () -> {
+          for (Problem problem : cluster.store().diagnosis().problems()) {
+            if (WARNINGS.contains(problem.code())) {
+              throw new IllegalStateException("a false alarm: " + problem.text());
+            }
+          }
+          return true;
+        });
   }
 
   private void judgeSwitchover(Server target, Duration patience) {
     List<String> made = differences().stream().flatMap(each -> each.names.stream()).toList();
-    String warnings = awaitCheck(patience, said -> made.stream().allMatch(said::contains));
+    String warnings = awaitCheck(made, patience);
     Behavior before = Behavior.of(cluster.primary());
-    target.ralePg("switchover", "--to", target.name(), "--yes").require();
+    String plan = target.ralePg("switchover", "--to", target.name(), "--yes").require();
     assertThat(cluster.awaitHealthy()).isSameAs(target);
     Map<String, String> changes = before.changesTo(Behavior.of(target));
     cluster.note("the switchover to " + target + " has changed " + changes);
@@ -76,10 +90,12 @@ public record UnequalServers(PgCluster cluster) {
         .as("what the switchover to %s changed, although check said only [%s]", target, warnings)
         .isEmpty();
     assertThat(warnings).as("the warnings of check").doesNotContain(SIZES.keySet());
+    assertThat(plan).as("the plan of the switchover").contains(SIZES.keySet());
   }
 
-  /** Returns the codes and messages of check once they are as wanted, or when the time is up. */
-  private String awaitCheck(Duration patience, Predicate<String> wanted) {
+  /** Returns what check says of differences, once that has these names, or when the time is up. */
+  private String awaitCheck(List<String> names, Duration patience) {
+    List<String> codes = WARNINGS.stream().map(ProblemCode::word).toList();
     long end = System.nanoTime() + patience.toNanos();
     while (true) {
       String said =
@@ -88,9 +104,10 @@ public record UnequalServers(PgCluster cluster) {
               .json()
               .required("diagnosis")
               .valueStream()
-              .map(each -> each.path("code").asString() + ": " + each.path("message").asString())
+              .filter(each -> codes.contains(each.path("code").asString()))
+              .map(each -> each.path("message").asString() + "; " + each.path("hint").asString())
               .collect(Collectors.joining("\n"));
-      if (wanted.test(said) || System.nanoTime() > end) {
+      if (names.stream().allMatch(said::contains) || System.nanoTime() > end) {
         cluster.note("check says: " + said);
         return said;
       }
