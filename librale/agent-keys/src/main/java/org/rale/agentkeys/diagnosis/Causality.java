@@ -82,6 +82,9 @@ record Causality(ClusterState state, List<Problem> problems, StoreNodes store) {
                   first(each ->
                       each.code() == SERVER_MISSING && nodeBeside(each.subject()).isEmpty()));
       case SHARED_CONFIGURATION_NOT_APPLIED -> on(server, ProblemCode.NO_CLONE_SOURCE);
+      case ACCESS_RULES_DIFFER ->
+          on(server, ProblemCode.SHARED_CONFIGURATION_NOT_APPLIED)
+              .or(() -> on(state.holder(), ProblemCode.SHARED_CONFIGURATION_NOT_APPLIED));
       case BLOCKED_BY_MAINTENANCE -> any(MAINTENANCE);
       case POOLERS_PAUSED -> any(CUTOVER_IN_PROGRESS);
       case NO_FAILOVER_CANDIDATE ->

@@ -15,6 +15,7 @@ import org.rale.agentkeys.EffectiveConfiguration.Origin;
 import org.rale.agentkeys.EffectiveConfiguration.Owner;
 import org.rale.agentkeys.EffectiveConfiguration.Topic;
 import org.rale.agentkeys.EffectiveConfiguration.Value;
+import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.SharedConfiguration;
 import org.rale.agentkeys.Traits;
 import org.rale.agentkeys.diagnosis.Comparison.Side;
@@ -191,7 +192,10 @@ final class DifferenceRemedy {
     }
   }
 
-  /** An import changes no rule for replication, and none that the successor has of its own. */
+  /**
+   * An import changes no rule for replication, none that the successor has of its own, and no block
+   * that was edited there.
+   */
   private boolean importEndsIt() {
     List<Entry> wanted = rules(comparison.primary());
     List<Entry> found = rules(comparison.successor());
@@ -199,7 +203,9 @@ final class DifferenceRemedy {
         && found != null
         && comparison.primary().configuration().paths(Topic.RULES).size() == 1
         && ids(wanted, Owner.RALE).equals(ids(found, Owner.RALE))
-        && ids(found, Owner.SERVER).isEmpty();
+        && ids(found, Owner.SERVER).isEmpty()
+        && successor.agent().warnings().stream()
+            .noneMatch(each -> each.code() == ProblemCode.SHARED_CONFIGURATION_NOT_APPLIED);
   }
 
   private static @Nullable List<Entry> rules(Side side) {
