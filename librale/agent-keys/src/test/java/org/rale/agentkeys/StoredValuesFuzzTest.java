@@ -84,6 +84,10 @@ final class StoredValuesFuzzTest {
                         List.of("local all all peer"))
                     .encode(),
                 """
+                {"version":1,"key":"k","shared":1,"pending":[],"changing":["a"],"settings":{"a":\
+                {"value":"1","origin":"file"}},"maps":{"paths":["p"],"digest":"d","entries":[]}}\
+                """,
+                """
                 {"version":1,"current":1,"current_error":"","proposal":2,"proposal_error":"e",\
                 "pending_restart":["a"],"overrides":["b"],"local_rules":1,"hidden_rules":["h"],\
                 "local_values":["name=b value=1 source=alter_system"],"format":2}\
@@ -101,6 +105,7 @@ final class StoredValuesFuzzTest {
     roundTrip(text, Order.Reply::parse, Order.Reply::encode);
     roundTrip(text, ConfigurationReport::parse, ConfigurationReport::encode);
     roundTrip(text, StoredValuesFuzzTest::configuration, SharedConfiguration::encode);
+    roundTrip(text, EffectiveConfiguration::parse, EffectiveConfiguration::encode);
     // The writer omits negative durations, so only what it wrote has to come back unchanged.
     roundTrip(Details.encode(status(text)), StoredValuesFuzzTest::status, Details::encode);
     Order order = Order.parse(text);

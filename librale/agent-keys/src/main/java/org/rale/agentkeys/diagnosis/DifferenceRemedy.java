@@ -142,7 +142,7 @@ final class DifferenceRemedy {
     return "ALTER SYSTEM RESET " + identifier(name);
   }
 
-  private static String alterSystem(String name, String value) {
+  private String alterSystem(String name, String value) {
     Stream<String> elements =
         name.matches(QUOTED_LIST)
             ? Stream.of(value.split(",(?=(?:[^\"]*\"[^\"]*\")*[^\"]*$)"))
@@ -150,9 +150,13 @@ final class DifferenceRemedy {
             : Stream.of(value);
     String literals = elements.map(DifferenceRemedy::literal).collect(Collectors.joining(", "));
     String statement = "ALTER SYSTEM SET %s = %s".formatted(identifier(name), literals);
-    // Before PostgreSQL 17, the session must know the name of an extension's setting.
-    return name.contains(".")
-        ? "SELECT set_config('%1$s', NULL, false) WHERE current_setting('%1$s', true) IS NULL and then, in the same session, %2$s"
+    // Before PostgreSQL 17, it refuses a name that the session has never seen.
+    boolean unknown =
+        name.contains(".")
+            && comparison.successor().configuration().setting(name) == null
+            && successor.agent().inventory().version() < 170_000;
+    return unknown
+        ? "SELECT coalesce(current_setting('%1$s', true), set_config('%1$s', '', false)), and in the same session %2$s"
             .formatted(name, statement)
         : statement;
   }

@@ -113,8 +113,8 @@ record SwitchoverReview(
         .flatMap(each ->
             each.differences().stream()
                 .map(difference ->
-                    "A switchover to %s changes %s: %s."
-                        .formatted(each.successor(), difference.name(), difference.text())))
+                    "A switchover to %s brings a change: %s."
+                        .formatted(each.successor(), difference.text())))
         .toList();
   }
 

@@ -5,6 +5,12 @@ import static org.rale.pg.site.SiteProfile.Union.IMPOSSIBLE;
 import static org.rale.pg.site.SiteProfile.Union.POSSIBLE;
 import static org.rale.pg.site.SiteProfile.Union.UNITED;
 
+import org.rale.agentkeys.EffectiveConfiguration;
+import org.rale.agentkeys.EffectiveConfiguration.Entry;
+import org.rale.agentkeys.EffectiveConfiguration.Owner;
+import org.rale.agentkeys.EffectiveConfiguration.Topic;
+import org.rale.pg.server.configuration.Digests;
+import org.rale.pg.site.SiteProfile.Exact;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -179,6 +185,54 @@ final class SiteComparisonTest {
         .contains("shared_configuration = on");
     assertThat(findings(small, small)).isEmpty();
     assertThat(new SiteComparison(small, small).atWritingSite(NOTHING)).isEmpty();
+  }
+
+  private static InForce exact(String user, boolean mayLead, Topic topic, Entry... entries) {
+    EffectiveConfiguration configuration =
+        EffectiveConfiguration.UNKNOWN.withFiles(
+            Map.of(topic, Digests.entries(List.of("/" + user), List.of(entries))));
+    return new InForce(
+        Map.of(),
+        List.of(),
+        List.of(),
+        user,
+        List.of(),
+        List.of(),
+        new Exact(configuration, List.of(), mayLead));
+  }
+
+  @Test
+  void authoritiesAndMapsDifferUnlessTheyAreRalesOwnOrAcceptedOrTheServerMayNotLead() {
+    Entry own = new Entry("1", "CN=RALE authority 1", 0, Owner.RALE);
+    Entry added = new Entry("2", "CN=Company", 0, Owner.ADMINISTRATOR);
+    InForce none = exact("west", true, Topic.AUTHORITIES);
+    InForce both = exact("east", true, Topic.AUTHORITIES, own, added);
+
+    assertThat(findings(none, exact("east", true, Topic.AUTHORITIES, own))).isEmpty();
+    assertThat(findings(none, both))
+        .contains("CN=Company", "compare /west here with /east there")
+        .doesNotContain("RALE", "config set");
+    assertThat(findings(exact("west", false, Topic.AUTHORITIES), both)).isEmpty();
+    assertThat(findings(none, running("", "", ""))).as("release 0.9").isEmpty();
+    assertThat(
+            new SiteComparison(profile(UNITED, none), profile(UNITED, both))
+                .atFollowingSite("site_configuration_differs:ssl_ca_file"::equals))
+        .isEmpty();
+    assertThat(SiteProfile.parse(profile(UNITED, both).encode())).contains(profile(UNITED, both));
+
+    Entry login = new Entry("3", "certs db east", 0, Owner.ADMINISTRATOR);
+    Entry job = new Entry("4", "jobs root postgres", 0, Owner.ADMINISTRATOR);
+    assertThat(findings(exact("west", true, Topic.MAPS), exact("east", true, Topic.MAPS, login, job)))
+        .contains("jobs root postgres")
+        .doesNotContain("certs");
+  }
+
+  @Test
+  void memoryAndHashesWithAndWithoutAKeyAreNoDifference() {
+    assertThat(findings(running("work_mem=8kB", "", ""), running("", "", ""))).isEmpty();
+    InForce keyed = running("a.key=#0123456789ab", "", "");
+    assertThat(findings(keyed, running("a.key=#1", "", ""))).isEmpty();
+    assertThat(profile(UNITED, keyed).encode()).contains("\"exempt\":[\"\",\"a.key\"]");
   }
 
   @Test

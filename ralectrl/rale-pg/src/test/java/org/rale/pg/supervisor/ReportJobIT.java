@@ -3,6 +3,9 @@ package org.rale.pg.supervisor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import org.rale.agentkeys.EffectiveConfiguration;
+import java.util.stream.Stream;
+import org.rale.pg.rules.model.Report;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -103,6 +106,36 @@ final class ReportJobIT {
           .contains("postgresql.conf:", "work_mem");
       assertThat(Configuration.read(session).hidden()).containsEntry("TimeZone", "Asia/Tokyo");
     }
+  }
+
+  @Test
+  void reportHasTheServersValuesWhateverTheAgentsSessionHasAndNoPlainHash(TestCluster cluster)
+      throws Exception {
+    TestServer server = cluster.primary(Layout.PLAIN, "archive_command = 'push hunter2'");
+    server.sql("alter role current_user set random_page_cost = 9");
+    server.await("it reports", () -> !server.poll().notes().effective().isEmpty());
+    server.sql("alter system set statement_timeout = 90000");
+    server.configure("random_page_cost = 1.10");
+    server.configure("log_disconnections = yes");
+    server.configure("lock_timeout = 2000");
+    server.configure("app.limit = 7");
+    server.sql("select pg_reload_conf()");
+    server.await("it reports again", () -> server.poll().notes().effective().contains("app.limit"));
+
+    Report.Notes notes = server.poll().notes();
+    EffectiveConfiguration found = EffectiveConfiguration.parse(notes.effective());
+    assertThat(
+            Stream.of("statement_timeout", "random_page_cost", "log_disconnections", "lock_timeout")
+                .map(name -> found.setting(name).text()))
+        .containsExactly("90s", "1.1", "on", "2s");
+    assertThat(found.setting("statement_timeout").origin())
+        .isEqualTo(EffectiveConfiguration.Origin.ALTER_SYSTEM);
+    assertThat(found.files()).containsOnlyKeys(EffectiveConfiguration.Topic.values());
+    assertThat(found.changing()).contains("app.limit").doesNotContain("archive_command");
+    String guess = server.sql("select hashtextextended('push hunter2', 0) & 1048575");
+    assertThat(notes.settings() + notes.effective())
+        .contains("archive_command=#")
+        .doesNotContain("hunter2", "=#" + guess.strip() + " ");
   }
 
   @Test

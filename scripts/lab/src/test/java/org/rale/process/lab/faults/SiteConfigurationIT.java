@@ -96,13 +96,13 @@ class SiteConfigurationIT {
     PgCluster second = sites.second();
     config(first, "import").require();
     edit(first, "/^\\[pg_hba.conf\\]/a " + RULE);
-    config(first, "set", "work_mem=7MB").require();
+    config(first, "set", "work_mem=7MB", "seq_page_cost=2").require();
     String token = TwoSites.tokenIn(first.standby().ralePg("site", "add"));
     second.servers().forEach(server -> sites.setUp(server, asOfRelease08(token)));
     sites.awaitFollowing(second);
 
     edit(first, "/ legacy /d");
-    config(first, "reset", "work_mem").require();
+    config(first, "reset", "work_mem", "seq_page_cost").require();
     config(second, "set", "random_page_cost=3").require();
     for (Server server : List.of(second.runningServer(), first.primary())) {
       Until.holds(
@@ -111,7 +111,7 @@ class SiteConfigurationIT {
               server
                   .awaitProblem(SITE_CONFIGURATION_DIFFERS)
                   .text()
-                  .matches(".*legacy.*work_mem.*config unite.*"));
+                  .matches(".*legacy.*seq_page_cost.*config unite.*"));
     }
     Until.remains(
         "nothing is overwritten", WATCH, () -> second.runningServer().yields(ADMITS, "1"));
